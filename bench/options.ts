@@ -222,7 +222,7 @@ function parsePairs<T>(
 function listText(known: readonly Scenario[]): string {
   return known
     .flatMap((scenario) => [
-      `${scenario.name.padEnd(13)}${scenario.summary}${scenario.peers === true ? ' [peers]' : ''}`,
+      `${scenario.name.padEnd(12)} ${scenario.summary}${scenario.peers === true ? ' [peers]' : ''}`,
       ...Object.entries(scenario.sizes).map(
         ([name, { value, meaning }]) => `${' '.repeat(15)}${`${name}=${value}`.padEnd(19)}${meaning}`,
       ),

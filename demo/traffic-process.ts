@@ -1,11 +1,10 @@
 /** Runs the traffic manager as a detached process, so that it outlives a demo started with `--keep`. */
-import { spawn } from 'node:child_process';
-import { mkdir, open, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { startDetached, waitReady } from '../local/processes/processes.js';
 import { packageRoot } from '../runtime/package-root.js';
 import { choosePorts } from '../local/network/ports.js';
-import { hasIdentity, processIdentity } from '../runtime/process-identity.js';
+import { hasIdentity } from '../runtime/process-identity.js';
 
 export interface TrafficProcess {
   url: string;
@@ -25,7 +24,7 @@ const recordFile = (dataDir: string, name: TrafficManagerName): string => join(d
 
 /**
  * Starts the traffic manager on a free port.
- * @throws Error if it does not respond within 10 s
+ * @throws Error if it exits or stalls
  */
 export async function startTrafficProcess(
   dataDir: string,
@@ -36,27 +35,10 @@ export async function startTrafficProcess(
   const log = join(logs, `${name}.log`);
   const { port } = await choosePorts({ names: ['port'], remembered: {}, keep: () => false });
   const url = `http://127.0.0.1:${port}`;
-  const output = await open(log, 'a');
-  const program = join(packageRoot(), 'dist', 'programs', 'traffic-manager.js');
-  const child = spawn(process.execPath, [program, '--port', String(port)], {
-    detached: true,
-    stdio: ['ignore', output.fd, output.fd],
-  });
-  await new Promise<void>((resolve, reject) => {
-    child.once('spawn', resolve);
-    child.once('error', reject);
-  });
-  child.unref();
-  await output.close();
-  const pid = child.pid ?? 0;
-  const record: TrafficProcessRecord = { url, pid, log, identity: await processIdentity(pid) };
+  const args = [join(packageRoot(), 'dist', 'programs', 'traffic-manager.js'), '--port', String(port)];
+  const record = { url, ...(await startDetached({ name, command: process.execPath, args, log })) };
   await writeFile(recordFile(dataDir, name), JSON.stringify(record));
-  const deadline = Date.now() + READY_MS;
-  while (!(await isHealthy(url))) {
-    if (Date.now() > deadline)
-      throw new Error(`the traffic manager is not responding at ${url}; see its log, ${log}`);
-    await sleep(50);
-  }
+  await waitReady({ name, ready: () => isHealthy(url), readyTimeoutMs: READY_MS }, record);
   return record;
 }
 

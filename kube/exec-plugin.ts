@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { text as readText } from 'node:stream/consumers';
 import type { Cluster } from '@kubernetes/client-node';
 import { errorMessage } from '../api/core/errors.js';
-import { isObject } from '../api/core/json.js';
+import { isObject, parseJson } from '../api/core/json.js';
 import { KubeError } from './error.js';
 
 /** The `exec` block of a kubeconfig user. */
@@ -88,7 +88,7 @@ async function describeCluster(cluster: Cluster, { clusterConfig }: ExecPlugin):
 }
 
 function parseExecCredential(output: string, { apiVersion }: ExecPlugin): PluginCredentials {
-  const response = parseQuietly(output);
+  const response = parseJson(output);
   if (!isObject(response) || !isObject(response['status']))
     throw new Error('its output is not an ExecCredential with a status');
   const returned = response['apiVersion'];
@@ -104,13 +104,4 @@ function parseExecCredential(output: string, { apiVersion }: ExecPlugin): Plugin
     certificate,
     expiresAt: expirationTimestamp ? Date.parse(expirationTimestamp) : Infinity,
   };
-}
-
-/** A parse error would quote the output, which may contain a token. */
-function parseQuietly(output: string): unknown {
-  try {
-    return JSON.parse(output);
-  } catch {
-    return undefined;
-  }
 }

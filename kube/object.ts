@@ -1,4 +1,6 @@
 /** An object of any kind. */
+import type { ObjectMeta } from '../api/core/schema.js';
+
 export interface KubeObject {
   apiVersion?: string;
   kind?: string;
@@ -12,26 +14,8 @@ export interface TypedObject extends KubeObject {
   kind: string;
 }
 
-export interface KubeMeta {
-  name: string;
+export interface KubeMeta extends ObjectMeta {
   generateName?: string;
-  namespace?: string;
-  uid?: string;
-  resourceVersion?: string;
-  generation?: number;
-  creationTimestamp?: string;
-  deletionTimestamp?: string;
-  labels?: Record<string, string>;
-  annotations?: Record<string, string>;
-  finalizers?: string[];
-  ownerReferences?: {
-    apiVersion: string;
-    kind: string;
-    name: string;
-    uid: string;
-    controller?: boolean;
-    blockOwnerDeletion?: boolean;
-  }[];
   managedFields?: ManagedFields[];
 }
 

@@ -3,6 +3,7 @@
  * start any (S5.14).
  */
 import { GROUP } from '../api/core/group.js';
+import { countOf } from '../api/core/text.js';
 import type { KubeClient } from './client.js';
 import { isNotFound } from './error.js';
 import type { KubeObject } from './object.js';
@@ -42,7 +43,7 @@ const TIMEOUT_MS = 10_000;
 interface Deployment extends KubeObject {
   status?: { replicas?: number; readyReplicas?: number; terminatingReplicas?: number };
 }
-interface Lease extends KubeObject {
+export interface Lease extends KubeObject {
   spec?: { holderIdentity?: string; renewTime?: string; leaseDurationSeconds?: number };
 }
 interface WebhookConfiguration extends KubeObject {
@@ -129,7 +130,7 @@ async function findDeployments(
       if (replicas === 0 && readyReplicas === 0 && terminatingReplicas === 0) return [];
       const why =
         readyReplicas > 0
-          ? `has ${readyReplicas} ready replica${readyReplicas === 1 ? '' : 's'}`
+          ? `has ${countOf(readyReplicas, 'ready replica')}`
           : `has pods that are ${replicas > 0 ? 'starting' : 'terminating'}`;
       return [{ kind: 'Deployment', namespace: at, name, why }];
     }),

@@ -3,9 +3,9 @@ import type { Client } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 import { decodeFromPayloadsAtIndex } from '@temporalio/common/internal/internal-non-workflow';
 import { ACTION_ACTIVITIES } from '../api/plan/actions/activities.js';
-import { expandOutputs } from '../api/plan/undo/lean-outputs.js';
 import type { ActionOutcome, ActionTask } from '../workflows/plan/contract/tasks.js';
 import type { NestedTask, UnfinishedWork } from '../workflows/plan/contract/bridge.js';
+import { expandOutcome } from '../workflows/plan/contract/tasks.js';
 import type { SettledAction } from '../workflows/plan/contract/updates.js';
 import { readHistoryPages } from './history-pages.js';
 
@@ -71,7 +71,7 @@ export async function readStageHistory(client: Client, stage: StageRef): Promise
       if (actions.has(keyOf(task))) continue;
       actions.set(keyOf(task), completed === undefined ? takeIfFits(task) : undefined);
       if (completed === undefined || task.at.cluster !== undefined || budget.outcomes < 0) continue;
-      const outcome = withFullOutputs((await completed.result()) as ActionOutcome);
+      const outcome = expandOutcome((await completed.result()) as ActionOutcome);
       const { workflow, action } = task.at;
       if (fits('outcomes', outcome)) ended.push({ workflow, action, outcome });
     }
@@ -90,12 +90,6 @@ const keyOf = ({ at }: ActionTask): string => `${at.workflow}/${at.action}/${at.
 
 function withoutBody({ body: _, ...task }: ActionTask): ActionTask {
   return task;
-}
-
-function withFullOutputs(outcome: ActionOutcome): ActionOutcome {
-  if (outcome.phase === 'Skipped' || outcome.outputs === undefined) return outcome;
-  const { same, outputs, ...rest } = outcome;
-  return { ...rest, outputs: expandOutputs({ outputs, ...(same !== undefined && { same }) }) };
 }
 
 /**

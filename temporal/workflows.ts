@@ -2,17 +2,11 @@
 import { WorkflowNotFoundError, WorkflowUpdateFailedError, WorkflowUpdateStage } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
+import type { ObjectRef } from '../workflows/core/contract.js';
 import { createTemporalCall, ignoreWorkflowNotFound, startWorkflowOnce, sendIfRunning } from './calls.js';
 import { findFailingActivity, findStallCause } from './pending-tasks.js';
 import { readWorkflowInput } from './run-input.js';
 import type { SignalResult, StartResult } from './calls.js';
-
-/** The Temporal memo of a workflow. It identifies the workflow's owner without reading the history. */
-export interface ObjectMemo {
-  namespace: string;
-  name: string;
-  uid: string;
-}
 
 /** A workflow as Temporal describes it. */
 export interface WorkflowDescription {
@@ -45,7 +39,7 @@ export interface Workflows {
     workflowId: string;
     taskQueue: string;
     input: unknown;
-    memo: ObjectMemo;
+    memo: ObjectRef;
     /** One line for the Web UI. */
     summary?: string;
     /** Search attributes of type Keyword; they must be registered. */

@@ -1,5 +1,6 @@
 /** Classifies errors: which ones count as task failures (F3.5). */
 import { errorMessage } from '../../api/core/errors.js';
+import { truncateWithEllipsis } from '../../api/core/text.js';
 import { failed, TaskError } from '../../api/task-flow/outcomes.js';
 import { KubeError } from '../../kube/error.js';
 import type { FlowReply } from '../../workflows/task-flow/contract.js';
@@ -9,8 +10,7 @@ const MAX_VALUE_BYTES = 16 * 1024;
 const TRANSIENT_CODES: ReadonlySet<number> = new Set([401, 408, 409, 425, 429]);
 
 /** Truncates a message so that it fits in the workflow history and the status. */
-export const truncateFlowMessage = (message: string): string =>
-  message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE - 1)}…` : message;
+export const truncateFlowMessage = (message: string): string => truncateWithEllipsis(message, MAX_MESSAGE);
 
 /** Converts an exception into a reply to the workflow. */
 export function errorToFlowReply(error: unknown): FlowReply {

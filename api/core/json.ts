@@ -27,3 +27,5 @@ function sortKeys(value: unknown): unknown {
 export function canonicalJson(value: unknown): string {
   return JSON.stringify(sortKeys(value));
 }
+
+export const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');

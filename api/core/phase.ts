@@ -6,12 +6,6 @@ export const ITEM_PHASES = ['Pending', 'Running', 'Succeeded', 'Failed', 'Skippe
 export type ItemPhase = (typeof ITEM_PHASES)[number];
 
 export const PLAN_PHASES = ['Ready', 'Executed', 'Invalid'] as const;
-export type PlanPhase = (typeof PLAN_PHASES)[number];
-
-/** `Validating` is never written (S1.10). */
-export const WORKFLOW_PHASES = ['Ready', 'Invalid'] as const;
-export type WorkflowPhase = (typeof WORKFLOW_PHASES)[number];
-
 /**
  * Whether an execution has ended. `Canceled`, the spelling in later releases of bcs-drplan-controller, counts as
  * `Cancelled` (S1.3).

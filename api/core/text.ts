@@ -26,3 +26,13 @@ export function cutText(text: string, characters: number, end = ''): string {
 
 /** For example `1 resource` or `3 resources`. */
 export const countOf = (count: number, word: string): string => `${count} ${word}${count === 1 ? '' : 's'}`;
+
+/** Truncates text to at most `limit` characters, ending with an ellipsis if it was truncated. */
+export const truncateWithEllipsis = (text: string, limit: number): string =>
+  text.length <= limit ? text : `${text.slice(0, limit - 1)}…`;
+
+/** Lists the first names and counts the rest. */
+export function formatTruncatedList(names: readonly string[], limit: number): string {
+  const more = names.length > limit ? ` and ${names.length - limit} more` : '';
+  return `${names.slice(0, limit).join(', ')}${more}`;
+}

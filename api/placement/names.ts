@@ -148,44 +148,10 @@ export const DRPC_PHASES = [
   'Relocated',
   'Deleting',
 ] as const;
-export type DrpcPhase = (typeof DRPC_PHASES)[number];
-
-/** Progressions of a DRPlacementControl, as Ramen defines them. */
-export const DRPC_PROGRESSIONS = [
-  'Completed',
-  'CreatingMW',
-  'UpdatingPlRule',
-  'WaitForReadiness',
-  'CleanupReadiness',
-  'Cleaning Up',
-  'WaitOnUserToCleanUp',
-  'CheckingFailoverPrerequisites',
-  'FailingOverToCluster',
-  'WaitForFencing',
-  'WaitForStorageMaintenanceActivation',
-  'PreparingFinalSync',
-  'ClearingPlacement',
-  'RunningFinalSync',
-  'FinalSyncComplete',
-  'EnsuringVolumesAreSecondary',
-  'WaitOnGlobalAction',
-  'WaitingForResourceRestore',
-  'UpdatedPlacement',
-  'EnsuringVolSyncSetup',
-  'SettingUpVolSyncDest',
-  'Deleting',
-  'Deleted',
-  'Paused',
-  'TestingFailover',
-] as const;
-export type DrpcProgression = (typeof DRPC_PROGRESSIONS)[number];
-
 /**
  * Conditions of a DRPlacementControl. The order matters, because one of Ramen's printer columns reads the second
  * (P1.2).
  */
 export const DRPC_CONDITIONS = ['Available', 'PeerReady', 'Protected', 'Stuck', 'Progressing'] as const;
-export type DrpcCondition = (typeof DRPC_CONDITIONS)[number];
-
 /** Field manager of the decisions that a workflow writes. */
 export const DECISION_MANAGER = 'drover-placement';

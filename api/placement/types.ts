@@ -2,20 +2,10 @@
  * The fields of Ramen and Open Cluster Management objects that Drover reads or writes. These are plain types, because
  * both workflows and activities use them.
  */
+import type { ObjectMeta } from '../core/schema.js';
 
-interface Meta {
-  name: string;
-  namespace?: string;
-  uid?: string;
-  generation?: number;
-  resourceVersion?: string;
-  creationTimestamp?: string;
-  deletionTimestamp?: string;
-  labels?: Record<string, string>;
-  annotations?: Record<string, string>;
-  finalizers?: string[];
+interface Meta extends ObjectMeta {
   managedFields?: { manager?: string; subresource?: string }[];
-  ownerReferences?: { apiVersion: string; kind: string; name: string; uid: string; controller?: boolean }[];
 }
 
 interface Typed {

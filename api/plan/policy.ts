@@ -1,4 +1,5 @@
 /** Combines the DRPolicies for a namespace into the rules that its plans must follow. */
+import { formatTruncatedList } from '../core/text.js';
 import { findEscalation } from './escalation.js';
 import { isObject } from '../core/json.js';
 import type { DRPolicySpec, Escalation, KindRule } from './schema/policy.js';
@@ -132,10 +133,4 @@ const normalizeHost = (host: string): string =>
     .replace(/\.$/, '');
 
 /** Formats the entries of an allow list for a message. */
-export function formatList(list: readonly string[]): string {
-  const MAX_LISTED = 8;
-  if (list.length === 0) return 'none';
-  return list.length > MAX_LISTED
-    ? `${list.slice(0, MAX_LISTED).join(', ')} and ${list.length - MAX_LISTED} more`
-    : list.join(', ');
-}
+export const formatList = (list: readonly string[]): string => formatTruncatedList(list, 8) || 'none';

@@ -2,6 +2,7 @@ import { errorMessage } from '../../api/core/errors.js';
 import { diffCrds, missingStatusFields } from '../../api/core/schemas/crd-diff.js';
 import type { CrdDifference } from '../../api/core/schemas/crd-diff.js';
 import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
+import { formatTruncatedList } from '../../api/core/text.js';
 import type { KubeClient } from '../../kube/client.js';
 import { createOpenApi } from '../../kube/openapi.js';
 import type { Log } from './log.js';
@@ -75,8 +76,7 @@ function describeGaps(
     .flatMap((gap) => {
       const paths = pathsOf(gap);
       if (paths.length === 0) return [];
-      const more = paths.length > MAX_NAMED ? ` and ${paths.length - MAX_NAMED} more` : '';
-      return [`${gap.kind} lacks ${paths.slice(0, MAX_NAMED).join(', ')}${more}`];
+      return [`${gap.kind} lacks ${formatTruncatedList(paths, MAX_NAMED)}`];
     })
     .join('; ');
 }

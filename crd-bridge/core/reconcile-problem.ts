@@ -1,6 +1,7 @@
 /** Turns a reconcile error into a reason and message for the object's status. */
 import { isGrpcDeadlineError, isGrpcServiceError } from '@temporalio/client';
 import { errorMessage } from '../../api/core/errors.js';
+import { truncateWithEllipsis } from '../../api/core/text.js';
 import { KubeError } from '../../kube/error.js';
 
 /** A stable reason, and a message that never includes the object's content. */
@@ -39,7 +40,7 @@ export function describeReconcileError(error: unknown): ReconcileProblem {
     const isRefused = error.code >= 400 && error.code < 500 && error.code !== 408 && error.code !== 429;
     return {
       reason: isRefused ? 'ApiServerRefused' : 'ApiServerUnavailable',
-      message: `the API server ${isRefused ? 'rejected a request from the bridge' : 'is not responding to the bridge'}: ${truncate(error.message)}; retrying`,
+      message: `the API server ${isRefused ? 'rejected a request from the bridge' : 'is not responding to the bridge'}: ${truncateWithEllipsis(error.message, MAX_MESSAGE)}; retrying`,
     };
   }
   const cause = error instanceof Error ? (error.cause ?? error) : error;
@@ -49,15 +50,12 @@ export function describeReconcileError(error: unknown): ReconcileProblem {
     const isUnreachable = code === undefined || UNREACHABLE_CODES.has(code);
     return {
       reason: isUnreachable ? 'TemporalUnreachable' : 'TemporalRefused',
-      message: `Temporal ${isUnreachable ? 'is not responding' : 'rejected the request'}: ${truncate(details === undefined || details === '' ? message : details)}; retrying`,
+      message: `Temporal ${isUnreachable ? 'is not responding' : 'rejected the request'}: ${truncateWithEllipsis(details === undefined || details === '' ? message : details, MAX_MESSAGE)}; retrying`,
     };
   }
   const message = errorMessage(error);
   return {
     reason: 'InternalError',
-    message: `internal error in the bridge: ${truncate(message)}; retrying, see the bridge's log for details`,
+    message: `internal error in the bridge: ${truncateWithEllipsis(message, MAX_MESSAGE)}; retrying, see the bridge's log for details`,
   };
 }
-
-const truncate = (text: string): string =>
-  text.length <= MAX_MESSAGE ? text : `${text.slice(0, MAX_MESSAGE - 1)}…`;

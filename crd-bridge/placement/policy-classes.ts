@@ -1,4 +1,5 @@
 /** Derives a DRPolicy's peerClasses and the conditions that report on them from the views of its clusters (P22). Pure. */
+import { formatTruncatedList } from '../../api/core/text.js';
 import {
   clusterConfigViewName,
   clusterIdOf,
@@ -125,7 +126,7 @@ function reportUnknown(
 }
 
 function reportPairs(count: number, unpaired: readonly string[]): RamenConditionUpdates {
-  const rest = unpaired.length === 0 ? '' : `; not paired: ${abbreviate(unpaired)}`;
+  const rest = unpaired.length === 0 ? '' : `; not paired: ${formatTruncatedList(unpaired, MAX_LISTED)}`;
   if (count > 0) return discovered('True', 'Succeeded', `StorageClasses paired: ${count}${rest}`);
   return discovered(
     'False',
@@ -148,7 +149,7 @@ function labelledCondition(unlabelled: PeerClassDiscovery['unlabelled']): RamenC
   return {
     status: 'False',
     reason: 'ReplicationLabelMissing',
-    message: `Ramen's operator does not replicate a paired StorageClass that lacks the ID of its replication class; ${abbreviate(fixes)}`,
+    message: `Ramen's operator does not replicate a paired StorageClass that lacks the ID of its replication class; ${formatTruncatedList(fixes, MAX_LISTED)}`,
   };
 }
 
@@ -156,7 +157,3 @@ function describeModeChange(policy: DRPolicy): string {
   const [from, to] = isMetro(policy) ? ['Metro', 'Regional'] : ['Regional', 'Metro'];
   return `the StorageClasses would turn this ${from} policy into a ${to} one while applications use it, so its peerClasses are kept; correct their labels ${RAMEN_GROUP}/storageid, or create another policy`;
 }
-
-const abbreviate = (items: readonly string[]): string =>
-  items.slice(0, MAX_LISTED).join(', ') +
-  (items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : '');

@@ -25,7 +25,7 @@ export function buildEtcdSpec({ folder, ports }: Layout, command: string): Serve
       `--initial-advertise-peer-urls=${peer}`,
       `--initial-cluster=default=${peer}`,
     ],
-    isReady: () => respondsOk(`${client}/health`),
+    ready: () => respondsOk(`${client}/health`),
     asCurrentUser: true,
   };
 }
@@ -42,8 +42,7 @@ export async function preparePatroni(
     name: member.name,
     command: programs.patroni,
     args: [file],
-    isReady: () =>
-      respondsOk(`${patroniUrl(layout, member)}/${member === FIRST ? 'primary' : 'synchronous'}`),
+    ready: () => respondsOk(`${patroniUrl(layout, member)}/${member === FIRST ? 'primary' : 'synchronous'}`),
   };
 }
 

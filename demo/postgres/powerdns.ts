@@ -44,7 +44,7 @@ export async function preparePowerdns(layout: Layout, programs: DatabasePrograms
     name: 'powerdns',
     command: programs.powerdns,
     args: [`--config-dir=${folder}`],
-    isReady: async () => (await resolveRecord(layout)).address === FIRST.address,
+    ready: async () => (await resolveRecord(layout)).address === FIRST.address,
   };
 }
 

@@ -6,18 +6,12 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { findPrograms } from '../../local/binaries/binaries.js';
 import type { DataPaths } from '../../local/data/paths.js';
-import { stopProcess } from '../../local/processes/processes.js';
+import { stopProcess, waitReady } from '../../local/processes/processes.js';
 import { writeJson, type ProcessRecord } from '../../local/data/state.js';
 import { chooseLayout, FIRST, MEMBERS, SECOND, tryListening, type Layout, type Member } from './layout.js';
 import { buildEtcdSpec, preparePatroni } from './patroni.js';
 import { preparePowerdns } from './powerdns.js';
-import {
-  createServerDir,
-  serverSpawnOptions,
-  spawnServer,
-  waitForServer,
-  type ServerSpec,
-} from './processes.js';
+import { createServerDir, serverSpawnOptions, spawnServer, type ServerSpec } from './processes.js';
 import { findDatabasePrograms } from './programs.js';
 
 /** What a later process needs to stop the servers. */
@@ -49,7 +43,7 @@ export async function startDatabaseServers(
     const record = await spawnServer(spec, layout.folder, paths.logs);
     servers.processes[spec.name] = record;
     await writeJson(serversFile(paths), servers);
-    await waitForServer(spec, record, signal);
+    await waitReady({ ...spec, readyTimeoutMs: 120_000 }, record, signal);
   };
   const at = ({ name, address }: Member): string => `${name} on ${address}:${layout.ports.postgres}`;
   await start(`PowerDNS on 127.0.0.1:${layout.ports.dns}`, await preparePowerdns(layout, programs));

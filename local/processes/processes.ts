@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, type SpawnOptions } from 'node:child_process';
 import { open, readFile, rename, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
@@ -8,8 +8,8 @@ import { createStartDeadline } from './start-deadline.js';
 import { isRecordedProcessAlive, type ProcessName, type ProcessRecord } from '../data/state.js';
 
 /** A process to run in the background. */
-export interface ProcessSpec {
-  name: ProcessName;
+export interface ProcessSpec<Name = ProcessName> {
+  name: Name;
   command: string;
   args: string[];
   /** Added to the caller's environment; undefined removes a variable. */
@@ -30,7 +30,8 @@ const logRotationBytes = 50 << 20;
  * @throws Error if the process cannot be started or exits immediately
  */
 export async function startDetached(
-  spec: Omit<ProcessSpec, 'ready' | 'readyTimeoutMs'>,
+  spec: Omit<ProcessSpec<string>, 'ready' | 'readyTimeoutMs'>,
+  options: SpawnOptions = {},
 ): Promise<ProcessRecord> {
   if ((await fileSize(spec.log)) > logRotationBytes) await rename(spec.log, `${spec.log}.1`);
   const logFrom = await fileSize(spec.log);
@@ -42,6 +43,7 @@ export async function startDetached(
       detached: true,
       stdio: ['ignore', log.fd, log.fd],
       env,
+      ...options,
     });
     await new Promise<void>((resolve, reject) => {
       child.once('spawn', resolve);
@@ -77,7 +79,7 @@ export async function startDetached(
  * @throws Error with the last lines of its log if it exits or stalls; the signal's reason if aborted
  */
 export async function waitReady(
-  spec: ProcessSpec,
+  spec: Pick<ProcessSpec<string>, 'name' | 'ready' | 'readyTimeoutMs'>,
   record: ProcessRecord,
   signal?: AbortSignal,
 ): Promise<void> {
@@ -91,12 +93,12 @@ export async function waitReady(
       last = ` (last: ${errorMessage(error)})`;
     }
     if (!(await isRecordedProcessAlive(record))) {
-      throw new Error(`${spec.name} exited before it was ready${await logTail(spec.log, record.logFrom)}`);
+      throw new Error(`${spec.name} exited before it was ready${await logTail(record.log, record.logFrom)}`);
     }
     const expired = await checkDeadline();
     if (expired !== undefined) {
       throw new Error(
-        `${spec.name} was not ready ${expired}${last ?? ''}${await logTail(spec.log, record.logFrom)}`,
+        `${spec.name} was not ready ${expired}${last ?? ''}${await logTail(record.log, record.logFrom)}`,
       );
     }
     await sleep(pause);

@@ -1,4 +1,5 @@
 /** What a placement knows about its VolSync claims, and the checks that depend on it (P19). Pure. */
+import { formatTruncatedList } from '../../api/core/text.js';
 import { planStepsOf } from '../../api/placement/steps.js';
 import {
   lastVrgOf,
@@ -21,10 +22,8 @@ type Known = { state: PlacementState; obs: PlacementObservation };
 const MAX_LISTED_CLAIMS = 10;
 
 /** Names claims in a status message. */
-export function listClaims(claims: readonly string[]): string {
-  const more = claims.length - MAX_LISTED_CLAIMS;
-  return `${claims.slice(0, MAX_LISTED_CLAIMS).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
-}
+export const listClaims = (claims: readonly string[]): string =>
+  formatTruncatedList(claims, MAX_LISTED_CLAIMS);
 
 /** Whether a cluster's last known VRG or its manifest has VolSync claims. */
 export const showsVolSync = (obs: PlacementObservation, cluster: string): boolean =>

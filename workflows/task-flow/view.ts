@@ -5,7 +5,7 @@
  * decides whether a status write is scheduled, so a change would break the replay of existing histories.
  */
 import { sha256 } from '../../api/core/sha256.js';
-import { truncateWithEllipsis } from '../core/text.js';
+import { truncateWithEllipsis } from '../../api/core/text.js';
 import type { ContextView, FlowCondition, FlowReport, FlowView, FlowNotice } from './contract.js';
 import { isWorkSlot, flowPositionOf, runningStrands, currentStepOf, currentTaskName } from './state.js';
 import type { FlowRun, FlowState, SlotDelay } from './state.js';

@@ -118,32 +118,24 @@ export function hostActivities(
   });
 }
 
-/** The fallback watch, which reads the server's record when the host does not respond. */
-export function recordActivities(
-  { cluster }: ClusterInput,
-  waitMs: number,
-): Pick<TfMainActivities, 'tfWatchRecord'> {
-  return proxyActivities<TfMainActivities>({
+const watchingActivities = ({ cluster }: ClusterInput, waitMs: number, summary: string): TfMainActivities =>
+  proxyActivities<TfMainActivities>({
     taskQueue: taskQueues(cluster).worker,
     startToCloseTimeout: waitMs + WATCH_GRACE_MS,
     heartbeatTimeout: HEARTBEAT_TIMEOUT,
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     retry: RETRY,
-    summary: 'watch its record',
+    summary,
   });
-}
+
+/** The fallback watch, which reads the server's record when the host does not respond. */
+export const recordActivities = (
+  input: ClusterInput,
+  waitMs: number,
+): Pick<TfMainActivities, 'tfWatchRecord'> => watchingActivities(input, waitMs, 'watch its record');
 
 /** The activity that reads, or waits for, task results. */
-export function taskActivities(
-  { cluster }: ClusterInput,
+export const taskActivities = (
+  input: ClusterInput,
   waitMs: number,
-): Pick<TfMainActivities, 'tfTaskResults'> {
-  return proxyActivities<TfMainActivities>({
-    taskQueue: taskQueues(cluster).worker,
-    startToCloseTimeout: waitMs + WATCH_GRACE_MS,
-    heartbeatTimeout: HEARTBEAT_TIMEOUT,
-    cancellationType: ActivityCancellationType.TRY_CANCEL,
-    retry: RETRY,
-    summary: 'results of tasks',
-  });
-}
+): Pick<TfMainActivities, 'tfTaskResults'> => watchingActivities(input, waitMs, 'results of tasks');

@@ -216,14 +216,6 @@ export interface QueuedRun {
   createdAt: string;
 }
 
-/**
- * Grants a run its turn: either for the slot, or to plan alongside other runs. The run acquires the slot itself, with
- * `tfGrant`.
- */
-export interface TurnGrant {
-  run: string;
-}
-
 /** Why progress is blocked, with a machine-readable reason and a human-readable message. */
 export interface WaitingReason extends Pick<WaitRecord, 'reason' | 'until' | 'subjects' | 'cause'> {
   message: string;

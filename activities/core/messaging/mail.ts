@@ -10,7 +10,7 @@ import { EgressRefused } from '../egress.js';
 import type { EgressPolicy } from '../egress.js';
 import { isNonTlsServerError } from '../http-faults.js';
 import type { ServiceMessage } from './requests.js';
-import { cutText, printable } from '../../../api/core/text.js';
+import { cutText, printable, countOf } from '../../../api/core/text.js';
 
 /** Connection settings for an SMTP server. */
 export interface MailServer {
@@ -102,7 +102,7 @@ export async function sendMail(mail: Mail, attempt: MailAttempt, egress: EgressP
       const count = mail.to.length - refused;
       return {
         kind: 'succeeded',
-        message: `${shown} was accepted for ${count} ${count === 1 ? 'recipient' : 'recipients'}${refused === 0 ? '' : `, refused for ${refused}`}`,
+        message: `${shown} was accepted for ${countOf(count, 'recipient')}${refused === 0 ? '' : `, refused for ${refused}`}`,
       };
     } finally {
       attempt.signal.removeEventListener('abort', close);

@@ -1,4 +1,5 @@
 import { activityInfo, ApplicationFailure, CancelledFailure, heartbeat } from '@temporalio/activity';
+import { truncateWithEllipsis, countOf } from '../../../api/core/text.js';
 import { DEFAULT_RETRY } from '../../../api/plan/actions/default-retry.js';
 import { formatDuration } from '../../../api/core/duration.js';
 import { retryDelayMs } from '../../../api/plan/outage.js';
@@ -219,8 +220,7 @@ function cancelled(state: State, result: Result<'retry' | 'interrupted'>): Actio
 
 function totalTimeout(state: State): ActionOutcome {
   const { failures, last } = state.progress;
-  const when =
-    failures === 0 ? 'before an attempt ended' : `after ${failures} attempt${failures === 1 ? '' : 's'}`;
+  const when = failures === 0 ? 'before an attempt ended' : `after ${countOf(failures, 'attempt')}`;
   const because = last === undefined ? '' : ` (last: ${last.message})`;
   const limit = formatDuration(state.task.totalTimeoutMs ?? 0);
   return failed(
@@ -362,8 +362,7 @@ export function createRetryFailure(reason: string, message: string, afterMs?: nu
 }
 
 /** Truncates a message, because it is stored in workflow histories and in status. */
-export const truncateAttemptMessage = (text: string): string =>
-  text.length <= MAX_MESSAGE ? text : `${text.slice(0, MAX_MESSAGE - 1)}…`;
+export const truncateAttemptMessage = (text: string): string => truncateWithEllipsis(text, MAX_MESSAGE);
 
 function effectOf(result: Result<'retry' | 'interrupted'>): Effect {
   if (result.kind === 'interrupted') return result.effect;

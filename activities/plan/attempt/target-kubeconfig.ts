@@ -1,4 +1,5 @@
 import { parse } from 'yaml';
+import { isObject } from '../../../api/core/json.js';
 
 /** A cluster and its credentials from a kubeconfig. PEM data and tokens are decoded plaintext. */
 export interface TargetCluster {
@@ -59,7 +60,7 @@ export function readTargetKubeconfig(text: string): TargetKubeconfig {
     // The parser's own message quotes the text.
     return bad('is not valid YAML; put a whole kubeconfig file into the Secret');
   }
-  if (!isRecord(config)) return bad('is not a kubeconfig; put a whole kubeconfig file into the Secret');
+  if (!isObject(config)) return bad('is not a kubeconfig; put a whole kubeconfig file into the Secret');
   const current = config['current-context'];
   if (typeof current !== 'string' || current === '') {
     return bad('has no current-context; set it to the context to use');
@@ -123,18 +124,15 @@ export function readTargetKubeconfig(text: string): TargetKubeconfig {
 
 const bad = (problem: string): TargetKubeconfig => ({ ok: false, problem });
 
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 const quote = (value: unknown): string =>
   typeof value === 'string' ? JSON.stringify(value.slice(0, 200)) : '(none)';
 
 /** Finds a named entry's body. `contexts`, `clusters` and `users` are lists of `{name, <kind>}`. */
 function findEntry(list: unknown, name: unknown, kind: string): Record<string, unknown> | undefined {
   if (!Array.isArray(list) || typeof name !== 'string') return undefined;
-  const found = (list as unknown[]).find((item) => isRecord(item) && item.name === name);
-  const body = isRecord(found) ? found[kind] : undefined;
-  return isRecord(body) ? body : undefined;
+  const found = (list as unknown[]).find((item) => isObject(item) && item.name === name);
+  const body = isObject(found) ? found[kind] : undefined;
+  return isObject(body) ? body : undefined;
 }
 
 function findForbiddenField(

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../api/core/json.js';
+import { formatTruncatedList } from '../../../api/core/text.js';
 import { findDescriptor } from '../../../api/plan/actions/table.js';
 import { isNamedList } from '../../../api/core/documents/named-lists.js';
 import { keyOf } from '../../../kube/client.js';
@@ -20,7 +21,6 @@ import { withMarks } from '../objects/marks.js';
 import { readPriorDocuments } from '../actions/objects/object-capture.js';
 import { patchBody } from '../actions/objects/object-body.js';
 import type { ObjectTask } from '../objects/object-task.js';
-import { formatTruncatedList } from '../actions/objects/ownership.js';
 import { checkPriorStateSize } from '../objects/prior-store.js';
 import { explainAway, listLatestWrites, toPredictedWrite } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';

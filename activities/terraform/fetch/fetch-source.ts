@@ -8,7 +8,7 @@ import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { ConfigurationSpec } from '../../../api/terraform/schema/common.js';
 import type { EarlierRuns } from '../../../api/terraform/source/notes.js';
 import { unpackArchive } from '../runner/archive-files.js';
-import { OperationRefused, throwIfRefusal } from '../runner/refused.js';
+import { throwIfRefusal } from '../runner/refused.js';
 import { createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import { compareWithBranch } from '../vcs/commit-order.js';
@@ -19,6 +19,7 @@ import type { GitOptions } from './git-command.js';
 import { readGitCredentials } from './git-credentials.js';
 import { withFetchRetries } from './not-fetched.js';
 import { selectRepositoryFiles, type RunFiles } from './repository-files.js';
+import { invalidConfiguration } from './root-module.js';
 import { dropIgnoredFiles } from './select-files.js';
 import { createInMemoryFile, listSourceEntries, type SourceEntry } from './source.js';
 import { fetchWithSubmodules } from './submodules.js';
@@ -40,13 +41,10 @@ export interface FetchedSource extends RunFiles {
   revision?: { commit: string; commitMessage: string };
 }
 
-const invalid = (message: string): OperationRefused =>
-  new OperationRefused({ reason: 'InvalidConfiguration', message });
-
 /** Only a plan-only run may supply its own configuration (T1.3). */
 export function selectSource({ type }: RunPin, { workspace, run, isBranch }: PinnedSpecs): ConfigurationSpec {
   if (run.configuration !== undefined && type !== 'plan_only')
-    throw invalid(
+    throw invalidConfiguration(
       `a ${type} run uses its workspace's configuration; only a plan_only run may supply its own`,
     );
   const source = run.configuration ?? workspace.configuration;
@@ -55,7 +53,7 @@ export function selectSource({ type }: RunPin, { workspace, run, isBranch }: Pin
       ? { git: { ...source.git, ref: `refs/heads/${toBranchName(source.git.ref)}` } }
       : source;
   if (source.git !== undefined) return { git: { ...source.git, ref: run.vcs.commit } };
-  throw invalid(
+  throw invalidConfiguration(
     `spec.vcs.commit is ${run.vcs.commit}, but the workspace's configuration does not come from git; create a run without spec.vcs`,
   );
 }
@@ -86,7 +84,9 @@ async function readInlineFiles(
     return [...found].map(([path, bytes]) => createInMemoryFile(path, bytes));
   }
   if (generated === undefined)
-    throw invalid('configuration must set one of files, configMapRef, git, archive or generated');
+    throw invalidConfiguration(
+      'configuration must set one of files, configMapRef, git, archive or generated',
+    );
   const variables = [...(specs.workspace.variables ?? []), ...(specs.run.variables ?? [])];
   return Object.entries(generateConfigFiles(generated, variables)).map(([name, text]) =>
     createInMemoryFile(posix.join(pin.workdir, name), text),

@@ -14,7 +14,7 @@ export interface RootFiles {
   files: ConfigFile[];
 }
 
-const invalid = (message: string): OperationRefused =>
+export const invalidConfiguration = (message: string): OperationRefused =>
   new OperationRefused({ reason: 'InvalidConfiguration', message });
 
 /** @throws Refused `InvalidConfiguration`, `BackendConflict`, `EncryptionUnsupported` */
@@ -26,7 +26,9 @@ export async function readRootModule(
   const folder = resolveSymlink(workdir, links) ?? workdir;
   const shown = `workdir is ${JSON.stringify(workdir)}`;
   if (folder !== '' && !entries.some(({ path }) => isWithin(path, folder)))
-    throw invalid(`${shown}, but the configuration has no such directory, or ${IGNORE_FILE} excludes it`);
+    throw invalidConfiguration(
+      `${shown}, but the configuration has no such directory, or ${IGNORE_FILE} excludes it`,
+    );
   const all = await createModuleReader(entries, links)(folder);
   const refusal = validateConfigFiles(all, options);
   if (refusal !== undefined) throw new OperationRefused(refusal);
@@ -39,7 +41,7 @@ export async function readRootModule(
     : all.length > 0
       ? 'only OpenTofu reads its .tofu files, so set spec.engine to opentofu'
       : `correct spec.workdir or ${IGNORE_FILE}, or use a run with isDestroy to remove all resources`;
-  throw invalid(`No configuration files: ${shown}, which has no .tf file; ${fix}`);
+  throw invalidConfiguration(`No configuration files: ${shown}, which has no .tf file; ${fix}`);
 }
 
 /** Returns the state file that the engine would use in a checkout, if the source has one. */

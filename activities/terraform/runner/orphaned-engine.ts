@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasStartTime } from '../../../runtime/process-identity.js';
-import { listSessionProcesses } from './process-session.js';
+import { listSessionProcesses, signalAll } from './process-session.js';
 import type { Interruption } from './interruption.js';
 
 /** How often to check whether the engine is still running. */
@@ -33,12 +33,12 @@ export async function waitForOrphanedEngine(options: OrphanedEngine): Promise<vo
     if (processes.length === 0) return;
     if (interruption.cause() !== undefined && interruptedAt === undefined) {
       interruptedAt = Date.now();
-      if (!wasInterrupted && (await noteInterrupt())) signal(processes, 'SIGINT');
+      if (!wasInterrupted && (await noteInterrupt())) signalAll(processes, 'SIGINT');
     }
     const order = interruption.killOrder();
     const isDue =
       interruptedAt !== undefined && Date.now() >= interruptedAt + (order?.afterMs ?? killAfterMs);
-    if (isDue && order !== undefined) signal(processes, 'SIGKILL');
+    if (isDue && order !== undefined) signalAll(processes, 'SIGKILL');
     await sleep(POLL_MS);
   }
 }
@@ -46,14 +46,4 @@ export async function waitForOrphanedEngine(options: OrphanedEngine): Promise<vo
 async function findLiveProcesses(engine: OrphanedEngine['engine'], leader: number): Promise<number[]> {
   if (engine === undefined) return listSessionProcesses(leader);
   return (await hasStartTime(engine.pid, engine.startTime)) ? [engine.pid] : [];
-}
-
-function signal(pids: readonly number[], name: NodeJS.Signals): void {
-  for (const pid of pids) {
-    try {
-      process.kill(pid, name);
-    } catch {
-      // The process has just exited.
-    }
-  }
 }

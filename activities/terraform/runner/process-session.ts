@@ -78,7 +78,7 @@ export async function endSession(leader: number, graceMs: number): Promise<numbe
   return first.length;
 }
 
-function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
+export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) {
     try {
       process.kill(pid, signal);

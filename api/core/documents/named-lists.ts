@@ -1,5 +1,6 @@
 /** Finds lists of named items, such as containers, and what they lose when a patch replaces them entirely. */
 import { isObject } from '../json.js';
+import { formatTruncatedList } from '../text.js';
 
 /** Whether a value is a non-empty list in which every item has a name. */
 export const isNamedList = (value: unknown): value is Record<string, unknown>[] =>
@@ -97,10 +98,15 @@ export function describeLosses(losses: readonly LostItems[]): string {
       const parts = [
         items.length === 0
           ? undefined
-          : `${items.length === 1 ? 'item' : 'items'} ${formatNames(items.map((name) => JSON.stringify(name)))}`,
+          : `${items.length === 1 ? 'item' : 'items'} ${formatTruncatedList(
+              items.map((name) => JSON.stringify(name)),
+              MAX_LISTED,
+            )}`,
         ...fields
           .slice(0, MAX_LISTED)
-          .map((one) => `fields of ${JSON.stringify(one.item)}: ${formatNames(one.fields)}`),
+          .map(
+            (one) => `fields of ${JSON.stringify(one.item)}: ${formatTruncatedList(one.fields, MAX_LISTED)}`,
+          ),
       ];
       return `${path}: ${parts.filter((part) => part !== undefined).join('; ')}`;
     })
@@ -109,11 +115,6 @@ export function describeLosses(losses: readonly LostItems[]): string {
 
 export const KEEP_OMITTED_ITEMS_HINT =
   'to keep omitted items, use patchType: strategic (built-in kinds only) or operation Apply';
-
-function formatNames(names: readonly string[]): string {
-  const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '';
-  return `${names.slice(0, MAX_LISTED).join(', ')}${more}`;
-}
 
 const memberPath = (path: string, key: string): string => {
   if (!/^[A-Za-z_][A-Za-z0-9_-]*$/.test(key)) return `${path}[${JSON.stringify(key)}]`;

@@ -1,3 +1,4 @@
+import { formatTruncatedList } from '../../core/text.js';
 import { hookOf, isRollbackHook } from './hooks.js';
 import type { Problem } from '../../core/problem.js';
 import { readsMode } from '../when/when.js';
@@ -22,14 +23,11 @@ export function modeWarnings(snapshot: Snapshot): Problem[] {
         .map((action) => `${key}: ${action.name}`),
     );
     if (modeDependent.length === 0) return [];
-    const message = `is not set, but is used by ${formatNames(modeDependent)}: conditions on mode are true, install and upgrade hooks run, delete hooks do not; set Install, Upgrade or Delete`;
+    const message = `is not set, but is used by ${formatTruncatedList(modeDependent, MAX_NAMES)}: conditions on mode are true, install and upgrade hooks run, delete hooks do not; set Install, Upgrade or Delete`;
     return [{ severity: 'warning', path: 'spec.mode', reason: 'ModeNotSet', message }];
   }
   const left = workflows.flatMap(([key, { skipped = [] }]) => skipped.map((name) => `${key}: ${name}`));
   if (left.length === 0) return [];
-  const message = `is Delete, which skips actions that it cannot reverse: ${formatNames(left)}; add actions with when: mode == "delete", or revert the execution that ran them`;
+  const message = `is Delete, which skips actions that it cannot reverse: ${formatTruncatedList(left, MAX_NAMES)}; add actions with when: mode == "delete", or revert the execution that ran them`;
   return [{ severity: 'warning', path: 'spec.mode', reason: 'NoDelete', message }];
 }
-
-const formatNames = (names: readonly string[]): string =>
-  `${names.slice(0, MAX_NAMES).join(', ')}${names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : ''}`;

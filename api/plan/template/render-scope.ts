@@ -1,3 +1,4 @@
+import { formatTruncatedList } from '../../core/text.js';
 import { findPlaceholders, positionOf } from './placeholders.js';
 import type { Placeholder } from './placeholders.js';
 import type { Scalar } from '../schema/common.js';
@@ -178,9 +179,4 @@ function describeNearest(outputs: object, path: readonly string[]): string {
   return `it has ${formatKeys(outputs)}`;
 }
 
-function formatKeys(object: object): string {
-  const keys = Object.keys(object);
-  const shown = keys.slice(0, 20).join(', ');
-  if (keys.length === 0) return 'none';
-  return keys.length > 20 ? `${shown} and ${keys.length - 20} more` : shown;
-}
+const formatKeys = (object: object): string => formatTruncatedList(Object.keys(object), 20) || 'none';

@@ -1,7 +1,7 @@
 import { renderLocalizationSpec, renderGlobalizationSpec } from '../actions/clusternet-body.js';
 import { modeText } from '../order/hooks.js';
 import { isObject } from '../../core/json.js';
-import { evaluateOverride } from '../actions/override-effect.js';
+import { evaluateOverride, feedKey } from '../actions/override-effect.js';
 import type { OverrideFault, OverrideObject, OverrideSources } from '../actions/override-effect.js';
 import { mergeParameters } from '../template/parameters.js';
 import type { Problem } from '../../core/problem.js';
@@ -196,3 +196,6 @@ function withEarlier(
     global: merge('Globalization', sources.global),
   };
 }
+
+export const overrideSourceKey = ({ kind, namespace, spec }: WrittenOverride): string =>
+  JSON.stringify([kind, namespace, isObject(spec.feed) ? feedKey(spec.feed) : '']);

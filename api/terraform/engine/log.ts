@@ -1,5 +1,5 @@
 /** Reads the logs of a run's operations incrementally, and parses the engine's lines. */
-import { isObject, parseJson } from '../../core/json.js';
+import { isObject, parseJson, textOf } from '../../core/json.js';
 import { OPERATIONS_PATH } from '../operation/operation.js';
 import { LOG_STREAMS, operationId, type LogStream } from '../operation/terms.js';
 
@@ -93,5 +93,3 @@ function formatSourceLocation({ filename, start }: Record<string, unknown>): str
   const line = isObject(start) && typeof start.line === 'number' ? `:${start.line}` : '';
   return `${textOf(filename)}${line}`;
 }
-
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');

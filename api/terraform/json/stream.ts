@@ -1,5 +1,5 @@
 /** Parses the JSON lines that `plan -json` and `apply -json` write (T4.4). */
-import { isObject, parseJson } from '../../core/json.js';
+import { isObject, parseJson, textOf } from '../../core/json.js';
 import type { Redactor } from '../../core/redact.js';
 import type { Diagnostic, ResourceMove } from '../operation/result.js';
 import { redactAddress } from '../plans/facts.js';
@@ -65,7 +65,6 @@ function readMove(
 const isAction = (action: unknown): action is ResourceMove['action'] =>
   action === 'create' || action === 'update' || action === 'delete';
 
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 const truncate = (text: string): string => (text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text);
 
 function readDiagnostic(value: unknown, redact: Redactor): Diagnostic | undefined {

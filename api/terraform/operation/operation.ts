@@ -256,13 +256,6 @@ export interface RecordAnswer {
   record: OperationRecord;
 }
 
-/** Why a request was rejected. The body is `{"error": {...}}`. Reasons are stable. */
-export interface OperationError {
-  reason: OperationErrorReason;
-  /** A human-readable description of what was found and what is allowed. */
-  message: string;
-}
-
 /** The HTTP status for each reason. */
 export const OPERATION_ERRORS = {
   /** The request body is invalid. */

@@ -1,5 +1,5 @@
 /** Reads the managed resources of a state with their attributes, and finds out which attributes are sensitive. */
-import { isObject } from '../../core/json.js';
+import { isObject, textOf } from '../../core/json.js';
 import { listScalarTexts, parseJsonExactly, readJsonValues } from '../json/values.js';
 import { instanceKey, type InstanceName } from './state.js';
 import { toHclString } from '../variables.js';
@@ -130,5 +130,4 @@ export const listSensitiveTexts = ({
 }: Pick<StateResource, 'attributes' | 'sensitive'>): string[] =>
   sensitive.flatMap((path) => listScalarTexts(getAttribute(attributes, path)));
 
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);

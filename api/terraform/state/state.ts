@@ -2,6 +2,7 @@
  * Validates states before they are stored (T8.4): a state must be complete, have the same lineage, and not have a lower
  * serial. States are opaque bytes that are read as a stream and never serialized again (T8.5).
  */
+import { textOf } from '../../core/json.js';
 import type { Refusal } from '../../core/refusal.js';
 import { MAX_STATE_BYTES } from '../bounds.js';
 import { createJsonPathReader, type FoundValue } from '../json/paths.js';
@@ -163,7 +164,12 @@ function collectInstances(
         if (resource.mode === 'managed') {
           const { module, type, name } = resource;
           for (const { index, ...facts } of instances) {
-            const key = instanceKey({ module: text(module), type: text(type), name: text(name), index });
+            const key = instanceKey({
+              module: textOf(module),
+              type: textOf(type),
+              name: textOf(name),
+              index,
+            });
             onInstance({ key, ...facts });
           }
         }
@@ -178,8 +184,6 @@ function collectInstances(
 
 const isIndex = (value: unknown): value is string | number =>
   typeof value === 'string' || typeof value === 'number';
-const text = (value: unknown): string => (typeof value === 'string' ? value : '');
-
 /**
  * Returns a refusal if a complete state must not replace the stored one.
  *

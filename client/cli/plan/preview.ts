@@ -1,6 +1,7 @@
 /** Checks a plan on a worker, for users who may run the plan but not patch it or impersonate its account (O4.9). */
 import { formatDuration } from '../../../api/core/duration.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { countOf } from '../../../api/core/text.js';
 import type { PreflightReport } from '../../../api/plan/schema/preflight.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { generateExecutionName } from '../../shared/execution-name.js';
@@ -92,7 +93,7 @@ export async function fallBackToPreview(
   if (unlisted > 0) print(`and ${unlisted} more`);
   for (const line of describeForecast(report.outage)) print(line);
   context.terminal.note(
-    `${actions} ${actions === 1 ? 'action' : 'actions'}: ${problems} with a problem, ${warnings} with a warning, ${untried} not tried; nothing was changed`,
+    `${countOf(actions, 'action')}: ${problems} with a problem, ${warnings} with a warning, ${untried} not tried; nothing was changed`,
   );
   return report;
 }

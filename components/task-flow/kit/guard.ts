@@ -5,9 +5,9 @@ import type { ActivityGuard } from '../../../api/task-flow/guard.js';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
 import { isAbandoned } from '../../../api/task-flow/annotations.js';
 import { TaskError } from '../../../api/task-flow/outcomes.js';
+import type { Lease } from '../../../kube/previous-controller.js';
 import { createFirstRunIdResolver } from '../../../runtime/temporal/first-runs.js';
 import type { KubeClient } from '../../../kube/client.js';
-import type { KubeObject } from '../../../kube/object.js';
 import type { OperatorDependencies } from './component.js';
 
 /**
@@ -74,10 +74,6 @@ export function createActivityGuard(
       lease && { ...lease, namespace: leaseNamespace ?? lease.namespace },
     ),
   };
-}
-
-interface Lease extends KubeObject {
-  spec?: { holderIdentity?: string; renewTime?: string; leaseDurationSeconds?: number };
 }
 
 /** Reads one Lease in one namespace. Anyone who can write that Lease can stop the operator. */

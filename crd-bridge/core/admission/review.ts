@@ -4,6 +4,7 @@ import { isObject } from '../../../api/core/json.js';
 import { describeProblems, errorsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
+import { truncateWithEllipsis } from '../../../api/core/text.js';
 
 /** An object under review. Only the shape of its metadata has been validated. */
 export interface ReviewedObject {
@@ -152,11 +153,11 @@ export function responseForProblems(problems: readonly Problem[]): ReviewRespons
     allowed: false,
     code: 422,
     reason: 'Invalid',
-    message: `${clip(describeProblems(shown), MAX_MESSAGE)}${more}`,
+    message: `${truncateWithEllipsis(describeProblems(shown), MAX_MESSAGE)}${more}`,
     causes: shown.map(({ path, reason, message }) => ({
       field: path,
       reason,
-      message: clip(message, MAX_CAUSE),
+      message: truncateWithEllipsis(message, MAX_CAUSE),
     })),
     warnings,
   };
@@ -168,8 +169,10 @@ export function forbiddenResponse(refusal: Refusal, warnings: string[] = []): Re
     allowed: false,
     code: 403,
     reason: 'Forbidden',
-    message: clip(refusal.message, MAX_MESSAGE),
-    causes: [{ field: '', reason: refusal.reason, message: clip(refusal.message, MAX_CAUSE) }],
+    message: truncateWithEllipsis(refusal.message, MAX_MESSAGE),
+    causes: [
+      { field: '', reason: refusal.reason, message: truncateWithEllipsis(refusal.message, MAX_CAUSE) },
+    ],
     warnings,
   };
 }
@@ -205,7 +208,9 @@ export function buildAdmissionReview(
   response: ReviewResponse,
 ): object {
   const { warnings } = response;
-  const shown = warnings.slice(0, MAX_WARNINGS).map((text) => clip(oneLine(text), MAX_WARNING));
+  const shown = warnings
+    .slice(0, MAX_WARNINGS)
+    .map((text) => truncateWithEllipsis(oneLine(text), MAX_WARNING));
   if (warnings.length > shown.length) shown.push(`and ${warnings.length - shown.length} more warnings`);
   return {
     apiVersion: 'admission.k8s.io/v1',
@@ -238,7 +243,22 @@ export function buildAdmissionReview(
   };
 }
 
-const clip = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max - 1)}…` : text);
-
 // oxlint-disable-next-line no-control-regex -- warnings are sent as HTTP headers, which allow no control characters
 const oneLine = (text: string): string => text.replaceAll(/[\u0000-\u001f\u007f]+/g, ' ');
+
+/** How an unauthorized request is handled: rejected, admitted with a warning, or not checked. */
+export type AuthorizationMode = 'Enforce' | 'Warn' | 'Off';
+
+/** Applies a rejection to a response according to the authorization mode. */
+export function applyAuthorization(
+  mode: AuthorizationMode,
+  refusal: Refusal | undefined,
+  response: ReviewResponse,
+): ReviewResponse {
+  if (refusal === undefined || mode === 'Off' || !response.allowed) return response;
+  if (mode === 'Enforce') return forbiddenResponse(refusal, response.warnings);
+  return {
+    ...response,
+    warnings: [`would be refused with --authorization=Enforce: ${refusal.message}`, ...response.warnings],
+  };
+}

@@ -1,4 +1,5 @@
 import type { Condition } from '../../../api/core/schema.js';
+import { truncateWithEllipsis } from '../../../api/core/text.js';
 
 /** A condition to set; {@link setCondition} fills in its time. */
 export interface ConditionUpdate {
@@ -22,8 +23,7 @@ export function setCondition(
 ): Condition[] {
   const list = conditions ?? [];
   const known = list.find((condition) => condition.type === update.type);
-  const message =
-    update.message.length > MAX_MESSAGE ? `${update.message.slice(0, MAX_MESSAGE - 1)}…` : update.message;
+  const message = truncateWithEllipsis(update.message, MAX_MESSAGE);
   const next: Condition = {
     type: update.type,
     status: update.status,

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { truncateWithEllipsis } from '../../../api/core/text.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { isAlreadyExists } from '../../../kube/error.js';
 import type { Cacheable } from '../../../kube/informer.js';
@@ -104,10 +105,7 @@ export function createEventRecorder(options: {
         type: note.type,
         reason: note.reason,
         action: note.action,
-        note:
-          note.message.length > MAX_NOTE_LENGTH
-            ? `${note.message.slice(0, MAX_NOTE_LENGTH - 1)}…`
-            : note.message,
+        note: truncateWithEllipsis(note.message, MAX_NOTE_LENGTH),
         regarding: {
           apiVersion: object.apiVersion,
           kind: object.kind,

@@ -165,7 +165,7 @@ const buildCancelRequest = (
   ...(abandon && { preempt: true }),
 });
 
-const executionGone = ({ name }: RunIdentity): Refusal => ({
+export const executionGone = ({ name }: RunIdentity): Refusal => ({
   reason: 'ExecutionGone',
   message: `execution "${name}" no longer exists`,
 });

@@ -14,7 +14,7 @@ import { isRunForEffect } from '../../terraform/action-runs.js';
 import type { ActionOrigin } from '../../terraform/action-runs.js';
 import type { CachedExecution } from '../types.js';
 import type { NestedDeps } from './objects.js';
-import { checkParentExecution } from './objects.js';
+import { checkParentExecution, executionGone } from './objects.js';
 import { findVerifiedRequester } from './permission.js';
 
 /** A request to create a TerraformRun. */
@@ -92,11 +92,6 @@ export function createNestedRunObjects(deps: NestedDeps): NestedRunObjects {
     workspace: (namespace, name) => actionRuns.workspace(namespace, name),
   };
 }
-
-const executionGone = ({ name }: RunIdentity): Refusal => ({
-  reason: 'ExecutionGone',
-  message: `execution "${name}" no longer exists`,
-});
 
 const ownerOf = ({ name, uid }: RunIdentity) => ({
   apiVersion: API_VERSION,

@@ -1,7 +1,7 @@
 /** Turns the facts of an evaluation into the checks of `status.readiness` (O5.2). */
 import { formatDuration, parseDuration } from '../../../api/core/duration.js';
 import type { Refusal } from '../../../api/core/refusal.js';
-import { cutText } from '../../../api/core/text.js';
+import { cutText, countOf } from '../../../api/core/text.js';
 import { isWithinTarget } from '../../../api/plan/objectives/measured.js';
 import type { DrillRecord } from '../../../api/plan/schema/plan.js';
 import type { ReadinessCheck, StepCounts } from '../../../api/plan/schema/readiness.js';
@@ -90,7 +90,7 @@ function checkNestedPlans(plans: readonly NestedReadiness[]): Result | false {
 }
 
 export const describeStepCounts = ({ passed, failed, notChecked }: StepCounts): string =>
-  `${passed} ${passed === 1 ? 'step' : 'steps'} passed, ${failed} failed, ${notChecked} not checked`;
+  `${countOf(passed, 'step')} passed, ${failed} failed, ${notChecked} not checked`;
 
 /** A worker of an older release does not count the steps. */
 export const countSteps = ({ steps, report }: Extract<PreflightOutcome, { kind: 'checked' }>): StepCounts =>
@@ -104,7 +104,7 @@ const checkPlanValid = (facts: ReadinessFacts): Result =>
 function checkActions(outcome: PreflightOutcome): Result {
   if (outcome.kind === 'failed') return ['False', `${outcome.reason}: ${outcome.message}`];
   const { actions, problems, findings: [first] = [] } = outcome.report;
-  const total = `${actions} ${actions === 1 ? 'action' : 'actions'}`;
+  const total = countOf(actions, 'action');
   if (problems === 0 || first === undefined) return ['True', describeStepCounts(countSteps(outcome))];
   const cause = `"${first.action}" (${first.at}) with ${first.reason}: ${first.message}`;
   return ['False', `${problems} of ${total} would fail${problems === 1 ? ':' : ', first'} ${cause}`];

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { RawRequest } from '../../../kube/transport.js';
+import type { AuthorizationMode } from '../../core/admission/review.js';
 import { createPlanAuthorizer } from './authorizer.js';
-import type { AuthorizationMode } from './authorizer.js';
 
 const plan = { namespace: 'shop', name: 'switch' };
 

@@ -6,11 +6,7 @@ import { PLURALS } from '../../../api/core/group.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { createAccessChecker } from '../../core/admission/access.js';
 import type { Subject } from '../../core/admission/access.js';
-import { forbiddenResponse } from '../../core/admission/review.js';
-import type { ReviewResponse } from '../../core/admission/review.js';
-
-/** How an unauthorized request is handled: rejected, admitted with a warning, or not checked. */
-export type AuthorizationMode = 'Enforce' | 'Warn' | 'Off';
+import type { AuthorizationMode } from '../../core/admission/review.js';
 
 /** Authorizes users for operations on plans. */
 export interface PlanAuthorizer {
@@ -95,19 +91,5 @@ export function createPlanAuthorizer(kube: KubeClient, mode: AuthorizationMode):
         message: `user ${JSON.stringify(subject.user)} may not read workflow "${namespace}/${name}", which plan "${plan}" uses; an administrator can grant the verb "get" on ${PLURALS.DRWorkflow}.${group}/${name} in that namespace`,
       };
     },
-  };
-}
-
-/** Applies a rejection to a response according to the authorization mode. */
-export function applyAuthorization(
-  mode: AuthorizationMode,
-  refusal: Refusal | undefined,
-  response: ReviewResponse,
-): ReviewResponse {
-  if (refusal === undefined || mode === 'Off' || !response.allowed) return response;
-  if (mode === 'Enforce') return forbiddenResponse(refusal, response.warnings);
-  return {
-    ...response,
-    warnings: [`would be refused with --authorization=Enforce: ${refusal.message}`, ...response.warnings],
   };
 }

@@ -17,11 +17,15 @@ import type { PlanKind } from '../kinds/dr-plan.js';
 import type { WorkflowKind } from '../kinds/dr-workflow.js';
 import type { DrDeps, DrSettings } from '../types.js';
 import { subjectOf } from '../../core/admission/access.js';
-import { applyAuthorization } from './authorizer.js';
 import type { PlanAuthorizer } from './authorizer.js';
 import type { ReviewLookups } from './lookups.js';
 import { findOverrideWarnings } from './override-warnings.js';
-import { forbiddenResponse, responseForProblems, warningsOf } from '../../core/admission/review.js';
+import {
+  forbiddenResponse,
+  responseForProblems,
+  warningsOf,
+  applyAuthorization,
+} from '../../core/admission/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 

@@ -29,7 +29,6 @@ import type { CachedExecution, DrDeps } from '../types.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import { resolveRequiredAccess } from './required-access.js';
 import { subjectOf } from '../../core/admission/access.js';
-import { applyAuthorization } from './authorizer.js';
 import type { PlanAuthorizer } from './authorizer.js';
 import type { ReviewLookups } from './lookups.js';
 import { warnAboutUnauthorizedNestedPlans } from './nested-authorization.js';
@@ -39,6 +38,7 @@ import {
   forbiddenResponse,
   responseForProblems,
   warningsOf,
+  applyAuthorization,
 } from '../../core/admission/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';

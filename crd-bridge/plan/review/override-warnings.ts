@@ -1,12 +1,13 @@
 import { accountUser } from '../../../api/core/service-account.js';
 import { isObject } from '../../../api/core/json.js';
-import { feedKey, needsOverrideTarget } from '../../../api/plan/actions/override-effect.js';
+import { needsOverrideTarget } from '../../../api/plan/actions/override-effect.js';
 import type { OverrideSources } from '../../../api/plan/actions/override-effect.js';
 import type { Problem } from '../../../api/core/problem.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { checkOverridePaths, listPlanOverrides } from '../../../api/plan/validate/index.js';
 import type { WrittenOverride } from '../../../api/plan/validate/index.js';
 import { readOverrideSources } from '../../../activities/plan/actions/clusternet/override-sources.js';
+import { overrideSourceKey } from '../../../api/plan/validate/override-paths.js';
 import { resolvePlanServiceAccount } from '../start/account.js';
 import { StartRejectedError } from '../start/start-rejected.js';
 import type { DrDeps } from '../types.js';
@@ -45,7 +46,7 @@ export async function findOverrideWarnings(
         .filter(
           ({ spec }) => isObject(spec.feed) && spec.feed.kind !== 'HelmChart' && needsOverrideTarget(spec),
         )
-        .map((override) => [keyOf(override), override]),
+        .map((override) => [overrideSourceKey(override), override]),
     );
     if (wanted.size === 0) return [];
     const { name, namespace = 'default' } = plan.metadata;
@@ -64,7 +65,7 @@ export async function findOverrideWarnings(
       controller.signal.addEventListener('abort', resolve, { once: true });
     });
     await Promise.race([Promise.allSettled([...wanted].slice(0, MAX_FEEDS).map(read)), timedOut]);
-    return checkOverridePaths(written, (override) => found.get(keyOf(override)));
+    return checkOverridePaths(written, (override) => found.get(overrideSourceKey(override)));
   } catch (error) {
     if (!(error instanceof StartRejectedError))
       log.debug({ err: error }, 'could not check the targets of overrides');
@@ -74,6 +75,3 @@ export async function findOverrideWarnings(
     controller.abort();
   }
 }
-
-const keyOf = ({ kind, namespace, spec }: WrittenOverride): string =>
-  JSON.stringify([kind, namespace, isObject(spec.feed) ? feedKey(spec.feed) : '']);

@@ -1,4 +1,5 @@
 /** Diagnoses why an open run is not progressing, from Temporal's description of it. */
+import { truncateWithEllipsis } from '../../../api/core/text.js';
 import type { RunDescription } from '../../../temporal/runs.js';
 import { TRANSIENT_PROBLEM_REASONS } from '../../core/reconcile-problem.js';
 
@@ -61,7 +62,7 @@ export async function diagnoseOpenRun(
       kind: 'stands',
       stall: {
         reason: 'WorkflowTaskFailing',
-        message: `the workflow task of "${failing.workflowId}" has been failing since ${since}: ${truncate(failing.message)}; cancelling has no effect until it succeeds; run a worker of the build that started the run${which}, or end the run with ${terminateHint(run)}`,
+        message: `the workflow task of "${failing.workflowId}" has been failing since ${since}: ${truncateWithEllipsis(failing.message, MAX_MESSAGE)}; cancelling has no effect until it succeeds; run a worker of the build that started the run${which}, or end the run with ${terminateHint(run)}`,
       },
     };
   }
@@ -104,5 +105,3 @@ const terminateHint = ({ memo }: RunDescription): string =>
   `"drover cancel ${memo?.name ?? 'NAME'} -n ${memo?.namespace ?? 'NAMESPACE'} --terminate", which terminates it, settles its interrupted actions and releases the plan`;
 
 const MAX_MESSAGE = 500;
-const truncate = (text: string): string =>
-  text.length <= MAX_MESSAGE ? text : `${text.slice(0, MAX_MESSAGE - 1)}…`;

@@ -4,8 +4,6 @@ import type { WorkspaceVerb } from '../../../api/terraform/workspace-verbs.js';
 import { TERRAFORM_GROUP } from '../../../api/terraform/kind-names.js';
 import { createAccessChecker } from '../../core/admission/access.js';
 import type { AccessAttributes, Subject } from '../../core/admission/access.js';
-import { forbiddenResponse } from '../../core/admission/review.js';
-import type { ReviewResponse } from '../../core/admission/review.js';
 import type { IacDeps } from '../types.js';
 
 export interface WorkspaceName {
@@ -86,16 +84,4 @@ export function createIacAuthorizer({ kube, settings }: Pick<IacDeps, 'kube' | '
         `update all workspaces in namespace "${namespace}", which is required for a global task or target`,
       ),
   };
-}
-
-/** Adds a refusal to a response, as the mode requires. */
-export function applyAuthorizationMode(
-  { mode }: Pick<IacAuthorizer, 'mode'>,
-  refusal: Refusal | undefined,
-  response: ReviewResponse,
-): ReviewResponse {
-  if (refusal === undefined || mode === 'Off' || !response.allowed) return response;
-  if (mode === 'Enforce') return forbiddenResponse(refusal, response.warnings);
-  const warning = `would be refused with --authorization=Enforce: ${refusal.message}`;
-  return { ...response, warnings: [warning, ...response.warnings] };
 }

@@ -8,7 +8,12 @@ import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { runProblems, workspaceProblems } from '../../../api/terraform/validate/spec-problems.js';
 import { subjectOf } from '../../core/admission/access.js';
-import { allowedResponse, forbiddenResponse, responseForProblems } from '../../core/admission/review.js';
+import {
+  allowedResponse,
+  forbiddenResponse,
+  responseForProblems,
+  applyAuthorization,
+} from '../../core/admission/review.js';
 import type { ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import type { KindReview } from '../../core/controller.js';
 import { resolveWorkspaceAccount } from '../kinds/account.js';
@@ -19,7 +24,6 @@ import { workspaceNotFound } from '../start/prepare.js';
 import { formatCycleMessage, findTriggerCycles } from '../triggers/cycles.js';
 import type { IacDeps } from '../types.js';
 import { listVerbsForVcs } from '../vcs/authorize.js';
-import { applyAuthorizationMode } from './authority.js';
 import type { IacAuthorizer } from './authority.js';
 import { checkWorkspaceAcceptsRun, checkRunPermissions, checkAccountAndPoolUse } from './run-permissions.js';
 import { stampTerraformObject } from './stamps.js';
@@ -77,7 +81,7 @@ async function reviewWorkspace(
     (spec.agentPool === undefined
       ? undefined
       : await authority.usePool(subject, { namespace, name: spec.agentPool }));
-  return applyAuthorizationMode(authority, refusal, response);
+  return applyAuthorization(authority.mode, refusal, response);
 }
 
 async function reviewRun(
@@ -104,7 +108,7 @@ async function reviewRun(
   const workspaceRefusal = timeRefusal ?? checkWorkspaceAcceptsRun(deps.runIndex, workspace, run);
   if (workspaceRefusal !== undefined) return forbiddenResponse(workspaceRefusal);
   const useRefusal = await checkAccountAndPoolUse(deps, authority, by, workspace);
-  return applyAuthorizationMode(authority, refusal ?? useRefusal, response);
+  return applyAuthorization(authority.mode, refusal ?? useRefusal, response);
 }
 
 const IMMUTABLE: Problem = {
@@ -128,7 +132,7 @@ async function reviewTaskOrTarget(
   const refusal =
     (isGlobal === true ? await authority.updateAll(subject, namespace) : undefined) ??
     (account === undefined ? undefined : await authority.useAccount(subject, { namespace, name: account }));
-  return applyAuthorizationMode(authority, refusal, allowedResponse());
+  return applyAuthorization(authority.mode, refusal, allowedResponse());
 }
 
 async function reviewTrigger(
@@ -151,7 +155,7 @@ async function reviewTrigger(
   const own = { ...trigger, metadata: { ...trigger.metadata, namespace } };
   const cycle = findTriggerCycles([...others, own]).get(uid);
   if (cycle !== undefined) return forbiddenResponse({ reason: 'Cycle', message: formatCycleMessage(cycle) });
-  return applyAuthorizationMode(authority, refusal, allowedResponse());
+  return applyAuthorization(authority.mode, refusal, allowedResponse());
 }
 
 /** Rejects the deletion of a workspace that is still needed (T3.7). */

@@ -1,5 +1,6 @@
 /** Merges workflow updates into a run's status (T4.1, T4.2). Pure. */
 import type { Condition } from '../../../api/core/schema.js';
+import { truncateWithEllipsis } from '../../../api/core/text.js';
 import type { RunStage } from '../../../api/terraform/run-stages.js';
 import { RUN_STAGES } from '../../../api/terraform/run-stages.js';
 import type { RunPhase, TerraformRunStatus } from '../../../api/terraform/schema/run.js';
@@ -56,7 +57,7 @@ function progressFieldsOf({ progress }: TfRunUpdate): Partial<TerraformRunStatus
     ...(isPhase(phase) && { phase }),
     ...(isStage(stage) && { stage }),
     ...(reason !== undefined && { reason }),
-    ...(message !== undefined && { message: truncate(message, MAX_MESSAGE) }),
+    ...(message !== undefined && { message: truncateWithEllipsis(message, MAX_MESSAGE) }),
     ...(startTime !== undefined && { startTime }),
     ...(completionTime !== undefined && { completionTime }),
     ...(partial !== undefined && { partial }),
@@ -78,16 +79,13 @@ function extendStageHistory(
 
 const isPhase = (text: string): text is RunPhase => RUN_PHASES.some((phase) => phase === text);
 const isStage = (text: string): text is RunStage => RUN_STAGES.some((stage) => stage === text);
-const truncate = (text: string, max: number): string =>
-  text.length > max ? `${text.slice(0, max - 1)}…` : text;
-
 function listFieldsOf(update: TfRunUpdate): Partial<TerraformRunStatus> {
   const { resources, answers, tasks, triggers, notifications, inDoubt } = update;
   return {
     ...(answers !== undefined && {
       answers: answers.slice(0, MAX.answers).map(({ comment, ...answer }) => ({
         ...answer,
-        ...(comment !== undefined && { comment: truncate(comment, MAX_TEXT) }),
+        ...(comment !== undefined && { comment: truncateWithEllipsis(comment, MAX_TEXT) }),
       })),
     }),
     ...(resources !== undefined && {
@@ -97,25 +95,25 @@ function listFieldsOf(update: TfRunUpdate): Partial<TerraformRunStatus> {
     ...(tasks !== undefined && {
       taskResults: tasks.slice(0, MAX.tasks).map(({ message, ...task }) => ({
         ...task,
-        ...(message !== undefined && { message: truncate(message, MAX_TEXT) }),
+        ...(message !== undefined && { message: truncateWithEllipsis(message, MAX_TEXT) }),
       })),
     }),
     ...(triggers !== undefined && {
       triggers: triggers.slice(0, MAX.triggers).map(({ errorMessage, ...trigger }) => ({
         ...trigger,
-        ...(errorMessage !== undefined && { errorMessage: truncate(errorMessage, MAX_TEXT) }),
+        ...(errorMessage !== undefined && { errorMessage: truncateWithEllipsis(errorMessage, MAX_TEXT) }),
       })),
     }),
     ...(notifications !== undefined && {
       notifications: notifications.slice(-MAX.notifications).map(({ errorMessage, ...delivery }) => ({
         ...delivery,
-        ...(errorMessage !== undefined && { errorMessage: truncate(errorMessage, MAX_TEXT) }),
+        ...(errorMessage !== undefined && { errorMessage: truncateWithEllipsis(errorMessage, MAX_TEXT) }),
       })),
     }),
     ...(inDoubt !== undefined && {
       inDoubt: inDoubt.slice(0, MAX.inDoubt).map(({ id, ...doubt }) => ({
         ...doubt,
-        ...(id !== undefined && { id: truncate(id, MAX_TEXT) }),
+        ...(id !== undefined && { id: truncateWithEllipsis(id, MAX_TEXT) }),
       })),
     }),
   };

@@ -6,7 +6,7 @@
 import { PLACEMENT_OUTLINE, PLACEMENT_SEQUENCES, planStepsOf } from '../../../api/placement/steps.js';
 import type { PlacementStepName, PlacementStepOutline } from '../../../api/placement/steps.js';
 import type { VrgWant } from '../contract/observation.js';
-import type { PlacementTimes, RecordedPlan } from '../contract.js';
+import type { RecordedPlan } from '../contract.js';
 import type { GateName } from './gates.js';
 import type { ProofName } from './proofs.js';
 import type { PlanClusterRole, StuckReason } from '../terms.js';
@@ -70,9 +70,6 @@ export interface PlacementStep extends PlacementStepOutline {
   /** The PeerReady reason from the start of the step (P10.2). If absent, the condition is unchanged. */
   peer?: 'NotStarted' | 'Cleaning' | 'Progressing';
 }
-
-/** The key of a time limit in `PlacementTimes`. */
-export type BoundName = Exclude<PlacementStep['bound'], 'none'> & keyof PlacementTimes;
 
 const PRIMARY: VrgWant = {
   replicationState: 'primary',

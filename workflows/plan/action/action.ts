@@ -10,11 +10,10 @@ import {
 import { isDefaultRetry } from '../../../api/plan/actions/default-retry.js';
 import { activityOf, isStepType, traitsOf } from '../../../api/plan/actions/traits.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
-import { expandOutputs } from '../../../api/plan/undo/lean-outputs.js';
 import { rootCauseMessage } from '../../core/failure.js';
 import { createActionCalls, SiteGone, siteGoneOutcome } from './calls.js';
 import type { ActionCalls } from './calls.js';
-import { UNSETTLED } from '../contract/tasks.js';
+import { UNSETTLED, expandOutcome } from '../contract/tasks.js';
 import type { ActionOutcome, ActionTask, CleanupOutcome, PriorRef, Spent } from '../contract/tasks.js';
 import { withUnconfirmedWork } from './give-up.js';
 import { actionActivities, helperActivities, settleTask, withStop } from '../options.js';
@@ -280,10 +279,3 @@ const isUnsettled = ({ cause }: Error): boolean =>
   cause instanceof ApplicationFailure && cause.type === UNSETTLED;
 
 const isTimeout = (error: Error): boolean => error.cause instanceof TimeoutFailure;
-
-/** Restores the output fields that an activity omitted to keep its result small. */
-export function expandOutcome(outcome: ActionOutcome): ActionOutcome {
-  if (outcome.phase === 'Skipped' || outcome.outputs === undefined) return outcome;
-  const { same, outputs, ...rest } = outcome;
-  return { ...rest, outputs: expandOutputs({ outputs, ...(same !== undefined && { same }) }) };
-}

@@ -1,9 +1,9 @@
 /** Derives the outcome of a per-cluster action from its outcome in each cluster. */
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
+import { truncateWithEllipsis, countOf } from '../../../api/core/text.js';
 import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../../../api/plan/types.js';
 import { now, combineEffects, writeOutcome } from '../../core/outcome.js';
-import { truncateWithEllipsis } from '../../core/text.js';
 import type { ActionOutcome } from '../contract/tasks.js';
 import { failedOnItsOwn, isInterrupted } from './outcome.js';
 
@@ -79,7 +79,7 @@ export function concludeClusters(
   );
   const succeeded = clusters.filter((one) => one.phase === 'Succeeded').length;
   const effect = combineEffects(clusters.map((one) => one.effect ?? 'None'));
-  const progress = `${succeeded} of ${clusters.length} ${clusters.length === 1 ? 'cluster' : 'clusters'} done`;
+  const progress = `${succeeded} of ${countOf(clusters.length, 'cluster')} done`;
   const [first] = failed;
   if (first !== undefined) {
     const named = failed

@@ -19,6 +19,7 @@ import type {
   Unreachable,
 } from '../../../api/plan/types.js';
 import type { DuplicateOutputField } from '../../../api/plan/undo/lean-outputs.js';
+import { expandOutputs } from '../../../api/plan/undo/lean-outputs.js';
 import type { EffectSeal, RunIdentity } from '../contract.js';
 import type { SteerRequest } from '../../../api/plan/steering/request.js';
 
@@ -286,4 +287,11 @@ export interface WorkerActivities extends ActionActivities {
   vouch: (task: VerifyAnswerTask) => Promise<VerifyAnswerOutcome>;
   /** Verifies that the bridge sent a request to steer the run. It is also a local activity. */
   verifyRequest: (task: VerifyRequestTask) => Promise<VerifyAnswerOutcome>;
+}
+
+/** Restores the output fields that an activity omitted to keep its result small. */
+export function expandOutcome(outcome: ActionOutcome): ActionOutcome {
+  if (outcome.phase === 'Skipped' || outcome.outputs === undefined) return outcome;
+  const { same, outputs, ...rest } = outcome;
+  return { ...rest, outputs: expandOutputs({ outputs, ...(same !== undefined && { same }) }) };
 }

@@ -1,6 +1,7 @@
 /** Runs a fenced drill: preflight, stages, hold and clean-up (O4.2, O4.7). */
 import { condition, patched } from '@temporalio/workflow';
 import { formatDuration } from '../../../api/core/duration.js';
+import { formatTruncatedList } from '../../../api/core/text.js';
 import { listPlacedInputs } from '../../../api/plan/drill/placed-inputs.js';
 import type { DrillTimes } from '../contract.js';
 import type { CleanUpResult } from '../contract/updates.js';
@@ -68,7 +69,10 @@ function findDryRunProblem(
   const failed = dryRuns.filter(({ position }) => positions.has(position));
   return failed.length === 0
     ? undefined
-    : `the dry run found a problem in ${formatList(failed.map(({ position, action }) => `${position} (${action.name})`))}; status.preflight has the details`;
+    : `the dry run found a problem in ${formatTruncatedList(
+        failed.map(({ position, action }) => `${position} (${action.name})`),
+        MAX_LISTED,
+      )}; status.preflight has the details`;
 }
 
 function concludeDrill(context: RunContext, dryRunProblem: string | undefined): RunConclusion {
@@ -100,7 +104,10 @@ function describeCleanUp({ input, inUse }: RunContext, undo: OwnUndo): CleanUpRe
     listPlacedInputs(input.stages).map(({ position, action }) => [position, action.name]),
   );
   const formatActions = (positions: readonly string[]): string =>
-    formatList(positions.map((at) => (names.has(at) ? `${at} (${names.get(at)})` : at)));
+    formatTruncatedList(
+      positions.map((at) => (names.has(at) ? `${at} (${names.get(at)})` : at)),
+      MAX_LISTED,
+    );
   const leftovers = missing.filter((position) => !irreversible.includes(position));
   if (failed !== undefined || leftovers.length > 0) {
     const cause = failed === undefined ? '' : `the clean-up stopped: ${failed.message ?? failed.name}; `;
@@ -109,7 +116,9 @@ function describeCleanUp({ input, inUse }: RunContext, undo: OwnUndo): CleanUpRe
     return { reason: 'DrillLeftovers', message };
   }
   const running =
-    unconfirmed.length === 0 ? '' : `; removed workloads may still be running in ${formatList(unconfirmed)}`;
+    unconfirmed.length === 0
+      ? ''
+      : `; removed workloads may still be running in ${formatTruncatedList(unconfirmed, MAX_LISTED)}`;
   return irreversible.length === 0
     ? { reason: 'Undone', message: `everything that the drill did was undone${running}` }
     : {
@@ -117,6 +126,3 @@ function describeCleanUp({ input, inUse }: RunContext, undo: OwnUndo): CleanUpRe
         message: `everything was undone except the HTTP requests without a rollback: ${formatActions(irreversible)}${running}`,
       };
 }
-
-const formatList = (items: readonly string[]): string =>
-  `${items.slice(0, MAX_LISTED).join(', ')}${items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : ''}`;

@@ -1,5 +1,6 @@
 /** Runs a Preview, which checks every action by dry run and changes nothing (O4.9). */
 import { isCancellation } from '@temporalio/workflow';
+import { countOf } from '../../../api/core/text.js';
 import type { PreflightOutcome } from '../contract/preflight.js';
 import { runPreflight } from '../preflight.js';
 import type { RunConclusion, RunContext } from './run-context.js';
@@ -30,10 +31,8 @@ export async function runPreview(context: RunContext): Promise<RunConclusion> {
   const { problems, warnings, untried, outage } = outcome.report;
   if (outage !== undefined && outage.verdict !== 'Recovers')
     return { phase: 'Failed', reason: 'PreviewProblems', message: outage.message };
-  const counts = `${countActions(problems)} would fail, ${warnings} with warnings, ${untried} not tried; nothing was changed`;
+  const counts = `${countOf(problems, 'action')} would fail, ${warnings} with warnings, ${untried} not tried; nothing was changed`;
   return problems === 0
     ? { phase: 'Succeeded', reason: 'Completed', message: counts }
     : { phase: 'Failed', reason: 'PreviewProblems', message: `${counts}; status.preflight has the details` };
 }
-
-const countActions = (count: number): string => `${count} ${count === 1 ? 'action' : 'actions'}`;

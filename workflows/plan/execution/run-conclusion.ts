@@ -1,3 +1,4 @@
+import { countOf } from '../../../api/core/text.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import { isIntentionalSkip } from '../action/outcome.js';
 import type { RunConclusion } from './run-context.js';
@@ -44,7 +45,7 @@ export function concludeRun(
   return {
     phase: 'Succeeded',
     reason: 'Completed',
-    message: `${stages.length} ${stages.length === 1 ? 'stage' : 'stages'} completed`,
+    message: `${countOf(stages.length, 'stage')} completed`,
   };
 }
 

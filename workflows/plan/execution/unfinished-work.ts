@@ -1,9 +1,9 @@
 import { ActivityFailure, CancellationScope, sleep } from '@temporalio/workflow';
 import { bridgeActivities } from '../../core/bridge-activities.js';
-import { expandOutcome } from '../action/action.js';
 import type { RunBounds, RunIdentity } from '../contract.js';
 import type { BridgeActivities } from '../contract/bridge.js';
 import type { ActionOutcome, ActionTask } from '../contract/tasks.js';
+import { expandOutcome } from '../contract/tasks.js';
 import type { SettledAction } from '../contract/updates.js';
 import { HEARTBEAT_TIMEOUT_MS, settleTask } from '../options.js';
 

@@ -1,4 +1,5 @@
 /** Reads a feed's Manifest, and the overrides that apply to it, from the parent cluster. */
+import { textOf } from '../../../../api/core/json.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isKindNotFound } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
@@ -81,5 +82,3 @@ async function findManifest(
   );
   return items[0];
 }
-
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');

@@ -4,7 +4,7 @@
  * Description's content must all reflect the spec, and Success must still hold after the last change.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isObject } from '../../../../api/core/json.js';
+import { isObject, textOf } from '../../../../api/core/json.js';
 import { watchObjectsUntil } from '../../objects/observe.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { APPS, bindingOf, CLUSTERS, isReachable, ORIGIN_UID, SUBSCRIPTION_UID } from './clusternet.js';
@@ -245,8 +245,6 @@ const isKubeObject = (value: unknown): value is KubeObject =>
 
 const isChangedSince = (subscription: KubeObject, before: SubscriptionBeforeWrite): boolean =>
   before.generation !== subscription.metadata.generation;
-
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 
 const namespaceOf = (binding: string): string => binding.split('/', 1)[0] ?? '';
 

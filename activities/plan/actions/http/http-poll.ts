@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { isMissingFieldError, quoteCondition } from '../../../../api/core/expressions/cel.js';
 import { formatDuration, parseDuration } from '../../../../api/core/duration.js';
+import { countOf } from '../../../../api/core/text.js';
 import { DEFAULT_POLL_INTERVAL_MS } from '../../../../api/plan/actions/http.js';
 import type { ActionOutputs, HTTPAction } from '../../../../api/plan/types.js';
 import { sleepUnlessAborted } from '../../../../runtime/poll.js';
@@ -150,7 +151,7 @@ function createRequestCounter(attempt: Attempt): { add: () => void; text: () => 
       savedAt = Date.now();
       attempt.remember({ requests: count });
     },
-    text: () => `${(attempt.elapsedMs ?? 0) > 0 ? 'at least ' : ''}${count} request${count === 1 ? '' : 's'}`,
+    text: () => `${(attempt.elapsedMs ?? 0) > 0 ? 'at least ' : ''}${countOf(count, 'request')}`,
   };
 }
 

@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
+import { formatTruncatedList } from '../../../../api/core/text.js';
 import type { KubeObject, ManagedFields } from '../../../../kube/object.js';
-import { formatTruncatedList } from './ownership.js';
 import { fieldPath, joinMasks } from './restore.js';
 import type { FieldMask } from './restore.js';
 

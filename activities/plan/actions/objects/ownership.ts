@@ -1,5 +1,6 @@
 /** Parses field ownership conflicts reported by server-side apply. */
 import { FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
+import { formatTruncatedList } from '../../../../api/core/text.js';
 import { KubeError } from '../../../../kube/error.js';
 import { MARK_ANNOTATIONS } from '../../objects/marks.js';
 
@@ -49,10 +50,4 @@ export function describeConflicts(conflicts: readonly OwnershipConflict[]): stri
   return [...byManager]
     .map(([manager, fields]) => `"${manager}" owns ${formatTruncatedList(fields, NAMED_FIELDS)}`)
     .join('; ');
-}
-
-/** Lists the first names and counts the rest. */
-export function formatTruncatedList(names: readonly string[], limit: number): string {
-  const more = names.length > limit ? ` and ${names.length - limit} more` : '';
-  return `${names.slice(0, limit).join(', ')}${more}`;
 }

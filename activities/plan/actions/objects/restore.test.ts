@@ -1,13 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  applyMergePatch,
-  fieldPath,
-  joinMasks,
-  fieldMaskOf,
-  createMergePatch,
-  planRestore,
-} from './restore.js';
+import { mergePatch } from '../../../../api/core/documents/json-patch.js';
+import { fieldPath, joinMasks, fieldMaskOf, createMergePatch, planRestore } from './restore.js';
 
 const key = fc.constantFrom('a', 'b', 'c', 'd');
 const scalar = fc.oneof(fc.integer({ min: 0, max: 3 }), fc.constantFrom('x', 'y'), fc.boolean());
@@ -125,7 +119,7 @@ describe('createMergePatch', () => {
   it('turns one object into the other', () => {
     fc.assert(
       fc.property(object, object, (from, to) => {
-        expect(applyMergePatch(from, createMergePatch(from, to))).toEqual(to);
+        expect(mergePatch(from, createMergePatch(from, to))).toEqual(to);
       }),
     );
   });

@@ -84,17 +84,6 @@ export function joinMasks(a: FieldMask, b: FieldMask): FieldMask {
   return joined;
 }
 
-/** Applies a JSON merge patch (RFC 7396). */
-export function applyMergePatch(target: Value, patch: Value): Value {
-  if (!isObject(patch)) return patch;
-  const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
-  for (const [key, value] of Object.entries(patch)) {
-    if (value === null) delete result[key];
-    else result[key] = applyMergePatch(result[key], value);
-  }
-  return result;
-}
-
 /** The JSON merge patch that turns one value into another. */
 export function createMergePatch(from: Value, to: Value): unknown {
   if (!isObject(from) || !isObject(to)) return to;

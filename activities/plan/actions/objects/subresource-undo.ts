@@ -1,12 +1,13 @@
 /** The automatic undo of a write to a subresource (S8.16). */
 import { isDeepStrictEqual } from 'node:util';
+import { mergePatch } from '../../../../api/core/documents/json-patch.js';
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { isConflict } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { getObjectIfServed } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
-import { applyMergePatch, createMergePatch, fieldMaskOf, planRestore } from './restore.js';
+import { createMergePatch, fieldMaskOf, planRestore } from './restore.js';
 import { partOf, readSubresourcePart } from './subresource.js';
 import {
   changedSinceEffect,
@@ -33,7 +34,7 @@ export async function isRecreatedWithPart(
   if (part === undefined || hasOldOwner !== true) return false;
   const { subresource, value } = part;
   const found = await readSubresourcePart(kube, key, { subresource, signal }, current);
-  return isDeepStrictEqual(found, applyMergePatch(value, partOf(intent, subresource)));
+  return isDeepStrictEqual(found, mergePatch(value, partOf(intent, subresource)));
 }
 
 /** @param after undefined if the action ended without a result, in which case its write may not have happened */
@@ -55,7 +56,7 @@ export async function restoreSubresource(
     if (left !== undefined) return left;
     const plan = planRestore({
       prior: value,
-      after: after?.part ?? applyMergePatch(value, intent),
+      after: after?.part ?? mergePatch(value, intent),
       current,
       mask: fieldMaskOf(intent),
       overwrite: mayOverwrite(prior, object, context),

@@ -3,11 +3,12 @@
  * that an apply replaces as a whole (S3.64, S3.65). Actions and preflight report the same findings.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { mergePatch } from '../../../../api/core/documents/json-patch.js';
 import { childPath } from '../../../../api/core/schemas/fields.js';
 import { isObject } from '../../../../api/core/json.js';
 import { isNamedList } from '../../../../api/core/documents/named-lists.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
-import { cutText } from '../../../../api/core/text.js';
+import { cutText, formatTruncatedList } from '../../../../api/core/text.js';
 import { SECRET_NAME } from '../../../../api/plan/template/secret-names.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { withoutMarks } from '../../objects/marks.js';
@@ -15,8 +16,6 @@ import type { ObjectTask } from '../../objects/object-task.js';
 import { withoutServerFields } from '../../objects/objects.js';
 import { findAtomicValues } from './managed-fields.js';
 import { patchBody } from './object-body.js';
-import { formatTruncatedList } from './ownership.js';
-import { applyMergePatch } from './restore.js';
 
 /** One write and its result, real or from a dry run. */
 export interface ReviewedWrite {
@@ -83,7 +82,7 @@ function isStatusIgnored({ task: { object }, manager, stored }: ReviewedWrite): 
   const isWritten = (stored.metadata.managedFields ?? []).some(
     (entry) => entry.manager === manager && entry.fieldsV1?.['f:status'] !== undefined,
   );
-  return !isWritten && !isDeepStrictEqual(applyMergePatch(status, object.status), status);
+  return !isWritten && !isDeepStrictEqual(mergePatch(status, object.status), status);
 }
 
 /** Lists the fields that a body sets to null and that still have their previous value. */

@@ -1,10 +1,11 @@
 /** Pure functions that reconstruct an action's intended write for its undo. */
+import { mergePatch } from '../../../../api/core/documents/json-patch.js';
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { recordedFields } from './managed-fields.js';
 import { patchBody } from './object-body.js';
 import type { PriorDocument } from '../../objects/prior.js';
-import { applyMergePatch, joinMasks, fieldMaskOf } from './restore.js';
+import { joinMasks, fieldMaskOf } from './restore.js';
 import type { FieldMask } from './restore.js';
 
 /** The record of an object that existed before the action. */
@@ -37,7 +38,7 @@ export function intendedResult(prior: RecordedObject, current: KubeObject): Kube
       return (
         prior.patchType === 'strategic'
           ? overlayBody(prior.object, intendedBody(prior), current)
-          : applyMergePatch(prior.object, intendedBody(prior))
+          : mergePatch(prior.object, intendedBody(prior))
       ) as KubeObject;
     default: {
       const applied = overlayBody(prior.object, intendedBody(prior), current);

@@ -3,11 +3,11 @@ import { isMissingFieldError } from '../../../../api/core/expressions/cel.js';
 import { readJsonPath } from '../../../../api/core/expressions/json-path.js';
 import { isObject } from '../../../../api/core/json.js';
 import { readsObjectList } from '../../../../api/core/object-condition.js';
+import { formatTruncatedList } from '../../../../api/core/text.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../../api/plan/template/render.js';
 import type { WaitAction } from '../../../../api/plan/types.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { formatTruncatedList } from '../objects/ownership.js';
 import { evaluateReadiness } from './readiness.js';
 import {
   createConditionEvaluator,

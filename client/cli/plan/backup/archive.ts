@@ -124,7 +124,7 @@ async function scanArchive(
     }
   } catch (error) {
     if (error instanceof InvalidArchiveError) throw error;
-    throw new InvalidArchiveError(`it is truncated or is not a tar file (${messageOf(error)})`, {
+    throw new InvalidArchiveError(`it is truncated or is not a tar file (${errorMessage(error)})`, {
       cause: error,
     });
   }
@@ -135,7 +135,7 @@ async function scanArchive(
   try {
     manifest = parseBackupManifest(text.toString('utf8'));
   } catch (error) {
-    throw new InvalidArchiveError(messageOf(error), { cause: error });
+    throw new InvalidArchiveError(errorMessage(error), { cause: error });
   }
   return { entries, manifest, bytes, sha256: archiveHash.digest('hex') };
 }
@@ -173,5 +173,3 @@ async function readObjects<T>(file: FileHandle, entry: BackupEntryRecord, at: nu
     .filter((line) => line !== '')
     .map((line) => JSON.parse(line) as T);
 }
-
-const messageOf = (error: unknown): string => errorMessage(error);

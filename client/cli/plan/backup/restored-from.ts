@@ -1,5 +1,6 @@
 /** Finds the prior state that the revert of a restored execution would be missing. */
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
+import { formatTruncatedList } from '../../../../api/core/text.js';
 import type { ActionStatus, DRPlanExecution } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
@@ -29,11 +30,10 @@ export async function inspectRestoredExecution(
   const existing = await listExecutionSecrets(kube, metadata.namespace, stamp);
   const missing = existing === undefined ? [] : [...referenced].filter((name) => !existing.has(name));
   if (missing.length === 0) return { cluster };
-  const named = missing.slice(0, MAX_NAMED).join(', ');
-  const more = missing.length > MAX_NAMED ? ` and ${missing.length - MAX_NAMED} more` : '';
+  const named = formatTruncatedList(missing, MAX_NAMED);
   return {
     cluster,
-    missing: `the changes of ${missing.length} of its actions cannot be reverted (PriorStateMissing): the backup was restored without Secrets ${named}${more}; first restore an archive that includes them, with --merge`,
+    missing: `the changes of ${missing.length} of its actions cannot be reverted (PriorStateMissing): the backup was restored without Secrets ${named}; first restore an archive that includes them, with --merge`,
   };
 }
 

@@ -1,10 +1,11 @@
 import { isObject } from '../../../../api/core/json.js';
 import { errorsOf } from '../../../../api/core/problem.js';
-import { feedKey, needsOverrideTarget } from '../../../../api/plan/actions/override-effect.js';
+import { needsOverrideTarget } from '../../../../api/plan/actions/override-effect.js';
 import type { OverrideSources } from '../../../../api/plan/actions/override-effect.js';
 import type { DRPlan } from '../../../../api/plan/types.js';
 import { validatePlan, listPlanOverrides } from '../../../../api/plan/validate/index.js';
 import type { WorkflowLookup, WrittenOverride } from '../../../../api/plan/validate/index.js';
+import { overrideSourceKey } from '../../../../api/plan/validate/override-paths.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 import { readOverrideSources } from '../../../../activities/plan/actions/clusternet/override-sources.js';
@@ -26,7 +27,7 @@ export async function findOverrideSources(
     for (const override of listPlanOverrides(plan, workflow)) {
       const { feed } = override.spec;
       const matters = isObject(feed) && feed.kind !== 'HelmChart' && needsOverrideTarget(override.spec);
-      if (matters) wanted.set(sourceKey(override), override);
+      if (matters) wanted.set(overrideSourceKey(override), override);
     }
   }
   const found = new Map<string, OverrideSources>();
@@ -40,8 +41,5 @@ export async function findOverrideSources(
     });
     if (read !== undefined) found.set(key, read);
   }
-  return (override) => found.get(sourceKey(override));
+  return (override) => found.get(overrideSourceKey(override));
 }
-
-const sourceKey = ({ kind, namespace, spec }: WrittenOverride): string =>
-  JSON.stringify([kind, namespace, isObject(spec.feed) ? feedKey(spec.feed) : '']);

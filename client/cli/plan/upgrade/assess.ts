@@ -1,5 +1,6 @@
 /** Pure logic that decides whether an upgrade or downgrade is safe now, given the components, CRDs and runs. */
 import type { CrdDifference } from '../../../../api/core/schemas/crd-diff.js';
+import { formatTruncatedList } from '../../../../api/core/text.js';
 import { compareVersions, parseVersion } from '../../../../local/binaries/program-version.js';
 import type { Version } from '../../../../local/binaries/program-version.js';
 import type { LiveRun } from './live-runs.js';
@@ -157,8 +158,7 @@ function findFeaturesInUse({
   return features
     .filter(({ uses, since }) => uses.length > 0 && compareReleases(target.version, since) < 0)
     .map(({ id, since, uses, harm, advice }) => {
-      const more = uses.length > MAX_NAMED ? ` and ${uses.length - MAX_NAMED} more` : '';
-      const what = `cannot downgrade past change "${id}" of ${since} while ${uses.slice(0, MAX_NAMED).join(', ')}${more}: ${harm}`;
+      const what = `cannot downgrade past change "${id}" of ${since} while ${formatTruncatedList(uses, MAX_NAMED)}: ${harm}`;
       return { reason: id, what, advice, runs: [] };
     });
 }

@@ -1,3 +1,4 @@
+import { formatTruncatedList } from '../../../../api/core/text.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
@@ -50,8 +51,7 @@ function crdLines({ definitions, target }: UpgradeState): string[] {
 
 function pathsOf(label: string, paths: readonly string[]): string {
   if (paths.length === 0) return '';
-  const more = paths.length > MAX_PATHS ? ` and ${paths.length - MAX_PATHS} more` : '';
-  return `${label} ${paths.slice(0, MAX_PATHS).join(', ')}${more}`;
+  return `${label} ${formatTruncatedList(paths, MAX_PATHS)}`;
 }
 
 /** Groups active runs by worker build and phase. */

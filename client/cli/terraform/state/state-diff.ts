@@ -1,5 +1,5 @@
 /** Compares two states without exposing their values, which may be secrets. */
-import { isObject, parseJson } from '../../../../api/core/json.js';
+import { isObject, parseJson, textOf } from '../../../../api/core/json.js';
 
 /** A change to one resource or output. */
 export interface StateChange {
@@ -58,8 +58,6 @@ function addressOf(resource: Record<string, unknown>, instance: Record<string, u
     `${textOf(name)}${key}${deposed === undefined ? '' : ` (deposed ${textOf(deposed)})`}`,
   ].join('.');
 }
-
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 
 const listOf = (value: unknown): Record<string, unknown>[] =>
   (Array.isArray(value) ? (value as unknown[]) : []).filter(isObject);

@@ -1,3 +1,4 @@
+import { countOf } from '../../../../api/core/text.js';
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
@@ -182,7 +183,7 @@ function buildWarnings(run: TerraformRun, answer: 'approve' | 'reject'): string[
   const { status } = run;
   const destroys = status?.changesDestroy ?? 0;
   return [
-    ...(destroys > 0 ? [`${destroys} ${destroys === 1 ? 'resource' : 'resources'} will be destroyed`] : []),
+    ...(destroys > 0 ? [`${countOf(destroys, 'resource')} will be destroyed`] : []),
     ...listAdvisoryWarnings(run),
     ...(status?.acknowledge ?? []).map(({ word, why }) =>
       oneLine(`pass --ack ${word} to acknowledge: ${why}`),
