@@ -25,7 +25,10 @@ const ENTRIES: Record<string, [after: string, line: string][]> = {
     ['  ...DR_KINDS,', '  ...TOY_KINDS,'],
   ],
   'workflows/index.ts': [
-    ["export { drStageRollback } from './plan/stage-rollback.js';", "export * from './toy/index.js';"],
+    [
+      "export { drStageRollback } from './plan/rollback/stage-rollback.js';",
+      "export * from './toy/index.js';",
+    ],
   ],
   'activities/index.ts': [
     [

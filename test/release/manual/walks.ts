@@ -85,7 +85,7 @@ export const WALKS: readonly Walkthrough[] = [
     UP,
     { begins: 'kubectl apply', shows: [/move-six +Completed/, /cluster1 +hub-b/, /edge1 +hub-a/] },
     { begins: 'kubectl --kubeconfig', shows: [/Migrated: +edge1, edge2/] },
-    { begins: 'drover hubs set', shows: [/Migrated: +cluster5/, /RolledBack: +cluster6/] },
+    { begins: 'drover hubs set', shows: [/cluster5 +Migrated/, /cluster6 +RolledBack/] },
     { begins: 'kubectl -n' },
   ),
   {

@@ -67,7 +67,7 @@ describe.each(places)('the site %s', (_, urlOf) => {
     };
     expect(await search('idempotency keys')).toContain('docs/plans/guarantees.html#idempotency-keys');
     expect(await search('WorkersBusy')).toContainEqual(
-      expect.stringContaining('docs/operate/troubleshooting.html#'),
+      expect.stringContaining('docs/reference/reasons.html#a-run-is-not-progressing'),
     );
     expect((await search('撤销'))[0]).toMatch(/^docs\/zh\//);
     expect(await search('quuxly zzyzx')).toEqual([]);
