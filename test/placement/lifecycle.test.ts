@@ -252,7 +252,7 @@ it(
     await expect
       .poll(async () => (await cli('describe', 'app')).out, { timeout: 60_000 })
       .toMatch(
-        /drpolicies.ramendr.openshift.io\/regional[^]*[●*] demote east +F8[^]*east +Unknown[^]*placement abandon app east/,
+        /drpolicies.ramendr.openshift.io\/regional[^]*[●*] demote east +F8 +\d[^]*east +Unknown[^]*placement abandon app east/,
       );
 
     expect(await doomed.waitForCondition('Stuck', 'ClusterUnreachable')).toContain('placement abandon app');

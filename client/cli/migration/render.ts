@@ -62,7 +62,7 @@ export const renderClusterResults = (results: ClusterResults): string[] =>
   );
 
 export function describeClusterLocations({ tables = [] }: ViewModel): string[] {
-  const rows = tables.find(({ id }) => id === 'clusters')?.rows ?? [];
+  const { rows = [], note = [] } = tables.find(({ id }) => id === 'clusters') ?? {};
   const labels: Record<ClusterOutcome, string> = {
     Pending: 'In progress',
     Migrated: 'Moved to the target',
@@ -75,5 +75,5 @@ export function describeClusterLocations({ tables = [] }: ViewModel): string[] {
   return CLUSTER_OUTCOMES.flatMap((result) => {
     const names = rows.flatMap(({ cells: [name = '', outcome] }) => (outcome === result ? name : []));
     return names.length === 0 ? [] : [`${labels[result]}: ${formatFirstFive(names)}`];
-  });
+  }).concat(note);
 }

@@ -31,8 +31,8 @@ const toLoaded = ({ cluster, object }: Subject<DRPlacementControl>): LoadedDrpc 
 
 const DRPC_SUPPORT = defineKindSupport<DRPlacementControl>({
   table: TABLE,
-  loadDetails: async (subject) =>
-    (await import('./work/describe.js')).loadPlacementDetails(subject.context, toLoaded(subject)),
+  loadDetails: async (subject, view) =>
+    (await import('./work/describe.js')).loadPlacementDetails(subject.context, toLoaded(subject), view),
   suggest: async ({ context, object }) => ({
     commands: [],
     notes: (await import('./next-steps.js')).suggestNextSteps(context, object),

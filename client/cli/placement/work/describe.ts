@@ -1,6 +1,6 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { parseEpochAnnotation } from '../../../../api/core/epoch-annotation.js';
-import { toFacts } from '../../../../api/core/view/model.js';
+import { toFacts, type ViewModel } from '../../../../api/core/view/model.js';
 import { toPlainTables } from '../../../../api/core/view/parts.js';
 import { RAMEN_API } from '../../../../api/placement/names.js';
 import { isMetro } from '../../../../api/placement/policy.js';
@@ -25,11 +25,17 @@ const QUERY_MS = 10_000;
 export async function loadPlacementDetails(
   context: CommandContext,
   loaded: LoadedDrpc,
+  view: ViewModel,
 ): Promise<KindDetails> {
   const { control } = loaded;
-  const { answers = {}, past = [] } = (await findProgress(context, loaded)) ?? {};
+  const { answers = {}, past = [], plan } = (await findProgress(context, loaded)) ?? {};
   const ago = (time: string | undefined): string => `${age(time, context.now())} ago`;
   return {
+    // The object lacks the times of the latest steps (P4.5).
+    steps: view.steps.map((step) => {
+      const live = plan?.steps.findLast((one) => one.step === step.id);
+      return live === undefined ? step : { ...step, start: live.startedAt, end: live.provenAt };
+    }),
     facts: [
       ...listSituationFacts(control, await hasMetroPolicy(loaded)),
       ...toFacts({

@@ -137,7 +137,7 @@ function findFeaturesInUse({
     },
     {
       ...WAITS_CHANGE,
-      uses: placementWorkflows,
+      uses: placementWorkflows.map((owner) => `${owner} has a workflow`),
       harm: 'an older worker cannot replay their workflows, so nothing could fail over or be fenced',
       advice:
         'let moves and fences finish, and terminate the drPlacement and drCluster workflows right after the downgrade',
