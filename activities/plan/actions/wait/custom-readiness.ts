@@ -35,12 +35,13 @@ export function veleroOperation({ status }: Reconciled): WaitResult {
 
 export const GOOD_CONDITIONS = ['Available', 'Healthy', 'Succeeded', 'Complete', 'Completed', 'Programmed'];
 const BAD_CONDITIONS = ['NotReady', 'Unavailable', 'Unhealthy', 'Degraded', 'Failed', 'Error'];
-const STATE_FIELDS = ['phase', 'state', 'status', 'health', 'ready', 'readyToUse'];
+const STATE_FIELDS = ['phase', 'state', 'status', 'health', 'ready', 'readyToUse', 'ceph'];
 const GOOD_STATE =
   /^(true|ready|running|healthy|available|active|bound|succeeded|successful|completed?|green)$/i;
-const BAD_STATE = /^(false|not ?ready|unavailable|unhealthy|degraded|error|lost|red)$|failed|failure/i;
+const BAD_STATE =
+  /^(false|not ?ready|unavailable|unhealthy|degraded|error|health_err|lost|red)$|failed|failure/i;
 const UNFINISHED_STATE =
-  /^(new|pending|unknown|(in ?)?progress(ing)?|creating|provisioning|initializing|starting|restoring|updating|terminating|deleting)$/i;
+  /^(new|pending|paused|suspended|unknown|(in ?)?progress(ing)?|creating|provisioning|initializing|starting|restoring|updating|terminating|deleting)$/i;
 
 /** For a kind without a rule. `Ready=True` outranks other conditions, but not a state that reports a failure. */
 export function byCommonFields({ condition, status }: Reconciled): WaitResult {
@@ -54,7 +55,7 @@ export function byCommonFields({ condition, status }: Reconciled): WaitResult {
     types.map((type) => condition(type, value)).find(Boolean);
   const against =
     findAny(BAD_CONDITIONS, 'True') ??
-    findAny(GOOD_CONDITIONS, 'False') ??
+    findAny([...GOOD_CONDITIONS, 'Synced'], 'False') ??
     findAny(GOOD_CONDITIONS, 'Unknown');
   const why = against === undefined ? findState(status, UNFINISHED_STATE) : describeCondition(against);
   if (condition('Ready', 'True') !== undefined)
@@ -79,7 +80,9 @@ function findState(status: Reconciled['status'], pattern: RegExp): string | unde
   for (const field of STATE_FIELDS) {
     const value = status[field];
     const text =
-      typeof value === 'boolean' ? String(value) : (textAt(status, field) ?? textAt(value, 'status'));
+      typeof value === 'boolean'
+        ? String(value)
+        : (textAt(status, field) ?? textAt(value, 'status') ?? textAt(value, 'health'));
     if (text !== undefined && pattern.test(text)) return `status.${field} is ${text}`;
   }
   return undefined;

@@ -50,6 +50,9 @@ const CASES: Record<string, [expected: string, status: object, spec?: object][]>
   'example.com/v1 Database': [
     ['waiting: status.phase is Failed', { phase: 'Failed', ...having(is('Ready', 'True')) }],
     ['waiting: Available is False', having(is('Available', 'False'))],
+    ['waiting: Synced is False', having(is('Synced', 'False'))],
+    ['waiting: status.phase is Paused', { phase: 'Paused', ...having(is('Available', 'True')) }],
+    ['waiting: status.ceph is HEALTH_ERR', { phase: 'Ready', ceph: { health: 'HEALTH_ERR' } }],
     [STALE, { observedGeneration: '1' }],
     [STALE, having(is('Programmed', 'True', { observedGeneration: 1 }))],
   ],
