@@ -37,17 +37,15 @@ export interface PlanChecks {
 const MAX_WORKFLOW_FETCHES = 50;
 
 type Deps = Pick<DrDeps, 'caches' | 'kube' | 'policies' | 'settings'>;
+type Read = `${'workflow' | 'plan'}/${string}/${string}`;
 
 /** Creates a validator that reads workflows, plans and policies from the caches. */
 export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanChecks {
   const { caches } = deps;
   // A plan's status changes twice in every run. A result stays valid until a spec that it depends on changes.
-  const checked = new Map<string, { generation: number | undefined; version: string; problems: Problem[] }>();
-  // Incremented on every change of a workflow or a policy.
-  let othersVersion = 0;
+  const checked = new Map<string, { reads: Read[]; version: string; problems: Problem[] }>();
   // UIDs of plans that have nested plans. Only these depend on changes to other plans.
   const nesting = new Set<string>();
-  let plansVersion = 0;
 
   const usableWorkflow: WorkflowSpecLookup = (namespace, name) => {
     const found = caches.workflows.get(namespace, name);
@@ -55,26 +53,24 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
   };
   const nestingPlans = (): DRPlan[] =>
     caches.plans.list().filter(({ metadata }) => nesting.has(metadata.uid ?? ''));
-  const problems = (plan: DRPlan): Problem[] => findPlanProblems(deps, workflows, plan);
 
   return {
-    problems,
+    problems: (plan) => findPlanProblems(deps, workflows, plan, []),
     check(plan) {
-      const { uid = '', generation } = plan.metadata;
-      const version = (): string => `${othersVersion}/${nesting.has(uid) ? plansVersion : ''}`;
+      const { uid = '' } = plan.metadata;
       const known = checked.get(uid);
-      if (known?.generation === generation && known?.version === version()) return known.problems;
-      const found = problems(plan);
+      if (known !== undefined && known.version === versionOf(caches, plan, known.reads))
+        return known.problems;
+      const seen = listWorkflowRefs(plan).map(({ namespace, name }): Read => `workflow/${namespace}/${name}`);
+      const problems = findPlanProblems(deps, workflows, plan, seen);
       if (findNestedPlans(plan, usableWorkflow).length > 0) nesting.add(uid);
       else nesting.delete(uid);
-      checked.set(uid, { generation, version: version(), problems: found });
-      return found;
+      const reads = [...new Set(seen)];
+      checked.set(uid, { reads, version: versionOf(caches, plan, reads), problems });
+      return problems;
     },
-    async learnMissing(plan) {
-      if (await fetchMissingWorkflows(deps, plan)) othersVersion += 1;
-    },
+    learnMissing: (plan) => fetchMissingWorkflows(deps, plan),
     workflowChanged({ namespace, name }) {
-      othersVersion += 1;
       const users = caches.plans
         .list()
         .filter((plan) =>
@@ -85,11 +81,10 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
     },
     planChanged(change) {
       if (isSameDefinition(change)) return [];
-      plansVersion += 1;
       return nestingPlans().filter(({ metadata }) => metadata.uid !== change.object.metadata.uid);
     },
     policyChanged() {
-      othersVersion += 1;
+      checked.clear();
       return caches.plans.list();
     },
     nestedIn: ({ namespace, name }) =>
@@ -105,16 +100,38 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
   };
 }
 
+/** Changes whenever the plan, or an object that its validation read, changes in a way that matters. */
+function versionOf(caches: Deps['caches'], plan: DRPlan, reads: readonly Read[]): string {
+  const versions = reads.map((read) => {
+    const [kind, namespace, name = ''] = read.split('/');
+    if (kind === 'workflow') return caches.workflows.get(namespace, name)?.metadata.resourceVersion;
+    const nested = caches.plans.get(namespace, name);
+    return [
+      nested?.metadata.uid,
+      nested?.metadata.generation,
+      isInvalid(nested) && nested?.metadata.resourceVersion,
+    ];
+  });
+  return [plan.metadata.generation, ...versions].join();
+}
+
+/** @param reads receives the objects that the result depends on */
 function findPlanProblems(
   { caches, policies, settings }: Deps,
   workflows: WorkflowKind,
   plan: DRPlan,
+  reads: Read[],
 ): Problem[] {
-  const workflow = (namespace: string, name: string): DRWorkflow | undefined =>
-    caches.workflows.get(namespace, name);
+  const workflow = (namespace: string, name: string): DRWorkflow | undefined => {
+    reads.push(`workflow/${namespace}/${name}`);
+    return caches.workflows.get(namespace, name);
+  };
   const problems = validatePlan(plan, workflow, {
     workflowProblems: (used) => workflows.problems(used),
-    plan: (namespace, name) => caches.plans.get(namespace, name),
+    plan(namespace, name) {
+      reads.push(`plan/${namespace}/${name}`);
+      return caches.plans.get(namespace, name);
+    },
   });
   if (errorsOf(problems).length > 0) return problems;
   const account = checkAccount(plan, settings);
@@ -141,10 +158,8 @@ function checkAccount(plan: DRPlan, settings: DrSettings): Problem[] {
 /**
  * Fetches workflows that are missing from the cache. The workflow watch can lag behind the plan watch, and a user who
  * has just applied both must not get a report that a workflow is missing.
- *
- * @returns whether any of the missing workflows exists
  */
-async function fetchMissingWorkflows({ caches, kube }: Deps, plan: DRPlan): Promise<boolean> {
+async function fetchMissingWorkflows({ caches, kube }: Deps, plan: DRPlan): Promise<void> {
   const missing = listWorkflowRefs(plan).filter(
     ({ namespace, name }) => caches.workflows.get(namespace, name) === undefined,
   );
@@ -153,9 +168,7 @@ async function fetchMissingWorkflows({ caches, kube }: Deps, plan: DRPlan): Prom
   const responses = await Promise.all(
     toFetch.map((ref) => kube.get<DRWorkflow>({ apiVersion: API_VERSION, kind: 'DRWorkflow', ...ref })),
   );
-  const found = responses.filter((workflow) => workflow !== undefined);
-  for (const workflow of found) caches.workflows.learn(workflow);
-  return found.length > 0;
+  for (const workflow of responses) if (workflow !== undefined) caches.workflows.learn(workflow);
 }
 
 /** Whether a change leaves intact what other plans depend on: the spec and its validity. */
