@@ -46,6 +46,13 @@ async function forceDeleteLeftovers(): Promise<string[]> {
   const left = lists
     .flat()
     .filter(({ metadata: { namespace } }) => namespace !== undefined && !active.has(namespace));
+  // Objects can outlive their namespace if the API server restarts while it terminates, and admission then refuses to patch them.
+  const gone = new Set(left.map(({ metadata }) => metadata.namespace ?? ''));
+  for (const { metadata } of namespaces) gone.delete(metadata.name);
+  for (const name of gone) {
+    await stack.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
+    await stack.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name });
+  }
   for (const { apiVersion, kind, metadata } of left) {
     const key = { apiVersion, kind, namespace: metadata.namespace ?? '', name: metadata.name };
     if (metadata.deletionTimestamp === undefined) {

@@ -46,7 +46,7 @@ describe('a timed Wait', () => {
     const result = await run.result();
     expect(Date.now() - began).toBeGreaterThanOrEqual(1500);
     expect(phasesOf(result.stages)).toEqual([
-      'one=Succeeded(Succeeded:a=Succeeded,pause=Succeeded,b=Succeeded)',
+      'one=Succeeded(Succeeded:a=Succeeded,pause=Succeeded/Elapsed,b=Succeeded)',
     ]);
     expect(result.stages[0]?.workflowExecutions?.[0]?.actionStatuses?.[1]?.message).toBe('waited 1.5s');
     expect(run.recording.events).toEqual(['start a', 'Succeeded a', 'start b', 'Succeeded b']);
@@ -70,7 +70,9 @@ describe('a timed Wait', () => {
     await waitForStatusText(run, 'waiting until');
     await run.handle.signal('cancel');
     const result = await run.result();
-    expect(phasesOf(result.stages)).toEqual(['one=Failed(Failed:pause=Succeeded,b=Skipped/Cancelled)']);
+    expect(phasesOf(result.stages)).toEqual([
+      'one=Failed(Failed:pause=Succeeded/Elapsed,b=Skipped/Cancelled)',
+    ]);
   });
 
   it('first calls the decide activity if it depends on outputs or a condition', async () => {
@@ -83,7 +85,7 @@ describe('a timed Wait', () => {
       },
     );
     expect(phasesOf((await run.result()).stages)).toEqual([
-      'one=Failed(Failed:known=Succeeded,not=Skipped/WhenFalse,bad=Failed/UndefinedOutput,b=Skipped/FailFast)',
+      'one=Failed(Failed:known=Succeeded/Elapsed,not=Skipped/WhenFalse,bad=Failed/UndefinedOutput,b=Skipped/FailFast)',
     ]);
   });
 
