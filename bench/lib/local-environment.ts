@@ -113,10 +113,8 @@ function buildCommand(
 ): ChildCommand {
   const main = join(packageRoot(), 'dist', 'programs', `${component}.js`);
   if (!existsSync(main)) throw new Error(`${main} does not exist; run "npm run build"`);
-  const profiling =
-    profile === undefined
-      ? []
-      : ['--cpu-prof', '--cpu-prof-dir', profile, '--cpu-prof-name', `${component}-${Date.now()}.cpuprofile`];
+  // With a fixed file name, the main thread's profile would overwrite that of the workflow thread.
+  const profiling = profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', join(profile, component)];
   const started = buildNodeCommand(component, main, profiling);
   // With 100,000 executions, the bridge takes minutes to start.
   return { ...started, env: { ...started.env, ...env }, readyTimeoutMs: 600_000 };
