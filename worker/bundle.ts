@@ -20,6 +20,13 @@ export async function buildBundle(options: Parameters<typeof bundlePath>[0]): Pr
       join(packageRoot(), 'dist', 'workflows', 'core', file),
     ),
     ...(options.encrypted && { failureConverterPath: FAILURE_CONVERTER_PATH }),
+    // Every workflow evaluates its modules anew. Joining them makes that cheaper, and still shares no state between runs.
+    webpackConfigHook: (config) => ({
+      ...config,
+      optimization: { ...config.optimization, concatenateModules: true },
+    }),
+    // This module has no state, and computes large tables when it loads.
+    preloadModules: [join(packageRoot(), 'dist', 'api', 'core', 'sha256.js')],
     // Log errors only. They are also thrown as exceptions.
     logger: new DefaultLogger('ERROR'),
   });
@@ -30,7 +37,7 @@ export async function buildBundle(options: Parameters<typeof bundlePath>[0]): Pr
 
 /**
  * Reads a bundle and limits the stack traces in its sandbox. The SDK captures a stack trace for every promise, which
- * takes a quarter of a worker's time (docs/operate/performance.md). If a trace is needed, replay the run's history.
+ * takes a quarter of a worker's time. If a trace is needed, replay the run's history.
  *
  * @param options.stackFrames maximum number of frames, also for workflow failures and the `__stack_trace` query
  * @returns the original bundle and the one to run

@@ -56,8 +56,8 @@ async function upgrade(buildId: string, edit: (code: string) => string): Promise
 const guarded = (code: string): string =>
   replaceOnce(
     code,
-    /(async function drStage\(input\) \{)([^]*?)(_temporalio_workflow__WEBPACK_IMPORTED_MODULE_\d+__)/,
-    "$1 if ((0,$3.patched)('upgraded')) await (0,$3.sleep)(20);$2$3",
+    /async function drStage\(input\) \{/,
+    "$& const sdk = __webpack_require__('./node_modules/@temporalio/workflow/lib/index.js'); if (sdk.patched('upgraded')) await sdk.sleep(20);",
   );
 
 /** Changes the activity for HTTP actions without a guard, so histories that started one no longer replay. */
