@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CHROMIUM_MISSING, findChromium } from '../../scripts/chromium.js';
+import { canInstallPackages, installWithoutServices } from './database-programs.js';
 
 const LIMIT_MS = 120_000;
 /** Hosts that the browser itself contacts regardless of its flags. */
@@ -28,10 +29,17 @@ export interface Chromium {
   ): Promise<void>;
 }
 
-/** @throws Error with a one-line installation hint if Chromium is not found */
-export function openChromium(): Chromium {
+/** @throws Error that explains what to install, if Chromium is missing and this user cannot install it */
+export async function ensureChromium(): Promise<string> {
+  if (findChromium() === undefined && (await canInstallPackages()))
+    await installWithoutServices(['chromium']);
   const program = findChromium();
   if (program === undefined) throw new Error(CHROMIUM_MISSING);
+  return program;
+}
+
+export async function openChromium(): Promise<Chromium> {
+  const program = await ensureChromium();
   return {
     async open(url) {
       const proxy = await startRecordingProxy();

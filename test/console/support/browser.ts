@@ -2,6 +2,7 @@
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, expect, onTestFinished } from 'vitest';
 import { launchChromium } from '../../../scripts/chromium.js';
+import { ensureChromium } from '../../support/chromium.js';
 
 const PATIENCE_MS = 90_000;
 
@@ -15,7 +16,7 @@ export function useBrowser(): OpenPage {
   let browser: Promise<Browser> | undefined;
   afterAll(async () => (await browser)?.close());
   return async (options) => {
-    browser ??= launchChromium();
+    browser ??= ensureChromium().then(launchChromium);
     const context = await (
       await browser
     ).newContext({

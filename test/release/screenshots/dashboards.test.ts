@@ -85,7 +85,8 @@ async function withLines(panel: Panel) {
 
 async function takeScreenshot(name: string, url: string, height: number): Promise<void> {
   const file = join(process.env.DROVER_RECORD === '1' ? resolve('docs/images') : folder, `${name}.png`);
-  await openChromium().picture(url, file, { width: 1280, height });
+  const chromium = await openChromium();
+  await chromium.picture(url, file, { width: 1280, height });
   expect((await stat(file)).size, 'the screenshot must not be blank').toBeGreaterThan(50_000);
 }
 

@@ -26,7 +26,8 @@ async function writePage(name: string, execution: DRPlanExecution): Promise<stri
 }
 
 it('shows markup in names and messages as text, and requests nothing [O7.4]', async () => {
-  const { dom, asked } = await openChromium().open(await writePage('text.html', hostileRun()));
+  const chromium = await openChromium();
+  const { dom, asked } = await chromium.open(await writePage('text.html', hostileRun()));
   expect(dom).toContain('&lt;script&gt;alert(1)&lt;/script&gt;');
   expect(dom).not.toMatch(/<script|<img/);
   expect(asked).toEqual([]);
@@ -34,7 +35,8 @@ it('shows markup in names and messages as text, and requests nothing [O7.4]', as
 
 it('takes the screenshot of the manual', async () => {
   const file = join(process.env.DROVER_RECORD === '1' ? resolve('docs/images') : folder, 'report.png');
-  await openChromium().picture(await writePage('sample.html', recoveredRun()), file, {
+  const chromium = await openChromium();
+  await chromium.picture(await writePage('sample.html', recoveredRun()), file, {
     width: 1000,
     height: 920,
   });

@@ -38,7 +38,7 @@ let images: string;
 let chromium: Chromium;
 let stack: Stack;
 beforeAll(async () => {
-  chromium = openChromium();
+  chromium = await openChromium();
   root = await mkdtemp(join(tmpdir(), 'drover-pictures-'));
   images = process.env.DROVER_RECORD === '1' ? resolve('docs/images') : join(root, 'images');
   await mkdir(images, { recursive: true });

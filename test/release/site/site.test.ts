@@ -27,7 +27,7 @@ let chromium: Chromium;
 let server: Server;
 let served: string;
 beforeAll(async () => {
-  chromium = openChromium();
+  chromium = await openChromium();
   root = await mkdtemp(join(tmpdir(), 'drover-site-'));
   site = join(root, 'a site');
   await run(process.execPath, ['dist/scripts/site.js', '--to', site]);
