@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { History } from '@temporalio/common/proto-utils';
-import { tsToMs } from '@temporalio/common/time';
+import { timeWaitingForAgents } from '../lib/agent-waits.js';
 import type { Bench, Scenario } from '../lib/bench.js';
 import { latencyFigures, type Figure } from '../lib/figures.js';
 import { openPlacementHub, type PlacementHub } from '../lib/hub.js';
@@ -96,7 +95,7 @@ async function oneByOne(
   { names, action, cluster }: { names: string[]; action: 'Failover' | 'Relocate'; cluster: string },
 ): Promise<Figure[]> {
   const prefix = action.toLowerCase();
-  const times: { placed: number; completed: number; asking: number }[] = [];
+  const times: { began: number; placed: number; completed: number; asking: number }[] = [];
   const viewLatency = await hub.watchViewLatency();
   await sleep(REST_MS);
   const runs = await Promise.all(names.map((name) => hub.run(name)));
@@ -105,16 +104,23 @@ async function oneByOne(
     measureCosts(bench, { prefix, runs: names.length, per: 'each', ownWrites: names.length }, async () => {
       for (const name of names) {
         const before = viewLatency.waited();
-        times.push({ ...(await hub.move(name, action, cluster)), asking: viewLatency.waited() - before });
+        times.push({
+          began: Date.now(),
+          ...(await hub.move(name, action, cluster)),
+          asking: viewLatency.waited() - before,
+        });
       }
     }),
   );
   await viewLatency.close();
-  const waits = await Promise.all(runs.map(async ({ history }) => timeWaitingForAgents(await history())));
+  const histories = await Promise.all(runs.map(({ history }) => history()));
   return [
     ...latencyFigures(
       `${prefix} own time`,
-      times.map(({ completed, asking }, index) => completed - asking - (waits[index] ?? 0)),
+      times.map(
+        ({ began, completed, asking }, index) =>
+          completed - asking - timeWaitingForAgents(histories[index] ?? {}, began, began + completed),
+      ),
     ),
     ...latencyFigures(
       `${prefix} fresh answers`,
@@ -136,23 +142,6 @@ async function oneByOne(
     ),
     ...figures,
   ];
-}
-
-/** Returns the milliseconds that a workflow run slept while waiting for agents. */
-function timeWaitingForAgents({ events }: History): number {
-  let waited = 0;
-  let since: number | undefined;
-  for (const event of events ?? []) {
-    if (event.timerStartedEventAttributes) since = tsToMs(event.eventTime);
-    else if (
-      since !== undefined &&
-      (event.timerFiredEventAttributes ?? event.workflowExecutionSignaledEventAttributes)
-    ) {
-      waited += Math.max(0, tsToMs(event.eventTime) - since);
-      since = undefined;
-    }
-  }
-  return waited;
 }
 
 async function allAtOnce(bench: Bench, hub: PlacementHub, names: string[]): Promise<Figure[]> {
