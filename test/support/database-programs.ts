@@ -1,4 +1,4 @@
-/** Installs PostgreSQL, Patroni and PowerDNS from Debian's packages if they are missing. */
+/** Installs missing programs, such as PostgreSQL, Patroni and PowerDNS, from Debian's packages. */
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { findDatabasePrograms, listMissingPackages } from '../../demo/postgres/programs.js';
@@ -17,6 +17,16 @@ export async function ensureDatabasePrograms(): Promise<void> {
   const missing = await listMissingPackages();
   if (missing.length > 0 && (await canInstallPackages())) await installWithoutServices(missing);
   await findDatabasePrograms();
+}
+
+/** Installs a Debian package if its command is missing. */
+export async function ensureDebianTool(name: string, debianPackage = name): Promise<void> {
+  if ((await findOnPath(name, process.env)) !== undefined) return;
+  if (!(await canInstallPackages()))
+    throw new Error(
+      `${name} is not on the PATH: install it on Debian or Ubuntu with "sudo apt-get install ${debianPackage}"`,
+    );
+  await installWithoutServices([debianPackage]);
 }
 
 /** Installs Debian packages without starting their services. */

@@ -17,7 +17,7 @@ import { CertificateAuthority } from '../../../local/control-plane/certificates.
 import { ensureTopics, prepareKafka } from '../../../local/hubs/kafka.js';
 import { choosePorts, isPortFree } from '../../../local/network/ports.js';
 import { startDetached, stopProcess } from '../../../local/processes/processes.js';
-import { installWithoutServices } from '../../support/database-programs.js';
+import { canInstallPackages, installWithoutServices } from '../../support/database-programs.js';
 import { poll } from '../../support/poll.js';
 
 export type RoutedKafka = Awaited<ReturnType<typeof startRoutedKafka>>;
@@ -50,7 +50,7 @@ async function ensureHaproxy(): Promise<string> {
   const debian = '/usr/sbin/haproxy';
   const found = await findOnPath('haproxy', process.env);
   if (found !== undefined || existsSync(debian)) return found ?? debian;
-  if (process.getuid?.() !== 0 || (await findOnPath('apt-get', process.env)) === undefined)
+  if (!(await canInstallPackages()))
     throw new Error('this test needs HAProxy: "sudo apt-get install --no-install-recommends haproxy"');
   await installWithoutServices(['haproxy']);
   return debian;

@@ -63,21 +63,6 @@ export async function ensureCached(
   return folder;
 }
 
-/** Installs a Debian package if its command is missing. */
-export async function ensureDebianTool(name: string, debianPackage = name): Promise<void> {
-  if ((await findOnPath(name, process.env)) !== undefined) return;
-  if (process.getuid?.() !== 0 || (await findOnPath('apt-get', process.env)) === undefined)
-    throw new Error(
-      `${name} is not on the PATH: install it on Debian or Ubuntu with "sudo apt-get install ${debianPackage}"`,
-    );
-  await withProgress(`installing ${name}`, async () => {
-    await run('apt-get', ['update']);
-    await run('apt-get', ['install', '--yes', '--no-install-recommends', debianPackage], {
-      DEBIAN_FRONTEND: 'noninteractive',
-    });
-  });
-}
-
 /** Returns the path of docker-compose: from the PATH, or installed once from conda-forge. */
 export async function ensureDockerCompose(): Promise<string> {
   const found = await findOnPath('docker-compose', process.env);
