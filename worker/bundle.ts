@@ -20,7 +20,7 @@ export async function buildBundle(options: Parameters<typeof bundlePath>[0]): Pr
       join(packageRoot(), 'dist', 'workflows', 'core', file),
     ),
     ...(options.encrypted && { failureConverterPath: FAILURE_CONVERTER_PATH }),
-    // Every workflow evaluates its modules anew. Joining them makes that cheaper, and still shares no state between runs.
+    // Every workflow evaluates its modules again. Joining them makes that cheaper, and still shares no state between runs.
     webpackConfigHook: (config) => ({
       ...config,
       optimization: { ...config.optimization, concatenateModules: true },
