@@ -43,8 +43,37 @@ const BAD_STATE =
 const UNFINISHED_STATE =
   /^(new|pending|paused|suspended|unknown|(in ?)?progress(ing)?|creating|provisioning|initializing|starting|restoring|updating|terminating|deleting)$/i;
 
-/** For a kind without a rule. `Ready=True` outranks other conditions, but not a state that reports a failure. */
-export function byCommonFields({ condition, status }: Reconciled): WaitResult {
+const STOPPED = /^(paused|suspended|stopp(ed|ing)|halted|hibernat(ed|ing)|offline)$/i;
+const WARNING = /^((health_)?warn(ing)?|yellow)$/i;
+const STATE_NAME = /(health|state|phase|status)$/i;
+
+/** For a kind without a rule. Signs whose meaning depends on the kind only cast doubt on a pass. */
+export function byCommonFields(object: Reconciled): WaitResult {
+  const result = evaluateCommonFields(object);
+  if (result !== READY) return result;
+  const stopped = ['Paused', 'Suspended', 'Stopped']
+    .map((type) => object.condition(type, 'True'))
+    .find(Boolean);
+  const [sign] =
+    stopped === undefined ? listDoubtfulFields(object.status, 'status') : [describeCondition(stopped)];
+  return sign === undefined ? READY : { holds: true, doubt: `it appears ready, but ${sign}` };
+}
+
+/** Searches nested objects, such as the mirroring summary of a Ceph pool. Lists are left out, because they hold history. */
+function listDoubtfulFields(fields: object, path: string): string[] {
+  return Object.entries(fields).flatMap(([name, value]: [string, unknown]) => {
+    if (isObject(value)) return listDoubtfulFields(value, `${path}.${name}`);
+    const isDoubtful =
+      typeof value === 'string'
+        ? STATE_NAME.test(name) &&
+          [BAD_STATE, UNFINISHED_STATE, STOPPED, WARNING].some((one) => one.test(value))
+        : value === true && STOPPED.test(name);
+    return isDoubtful ? [`${path}.${name} is ${shortenValue(String(value))}`] : [];
+  });
+}
+
+/** `Ready=True` outranks other conditions, but not a state that reports a failure. */
+function evaluateCommonFields({ condition, status }: Reconciled): WaitResult {
   const stalled = condition('Stalled', 'True');
   if (stalled !== undefined) return terminal(describeCondition(stalled));
   const pending =

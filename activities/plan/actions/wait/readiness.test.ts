@@ -145,6 +145,20 @@ describe('readiness of any kind [S8.15]', () => {
   it.each([
     [{ phase: 'Running', replicas: 3 }, 'it reports none of its 3 replicas as ready'],
     [having(is('Ready', 'True'), is('Degraded', 'True')), 'it is Ready, but Degraded is True'],
+    [having(is('Available', 'True'), is('Paused', 'True')), 'it appears ready, but Paused is True'],
+    [{ paused: true, phase: 'Running' }, 'it appears ready, but status.paused is true'],
+    [
+      { phase: 'Stopped', ...having(is('Available', 'True')) },
+      'it appears ready, but status.phase is Stopped',
+    ],
+    [
+      { phase: 'Ready', ceph: { health: 'HEALTH_WARN' } },
+      'it appears ready, but status.ceph.health is HEALTH_WARN',
+    ],
+    [
+      { phase: 'Ready', mirroringStatus: { summary: { health: 'ERROR' } } },
+      'it appears ready, but status.mirroringStatus.summary.health is ERROR',
+    ],
   ])('doubts a status that contradicts itself: %j', (status, doubt) => {
     const object = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'one' }, status };
     expect(evaluateReadiness(object, { ignoreGeneration: false, expectsStatus: true })).toEqual({
