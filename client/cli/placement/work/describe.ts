@@ -12,6 +12,7 @@ import {
 } from '../../../../workflows/placement/contract.js';
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
+import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 import type { KindDetails } from '../../core/kind-support.js';
 import { withoutManagedFields } from '../../core/output.js';
 import { age } from '../../core/render/time.js';
@@ -29,12 +30,15 @@ export async function loadPlacementDetails(
 ): Promise<KindDetails> {
   const { control } = loaded;
   const { answers = {}, past = [], plan } = (await findProgress(context, loaded)) ?? {};
+  const liveSteps = plan !== undefined && plan.plan === recordedPlanOf(control)?.plan ? plan.steps : [];
   const ago = (time: string | undefined): string => `${age(time, context.now())} ago`;
   return {
     // The object lacks the times of the latest steps (P4.5).
     steps: view.steps.map((step) => {
-      const live = plan?.steps.findLast((one) => one.step === step.id);
-      return live === undefined ? step : { ...step, start: live.startedAt, end: live.provenAt };
+      const index = liveSteps.findLastIndex((one) => one.step === step.id);
+      const [live, next] = [liveSteps[index], liveSteps[index + 1]];
+      // A reversal leaves a step without its proof.
+      return live ? { ...step, start: live.startedAt, end: live.provenAt ?? next?.startedAt } : step;
     }),
     facts: [
       ...listSituationFacts(control, await hasMetroPolicy(loaded)),
