@@ -29,7 +29,7 @@ import {
 import { keyOf } from '../../kube/client.js';
 import { dataPaths, type DataPaths } from '../../local/data/paths.js';
 import { stopProcess } from '../../local/processes/processes.js';
-import { ensureDatabasePrograms } from '../support/database-programs.js';
+import { ensureDatabasePrograms } from '../support/debian-packages.js';
 import { kill, repairStack, restartDeadComponents } from '../support/stack-processes.js';
 import { openStack, poll, type Stack } from '../support/stack.js';
 

@@ -15,7 +15,7 @@ import type { EgressOptions } from '../../activities/core/egress-rules.js';
 import { createSelfSignedCertificate } from '../../activities/core/testing/self-signed.js';
 import { freePort } from '../../runtime/free-port.js';
 import { listen } from '../../runtime/http-server.js';
-import { ensureDebianTool } from '../support/database-programs.js';
+import { ensureDebianTool } from '../support/debian-packages.js';
 import { poll } from '../support/poll.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { ensureDatabasePrograms } from '../support/database-programs.js';
+import { ensureDatabasePrograms } from '../support/debian-packages.js';
 import { droverIn } from '../support/drover-in.js';
 
 async function runDemo(name: string): Promise<string> {

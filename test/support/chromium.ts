@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CHROMIUM_MISSING, findChromium } from '../../scripts/chromium.js';
-import { canInstallPackages, installWithoutServices } from './database-programs.js';
+import { canInstallPackages, installWithoutServices } from './debian-packages.js';
 
 const LIMIT_MS = 120_000;
 /** Hosts that the browser itself contacts regardless of its flags. */

@@ -8,7 +8,7 @@ import { parse, stringify } from 'yaml';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { findOnPath } from '../../local/binaries/lookup.js';
 import { freePort } from '../../runtime/free-port.js';
-import { installWithoutServices } from '../support/database-programs.js';
+import { installWithoutServices } from '../support/debian-packages.js';
 import { poll } from '../support/poll.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';

@@ -17,7 +17,7 @@ import { CertificateAuthority } from '../../../local/control-plane/certificates.
 import { ensureTopics, prepareKafka } from '../../../local/hubs/kafka.js';
 import { choosePorts, isPortFree } from '../../../local/network/ports.js';
 import { startDetached, stopProcess } from '../../../local/processes/processes.js';
-import { canInstallPackages, installWithoutServices } from '../../support/database-programs.js';
+import { canInstallPackages, installWithoutServices } from '../../support/debian-packages.js';
 import { poll } from '../../support/poll.js';
 
 export type RoutedKafka = Awaited<ReturnType<typeof startRoutedKafka>>;

@@ -7,7 +7,7 @@ import { stringify } from 'yaml';
 import { findOnPath } from '../../../local/binaries/lookup.js';
 import { choosePorts } from '../../../local/network/ports.js';
 import { ALERTS_FILE } from '../../../scripts/observability/files.js';
-import { canInstallPackages, installWithoutServices } from '../../support/database-programs.js';
+import { canInstallPackages, installWithoutServices } from '../../support/debian-packages.js';
 import { poll } from '../../support/poll.js';
 
 /** One series of a query result: its labels, and pairs of time in seconds and value. */

@@ -5,7 +5,7 @@ import { isRecordedProcessAlive } from '../../../local/data/state.js';
 import type { ProcessRecord } from '../../../local/data/state.js';
 import type { Launch } from '../../release/chart/components.js';
 import { poll } from '../poll.js';
-import { ensureDebianTool } from '../database-programs.js';
+import { ensureDebianTool } from '../debian-packages.js';
 import { run } from './tools.js';
 
 /** A container that commands can run in. */

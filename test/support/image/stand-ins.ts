@@ -4,7 +4,7 @@ import { cp, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { cacheDir } from '../../../local/data/paths.js';
 import type { Buildah } from './buildah.js';
-import { ensureDebianTool } from '../database-programs.js';
+import { ensureDebianTool } from '../debian-packages.js';
 import { run, withProgress } from './tools.js';
 
 export const DEBIAN_STAND_IN = 'localhost/stand-in-debian';

@@ -7,7 +7,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { freePort } from '../../../runtime/free-port.js';
-import { installWithoutServices } from '../../support/database-programs.js';
+import { installWithoutServices } from '../../support/debian-packages.js';
 import { poll } from '../../support/poll.js';
 
 const SSHD = '/usr/sbin/sshd';
