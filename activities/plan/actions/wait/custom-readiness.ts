@@ -45,7 +45,8 @@ const UNFINISHED_STATE =
 
 const STOPPED = /^(paused|suspended|stopp(ed|ing)|halted|hibernat(ed|ing)|offline)$/i;
 const WARNING = /^((health_)?warn(ing)?|yellow)$/i;
-const STATE_NAME = /(health|state|phase|status)$/i;
+const PAST = /^(prev|last)/;
+const MAX_DEPTH = 4;
 
 /** For a kind without a rule. Signs whose meaning depends on the kind only cast doubt on a pass. */
 export function byCommonFields(object: Reconciled): WaitResult {
@@ -54,21 +55,23 @@ export function byCommonFields(object: Reconciled): WaitResult {
   const stopped = ['Paused', 'Suspended', 'Stopped']
     .map((type) => object.condition(type, 'True'))
     .find(Boolean);
-  const [sign] =
-    stopped === undefined ? listDoubtfulFields(object.status, 'status') : [describeCondition(stopped)];
+  const [sign] = stopped === undefined ? listDoubtfulFields(object.status) : [describeCondition(stopped)];
   return sign === undefined ? READY : { holds: true, doubt: `it appears ready, but ${sign}` };
 }
 
-/** Searches nested objects, such as the mirroring summary of a Ceph pool. Lists are left out, because they hold history. */
-function listDoubtfulFields(fields: object, path: string): string[] {
+/** Of nested fields, such as a Ceph pool's mirroring summary, only `health` counts. Others often describe the past. */
+function listDoubtfulFields(fields: object, parents: readonly string[] = []): string[] {
+  const isTop = parents.length === 0;
   return Object.entries(fields).flatMap(([name, value]: [string, unknown]) => {
-    if (isObject(value)) return listDoubtfulFields(value, `${path}.${name}`);
+    const path = [...parents, name];
+    if (isObject(value))
+      return path.length < MAX_DEPTH && !PAST.test(name) ? listDoubtfulFields(value, path) : [];
+    const isState = isTop ? STATE_FIELDS.includes(name) : name === 'health';
     const isDoubtful =
       typeof value === 'string'
-        ? STATE_NAME.test(name) &&
-          [BAD_STATE, UNFINISHED_STATE, STOPPED, WARNING].some((one) => one.test(value))
-        : value === true && STOPPED.test(name);
-    return isDoubtful ? [`${path}.${name} is ${shortenValue(String(value))}`] : [];
+        ? isState && [BAD_STATE, STOPPED, WARNING].some((one) => one.test(value))
+        : isTop && value === true && STOPPED.test(name);
+    return isDoubtful ? [shortenValue(`status.${path.join('.')} is ${String(value)}`)] : [];
   });
 }
 

@@ -167,6 +167,16 @@ describe('readiness of any kind [S8.15]', () => {
     });
   });
 
+  it.each([
+    { phase: 'Ready', ceph: { health: 'HEALTH_OK', previousHealth: 'HEALTH_WARN' } },
+    { phase: 'Succeeded', nodes: { first: { phase: 'Failed' } }, lastCheck: { health: 'Error' } },
+  ])('does not doubt a status for its past: %j', (status) => {
+    const object = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'one' }, status };
+    expect(evaluateReadiness(object, { ignoreGeneration: false, expectsStatus: true })).toEqual({
+      holds: true,
+    });
+  });
+
   it('needs a status only if the kind has that subresource', () => {
     expect(evaluate(WIDGET, {})).toBe('waiting: it has no status yet');
     expect(evaluate('v1 ConfigMap', {}, { expectsStatus: false })).toBe('ready');
