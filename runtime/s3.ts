@@ -30,12 +30,14 @@ export interface S3Bucket {
   ): Promise<'created' | 'exists'>;
   /** Checks that the bucket can be listed. */
   list(signal: AbortSignal): Promise<void>;
+  /** Lists every key that has the prefix, however many pages that takes. */
+  listKeys(prefix: string, signal: AbortSignal): Promise<string[]>;
   close(): void;
 }
 
 /** Opens a bucket. The AWS SDK is imported lazily, so that installations without stores do not load it. */
 export async function openS3Bucket(address: S3BucketAddress, credentials: S3Credentials): Promise<S3Bucket> {
-  const { S3Client, GetObjectCommand, ListObjectsV2Command, PutObjectCommand } =
+  const { S3Client, GetObjectCommand, ListObjectsV2Command, PutObjectCommand, paginateListObjectsV2 } =
     await import('@aws-sdk/client-s3');
   const { endpoint, name: Bucket, region, ca } = address;
   const client = new S3Client({
@@ -78,6 +80,16 @@ export async function openS3Bucket(address: S3BucketAddress, credentials: S3Cred
     },
     async list(abortSignal) {
       await client.send(new ListObjectsV2Command({ Bucket, MaxKeys: 1 }), { abortSignal });
+    },
+    async listKeys(Prefix, abortSignal) {
+      const keys: string[] = [];
+      for await (const { Contents = [] } of paginateListObjectsV2(
+        { client },
+        { Bucket, Prefix },
+        { abortSignal },
+      ))
+        keys.push(...Contents.flatMap(({ Key }) => Key ?? []));
+      return keys;
     },
     close: () => client.destroy(),
   };

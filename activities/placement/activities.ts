@@ -19,7 +19,7 @@ import { removePlacementTarget } from './remove.js';
 import { readDrpcContext } from './drpc-context.js';
 import { findNewestPrimary } from './stores/store.js';
 import { writeVolSyncKey } from './vrg/volsync-key.js';
-import { failoverIdsOf, volSyncFactsOf } from './vrg/facts.js';
+import { claimFactsOf, failoverIdsOf, volSyncFactsOf } from './vrg/facts.js';
 import { adoptVrg, writeNamespaceWork, writeVolSyncEntries, writeVrgWork } from './works.js';
 import { writePeerCopies } from './peer-copies.js';
 import { Context } from '@temporalio/activity';
@@ -72,6 +72,7 @@ function toStoreAnswer(newest: Awaited<ReturnType<typeof findNewestPrimary>>): S
         at: lastUpdateTime,
         action: vrg.spec.action ?? '',
         failoverIds: failoverIdsOf(vrg),
+        claims: claimFactsOf(vrg).claims,
         volSyncClaims: volSyncFactsOf(vrg).claims,
         ...(drpcUid !== undefined && { drpcUid }),
         ...(token !== undefined && { token }),

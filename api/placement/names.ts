@@ -53,6 +53,8 @@ export const PLACEMENT_ANNOTATIONS = {
   plan: `${GROUP}/plan`,
   /** On the DRPlacementControl: when the steps of that plan started, JSON (P4.5). */
   steps: `${GROUP}/steps`,
+  /** On the DRPlacementControl: the claims that the running plan must restore, JSON (P27.5). */
+  claims: `${GROUP}/claims`,
   /** On VRGs and PlacementDecisions: `<fence>.<plan>.<write>` (P3.2). */
   token: `${GROUP}/token`,
   /** Manual requests from users. */
@@ -72,6 +74,7 @@ export const PLACEMENT_ANNOTATIONS = {
 export const RECORDED_ANNOTATIONS: readonly string[] = [
   PLACEMENT_ANNOTATIONS.plan,
   PLACEMENT_ANNOTATIONS.steps,
+  PLACEMENT_ANNOTATIONS.claims,
   ANNOTATIONS.waits,
   RAMEN_ANNOTATIONS.lastAction,
   RAMEN_ANNOTATIONS.lastCluster,

@@ -6,6 +6,7 @@ import { outlineOf } from './steps.js';
 /** A request for the workflow. */
 export type PlacementStepRequest =
   | { verb: 'retry' | 'skip'; plan: number; /** Such as `F5`, or `pause`. */ step: string }
+  | { verb: 'acceptLoss'; /** The generation of the spec that requests the move. */ generation: number }
   | { verb: 'abandon'; /** A cluster, or `plan`. */ what: string };
 
 /**
@@ -34,14 +35,21 @@ export function parsePlacementRequest({
       ? { verb, what: text }
       : malformed(PLACEMENT_ANNOTATIONS.abandon, 'the name of a cluster, or plan');
   if (text === 'adopt') return { verb: 'adopt' };
+  const [, generation] = /^accept-loss\/(\d{1,9})$/.exec(text) ?? [];
+  if (generation !== undefined) return { verb: 'acceptLoss', generation: Number(generation) };
   const [, plan, step, how] = /^(\d{1,9})\/([A-Z][0-9H]{1,2}|pause)\/(retry|skip)$/.exec(text) ?? [];
   return step === undefined
     ? malformed(
         PLACEMENT_ANNOTATIONS.resolve,
-        'PLAN/STEP/retry or PLAN/STEP/skip, such as 3/F5/retry, or adopt',
+        'PLAN/STEP/retry or PLAN/STEP/skip, such as 3/F5/retry, or adopt, or accept-loss/GENERATION',
       )
     : { verb: how === 'skip' ? 'skip' : 'retry', plan: Number(plan), step };
 }
+
+/** The annotation that lets the move of this generation continue without the claims that cannot be restored (P27.4). */
+export const buildLossAcceptance = (generation: number): Record<string, string> => ({
+  [PLACEMENT_ANNOTATIONS.resolve]: `accept-loss/${generation}`,
+});
 
 /** The values of `resolve` that any stuck step accepts. Only the final sync sends the last writes to VolSync claims. */
 export function listStepRequests({ plan, volSync }: RecordedPlan, step: string): string[] {

@@ -42,7 +42,7 @@ import type { PlacementControllerDeps } from './deps.js';
 import { placementDigestOf, enqueueWhenRamenStops } from './ramen-entity.js';
 import { isPlacementRule, type PlacementRule } from '../../api/placement/placement-rule.js';
 import { getCachedPlacement } from './cached-placement.js';
-import { volSyncClaimsOf } from '../../api/placement/volsync.js';
+import { claimKeyOf, volSyncClaimsOf } from '../../api/placement/volsync.js';
 
 /** A view that has been missing for this long is not being recreated. */
 const VIEW_GONE_MS = 5000;
@@ -248,7 +248,11 @@ function viewDigest(view: ManagedClusterView): string | undefined {
       status?.lastGroupSyncTime === undefined,
     ],
     objectsInList(status?.conditions).map((one) => [one.type, one.status, one.observedGeneration]),
-    objectsInList(status?.protectedPVCs).map((one) => [one.storageClassName, one.replicationID]),
+    objectsInList(status?.protectedPVCs).map((one) => [
+      claimKeyOf(one),
+      one.storageClassName,
+      one.replicationID,
+    ]),
     // The peer needs each VolSync claim as it is, and a failover needs to know of its first sync (P19.4, P19.9).
     volSyncClaimsOf(vrg).map((one) => ({
       ...one,

@@ -85,7 +85,11 @@ async function deliver(
   const request = parsePlacementRequest(record);
   if (request.verb === 'malformed') recordRejection(deps, control, request.message);
   if (request.verb === 'malformed' || request.verb === 'adopt') return true;
-  const { uid = '', resourceVersion = '' } = control.metadata;
+  const { uid = '', resourceVersion = '', generation = 0 } = control.metadata;
+  if (request.verb === 'acceptLoss' && request.generation > generation) {
+    recordRejection(deps, control, `${record.text} names a future generation; the spec is at ${generation}`);
+    return true;
+  }
   const epoch = parseEpochAnnotation(control.metadata);
   if (epoch === undefined || isInOtherTemporal(epoch, deps.temporal)) return false;
   // Without the admission webhook, the same text always has the same ID and no timestamp.

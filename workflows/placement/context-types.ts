@@ -75,6 +75,7 @@ export interface PlacementContext {
     cluster: string;
     since: number;
     told?: string;
+    claims?: string[];
     /** How the user can end the wait. */
     advice?: string;
   };
@@ -118,6 +119,8 @@ export interface PlacementWait {
   step: string;
   plan: number;
   endless?: boolean;
+  /** The claims that a skip gives up. */
+  claims?: string[];
   /** The wait counts as stuck immediately. */
   isFinal?: boolean;
   /** Replaces the usual advice for the reason. */

@@ -10,6 +10,8 @@ import { clusterAnswerOf, foundVrgOf, isSecondaryProven } from './facts.js';
 import { PLACEMENT_ANNOTATIONS, vrgWorkName } from '../../api/placement/names.js';
 import { formatRecordedSteps } from '../../api/placement/steps.js';
 import { compareFencingTokens, formatFencingToken, parseFencingToken } from '../../api/placement/token.js';
+import { formatAwaitedClaims } from '../../api/placement/awaited-claims.js';
+import { awaitedClaimsOf, observeProtectedClaims } from './claims.js';
 import { knownDecision } from './moves/plan.js';
 import type { PlacementState } from './state.js';
 import { buildPlacementUpdate } from './status/status.js';
@@ -133,7 +135,11 @@ export async function recordPlacementAnnotations(
   annotations: Record<string, string | null>,
 ): Promise<void> {
   await placement.effects.record(
-    { ...annotations, ...buildStepsAnnotation(placement.state) },
+    {
+      ...annotations,
+      ...buildStepsAnnotation(placement.state),
+      [PLACEMENT_ANNOTATIONS.claims]: formatAwaitedClaims(awaitedClaimsOf(placement.state)),
+    },
     takeUpdate(placement).update,
   );
 }
@@ -232,6 +238,7 @@ export function applyObservation(placement: PlacementContext, obs: PlacementObse
   state.vrgNamespace = obs.hub.vrgNamespace;
   if (state.clusters === undefined && obs.hub.policy !== undefined) state.clusters = obs.hub.policy.clusters;
   observeVolSync({ state, obs });
+  observeProtectedClaims({ state, obs });
   const decision = knownDecision({ state, obs });
   for (const cluster of Object.keys(obs.clusters)) {
     placement.answers[cluster] = { ...clusterAnswerOf(obs, cluster), at: obs.at };
@@ -331,6 +338,7 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
   const explanation = explainWait(placement, waiting, true);
   state.stuck = {
     record,
+    claims: waiting.claims,
     reason,
     message: `${message} (as of ${at}). To fix: ${advice}`,
     explanation,

@@ -175,6 +175,7 @@ function listenForManualRequests(
 
 const isResolve = (request: unknown): request is PlacementResolveRequest => {
   if (!isObject(request) || typeof request.seal !== 'string') return false;
+  if (request.verb === 'acceptLoss') return typeof request.generation === 'number';
   if (request.verb === 'abandon') return typeof request.what === 'string';
   return (
     (request.verb === 'retry' || request.verb === 'skip') &&

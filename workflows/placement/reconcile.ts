@@ -24,6 +24,7 @@ import { viewPaceFor, slowDownAt } from './pace.js';
 import { yieldToHigherFence, reconcilePaused } from './adoption/pause.js';
 import {
   RECORDED_ANNOTATIONS,
+  currentCheckOf,
   expectedTokensOf,
   readsForCheck,
   needsMaintenanceModes,
@@ -98,9 +99,14 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
   const planned = running === undefined || isHeld ? undefined : readsForCheck(state, running);
   const freshReads = freshReadsForRequest(state, desired);
   const isPending = desired.generation > state.handled;
-  const both = running === undefined ? [...clusters] : [];
+  // A missing claim may turn out to be deleted on the source.
+  const both = running === undefined || state.stuck?.reason === 'ClaimsMissing' ? [...clusters] : [];
+  const listsStoredClaims =
+    (freshReads.length > 0 && desired.spec.action === 'Relocate') ||
+    (running && currentCheckOf(running)?.listsStoredClaims);
   const all = [...new Set([...(planned?.clusters ?? []), ...freshReads, ...both])];
   const isBrief =
+    listsStoredClaims !== true &&
     hasNoPendingRequest(placement) &&
     freshReads.length === 0 &&
     running !== undefined &&
@@ -116,6 +122,7 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
     ],
     awaited: { ...expectedTokensOf(state, all), ...planned?.awaited },
     ...viewPaceFor(placement, { read: all, isAsking: freshReads.length > 0 }),
+    listsStoredClaims,
     ...(isBrief && { isBrief }),
     // Only the first read for a check may use the cache, because a poll follows soon. Later waits may be long.
     ...(isBrief && placement.obs !== undefined && placement.waiting === undefined && { mayRecall: true }),
@@ -176,6 +183,7 @@ async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservat
         step,
         awaited: `${request.target} can take over`,
         seen: request.until,
+        claims: request.claims,
         plan: state.plan,
         // The user must decide, and an outage is no time to wait for the advice.
         ...(request.advice !== undefined && { advice: request.advice, isFinal: true }),

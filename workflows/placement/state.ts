@@ -44,6 +44,8 @@ export interface RunningPlan {
   since: number;
   /** Steps that the user has skipped (P11.3). */
   skipped: string[];
+  /** Claims that were missing when the target got a decision. Whatever appears there later may be empty (P27.5). */
+  unrestored?: string[];
   /** Replication ids whose MaintenanceMode has our claim. */
   claimed: string[];
   /** The plan to resume if this one is dropped: a deploy, or a plan that was past its point of no return (P9, I5). */
@@ -74,6 +76,8 @@ export interface PlacementPause {
 export interface StuckWait {
   reason: string;
   record?: WaitRecord;
+  /** The claims that a skip gives up (P27.4). */
+  claims?: string[];
   /** Identifies the wait in the workflow runs of releases up to 0.2.0. */
   message: string;
   /** What users see in its place (P10.7). */
@@ -135,6 +139,12 @@ export interface PlacementState {
   placed: Record<string, boolean>;
   /** Last known replication ids, by cluster. */
   replicationIds: Record<string, ReplicationId[]>;
+  /** The replicated claims that were last known to be protected (P27.1). */
+  protectedClaims?: string[];
+  /** The claims whose loss the user has accepted for the move of one generation (P27.4). */
+  skippedClaims?: { generation: number; claims: string[] };
+  /** The generation whose move may lose any claim that cannot be restored. */
+  lossAcceptedFor?: number;
   /** Set from the first VolSync claim on. */
   volSync?: VolSyncMemory;
   /** The cluster from which objects were last copied to the peer, when the next copy is due, and its failure (P18.7). */

@@ -17,6 +17,8 @@ export type StuckReason =
   | 'DataNotProtected'
   | 'NoClaimsProtected'
   | 'RestorePending'
+  | 'ClaimsNotStored'
+  | 'ClaimsMissing'
   | 'SnapshotMissing'
   | 'SyncStopped'
   | 'PeerCopyFailed'

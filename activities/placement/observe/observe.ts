@@ -20,6 +20,7 @@ import type {
 import type { ObserveTask } from '../../../workflows/placement/contract/activities.js';
 import {
   awaitsProtection,
+  lastVrgOf,
   type ClusterAnswer,
   type DrpcFacts,
   type HubClusterFacts,
@@ -36,6 +37,8 @@ import { readDrpcContext, type DrpcContext } from '../drpc-context.js';
 import { reconcileView, recreateView, buildVrgView } from './views.js';
 import { readRamenSettings, type RamenSettingsResult } from '../settings.js';
 import { isVrgManifestCurrent } from '../vrg/current.js';
+import { parseAwaitedClaims } from '../../../api/placement/awaited-claims.js';
+import { listStoredClaims } from '../stores/stored-claims.js';
 import { workFacts } from './work-facts.js';
 import type { UserPlacement } from '../../../api/placement/placement-rule.js';
 import { needsPeerCopies } from '../../../api/placement/recipe.js';
@@ -78,7 +81,9 @@ export async function observeDrpc(
   ]);
   const clusters = Object.fromEntries(readings.map(([cluster, { answer }]) => [cluster, answer]));
   const live = Object.fromEntries(readings.map(([cluster, { vrg }]) => [cluster, vrg]));
+  const hasClaims = Object.values(clusters).some((answer) => (lastVrgOf(answer)?.claims ?? []).length > 0);
   return {
+    stored: task.listsStoredClaims && hasClaims ? await listStoredClaims({ hub, signal }, scene) : undefined,
     at: new Date(hub.kube.now()).toISOString(),
     // Read after the views, so that no view is newer than the manifest it is compared with.
     hub: await readHubFacts(hub, scene, task, { answers: clusters, live, claims }),
@@ -307,6 +312,7 @@ function drpcFacts(drpc: DRPlacementControl): DrpcFacts {
     ...(needsPeerCopies(drpc) && { needsPeerCopies: true }),
     ...omitUndefined({
       plan: text(PLACEMENT_ANNOTATIONS.plan)?.slice(0, MAX_PLAN),
+      awaitedClaims: parseAwaitedClaims(text(PLACEMENT_ANNOTATIONS.claims)),
       lastAction: text(RAMEN_ANNOTATIONS.lastAction),
       lastCluster: text(RAMEN_ANNOTATIONS.lastCluster),
       appNamespace: text(RAMEN_ANNOTATIONS.appNamespace),

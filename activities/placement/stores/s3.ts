@@ -28,6 +28,10 @@ export interface S3Store {
   read(key: string, signal: AbortSignal): Promise<StoredVrg>;
   /** Checks that the bucket can be listed. */
   list(signal: AbortSignal): Promise<{ ok: true } | { ok: false; message: string }>;
+  listKeys(
+    prefix: string,
+    signal: AbortSignal,
+  ): Promise<{ kind: 'listed'; keys: string[] } | { kind: 'failed'; message: string }>;
   close(): void;
 }
 
@@ -60,6 +64,11 @@ export async function openS3(profile: S3Profile, credentials: S3Credentials): Pr
         return { ok: false, message: `bucket ${name} at ${endpoint}: ${describeS3Error(error)}` };
       }
     },
+    listKeys: (prefix, signal) =>
+      bucket.listKeys(prefix, signal).then(
+        (keys) => ({ kind: 'listed', keys }),
+        (error: unknown) => ({ kind: 'failed', message: describeS3Error(error) }),
+      ),
     close: () => bucket.close(),
   };
 }

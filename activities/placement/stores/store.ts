@@ -61,6 +61,19 @@ export async function withS3Profile<T>(
   }
 }
 
+/** Like {@link withS3Profile}, for a profile of Ramen's settings. */
+export async function withNamedProfile<T>(
+  stores: S3StoreContext,
+  name: string,
+  run: (store: S3Store, signal: AbortSignal) => Promise<T>,
+): Promise<T | { kind: 'failed'; message: string }> {
+  const read = await readRamenSettings(stores.hub);
+  if (read.kind === 'bad') return { kind: 'failed', message: read.message };
+  const profile = read.settings.profiles.find(({ s3ProfileName }) => s3ProfileName === name);
+  if (profile === undefined) return { kind: 'failed', message: `the Ramen config has no profile ${name}` };
+  return withS3Profile(stores, profile, run);
+}
+
 /**
  * Queries the stores of both clusters in parallel. Any copy is enough, but `none` requires every store to report that
  * it has none.
@@ -70,8 +83,6 @@ export async function findNewestPrimary(
   drpc: { name: string; vrgNamespace: string },
   drClusters: readonly DRCluster[],
 ): Promise<NewestPrimary> {
-  const read = await readRamenSettings(stores.hub);
-  if (read.kind === 'bad') return { kind: 'unknown', message: read.message };
   const names = [...new Set(drClusters.map(({ spec }) => spec.s3ProfileName))].filter(
     (name) => name !== NO_S3,
   );
@@ -80,10 +91,7 @@ export async function findNewestPrimary(
   const key = vrgStoreKey(drpc.vrgNamespace, drpc.name);
   const answers = await Promise.all(
     names.map(async (name): Promise<{ name: string; answer: StoredVrg }> => {
-      const profile = read.settings.profiles.find(({ s3ProfileName }) => s3ProfileName === name);
-      if (profile === undefined)
-        return { name, answer: { kind: 'unknown', message: `the Ramen config has no profile ${name}` } };
-      const answer = await withS3Profile(stores, profile, (store, signal) => store.read(key, signal));
+      const answer = await withNamedProfile(stores, name, (store, signal) => store.read(key, signal));
       return {
         name,
         answer: answer.kind === 'failed' ? { kind: 'unknown', message: answer.message } : answer,

@@ -2,11 +2,12 @@
 import { objectsInList } from '../../../api/placement/managed-objects.js';
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '../../../api/core/json.js';
-import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../../api/placement/names.js';
+import { NO_S3, PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../../api/placement/names.js';
 import { evaluateVrgProtection } from '../../../api/placement/protected.js';
 import type {
   PeerClass,
   ProtectedPvc,
+  RamenCondition,
   VolumeReplicationGroup,
   VrgSpec,
 } from '../../../api/placement/types.js';
@@ -64,6 +65,8 @@ export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFact
     protected: evaluateVrgProtection(vrg, { isAsync }),
     failoverIds: failoverIdsOf(vrg),
     ...(pvcsOf(vrg).length === 0 && { hasNoClaims: true }),
+    stores: storesOf(vrg),
+    ...claimFactsOf(vrg),
     holdingPvcs: holdingPvcsOf(vrg),
     ...(isCleaningUp(vrg) && { isCleaningUp: true }),
     ...(status.lastGroupSyncTime !== undefined && { lastGroupSyncTime: status.lastGroupSyncTime }),
@@ -103,6 +106,32 @@ export function volSyncFactsOf(vrg: VolumeReplicationGroup): VolSyncFacts {
 }
 
 const pvcsOf = ({ status }: VolumeReplicationGroup): ProtectedPvc[] => objectsInList(status?.protectedPVCs);
+
+const storesOf = ({ spec }: VolumeReplicationGroup): string[] =>
+  Array.isArray(spec.s3Profiles) ? spec.s3Profiles : [];
+
+/** The operator also lists a claim that has no volume, and so no data. */
+const NOT_BOUND = /not bound yet/;
+
+/** The claims that a promotion restores from the S3 stores. Without a store, the workload creates its own (P27.1). */
+export function claimFactsOf(vrg: VolumeReplicationGroup): Pick<VrgFacts, 'claims' | 'unreadyClaims'> {
+  if (storesOf(vrg).every((name) => name === NO_S3)) return {};
+  const readinessOf = ({ conditions }: ProtectedPvc): RamenCondition | undefined =>
+    objectsInList(conditions).find(({ type }) => type === 'DataReady');
+  const claims = pvcsOf(vrg).filter(
+    (claim) => claim.protectedByVolSync !== true && !NOT_BOUND.test(readinessOf(claim)?.message ?? ''),
+  );
+  const unready = claims.filter((claim) => {
+    const ready = readinessOf(claim);
+    return (
+      ready !== undefined && (ready.status !== 'True' || ready.observedGeneration !== vrg.metadata.generation)
+    );
+  });
+  return {
+    claims: claims.map(claimKeyOf),
+    ...(unready.length > 0 && { unreadyClaims: unready.map(claimKeyOf) }),
+  };
+}
 
 /** Returns the replications whose storage must be put into Failover mode before a failover (F3). */
 export function failoverIdsOf(vrg: VolumeReplicationGroup): ReplicationId[] {

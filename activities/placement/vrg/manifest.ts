@@ -10,7 +10,7 @@ import {
   RAMEN_API,
   RAMEN_LABELS,
 } from '../../../api/placement/names.js';
-import type { VolumeReplicationGroup, VrgSpec } from '../../../api/placement/types.js';
+import type { DRCluster, VolumeReplicationGroup, VrgSpec } from '../../../api/placement/types.js';
 import { findUnsupportedFeature } from '../../../api/placement/unsupported.js';
 import type { VrgWant } from '../../../workflows/placement/contract/observation.js';
 import { selectPeerClasses } from './peer-class-selection.js';
@@ -81,20 +81,24 @@ export const EMPTY_CLASS_SELECTORS = {
   volumeGroupSnapshotClassSelector: {},
 };
 
+/** The S3 profiles of a VRG, in the order in which the operator tries them. A terminating DRCluster has none. */
+export function liveProfilesOf(drClusters: readonly DRCluster[]): string[] {
+  const live = drClusters.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  return [...new Set(live.map(({ spec }) => spec.s3ProfileName))].sort();
+}
+
 function buildSpec(sources: VrgManifestSources, want: VrgWant): VrgSpec | undefined {
   const { drpc, policy, before, peer, drClusters } = sources;
   const existing = before?.spec ?? peer?.spec;
   if (policy === undefined && existing === undefined) return undefined;
-  const profiles = drClusters
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .map(({ spec }) => spec.s3ProfileName);
+  const profiles = liveProfilesOf(drClusters);
   const action = want.action ?? before?.spec.action ?? '';
   const { kubeObjectProtection, protectedNamespaces, pvcSelector } = drpc.spec;
   return {
     ...Object.fromEntries(Object.entries(before?.spec ?? {}).filter(([name]) => !OPTIONAL_FIELDS.has(name))),
     pvcSelector,
     replicationState: want.replicationState,
-    s3Profiles: profiles.length > 0 ? [...new Set(profiles)].sort() : (existing?.s3Profiles ?? []),
+    s3Profiles: profiles.length > 0 ? profiles : (existing?.s3Profiles ?? []),
     ...buildReplicationSpec(sources, want),
     volSync: buildVolSyncSpec(sources, want),
     ...(want.prepareForFinalSync && { prepareForFinalSync: true }),

@@ -1,4 +1,5 @@
 /** The actions that tests interrupt before each effect, and their expected end states. */
+import type { PlacementStepRequest } from '../../../api/placement/requests.js';
 import type { PlacementDesired } from '../../../workflows/placement/contract.js';
 import { createPlacementDriver, type PlacementDriver } from './driver.js';
 import { CLUSTERS, createPlacementWorld, type ModelClusterName, type PlacementWorld } from './world.js';
@@ -44,6 +45,15 @@ export async function driverAfter(...specs: PartialPlacementSpec[]): Promise<Pla
     await runUntilStable(driver);
   }
   return driver;
+}
+
+export function sendRequest({ words, world }: PlacementDriver, request: PlacementStepRequest): void {
+  words.push({
+    ...request,
+    id: `${world.now}/${words.length}`,
+    at: new Date(world.now).toISOString(),
+    seal: '',
+  });
 }
 
 const withPendingSpec =

@@ -13,6 +13,8 @@ import type {
   VrgWant,
 } from '../../../workflows/placement/contract/observation.js';
 import { RECORDED_ANNOTATIONS } from '../../../workflows/placement/moves/plan.js';
+import { parseAwaitedClaims } from '../../../api/placement/awaited-claims.js';
+import { PLACEMENT_ANNOTATIONS } from '../../../api/placement/names.js';
 import { parseRecordedPlan } from '../../../api/placement/recorded-plan.js';
 import type { PlacementDesired, RecordedPlan, WriteToken } from '../../../workflows/placement/contract.js';
 import type {
@@ -53,6 +55,7 @@ interface Vrg extends VrgWant {
   clusterDataReady: boolean;
   rdSpec?: string[];
   volSync?: VolSyncFacts;
+  claims?: string[];
 }
 
 export interface ModelCluster {
@@ -96,7 +99,7 @@ export interface PlacementWorld {
   deleting: boolean;
   released: boolean;
   uid: string;
-  store: { known: boolean; primary?: { cluster: ModelClusterName; at: string } };
+  store: { known: boolean; claims: string[]; primary?: { cluster: ModelClusterName; at: string } };
   /** Invariant violations. Tests expect none. */
   violations: string[];
   nextLine: number;
@@ -138,7 +141,7 @@ export function createPlacementWorld(spec: Partial<PlacementDesired> = {}): Plac
     deleting: false,
     released: false,
     uid: 'uid-1',
-    store: { known: true },
+    store: { known: true, claims: ['app/data', 'app/logs'] },
     violations: [],
     nextLine: 1,
     uids: 0,
@@ -218,6 +221,7 @@ export function reconcileVrg(world: PlacementWorld, name: ModelClusterName): voi
     if (cluster.resyncing && !vrg.dryRun)
       world.violations.push(`P4.4: ${name} was promoted while it copied its peer's data`);
     cluster.resyncing = false;
+    if (cluster.pvc === 'none' || vrg.claims === undefined) vrg.claims = [...world.store.claims];
     if (cluster.pvc === 'none') cluster.pvc = 'there';
     vrg.state = 'Primary';
     vrg.dataReady = true;
@@ -354,6 +358,8 @@ function toVrgFacts(vrg: Vrg, { pvc, isUnsynced, isCleaningUp }: ModelCluster): 
       vrg.replicationState === 'primary' ? [{ replicationId: 'rep-1', storageProvisioner: 'csi' }] : [],
     holdingPvcs: pvc === 'there' && vrg.replicationState === 'secondary' ? ['data'] : [],
     isCleaningUp,
+    stores: ['s3-east', 's3-west'],
+    claims: pvc === 'none' ? [] : (vrg.claims ?? []),
     ...(vrg.volSync !== undefined && { volSync: vrg.volSync }),
   };
 }
@@ -388,6 +394,11 @@ export function observe(
   return {
     at: iso(world),
     hub: readHubFacts(world, task),
+    stored:
+      task.listsStoredClaims &&
+      (world.store.known
+        ? { kind: 'Listed', profile: 's3-east', claims: world.store.claims }
+        : { kind: 'Unknown', message: 'no store responds' }),
     clusters: Object.fromEntries(requested.map((name) => [name, answerFor(world, name, task)])),
   };
 }
@@ -405,6 +416,7 @@ function readHubFacts(
       generation,
       deleting: world.deleting,
       conditions: {},
+      awaitedClaims: parseAwaitedClaims(a[PLACEMENT_ANNOTATIONS.claims]),
       ...world.status,
       ...(a[RECORDED_ANNOTATIONS.plan] !== undefined && { plan: a[RECORDED_ANNOTATIONS.plan] }),
       ...(a[RECORDED_ANNOTATIONS.lastAction] !== undefined && {
@@ -669,6 +681,7 @@ export function queryModelStore({ store, clusters }: PlacementWorld): StoreAnswe
     cluster,
     at,
     action: '',
+    claims: clusters[cluster].vrg?.claims,
     volSyncClaims: clusters[cluster].vrg?.volSync?.claims,
     failoverIds: [{ replicationId: 'rep-1', storageProvisioner: 'csi' }],
   };

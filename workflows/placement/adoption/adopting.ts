@@ -38,6 +38,7 @@ export async function adoptPlacement(placement: PlacementContext): Promise<boole
   );
   applyObservation(placement, obs);
   if (await yieldToRamen(placement, obs)) return false;
+  state.protectedClaims ??= obs.hub.drpc?.awaitedClaims;
   // Without a DRPolicy, use the recorded clusters if the hub knows them.
   const recordedClusters = parseRecordedPlan(obs.hub.drpc?.plan)?.clusters;
   if (recordedClusters?.every((cluster) => cluster in obs.hub.clusters) === true)

@@ -100,7 +100,7 @@ async function failoverAfterPause(placement: PlacementContext, intent: Placement
     return true;
   }
   if (!isAccepted || hasFinalSyncFlag(obs, intent.to)) return false;
-  await recallVolSyncClaims(placement, obs, home);
+  await recallClaims(placement, obs, home);
   const gate = checkRequestGate(context, intent, home);
   if (!gate.ok) {
     if (gate.isSkippable === true) noteHeldRequest(placement, intent, gate);
@@ -113,8 +113,8 @@ async function failoverAfterPause(placement: PlacementContext, intent: Placement
   return true;
 }
 
-/** A restored hub has never seen the lost cluster, so only the S3 stores know its VolSync claims (P19.9). */
-async function recallVolSyncClaims(
+/** A restored hub has never seen the lost cluster, so only the S3 stores know its claims (P19.9, P27.1). */
+async function recallClaims(
   { state, effects }: PlacementContext,
   obs: PlacementObservation,
   source: string,
@@ -126,7 +126,9 @@ async function recallVolSyncClaims(
     state.volSync?.claims[source] !== undefined;
   if (isKnown || obs.hub.policy?.allowsVolSync !== true) return;
   const store = await effects.store('query the S3 stores');
-  const claims = store.kind === 'Found' && store.cluster === source ? (store.volSyncClaims ?? {}) : {};
+  if (store.kind !== 'Found' || store.cluster !== source) return;
+  state.protectedClaims ??= store.claims;
+  const claims = store.volSyncClaims ?? {};
   if (Object.keys(claims).length === 0) return;
   state.volSync ??= { claims: {} };
   state.volSync.claims[source] = claims;

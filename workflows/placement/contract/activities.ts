@@ -57,6 +57,8 @@ export interface ObserveTask {
   slowed?: string[];
   /** Requests validation of the spec (P2). If the application was deployed before, P2.2 and P2.5 are lenient. */
   judge?: { deployed: boolean; home?: string };
+  /** Also lists the claims in the S3 stores (P27.3). */
+  listsStoredClaims?: true;
   /** Skips MaintenanceModes: claims are omitted, and so are DRClusters except with Metro. */
   isBrief?: true;
   /** Allows objects shared by all placements to come from a cache up to two seconds old (P3.9). */
@@ -177,6 +179,7 @@ export type StoreAnswer =
       token?: WriteToken;
       failoverIds: ReplicationId[];
       lastGroupSyncTime?: string;
+      claims?: string[];
       volSyncClaims?: VolSyncClaims;
     }
   | { kind: 'None' }

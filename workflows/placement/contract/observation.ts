@@ -7,7 +7,14 @@ export interface PlacementObservation {
   hub: HubFacts;
   /** The result for each cluster that was read. */
   clusters: Record<string, ClusterAnswer>;
+  /** Set if it was requested and a VRG has claims. */
+  stored?: StoredClaims;
 }
+
+/** The claims in the S3 store from which a promotion would restore (P27.3). */
+export type StoredClaims =
+  | { kind: 'Listed'; profile: string; claims: string[] }
+  | { kind: 'Unknown'; message: string };
 
 /** The result of reading a cluster's VRG (P3.3). */
 export type ClusterAnswer =
@@ -62,8 +69,14 @@ export interface VrgFacts {
   protected: { ok: boolean; message: string };
   /** Distinct replicationIDs among protectedPVCs whose storage has mode Failover. */
   failoverIds: ReplicationId[];
+  /** Its S3 profiles. */
+  stores?: string[];
   /** It protects no PVC (P18.2). */
   hasNoClaims?: true;
+  /** The claims that its storage replicates, as `namespace/name`. Absent if it has no S3 store (P27.1). */
+  claims?: string[];
+  /** Those of them that are not ready, or are left over from an earlier generation. */
+  unreadyClaims?: string[];
   /** Up to ten PVCs that prevent it from becoming Secondary because they are in use or not deleted. */
   holdingPvcs: string[];
   /** The operator is removing the application's virtual machines by itself (P18.5). */
@@ -147,6 +160,8 @@ export interface DrpcFacts {
   needsPeerCopies?: true;
   /** The value of `D/plan`, truncated to 4 KB. */
   plan?: string;
+  /** The value of `D/claims`. */
+  awaitedClaims?: string[];
   lastAction?: string;
   lastCluster?: string;
   appNamespace?: string;

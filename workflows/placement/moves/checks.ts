@@ -36,6 +36,8 @@ export type PlacementCheckResult =
       cluster?: string;
       /** The last observed state, for the status message. */
       seen: string;
+      /** The claims that a skip gives up. */
+      claims?: string[];
       /** The S3 stores must be queried first. */
       needsStore?: true;
       /** The wait never counts as stuck, however long it lasts. */
@@ -49,6 +51,8 @@ export interface PlacementCheck {
   reads: readonly PlanClusterRole[];
   /** Clusters that need a fresh read (P3.4). */
   freshReads: readonly PlanClusterRole[];
+  /** The check also needs the claims in the S3 stores. */
+  listsStoredClaims?: true;
   evaluate: (context: PlacementCheckContext) => PlacementCheckResult;
 }
 

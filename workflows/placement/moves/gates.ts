@@ -21,6 +21,7 @@ import {
   vrgWorkOf,
   describeNoClaims,
 } from '../facts.js';
+import { checkStoredClaims } from '../claims.js';
 import { describeMissingDestinations } from '../volsync.js';
 
 export const GATES = {
@@ -67,6 +68,7 @@ export const GATES = {
     description: '{home} is still prepared for the final sync and {target} is still Secondary (P9.2)',
     reads: [],
     freshReads: ['home', 'target'],
+    listsStoredClaims: true,
     evaluate: (context) => {
       const { home, target } = context.plan.record;
       if (!isSecondaryProven(clusterAnswerOf(context.obs, target)))
@@ -76,7 +78,9 @@ export const GATES = {
       const isPrepared =
         showsLastWrite(context, home) &&
         foundVrgOf(context.obs, home)?.vrg.prepareForFinalSyncComplete === true;
-      return isPrepared ? OK : failedCheck(context, 'home', 'FinalSyncPending');
+      if (!isPrepared) return failedCheck(context, 'home', 'FinalSyncPending');
+      const atRisk = checkStoredClaims(context, context.plan.record.generation);
+      return atRisk === undefined ? OK : { ok: false, reason: 'ClaimsNotStored', cluster: home, ...atRisk };
     },
   },
   oldSaysSecondary: {

@@ -92,8 +92,8 @@ function dropClaimsWithoutSnapshot(
   name: PlacementStepName,
 ): PlanOperation | undefined {
   const { skipped, record } = context.plan;
-  if (!outlineOf(name).restoresTarget || record.sequence === 'deploy' || !skipped.includes(name))
-    return undefined;
+  const isAccepted = skipped.includes(name) || context.state.lossAcceptedFor === record.generation;
+  if (!outlineOf(name).restoresTarget || record.sequence === 'deploy' || !isAccepted) return undefined;
   const remove = findClaimsWithoutSnapshot(context);
   return remove.length === 0
     ? undefined

@@ -22,6 +22,7 @@ import {
   isSecondaryProven,
 } from '../facts.js';
 import type { PlanClusterRole, StuckReason } from '../terms.js';
+import { checkRestoredClaims } from '../claims.js';
 import { listClaims } from '../volsync.js';
 
 export const PROOFS = {
@@ -86,7 +87,10 @@ export const PROOFS = {
     evaluate: (context) => {
       const { target } = context.plan.record;
       const isOurs = !isWrittenByPlan(context, target) || showsLastWrite(context, target);
-      if (isOurs && isVrgReady(clusterAnswerOf(context.obs, target))) return OK;
+      if (isOurs && isVrgReady(clusterAnswerOf(context.obs, target))) {
+        const atRisk = checkRestoredClaims(context, context.plan);
+        return atRisk === undefined ? OK : { ok: false, reason: 'ClaimsMissing', cluster: target, ...atRisk };
+      }
       const lacking = findClaimsWithoutSnapshot(context);
       return lacking.length === 0
         ? failedCheck(context, 'target', 'RestorePending')

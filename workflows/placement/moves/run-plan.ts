@@ -13,7 +13,7 @@ import type { PlacementWriteOutcome } from '../context.js';
 import type { PlacementContext } from '../context-types.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { isVrgPrimary, clusterAnswerOf, otherClusterOf, foundVrgOf } from '../facts.js';
-import { nextPlanOperation, advancePastWrite } from './next-operation.js';
+import { nextPlanOperation, advancePastWrite, type PlanOperation } from './next-operation.js';
 import { yieldToHigherFence } from '../adoption/pause.js';
 import {
   atStep,
@@ -30,6 +30,7 @@ import { PROOFS } from './proofs.js';
 import type { RunningPlan } from '../state.js';
 import { placementStepOf } from './steps.js';
 import { pollAfter } from '../status/waits.js';
+import { findUnrestoredClaims } from '../claims.js';
 import { listClaims } from '../volsync.js';
 
 /** The position of a plan. An observation is valid only for the position at which it was made. */
@@ -205,11 +206,36 @@ function handleProof(placement: PlacementContext, before: RunningPlan, after: Ru
   const { home, target, dryRun } = before.record;
   state.running = after;
   clearWait(placement);
+  if (outlineOf(name).restoresTarget && obs !== undefined) reportRestoredClaims(placement, before, obs);
   if (outlineOf(name).restoresTarget && before.sequence !== 'test') state.home = target;
   if (before.sequence === 'failover' && before.index === 0 && obs !== undefined && !dryRun)
     reportOldPrimary(placement, obs, home);
   reportStepMoment(placement, before, 'seen');
   reportStepMoment(placement, before, 'proven');
+}
+
+/** Warns of a restore that is incomplete or that could not be checked (P27.2). */
+function reportRestoredClaims(
+  placement: PlacementContext,
+  plan: RunningPlan,
+  obs: PlacementObservation,
+): void {
+  const { home, target } = plan.record;
+  // The observations in released histories have no `stores`.
+  if (plan.sequence === 'deploy' || foundVrgOf(obs, target)?.vrg.stores === undefined) return;
+  const missing = findUnrestoredClaims({ state: placement.state, obs }, plan);
+  const warn = (reason: string, message: string): void =>
+    queuePlacementEvent(placement, 'Warning', reason, message);
+  if (missing !== undefined && missing.length > 0)
+    warn(
+      'ClaimsNotRestored',
+      `the application starts on ${target} without the data of ${listClaims(missing)}`,
+    );
+  else if (missing === undefined && home !== target)
+    warn(
+      'ClaimsNotChecked',
+      `there is no record of the claims that ${home} protected; check that ${target} has all volumes`,
+    );
 }
 
 function reportOldPrimary(placement: PlacementContext, obs: PlacementObservation, home: string): void {
@@ -235,18 +261,7 @@ const VOLSYNC_FINAL_SYNC_ADVICE =
 async function waitStep(
   placement: PlacementContext,
   plan: RunningPlan,
-  {
-    verdict,
-    awaited,
-  }: {
-    verdict: {
-      reason: Parameters<typeof reportAndWait>[1]['reason'];
-      cluster?: string;
-      seen: string;
-      endless?: true;
-    };
-    awaited: string;
-  },
+  { verdict, awaited }: Extract<PlanOperation, { kind: 'wait' }>,
 ): Promise<void> {
   const name = stepNameOf(plan);
   const { obs } = placement;
@@ -268,6 +283,7 @@ async function waitStep(
     cluster: verdict.cluster,
     awaited,
     seen: verdict.seen,
+    claims: verdict.claims,
     bound: stepBoundOf(plan),
     since,
     step: name ?? '',

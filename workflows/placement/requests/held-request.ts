@@ -7,7 +7,7 @@ import type { PlacementIntent } from '../state.js';
 export function noteHeldRequest(
   placement: PlacementContext,
   { generation, action, to, dryRun }: PlacementIntent,
-  { reason, cluster, seen, isSkippable }: RequestGateResult & { ok: false },
+  { reason, cluster, seen, claims, isSkippable }: RequestGateResult & { ok: false },
 ): NonNullable<PlacementContext['request']> {
   const { effects, state, name, request } = placement;
   const same = request?.generation === generation ? request : undefined;
@@ -19,6 +19,7 @@ export function noteHeldRequest(
     until: seen,
     reason,
     cluster,
+    claims,
     since: same?.since ?? effects.now(),
     ...(same?.told !== undefined && { told: same.told }),
     ...(isSkippable === true && {

@@ -1,10 +1,11 @@
-/** Handles manual requests to a placement: retry, skip and abandon (P11.3, P12.3). */
+/** Handles manual requests to a placement: retry, skip, abandon and accepted losses (P11.3, P12.3, P27.4). */
 import { outlineOf, REQUEST_GATES } from '../../../api/placement/steps.js';
 import type { PlacementResolveRequest } from '../contract.js';
 import { clearWait, recordPlacementAnnotations, queuePlacementEvent } from '../context.js';
 import type { PlacementContext } from '../context-types.js';
 import type { PlacementState } from '../state.js';
 import { RECORDED_ANNOTATIONS, stepNameOf } from '../moves/plan.js';
+import { skipClaims } from '../claims.js';
 import { archivePlan } from '../moves/planning.js';
 import { clusterForRole } from '../moves/checks.js';
 import { placementStepOf } from '../moves/steps.js';
@@ -34,13 +35,16 @@ export async function handlePlacementManualRequest(
   }
   queuePlacementEvent(placement, 'Normal', 'DRPCResolved', `${who}: ${describeRequest(request)}`);
   if (request.verb === 'abandon') await abandon(placement, request.what);
+  else if (request.verb === 'acceptLoss') state.lossAcceptedFor = request.generation;
   else retryOrSkip(placement, request);
 }
 
-const describeRequest = (request: PlacementResolveRequest): string =>
-  request.verb === 'abandon'
-    ? `abandon ${request.what}`
-    : `${request.verb} ${request.step} of plan ${request.plan}`;
+function describeRequest(request: PlacementResolveRequest): string {
+  if (request.verb === 'abandon') return `abandon ${request.what}`;
+  if (request.verb === 'acceptLoss')
+    return `accept the loss of claims in the move of generation ${request.generation}`;
+  return `${request.verb} ${request.step} of plan ${request.plan}`;
+}
 
 /** Returns why the request cannot be executed now, or undefined if it can. */
 export function validatePlacementManualRequest(
@@ -61,6 +65,10 @@ export function validatePlacementManualRequest(
       ? undefined
       : `${request.what} can be abandoned only during its cleanup or while the placement is being deleted`;
   }
+  if (request.verb === 'acceptLoss')
+    return request.generation > state.handled || request.generation === running?.record.generation
+      ? undefined
+      : `no move of generation ${request.generation} is running or waiting`;
   const { verb, plan, step } = request;
   if (step === 'pause') {
     if (paused === undefined || plan !== state.plan) return `plan ${plan} is not paused`;
@@ -107,7 +115,12 @@ function retryOrSkip(
   { verb, step }: Extract<PlacementResolveRequest, { verb: 'retry' | 'skip' }>,
 ): void {
   const { state, effects } = placement;
-  const { running, paused } = state;
+  const { running, paused, stuck } = state;
+  if (verb === 'skip' && stuck?.claims !== undefined && stuck.step === step) {
+    skipClaims(state, running?.record.generation ?? state.observed, stuck.claims);
+    clearWait(placement);
+    return;
+  }
   if (step === 'pause') {
     if (paused !== undefined) state.paused = { ...paused, word: true };
     placement.mustAdopt = true;

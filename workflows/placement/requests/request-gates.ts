@@ -11,6 +11,7 @@ import {
   describeNoClaims,
   vrgWorkOf,
 } from '../facts.js';
+import { checkStoredClaims } from '../claims.js';
 import { clustersWithWorkload } from '../moves/plan.js';
 import type { PlacementState, PlacementIntent } from '../state.js';
 import type { StuckReason } from '../terms.js';
@@ -39,6 +40,8 @@ export type RequestGateResult =
       cluster: string;
       seen: string;
       provision?: true;
+      /** The claims that a skip gives up. */
+      claims?: string[];
       /** The user may skip this wait (P19.9). */ isSkippable?: true;
     };
 
@@ -95,8 +98,12 @@ function failoverGate({ state, obs }: PlacementRequestContext, target: string): 
 }
 
 /** Whether the user has allowed this failover although claims may have no copy on its target. */
-export const isFailoverSkipped = ({ volSync }: PlacementState, { generation }: PlacementIntent): boolean =>
-  volSync?.held?.generation === generation && volSync.held.isSkipped === true;
+export const isFailoverSkipped = (
+  { volSync, lossAcceptedFor }: PlacementState,
+  { generation, dryRun }: PlacementIntent,
+): boolean =>
+  (lossAcceptedFor === generation && !dryRun) ||
+  (volSync?.held?.generation === generation && volSync.held.isSkipped === true);
 
 /** F1: the target has a copy of each VolSync claim, or has kept the claims themselves (P19.9). */
 function volSyncGate(
@@ -169,7 +176,10 @@ function relocateGate(
   // R3 deletes the claims that are not protected together with their only copy (P18.2).
   if (sourceAnswer.vrg.hasNoClaims === true && state.relocatesWithoutClaims !== generation)
     return refuse('NoClaimsProtected', home, describeNoClaims(obs, home));
-  return { ok: true };
+  const atRisk = checkStoredClaims({ state, obs }, generation);
+  return atRisk === undefined
+    ? { ok: true }
+    : { ok: false, reason: 'ClaimsNotStored', cluster: home, ...atRisk };
 }
 
 /** P8.1: the source is primary, protected and recently synced. */

@@ -37,6 +37,8 @@ const AWAITED: Partial<Record<StuckReason, string>> = {
   DataNotProtected: 'the data of {cluster} is replicated',
   NoClaimsProtected: 'a claim is protected',
   RestorePending: '{cluster} has restored the volumes',
+  ClaimsNotStored: 'the S3 store has every protected claim',
+  ClaimsMissing: '{cluster} has every protected claim',
   SnapshotMissing: '{cluster} has a snapshot of every claim',
   TwoPrimaries: 'only one cluster is primary',
   WorkConflict: "Drover's objects on the hub are no longer blocked or changed",

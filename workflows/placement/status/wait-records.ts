@@ -9,7 +9,7 @@ const toTime = (ms: number): string => new Date(ms).toISOString();
 
 /** The user may accept the loss that these waits prevent, and time does not end them. */
 export const isOverrulable = (reason: string | undefined): boolean =>
-  reason === 'NoClaimsProtected' || reason === 'SnapshotMissing';
+  ['NoClaimsProtected', 'SnapshotMissing', 'ClaimsNotStored', 'ClaimsMissing'].includes(reason ?? '');
 
 export function toWaitRecord(
   { state: { running } }: PlacementContext,

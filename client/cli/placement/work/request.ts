@@ -88,6 +88,8 @@ function warningsOf(parsed: Exclude<ParsedPlacementRequest, { verb: 'malformed' 
         : [];
     case 'skip':
       return [`if ${parsed.step} can be skipped, the plan continues without what that step is waiting for`];
+    case 'acceptLoss':
+      return ['claims that the target cannot restore start empty, and their data is lost'];
     case 'adopt':
       return ['a new workflow takes over; the one in the other Temporal can no longer write'];
     case 'abandon':
