@@ -46,6 +46,8 @@ import { claimKeyOf, volSyncClaimsOf } from '../../api/placement/volsync.js';
 
 /** A view that has been missing for this long is not being recreated. */
 const VIEW_GONE_MS = 5000;
+/** A fresh read waits a little longer than this for its view's first result (P3.4). */
+const LATE_ANSWER_MS = 4000;
 
 /**
  * Returns the key of the DRPlacementControl in the owner annotations of a ManifestWork, view or Placement, if any
@@ -210,10 +212,13 @@ function viewRefreshTrigger({ controls, views }: PlacementCaches): WatchHandler 
   return {
     connect(queue) {
       const digests = new Map(views.list().map((view) => [keyOf(view), viewDigest(view)]));
+      const unansweredSince = new Map<string, number>();
       views.onChange(({ kind, object }) => {
         const key = keyOf(object);
         const [owner] = drpcOwnerKeys(object);
         if (owner === undefined) return;
+        const askedAt = unansweredSince.get(key) ?? Date.now();
+        unansweredSince.delete(key);
         if (kind === 'gone') {
           setTimeout(() => {
             if (getCachedObject(views, key) !== undefined) return;
@@ -223,7 +228,9 @@ function viewRefreshTrigger({ controls, views }: PlacementCaches): WatchHandler 
           return;
         }
         const digest = viewDigest(object);
-        if (digest === undefined || digests.get(key) === digest) return;
+        if (digest === undefined) unansweredSince.set(key, askedAt);
+        const isLate = Date.now() - askedAt > LATE_ANSWER_MS;
+        if (digest === undefined || (digests.get(key) === digest && !isLate)) return;
         digests.set(key, digest);
         queue.add(owner);
       });

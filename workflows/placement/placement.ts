@@ -41,6 +41,7 @@ import {
   reportFailingActivity,
 } from './context.js';
 import type { PlacementEffects, PlacementContext } from './context-types.js';
+import { trackPendingViews } from './pending-views.js';
 import { reconcilePlacement } from './reconcile.js';
 import { buildPlacementProgress } from './status/progress.js';
 import { startPlacementReporter, type PlacementReporter } from './status/reporter.js';
@@ -207,6 +208,7 @@ function createEffects(
     if (placement !== undefined) reportFailingActivity(placement, failure);
     flush();
   };
+  const views = trackPendingViews(Date.now);
   let isWaiting = false;
   const authority = (): PlacementAuthority => {
     const retire = entity.retiring();
@@ -229,9 +231,14 @@ function createEffects(
     observe(task, summary) {
       entity.clearRefreshSignals();
       const onSlow = (): void => (reporter.hasNewLine() ? flush() : undefined);
-      return observeHub({ ...taskBase(), ...task }, { summary, onSlow, onFailing });
+      const pendingViews = views.list(entity.desired().generation);
+      const observed = observeHub({ ...taskBase(), ...task, pendingViews }, { summary, onSlow, onFailing });
+      // Awaiting it here would resume the caller later, which could reorder the commands of released histories.
+      observed.then((obs) => views.note(task.fresh, obs)).catch(() => undefined);
+      return observed;
     },
     write(mutation, token, summary) {
+      views.forget('cluster' in mutation ? mutation.cluster : undefined);
       const task: WriteTask = {
         ...taskBase(),
         mutation,
@@ -242,6 +249,7 @@ function createEffects(
       return writeOnHub(task, { summary, onSlow: flush, onFailing });
     },
     remove(target, summary) {
+      views.forget();
       flush();
       return runPlacementActivity('placement.remove', { ...taskBase(), target }, { summary, onFailing });
     },

@@ -5,6 +5,7 @@ import { schedulingIntervalMs } from '../../../api/placement/policy.js';
 import {
   isManagedClusterAvailable,
   findOtherWorkOwner,
+  viewState,
   vrgInView,
   vrgInWork,
 } from '../../../api/placement/managed-objects.js';
@@ -50,6 +51,7 @@ const FRESH_MS = 5000;
 interface ClusterReading {
   answer: ClusterAnswer;
   vrg?: VolumeReplicationGroup;
+  pendingView?: string;
 }
 
 /** Also creates or recreates views, as the task requests. */
@@ -84,6 +86,9 @@ export async function observeDrpc(
   const hasClaims = Object.values(clusters).some((answer) => (lastVrgOf(answer)?.claims ?? []).length > 0);
   return {
     stored: task.listsStoredClaims && hasClaims ? await listStoredClaims({ hub, signal }, scene) : undefined,
+    pendingViews: Object.fromEntries(
+      readings.flatMap(([cluster, { pendingView }]) => (pendingView ? [[cluster, pendingView]] : [])),
+    ),
     at: new Date(hub.kube.now()).toISOString(),
     // Read after the views, so that no view is newer than the manifest it is compared with.
     hub: await readHubFacts(hub, scene, task, { answers: clusters, live, claims }),
@@ -115,11 +120,16 @@ async function queryCluster(
   const view = (isFast: boolean) => buildVrgView(cluster, scene.names, isFast ? 'fast' : 'slow');
   // An unavailable cluster would not answer a new view, so keep the old one for users to inspect.
   if (isNew && isManagedClusterAvailable(managed)) {
-    const renewed = await recreateView(hub, view(task.pace === 'fast'), { waitMs: FRESH_MS, signal });
+    const renewed = await recreateView(hub, view(task.pace === 'fast'), {
+      waitMs: FRESH_MS,
+      signal,
+      keptUid: task.pendingViews?.[cluster],
+    });
     // The cluster may have become unavailable in the meantime.
     return {
       answer: toClusterAnswer(await hub.managedCluster(cluster), renewed, reading),
       vrg: vrgInView(renewed),
+      pendingView: renewed && viewState(renewed) === 'processing' ? renewed.metadata.uid : undefined,
     };
   }
   const notFresh = { ...reading, isNew: false };

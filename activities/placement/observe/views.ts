@@ -77,16 +77,19 @@ async function create(hub: PlacementHubClient, view: KubeObject): Promise<Manage
 /**
  * Recreates a view and waits for the agent's result. Returns the new view, or undefined if the old one could not be
  * replaced in time.
+ *
+ * @param options.keptUid a view that is new enough already
  */
 export async function recreateView(
   hub: PlacementHubClient,
   view: KubeObject,
-  { waitMs, signal }: { waitMs: number; signal: AbortSignal },
+  { waitMs, signal, keptUid }: { waitMs: number; signal: AbortSignal; keptUid?: string },
 ): Promise<ManagedClusterView | undefined> {
   const { namespace = '', name } = view.metadata;
   const end = Date.now() + waitMs;
-  await hub.kube.delete(HUB_OBJECT_KEYS.view(namespace, name));
-  let uid: string | undefined;
+  const isKept = keptUid !== undefined && (await hub.view(namespace, name))?.metadata.uid === keptUid;
+  if (!isKept) await hub.kube.delete(HUB_OBJECT_KEYS.view(namespace, name));
+  let uid = isKept ? keptUid : undefined;
   let newest: ManagedClusterView | undefined;
   for (let polls = 1; !signal.aborted; polls += 1) {
     // A third-party finalizer can keep the old view around, and its result proves nothing.

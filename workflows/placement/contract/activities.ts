@@ -46,6 +46,8 @@ export interface ObserveTask {
    * view is read, and a missing view is created.
    */
   fresh: string[] | 'both';
+  /** The UIDs of views that an earlier fresh read left unanswered, by cluster. They are not recreated. */
+  pendingViews?: Record<string, string>;
   /** The token that each cluster's VRG is expected to carry. A result with this token or a higher one is fresh. */
   awaited: Record<string, WriteToken>;
   /**

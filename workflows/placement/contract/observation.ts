@@ -7,6 +7,8 @@ export interface PlacementObservation {
   hub: HubFacts;
   /** The result for each cluster that was read. */
   clusters: Record<string, ClusterAnswer>;
+  /** The UIDs of the views that did not answer a fresh read in time, by cluster. */
+  pendingViews?: Record<string, string>;
   /** Set if it was requested and a VRG has claims. */
   stored?: StoredClaims;
 }
