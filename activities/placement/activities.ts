@@ -20,7 +20,13 @@ import { readDrpcContext } from './drpc-context.js';
 import { findNewestPrimary } from './stores/store.js';
 import { writeVolSyncKey } from './vrg/volsync-key.js';
 import { claimFactsOf, failoverIdsOf, volSyncFactsOf } from './vrg/facts.js';
-import { adoptVrg, writeNamespaceWork, writeVolSyncEntries, writeVrgWork } from './works.js';
+import {
+  adoptVrg,
+  writeNamespaceWork,
+  writeVolSyncEntries,
+  writeVrgSettings,
+  writeVrgWork,
+} from './works.js';
 import { writePeerCopies } from './peer-copies.js';
 import { Context } from '@temporalio/activity';
 
@@ -107,6 +113,8 @@ async function applyMutation(
       });
     case 'volSync':
       return writeVolSyncEntries(hub, await scene(), { ...mutation, token: fencingToken });
+    case 'vrgSettings':
+      return writeVrgSettings(hub, await scene(), { ...mutation, token: fencingToken });
     case 'peerCopies':
       return writePeerCopies(hub, await scene(), {
         ...mutation,

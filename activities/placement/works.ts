@@ -145,19 +145,52 @@ export async function writeVrgWork(
   });
 }
 
-/** Changes only the VolSync lists of a manifest, so that a spec that was not accepted cannot reach the cluster. */
 export async function writeVolSyncEntries(
   hub: PlacementHubClient,
-  { names, drpc, clusters }: DrpcContext,
+  scene: DrpcContext,
   { cluster, remove, token }: { cluster: string; remove?: readonly string[]; token: string },
 ): Promise<WriteResult> {
+  const peer = scene.clusters.find((each) => each !== cluster);
+  const peerView =
+    peer === undefined || remove !== undefined ? undefined : await hub.view(peer, scene.names.view);
+  return editVrgWork(hub, scene, { cluster, token }, (vrg) =>
+    remove === undefined
+      ? addVolSyncEntries(vrg, vrgInView(peerView))
+      : removeVolSyncDestinations(vrg, remove),
+  );
+}
+
+export const writeVrgSettings = (
+  hub: PlacementHubClient,
+  scene: DrpcContext,
+  {
+    lostStores,
+    keepsClaims,
+    ...target
+  }: { cluster: string; token: string; lostStores: string[]; keepsClaims: boolean },
+): Promise<WriteResult> =>
+  editVrgWork(hub, scene, target, ({ metadata, spec, ...type }) => ({
+    ...type,
+    metadata: {
+      ...metadata,
+      annotations: {
+        ...metadata.annotations,
+        ...(keepsClaims && { [RAMEN_ANNOTATIONS.keepsClaims]: 'true' }),
+      },
+    },
+    spec: { ...spec, s3Profiles: spec.s3Profiles.filter((name) => !lostStores.includes(name)) },
+  }));
+
+/** Changes a manifest without building it again, so that a spec that was not accepted cannot reach the cluster. */
+async function editVrgWork(
+  hub: PlacementHubClient,
+  { names, drpc }: DrpcContext,
+  { cluster, token }: { cluster: string; token: string },
+  edit: (vrg: VolumeReplicationGroup) => VolumeReplicationGroup,
+): Promise<WriteResult> {
   if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl no longer exists' };
-  const peer = clusters.find((each) => each !== cluster);
   return retryHubWrite(async () => {
-    const [found, peerView] = await Promise.all([
-      hub.work(cluster, names.work),
-      peer === undefined || remove !== undefined ? undefined : hub.view(peer, names.view),
-    ]);
+    const found = await hub.work(cluster, names.work);
     const refused = checkWritable(found, { cluster, names, uid: drpc.metadata.uid ?? '', token });
     if (refused !== undefined) return refused;
     const before = vrgInWork(found);
@@ -166,11 +199,8 @@ export async function writeVolSyncEntries(
         kind: 'Missing',
         message: `ManifestWork ${cluster}/${names.work} has no VolumeReplicationGroup`,
       };
-    const { spec } =
-      remove === undefined
-        ? addVolSyncEntries(before, vrgInView(peerView))
-        : removeVolSyncDestinations(before, remove);
-    const annotations = { ...before.metadata.annotations, [PLACEMENT_ANNOTATIONS.token]: token };
+    const { metadata, spec } = edit(before);
+    const annotations = { ...metadata.annotations, [PLACEMENT_ANNOTATIONS.token]: token };
     const vrg = { ...before, metadata: { ...before.metadata, annotations }, spec };
     if (isSameVrgManifest(vrg, before)) return { kind: 'Unchanged' };
     return putWork(hub, buildWork({ cluster, name: names.work, names, manifests: [vrg] }), found);

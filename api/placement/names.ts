@@ -35,6 +35,8 @@ export const RAMEN_ANNOTATIONS = {
   submariner: `${OWN}/is-submariner-enabled`,
   /** On the DRPlacementControl and the VRG: "true" syncs the volumes as a consistency group. */
   consistencyGroups: `${OWN}/is-cg-enabled`,
+  /** On the DRPlacementControl and the VRG: "true" keeps the VolSync claims when the VRG is deleted (P12.5). */
+  keepsClaims: `${OWN}/do-not-delete-pvc`,
   /** On the Placement: stops the scheduler from writing its decisions. */
   schedulingDisabled: 'cluster.open-cluster-management.io/experimental-scheduling-disable',
 } as const;

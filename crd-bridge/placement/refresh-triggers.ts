@@ -150,6 +150,11 @@ export function drpcRefreshTriggers(deps: PlacementControllerDeps): WatchHandler
       ({ metadata }) =>
         keysWhere(caches, (control) => isBusy(control) && usesCluster(caches, control, metadata.name)),
     ),
+    enqueueOnFieldChange(
+      caches.clusters,
+      ({ metadata }) => metadata.deletionTimestamp,
+      ({ metadata }) => keysWhere(caches, (control) => usesCluster(caches, control, metadata.name)),
+    ),
     onLiveChange(caches.controls, (change) => {
       // Revalidate placements that may have been rejected because of a conflict with the deleted one.
       if (change.kind === 'gone')

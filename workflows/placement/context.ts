@@ -162,6 +162,7 @@ export function nextToken({ state }: PlacementContext): WriteToken {
 const KINDS_WITH_TOKEN: ReadonlySet<PlacementMutation['kind']> = new Set([
   'vrg',
   'volSync',
+  'vrgSettings',
   'decision',
   'adopt',
 ]);
@@ -216,7 +217,7 @@ function remember(
   if (mutation.kind === 'vrg') {
     noteVolSyncWrite(state, mutation.cluster, mutation.want, effects.now());
     state.written[mutation.cluster] = { ...mutation.want, token };
-  } else if (mutation.kind === 'volSync') {
+  } else if (mutation.kind === 'volSync' || mutation.kind === 'vrgSettings') {
     const written = state.written[mutation.cluster];
     if (written !== undefined) state.written[mutation.cluster] = { ...written, token };
     // A cluster that receives a claim deletes its stopped ReplicationSource.

@@ -107,6 +107,8 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
   const all = [...new Set([...(planned?.clusters ?? []), ...freshReads, ...both])];
   const isBrief =
     listsStoredClaims !== true &&
+    // That cluster's DRCluster may be deleted during this wait (P12.5).
+    placement.waiting?.reason !== 'WaitingForOldHome' &&
     hasNoPendingRequest(placement) &&
     freshReads.length === 0 &&
     running !== undefined &&

@@ -12,6 +12,8 @@ import {
   writePlacementObject,
 } from './context.js';
 import type { PlacementContext } from './context-types.js';
+import type { PlacementState } from './state.js';
+import { findUnsafeDeletion, prepareDeletion } from './upkeep/safe-deletion.js';
 import { handlePlacementManualRequest } from './requests/manual-requests.js';
 
 /** The steps of a deletion, in order. docs/reference/placement-steps.md is generated from this table. */
@@ -31,6 +33,7 @@ export const DELETE_STEPS = {
   },
 } as const;
 
+const KEEPS_ABANDONED = 'placement-keeps-abandoned';
 const DROPS_ABANDONED_DECISION = 'placement-drops-abandoned-decision';
 
 /** Runs the deletion steps and removes the finalizer. */
@@ -78,7 +81,15 @@ async function observe(
     for (const request of placement.effects.takeManualRequests())
       await handlePlacementManualRequest(placement, request);
     const obs = await placement.effects.observe(
-      { clusters, fresh: clusters, awaited: {}, pace: 'fast' },
+      {
+        clusters,
+        fresh: clusters,
+        awaited: {},
+        pace: 'fast',
+        abandoned: listAbandoned(placement.state).filter(
+          (one) => clusters.length > 0 && !clusters.includes(one),
+        ),
+      },
       summary,
     );
     applyObservation(placement, obs);
@@ -101,8 +112,14 @@ async function deleteVrg(placement: PlacementContext, step: 'X1' | 'X2', cluster
     const work = obs.hub.clusters[cluster]?.work;
     const answer = clusterAnswerOf(obs, cluster);
     if (isForeign(placement, work)) return;
+    keepAbandoned(placement, obs, cluster);
     let refused: string | undefined;
     if (work !== undefined && !work.deleting) {
+      const unsafe = step === 'X2' ? findUnsafeDeletion(state, obs, { cluster, work }) : undefined;
+      if (unsafe !== undefined) {
+        await prepareDeletion(placement, unsafe, { cluster, since, step, plan: state.plan });
+        continue;
+      }
       const target = { kind: 'vrgWork' as const, cluster, uid: work.uid };
       refused = await remove(placement, target, `${step} ${DELETE_STEPS[step].title} on ${cluster}`);
       if (refused === undefined) continue;
@@ -129,6 +146,21 @@ async function deleteVrg(placement: PlacementContext, step: 'X1' | 'X2', cluster
       isFinal: refused !== undefined,
     });
   }
+}
+
+/** The clusters that the user has abandoned, in this deletion or in the cleanup of the last plan. */
+const listAbandoned = ({ abandoned, abandonedInCleanup, plan }: PlacementState): string[] =>
+  abandonedInCleanup?.plan === plan ? [...abandoned, abandonedInCleanup.cluster] : abandoned;
+
+/** A cluster that was abandoned during the cleanup, and has not returned, need not be abandoned again (P12.3). */
+function keepAbandoned(
+  { state, effects }: PlacementContext,
+  obs: PlacementObservation,
+  cluster: string,
+): void {
+  const isLost = listAbandoned(state).includes(cluster) && clusterAnswerOf(obs, cluster).kind === 'Unknown';
+  if (isLost && !state.abandoned.includes(cluster) && effects.isPatched(KEEPS_ABANDONED))
+    state.abandoned.push(cluster);
 }
 
 async function remove(
@@ -203,9 +235,7 @@ async function dropAbandonedDecision(
 ): Promise<string | undefined> {
   const { state, effects } = placement;
   const { current, retained } = obs.hub.decision;
-  const isAbandoned = (cluster: string): boolean =>
-    state.abandoned.includes(cluster) ||
-    (state.abandonedInCleanup?.cluster === cluster && state.abandonedInCleanup.plan === state.plan);
+  const isAbandoned = (cluster: string): boolean => listAbandoned(state).includes(cluster);
   // Otherwise the retained cluster may have the only usable copy.
   if (current === undefined || current !== state.home || isAbandoned(current)) return undefined;
   if (obs.hub.drpc === undefined || obs.hub.placement === undefined) return undefined;

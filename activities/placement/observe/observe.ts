@@ -39,6 +39,7 @@ import { reconcileView, recreateView, buildVrgView } from './views.js';
 import { readRamenSettings, type RamenSettingsResult } from '../settings.js';
 import { isVrgManifestCurrent } from '../vrg/current.js';
 import { parseAwaitedClaims } from '../../../api/placement/awaited-claims.js';
+import { listLiveStores } from '../stores/store.js';
 import { listStoredClaims } from '../stores/stored-claims.js';
 import { workFacts } from './work-facts.js';
 import type { UserPlacement } from '../../../api/placement/placement-rule.js';
@@ -83,6 +84,9 @@ export async function observeDrpc(
   ]);
   const clusters = Object.fromEntries(readings.map(([cluster, { answer }]) => [cluster, answer]));
   const live = Object.fromEntries(readings.map(([cluster, { vrg }]) => [cluster, vrg]));
+  const liveStores = task.isBrief
+    ? undefined
+    : await listLiveStores({ hub, signal }, scene.drClusters, task.abandoned);
   const hasClaims = Object.values(clusters).some((answer) => (lastVrgOf(answer)?.claims ?? []).length > 0);
   return {
     stored: task.listsStoredClaims && hasClaims ? await listStoredClaims({ hub, signal }, scene) : undefined,
@@ -91,7 +95,7 @@ export async function observeDrpc(
     ),
     at: new Date(hub.kube.now()).toISOString(),
     // Read after the views, so that no view is newer than the manifest it is compared with.
-    hub: await readHubFacts(hub, scene, task, { answers: clusters, live, claims }),
+    hub: { liveStores, ...(await readHubFacts(hub, scene, task, { answers: clusters, live, claims })) },
     clusters,
   };
 }

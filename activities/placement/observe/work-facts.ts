@@ -4,6 +4,7 @@ import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../../api/placement
 import type { ManifestWork, VolumeReplicationGroup } from '../../../api/placement/types.js';
 import { claimKeyOf, volSyncDestinationsOf } from '../../../api/placement/volsync.js';
 import type { WorkFacts } from '../../../workflows/placement/contract/observation.js';
+import { deletionFactsOf } from '../vrg/facts.js';
 import { addVolSyncEntries } from '../vrg/volsync-spec.js';
 
 /**
@@ -44,6 +45,6 @@ export function workFacts(
     ...(notApplied !== undefined && {
       notApplied: `${notApplied.reason}: ${notApplied.message ?? ''}`.slice(0, 300),
     }),
-    ...(vrg === undefined && { malformed: true }),
+    ...(vrg === undefined ? { malformed: true } : deletionFactsOf(vrg)),
   };
 }

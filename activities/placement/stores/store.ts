@@ -9,6 +9,7 @@ import type { KubeObject } from '../../../kube/object.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 import type { PlacementHubClient } from '../hub.js';
 import { openS3, type S3Store, type StoredVrg } from './s3.js';
+import { liveProfilesOf } from '../vrg/manifest.js';
 import { readRamenSettings } from '../settings.js';
 
 const STORE_TIMEOUT_MS = 10_000;
@@ -99,6 +100,24 @@ export async function findNewestPrimary(
     }),
   );
   return selectNewestPrimary(answers);
+}
+
+/** The profiles that a VRG may keep. The store of an abandoned cluster is among them only while it responds (P12.5). */
+export async function listLiveStores(
+  stores: S3StoreContext,
+  drClusters: readonly DRCluster[],
+  abandoned: readonly string[] = [],
+): Promise<string[]> {
+  const live = await Promise.all(
+    drClusters.map(async (cluster) => {
+      if (!abandoned.includes(cluster.metadata.name)) return [cluster];
+      const listed = await withNamedProfile(stores, cluster.spec.s3ProfileName, (store, signal) =>
+        store.list(signal),
+      );
+      return 'ok' in listed && listed.ok ? [cluster] : [];
+    }),
+  );
+  return liveProfilesOf(live.flat());
 }
 
 export function selectNewestPrimary(answers: readonly { name: string; answer: StoredVrg }[]): NewestPrimary {

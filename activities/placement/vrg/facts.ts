@@ -19,6 +19,7 @@ import {
   volSyncDestinationsOf,
 } from '../../../api/placement/volsync.js';
 import type {
+  DeletionFacts,
   ReplicationId,
   VolSyncFacts,
   VrgFacts,
@@ -65,7 +66,7 @@ export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFact
     protected: evaluateVrgProtection(vrg, { isAsync }),
     failoverIds: failoverIdsOf(vrg),
     ...(pvcsOf(vrg).length === 0 && { hasNoClaims: true }),
-    stores: storesOf(vrg),
+    ...deletionFactsOf(vrg),
     ...claimFactsOf(vrg),
     holdingPvcs: holdingPvcsOf(vrg),
     ...(isCleaningUp(vrg) && { isCleaningUp: true }),
@@ -109,6 +110,11 @@ const pvcsOf = ({ status }: VolumeReplicationGroup): ProtectedPvc[] => objectsIn
 
 const storesOf = ({ spec }: VolumeReplicationGroup): string[] =>
   Array.isArray(spec.s3Profiles) ? spec.s3Profiles : [];
+
+export const deletionFactsOf = (vrg: VolumeReplicationGroup): Required<DeletionFacts> => ({
+  stores: storesOf(vrg),
+  keepsClaims: vrg.metadata.annotations?.[RAMEN_ANNOTATIONS.keepsClaims] === 'true',
+});
 
 /** The operator also lists a claim that has no volume, and so no data. */
 const NOT_BOUND = /not bound yet/;

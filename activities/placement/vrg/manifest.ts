@@ -12,6 +12,7 @@ import {
 } from '../../../api/placement/names.js';
 import type { DRCluster, VolumeReplicationGroup, VrgSpec } from '../../../api/placement/types.js';
 import { findUnsupportedFeature } from '../../../api/placement/unsupported.js';
+import { hasVolSync } from '../../../api/placement/volsync.js';
 import type { VrgWant } from '../../../workflows/placement/contract/observation.js';
 import { selectPeerClasses } from './peer-class-selection.js';
 import { buildVolSyncSpec } from './volsync-spec.js';
@@ -51,6 +52,7 @@ export function buildVrg(sources: VrgManifestSources, want: VrgWant, token: stri
         labels: { [RAMEN_LABELS.createdByRamen]: 'true' },
         annotations: {
           ...Object.fromEntries(copied),
+          ...buildKeepsClaims(sources, want),
           [RAMEN_ANNOTATIONS.destinationCluster]: cluster,
           [RAMEN_ANNOTATIONS.drpcUid]: drpc.metadata.uid ?? '',
           ...(test !== undefined && { [RAMEN_ANNOTATIONS.testFailover]: test }),
@@ -60,6 +62,20 @@ export function buildVrg(sources: VrgManifestSources, want: VrgWant, token: stri
       spec,
     },
   };
+}
+
+/**
+ * Without this annotation, Ramen v0.1.0 deletes the VolSync claims with their VRG. A primary has it at all times, because
+ * an abandoned cluster deletes its VRG without applying the last manifest (P12.5).
+ */
+function buildKeepsClaims({ drpc, before, live }: VrgManifestSources, want: VrgWant): Record<string, string> {
+  const name = RAMEN_ANNOTATIONS.keepsClaims;
+  const last = before?.metadata.annotations?.[name];
+  const isNeeded =
+    want.replicationState === 'primary' && (last === 'true' || hasVolSync(before) || hasVolSync(live));
+  // Agents never remove an annotation.
+  const value = isNeeded ? 'true' : drpc.metadata.annotations?.[name] || (last && 'false');
+  return value ? { [name]: value } : {};
 }
 
 /** The fields that are omitted unless they are set. Every other field of an existing manifest is kept (P18.8). */

@@ -8,6 +8,7 @@ import type { VrgReconcileResult } from '../vrg/reconcile.js';
 
 export const VOLSYNC_FINALIZER = 'volumereplicationgroups.ramendr.openshift.io/pvc-volsync-protection';
 export const VOLSYNC_BUSY_MS = 250;
+const DO_NOT_DELETE = 'drplacementcontrol.ramendr.openshift.io/do-not-delete-pvc';
 
 export const hasSubmariner = ({ metadata }: SimVrg): boolean =>
   metadata.annotations?.['drplacementcontrol.ramendr.openshift.io/is-submariner-enabled'] !== 'false';
@@ -66,14 +67,20 @@ export async function deleteClaim(context: SimAgentContext, name: ClaimName): Pr
   await removeStorageFinalizer(context.own, found.claim, VOLSYNC_FINALIZER, SIM_KINDS.claim);
 }
 
-/** Ends the VolSync protection of a deleted VRG. A secondary also deletes its destination claims. */
+/**
+ * Ends the VolSync protection of a deleted VRG. A secondary also deletes its destination claims. As in Ramen v0.1.0
+ * (`disownPVCs`), a primary's claims are deleted with their ReplicationSources unless the VRG is annotated.
+ */
 export async function finalizeVolSync(context: SimAgentContext, vrg: SimVrg): Promise<void> {
   for (const destination of context.mover.listOwnedBy(vrg.metadata.uid)) context.mover.remove(destination);
   if (vrg.spec.replicationState === 'secondary')
     for (const { protectedPVC } of vrg.spec.volSync?.rdSpec ?? [])
       if (protectedPVC.namespace !== undefined) await deleteClaim(context, claimNameOf(protectedPVC));
+  const isOwner =
+    vrg.spec.replicationState === 'primary' && vrg.metadata.annotations?.[DO_NOT_DELETE] !== 'true';
   for (const one of await listSelectedClaims(context, vrg))
-    if (isHeld(one.claim)) await dropClaim(context, one);
+    if (isHeld(one.claim))
+      await (isOwner ? deleteClaim(context, claimNameOf(one.claim.metadata)) : dropClaim(context, one));
 }
 
 /** Combines the conditions of both methods. An error comes first, then VolSync's problem, then the method in use. */

@@ -176,7 +176,7 @@ export async function unprotectClaim(
 
 export type ClaimRestoreResult = { kind: 'restored'; count: number } | { kind: 'failed'; message: string };
 
-/** Restores the volumes and claims from the first store that responds, even if that store is empty. */
+/** Restores the volumes and claims from the first store that responds with as many of each, even if that store is empty. */
 export async function restoreClaims(context: SimAgentContext, vrg: SimVrg): Promise<ClaimRestoreResult> {
   const { s3Profiles = [] } = vrg.spec;
   if (s3Profiles.length === 0 || s3Profiles.includes(NO_STORE)) return { kind: 'restored', count: 0 };
@@ -187,6 +187,7 @@ export async function restoreClaims(context: SimAgentContext, vrg: SimVrg): Prom
       if (profile === undefined) throw new SimS3Error('cannot be reached');
       const volumes = await download<SimVolume>(profile, keys.volumes);
       const claims = await download<SimClaim>(profile, keys.claims);
+      if (volumes.length !== claims.length) throw new SimS3Error('it has not as many volumes as claims');
       for (const volume of volumes) {
         await createIfAbsent(context, toRestoredVolume(volume));
         if (vrg.spec.sync !== undefined) await unbindReleased(context, volume.metadata.name);
@@ -277,12 +278,12 @@ export async function archiveVrg(context: SimAgentContext, vrg: SimVrg): Promise
 /**
  * When a primary VRG is deleted, removes everything under its prefix from its stores, regardless of which cluster wrote
  * it.
+ *
+ * @throws SimS3Error if a store cannot be cleaned, so that the VRG keeps its finalizer (Ramen: `s3StoresDo`)
  */
 export async function deleteVrgFromStores(context: SimAgentContext, vrg: SimVrg): Promise<void> {
   for (const { name, profile } of storesOf(context, vrg)) {
-    if (profile === undefined) continue;
-    await deleteSimS3Prefix(profile, storeKeysOf(vrg).root).catch((error: unknown) =>
-      context.log(`s3 profile ${name}: cannot delete ${storeKeysOf(vrg).root}: ${errorMessage(error)}`),
-    );
+    if (profile === undefined) throw new SimS3Error(`s3 profile ${name} cannot be reached`);
+    await deleteSimS3Prefix(profile, storeKeysOf(vrg).root);
   }
 }

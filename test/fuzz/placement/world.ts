@@ -532,6 +532,8 @@ export function writeHub(
       volSync.hasKey = true;
       return { kind: 'Written' };
     }
+    case 'vrgSettings':
+      return { kind: 'Rejected', message: 'the manifests of this model have no settings' };
     case 'peerCopies':
       return { kind: 'Written' };
     case 'adopt': {

@@ -59,6 +59,8 @@ export interface ObserveTask {
   slowed?: string[];
   /** Requests validation of the spec (P2). If the application was deployed before, P2.2 and P2.5 are lenient. */
   judge?: { deployed: boolean; home?: string };
+  /** Clusters whose S3 store counts as lost unless it responds (P12.5). */
+  abandoned?: string[];
   /** Also lists the claims in the S3 stores (P27.3). */
   listsStoredClaims?: true;
   /** Skips MaintenanceModes: claims are omitted, and so are DRClusters except with Metro. */
@@ -87,6 +89,8 @@ export type PlacementMutation =
    * P19.6). No other write removes an entry of `rdSpec`.
    */
   | { kind: 'volSync'; cluster: string; remove?: string[] }
+  /** Only removes S3 profiles from a manifest and, with `keepsClaims`, sets `R/do-not-delete-pvc` (P12.5). */
+  | { kind: 'vrgSettings'; cluster: string; lostStores: string[]; keepsClaims: boolean }
   /** The key of VolSync, and the objects that deliver it to both clusters (P19.2, P19.3). */
   | { kind: 'volSyncKey' }
   /** Copies the Recipe and the metadata of the protected namespaces from one cluster to the other (P18.7). */

@@ -41,8 +41,16 @@ export function awaitsProtection(answer: ClusterAnswer): boolean {
   return vrg?.replicationState === 'primary' && !vrg.protected.ok;
 }
 
+/** What the deletion of a VRG depends on (P12.5). Released histories have neither field. */
+export interface DeletionFacts {
+  /** Its S3 profiles. */
+  stores?: string[];
+  /** Annotation `R/do-not-delete-pvc`. */
+  keepsClaims?: boolean;
+}
+
 /** The fields of a VRG that steps read from a view. Unknown strings are passed through and match no awaited value. */
-export interface VrgFacts {
+export interface VrgFacts extends DeletionFacts {
   uid: string;
   deleting: boolean;
   generation: number;
@@ -71,8 +79,6 @@ export interface VrgFacts {
   protected: { ok: boolean; message: string };
   /** Distinct replicationIDs among protectedPVCs whose storage has mode Failover. */
   failoverIds: ReplicationId[];
-  /** Its S3 profiles. */
-  stores?: string[];
   /** It protects no PVC (P18.2). */
   hasNoClaims?: true;
   /** The claims that its storage replicates, as `namespace/name`. Absent if it has no S3 store (P27.1). */
@@ -147,6 +153,8 @@ export interface HubFacts {
     token?: WriteToken;
     stray: boolean;
   };
+  /** The S3 profiles that a VRG may keep (P12.5). Absent in a brief observation. */
+  liveStores?: string[];
   /** Has an entry for both clusters of the site. */
   clusters: Record<string, HubClusterFacts>;
   /** The result of validating the spec (P2), if requested. */
@@ -200,7 +208,7 @@ export interface HubClusterFacts {
 }
 
 /** The desired state in a VRG's ManifestWork, as opposed to the state on the cluster. */
-export interface WorkFacts {
+export interface WorkFacts extends DeletionFacts {
   uid: string;
   deleting: boolean;
   /** Set only while it is being deleted. */

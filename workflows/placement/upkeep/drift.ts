@@ -9,6 +9,9 @@ import {
   writePlacementObject,
 } from '../context.js';
 import type { PlacementContext } from '../context-types.js';
+import { outlineOf } from '../../../api/placement/steps.js';
+import { stepNameOf } from '../moves/plan.js';
+import { findLostStores } from './safe-deletion.js';
 import type { PlacementState, WrittenDecision, WrittenVrg } from '../state.js';
 
 /** An object that must be rewritten. */
@@ -30,6 +33,7 @@ export function findPlacementDrift(state: PlacementState, obs: PlacementObservat
     const { token: _, ...want } = written;
     drifts.push({ mutation: { kind: 'vrg', cluster, want }, ...(wrong !== undefined && { wrong }) });
   }
+  drifts.push(...findLostStoreDrift(state, obs));
   const { decision } = state;
   // The workflow does not own the decisions until the first plan.
   if (
@@ -47,6 +51,16 @@ export function findPlacementDrift(state: PlacementState, obs: PlacementObservat
       });
   }
   return drifts;
+}
+
+/** The cleanup may wait for a lost cluster for ever, and the new primary cannot upload while it lists that store (P12.5). */
+function findLostStoreDrift({ running }: PlacementState, obs: PlacementObservation): PlacementDrift[] {
+  if (running === undefined || !outlineOf(stepNameOf(running)).cleansOldPrimary) return [];
+  const cluster = running.record.target;
+  const lostStores = findLostStores(obs, obs.hub.clusters[cluster]?.work);
+  return lostStores.length === 0
+    ? []
+    : [{ mutation: { kind: 'vrgSettings', cluster, lostStores, keepsClaims: false } }];
 }
 
 function describeDecisionDrift(
