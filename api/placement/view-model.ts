@@ -11,7 +11,7 @@ import type { DRPlacementControl, RamenCondition } from './types.js';
 import { listPlacementOperations } from './view/operations.js';
 import { findPlanPosition, listPlacementSteps } from './view/steps.js';
 import { cleanupClusterOf } from './situation.js';
-import { findSpecRefusal } from './waits.js';
+import { findPrimaryOutage, findSpecRefusal } from './waits.js';
 
 export function buildPlacementView(control: DRPlacementControl): ViewModel {
   const { status } = control;
@@ -21,7 +21,7 @@ export function buildPlacementView(control: DRPlacementControl): ViewModel {
   return {
     phase: status?.phase ?? 'Pending',
     tone: waits.length > 0 ? 'waiting' : (problems[0]?.tone ?? toneOfProgress(control)),
-    reason: status?.progression,
+    reason: findPrimaryOutage(control) ? 'ClusterUnreachable' : status?.progression,
     message: progressing?.message === '' ? undefined : progressing?.message,
     steps: listPlacementSteps(control, waits[0]?.step),
     waits,
@@ -83,6 +83,15 @@ function listPlacementProblems(control: DRPlacementControl, isWaiting: boolean):
   if (isIdle && available?.status === 'False') add('Available=False', 'failure', available);
   if (isIdle && isProtected?.status === 'False')
     add('The application is not protected', 'warning', isProtected);
+  const outage = findPrimaryOutage(control);
+  if (outage !== undefined)
+    problems.push({
+      subject: 'The application may be down',
+      tone: 'failure',
+      reason: 'ClusterUnreachable',
+      message: `its cluster ${outage.cluster} is unavailable`,
+      since: outage.since,
+    });
   const refusal = findSpecRefusal(control);
   if (refusal !== undefined)
     problems.push({ subject: 'The newest spec is refused', tone: 'failure', message: refusal });
@@ -96,7 +105,8 @@ function listPlacementProblems(control: DRPlacementControl, isWaiting: boolean):
 function listPlacementFacts(control: DRPlacementControl): ViewFact[] {
   const { spec, status } = control;
   const plan = recordedPlanOf(control);
-  const isDown = findRamenCondition(control, 'Available')?.status === 'False';
+  const isDown =
+    findRamenCondition(control, 'Available')?.status === 'False' || findPrimaryOutage(control) !== undefined;
   return toFacts({
     [isDown ? 'Last ran on' : 'Runs on']: primaryClusterOf(control),
     Requested: describeMove(moveOf(spec)),

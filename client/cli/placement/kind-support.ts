@@ -1,6 +1,7 @@
 import { findRamenCondition, primaryClusterOf } from '../../../api/placement/control.js';
 import { DRPC } from '../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
+import { findPrimaryOutage } from '../../../api/placement/waits.js';
 import { defineKindSupport, type KindSupport, type KindTable, type Subject } from '../core/kind-support.js';
 import { oneLine } from '../core/render/text.js';
 import { age } from '../core/render/time.js';
@@ -10,13 +11,14 @@ const TABLE: KindTable<DRPlacementControl> = {
   header: ['NAME', 'CLUSTER', 'STATE', 'AVAILABLE', 'PEER READY', 'PROTECTED', 'LAST SYNC', 'STUCK'],
   row(control, { now }) {
     const stuck = findRamenCondition(control, 'Stuck');
+    // The Available condition describes the last move, as in Ramen, and outlives the cluster.
+    const outage = findPrimaryOutage(control);
     return [
       control.metadata.name,
       primaryClusterOf(control) ?? '',
-      formatDrpcPhase(control),
-      ...['Available', 'PeerReady', 'Protected'].map(
-        (type) => findRamenCondition(control, type)?.status ?? '',
-      ),
+      outage ? `${formatDrpcPhase(control)}, ${outage.cluster} unreachable` : formatDrpcPhase(control),
+      outage ? 'Unknown' : (findRamenCondition(control, 'Available')?.status ?? ''),
+      ...['PeerReady', 'Protected'].map((type) => findRamenCondition(control, type)?.status ?? ''),
       age(control.status?.lastGroupSyncTime, now),
       stuck?.status === 'True' ? stuck.reason : '',
     ].map(oneLine);
