@@ -1,6 +1,6 @@
 /** Requests a move of a DRPlacementControl and reads its progress. Shared by the CLI and plan actions. Pure. */
 import { findRamenCondition, primaryClusterOf, isDrpcIdle } from './control.js';
-import { RAMEN_ANNOTATIONS } from './names.js';
+import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from './names.js';
 import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
 import type { DRPlacementControl, DrpcSpec } from './types.js';
 import { findSpecRefusal } from './waits.js';
@@ -51,6 +51,29 @@ export const buildMovePatch = ({
   ...(action === 'Failover' && { failoverCluster: cluster }),
   ...(action === 'Relocate' && { preferredCluster: cluster }),
 });
+
+/**
+ * The annotation that lets a move continue without the claims that cannot be restored (P27.4). It belongs in the patch
+ * that requests the move, if the spec lacks it. Undefined if the application has arrived.
+ */
+export function buildLossAcceptance(
+  control: DRPlacementControl,
+  move: PlacementMove,
+): Record<string, string> | undefined {
+  const accept = (generation: number): Record<string, string> => ({
+    [PLACEMENT_ANNOTATIONS.resolve]: `accept-loss/${generation}`,
+  });
+  const { generation = 0 } = control.metadata;
+  if (!requestsMove(control.spec, move)) return accept(generation + 1);
+  if (moveStateOf(control, move, 'Available').kind !== 'moving') return undefined;
+  const plan = recordedPlanOf(control);
+  const isRunning =
+    plan?.done === undefined &&
+    plan?.target === move.cluster &&
+    plan.action === move.action &&
+    plan.dryRun === move.dryRun;
+  return accept(isRunning ? plan.generation : generation);
+}
 
 /** Returns the last completed move. Requesting it again ends a test failover (P8.3). */
 export function lastMoveOf(control: DRPlacementControl): PlacementMove {

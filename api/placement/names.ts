@@ -59,6 +59,8 @@ export const PLACEMENT_ANNOTATIONS = {
   claims: `${GROUP}/claims`,
   /** On VRGs and PlacementDecisions: `<fence>.<plan>.<write>` (P3.2). */
   token: `${GROUP}/token`,
+  /** Set by users: a whole number. Applications with a higher one move first (P11.4). */
+  priority: `${GROUP}/priority`,
   /** Manual requests from users. */
   resolve: `${GROUP}/resolve`,
   abandon: `${GROUP}/abandon`,

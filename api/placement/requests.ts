@@ -46,11 +46,6 @@ export function parsePlacementRequest({
     : { verb: how === 'skip' ? 'skip' : 'retry', plan: Number(plan), step };
 }
 
-/** The annotation that lets the move of this generation continue without the claims that cannot be restored (P27.4). */
-export const buildLossAcceptance = (generation: number): Record<string, string> => ({
-  [PLACEMENT_ANNOTATIONS.resolve]: `accept-loss/${generation}`,
-});
-
 /** The values of `resolve` that any stuck step accepts. Only the final sync sends the last writes to VolSync claims. */
 export function listStepRequests({ plan, volSync }: RecordedPlan, step: string): string[] {
   const { skippable, runsFinalSync } = outlineOf(step);

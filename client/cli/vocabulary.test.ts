@@ -35,6 +35,7 @@ const VERBS: Record<string, RegExp> = {
 
 /** The declaration without its short form, and the pattern of its help. `<*>` stands for any value. */
 const FLAGS: Record<string, RegExp> = {
+  '--accept-loss': /without the claims/,
   '--account <[namespace/]name>': /ServiceAccount to authenticate as/,
   '--action <name>': /\baction\b.*position|position of the action/,
   '--all-namespaces': /all namespaces/,

@@ -4,7 +4,9 @@
  * application would recover until nearly all of them had.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findRamenCondition } from '../../api/placement/control.js';
+import { findRamenCondition, primaryClusterOf } from '../../api/placement/control.js';
+import { moveOf } from '../../api/placement/move.js';
+import { priorityOf } from '../../api/placement/priority.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { keyOf } from '../core/object-ref.js';
 import type { WatchHandler } from '../core/controller.js';
@@ -28,7 +30,7 @@ export interface PlacementPacing extends WatchHandler {
 
 /** @param probe reads a small object from the hub, to measure its latency */
 export function createPlacementPacing(probe: () => Promise<unknown>): PlacementPacing {
-  const waiting = new Set<string>();
+  const waiting = new Map<string, DRPlacementControl>();
   const admitted = new Set<string>();
   let isPausing = false;
   let enqueue: ((key: string) => void) | undefined;
@@ -42,7 +44,7 @@ export function createPlacementPacing(probe: () => Promise<unknown>): PlacementP
     const paced = (): Promise<void> => pause(PAUSE_IN_READS * (performance.now() - startedAt));
     await Promise.race([probe().then(paced, paced), pause(MAX_PAUSE_MS)]);
     isPausing = false;
-    const [next] = waiting;
+    const [next] = [...waiting.values()].sort(byUrgency).map(keyOf);
     if (next === undefined) return;
     void admit(next);
     enqueue?.(next);
@@ -60,12 +62,21 @@ export function createPlacementPacing(probe: () => Promise<unknown>): PlacementP
         return true;
       }
       if (admitted.has(key)) return true;
-      if (isPausing) waiting.add(key);
+      if (isPausing) waiting.set(key, control);
       else void admit(key);
       return admitted.has(key);
     },
   };
 }
+
+const isFailingOver = (control: DRPlacementControl): boolean => {
+  const { action, cluster, dryRun } = moveOf(control.spec);
+  return action === 'Failover' && !dryRun && cluster !== primaryClusterOf(control);
+};
+
+/** Applications that are down come first. The sort is stable, so equal requests keep their order of arrival. */
+const byUrgency = (a: DRPlacementControl, b: DRPlacementControl): number =>
+  Number(isFailingOver(b)) - Number(isFailingOver(a)) || priorityOf(b) - priorityOf(a);
 
 const hasNewRequest = (control: DRPlacementControl): boolean =>
   findRamenCondition(control, 'Progressing')?.reason === 'Idle' &&

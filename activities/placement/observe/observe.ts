@@ -87,7 +87,11 @@ export async function observeDrpc(
   const liveStores = task.isBrief
     ? undefined
     : await listLiveStores({ hub, signal }, scene.drClusters, task.abandoned);
-  const hasClaims = Object.values(clusters).some((answer) => (lastVrgOf(answer)?.claims ?? []).length > 0);
+  const answers = Object.values(clusters);
+  // A relocation waits for a silent cluster anyway, and that cluster's store would delay the next request.
+  const hasClaims =
+    answers.every(({ kind }) => kind === 'Found') &&
+    answers.some((answer) => (lastVrgOf(answer)?.claims ?? []).length > 0);
   return {
     stored: task.listsStoredClaims && hasClaims ? await listStoredClaims({ hub, signal }, scene) : undefined,
     pendingViews: Object.fromEntries(

@@ -17,6 +17,12 @@ const placementActionSchema = z
       .describe(
         'Failover only: start a test copy without moving the application (default false). A Drill always tests.',
       ),
+    acceptLoss: z
+      .boolean()
+      .optional()
+      .describe(
+        'Continue without the claims that the cluster cannot restore (default false). It needs the verb resolve. Tests and the undo never do.',
+      ),
     until: z
       .enum(['Available', 'Completed'])
       .optional()

@@ -37,7 +37,7 @@ export interface PlacementControlHandle {
   requestMove(
     control: DRPlacementControl,
     move: PlacementMove,
-    options?: { dryRun?: boolean },
+    options?: { dryRun?: boolean; annotations?: Record<string, string> },
   ): Promise<DRPlacementControl>;
   /** Watches from the given version until `evaluate` returns done or failed, or the attempt ends. */
   watch(
@@ -112,11 +112,11 @@ export function openPlacementControl(attempt: Attempt, watches: WatchPool): Plac
     requestMove(
       { metadata: { uid } }: DRPlacementControl,
       move: PlacementMove,
-      { dryRun = false } = {},
+      { dryRun = false, annotations = {} } = {},
     ): Promise<DRPlacementControl> {
       if (!dryRun) attempt.beforeEffect();
       const patch = {
-        metadata: { uid, annotations: { [ANNOTATIONS.key]: attempt.key } },
+        metadata: { uid, annotations: { ...annotations, [ANNOTATIONS.key]: attempt.key } },
         spec: buildMovePatch(move),
       };
       return kube.patch<DRPlacementControl>(key, patch, { kind: 'merge', dryRun, signal });

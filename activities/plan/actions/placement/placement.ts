@@ -9,6 +9,7 @@ import {
   requestsMove,
   lastMoveOf,
   moveOf,
+  buildLossAcceptance,
   buildMovePatch,
   describeMove,
   type PlacementMove,
@@ -68,6 +69,20 @@ const isRehearsedRelocate = ({ action, dryRun }: PlacementMove): boolean => acti
 const isAlreadyOnTarget = (control: DRPlacementControl, move: PlacementMove): boolean =>
   isDrpcIdle(control) && primaryClusterOf(control) === move.cluster && !move.dryRun;
 
+/** A test must show what a real move would lose, so it accepts nothing (P27.4). */
+const lossAcceptanceOf = (
+  { attempt, move }: MoveAttempt,
+  control: DRPlacementControl,
+): Record<string, string> | undefined =>
+  attempt.action.placement?.acceptLoss === true && !move.dryRun
+    ? buildLossAcceptance(control, move)
+    : undefined;
+
+function checkPolicy({ attempt, object }: MoveAttempt): Refusal | undefined {
+  const message = attempt.policy.refuseObject({ ...object.key, metadata: object.key }, 'Patch');
+  return message === undefined ? undefined : { reason: 'PolicyRefused', message };
+}
+
 /**
  * Returns why the move must not be requested. A failover is requested even while another move is in progress, because
  * the placement workflow decides what it may interrupt (P9).
@@ -76,8 +91,8 @@ function checkMoveAllowed(
   { attempt, object, move }: MoveAttempt,
   control: DRPlacementControl,
 ): Refusal | undefined {
-  const message = attempt.policy.refuseObject({ ...object.key, metadata: object.key }, 'Patch');
-  if (message !== undefined) return { reason: 'PolicyRefused', message };
+  const refusal = checkPolicy({ attempt, object, move });
+  if (refusal !== undefined) return refusal;
   const progressing = findRamenCondition(control, 'Progressing');
   const busy = `${object.name} is busy with ${describeMove(moveOf(control.spec))}: ${progressing?.message ?? ''}`;
   // A drill never interrupts a real move.
@@ -106,10 +121,16 @@ async function run(moveAttempt: MoveAttempt): Promise<AttemptResult> {
       outputs: { placement },
     };
   }
+  const annotations = lossAcceptanceOf(moveAttempt, control);
   if (!object.hasRequested(control) && !requestsMove(control.spec, move)) {
     const refusal = checkMoveAllowed(moveAttempt, control);
     if (refusal !== undefined) return refusalResult(refusal);
-    control = await object.requestMove(control, move);
+    control = await object.requestMove(control, move, { annotations });
+  } else if (annotations !== undefined && requestsMove(control.spec, move)) {
+    // Another user has requested this move, or a new epoch may have forgotten the acceptance.
+    const refusal = checkPolicy(moveAttempt);
+    if (refusal !== undefined) return refusalResult(refusal);
+    control = await object.requestMove(control, move, { annotations });
   }
   const until = attempt.action.placement?.until ?? (move.action === 'Failover' ? 'Available' : 'Completed');
   return toAttemptResult(moveAttempt, await object.follow(control, move, until));
@@ -251,7 +272,10 @@ async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding
     return ok(`${object.name} is already on ${move.cluster}, or is moving there`);
   const refusal = checkMoveAllowed(moveAttempt, control);
   if (refusal !== undefined) return problemFinding(refusal);
-  await object.requestMove(control, move, { dryRun: true });
+  await object.requestMove(control, move, {
+    dryRun: true,
+    annotations: lossAcceptanceOf(moveAttempt, control),
+  });
   const lacking = ['PeerReady', 'Protected']
     .map((type) => findRamenCondition(control, type))
     .find((condition) => condition?.status !== 'True');

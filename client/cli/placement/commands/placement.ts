@@ -1,11 +1,17 @@
 import type { Command } from 'commander';
+import type { PlacementAction } from '../../../../api/placement/recorded-plan.js';
 import { addExamples, changeCauseOption, yesOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { PlacementMoveOptions, MoveVerb } from '../work/move.js';
 import { addWatchOptions } from '../../core/watch-options.js';
 import { addInspectCommands } from '../../inspect/commands/shared.js';
-import { untilOption } from './shared.js';
+import { addSelection, readSelection, untilOption } from './shared.js';
 
 const NAME = ['<placement>', 'name of the DRPlacementControl'] as const;
+const TARGET = 'the target managed cluster';
+const EVACUATIONS: Partial<Record<MoveVerb, PlacementAction>> = {
+  failover: 'Failover',
+  relocate: 'Relocate',
+};
 
 const MOVES: readonly {
   verb: MoveVerb;
@@ -75,37 +81,53 @@ function addMoveCommand(
   perform: CommandRunner,
   { verb, summary, description, example }: (typeof MOVES)[number],
 ): void {
-  const command = placement
-    .command(verb)
-    .summary(summary)
-    .description(description)
-    .argument(...NAME);
-  if (verb !== 'promote' && verb !== 'revert-test')
-    command.argument('<cluster>', 'the target managed cluster');
+  const command = placement.command(verb).summary(summary).description(description);
+  const action = EVACUATIONS[verb];
+  if (action === undefined) command.argument(...NAME);
+  else
+    addSelection(command, TARGET).option(
+      '--accept-loss',
+      'continue without the claims that the target cannot restore',
+    );
+  if (verb === 'test') command.argument('<cluster>', TARGET);
   addWatchOptions(command)
     .addOption(untilOption())
     .addOption(changeCauseOption())
     .addOption(yesOption())
-    .action(() => {
-      const [name = '', cluster = ''] = command.args;
-      return perform(command, async (context) =>
-        (await import('../work/move.js')).movePlacement(
-          context,
-          { verb, name, cluster },
-          command.opts<PlacementMoveOptions>(),
-        ),
-      );
-    });
-  addExamples(command, [[`placement ${verb} ${example[0]}`, example[1]]]);
+    .action(() =>
+      perform(command, async (context) => {
+        const [name = '', cluster = ''] = command.args;
+        const options = command.opts<PlacementMoveOptions>();
+        const selection = readSelection(command);
+        if (action === undefined || selection === undefined)
+          return (await import('../work/move.js')).movePlacement(context, { verb, name, cluster }, options);
+        const { evacuateCluster } = await import('../work/evacuation/evacuate.js');
+        return evacuateCluster(context, { ...options, ...selection, action });
+      }),
+    );
+  addExamples(command, [
+    [`placement ${verb} ${example[0]}`, example[1]],
+    ...(action ? [[`placement ${verb} --from east -A`, 'move every application off east'] as const] : []),
+  ]);
 }
 
 function addRecoveryCommands(placement: Command, perform: CommandRunner): void {
   const requestAction =
     (verb: 'resolve' | 'abandon') =>
     (name: string, text: string, options: PlacementMoveOptions, self: Command) =>
-      perform(self, async (context) =>
-        (await import('../work/request.js')).sendPlacementRequest(context, { verb, name, text }, options),
-      );
+      perform(self, async (context) => {
+        const selection = readSelection(self);
+        if (selection === undefined)
+          return (await import('../work/request.js')).sendPlacementRequest(
+            context,
+            { verb, name, text },
+            options,
+          );
+        return (await import('../work/evacuation/abandon.js')).abandonCluster(context, {
+          ...options,
+          ...selection,
+        });
+      });
   const resolve = placement
     .command('resolve')
     .summary('retry or skip the step that is waiting')
@@ -125,11 +147,13 @@ function addRecoveryCommands(placement: Command, perform: CommandRunner): void {
     .summary('stop waiting for a lost cluster')
     .description(
       'Finishes the cleanup after a failover, or a deletion, without waiting for a cluster. During a deletion, "plan" ends the running plan in its current state.',
-    )
-    .argument(...NAME)
-    .argument('<cluster>', 'the cluster, or plan')
+    );
+  addSelection(abandon, 'the cluster, or plan')
     .addOption(changeCauseOption())
     .addOption(yesOption())
     .action(requestAction('abandon'));
-  addExamples(addWatchOptions(abandon), [['placement abandon shop east', 'east will not come back']]);
+  addExamples(addWatchOptions(abandon), [
+    ['placement abandon shop east', 'east will not come back'],
+    ['placement abandon --from east -A', 'the same for all that wait for east'],
+  ]);
 }

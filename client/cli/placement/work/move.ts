@@ -4,6 +4,7 @@ import { isManagedClusterAvailable } from '../../../../api/placement/managed-obj
 import {
   requestsMove,
   lastMoveOf,
+  buildLossAcceptance,
   buildMovePatch,
   describeMove,
   type PlacementMove,
@@ -33,7 +34,10 @@ export interface PlacementMoveOptions {
   until?: MoveWaitCondition;
   reason?: string;
   yes?: boolean;
+  acceptLoss?: boolean;
 }
+
+export const LOSS_WARNING = 'claims that the target cannot restore start empty, and their data is lost';
 
 /** Shows the consequences of a move, asks for confirmation and writes the move to the spec. */
 export async function movePlacement(
@@ -44,28 +48,20 @@ export async function movePlacement(
   const { verb } = args;
   const { terminal, formatCommand } = context;
   const loaded = await loadDrpc(context, args.name);
-  const { hub, key } = loaded;
-  const { name } = key;
+  const { name } = loaded.key;
   let { control } = loaded;
   const wanted = resolveMove(context, control, { ...args, name });
-  if (!requestsMove(control.spec, wanted)) {
-    await confirmAction(terminal, await buildIntent(context, loaded, verb, wanted), options.yes === true);
-    const { metadata } = (await loadDrpc(context, name)).control;
-    if (metadata.generation !== control.metadata.generation)
-      throw new CliError(`the spec of ${name} changed in the meantime; no move was requested`, {
-        hints: [formatCommand(`placement describe ${name}`)],
-      });
-    control = await hub.kube.patch(
-      key,
-      {
-        metadata: {
-          uid: control.metadata.uid,
-          annotations: buildChangeCause(describeMove(wanted), options.reason),
-        },
-        spec: buildMovePatch(wanted),
-      },
-      { kind: 'merge', fieldManager: FIELD_MANAGER },
+  if (
+    !requestsMove(control.spec, wanted) ||
+    (options.acceptLoss === true && buildLossAcceptance(control, wanted))
+  ) {
+    const { warnings = [], ...prompt } = await buildIntent(context, loaded, verb, wanted);
+    await confirmAction(
+      terminal,
+      { ...prompt, warnings: options.acceptLoss === true ? [...warnings, LOSS_WARNING] : warnings },
+      options.yes === true,
     );
+    control = await requestMove(loaded, wanted, options);
   } else if (findRamenCondition(control, 'Progressing')?.reason === 'Paused') {
     throw new CliError(`${name} already requests ${describeMove(wanted)} and is waiting for your decision`, {
       hints: [formatCommand(`placement describe ${name}`)],
@@ -77,6 +73,32 @@ export async function movePlacement(
     return watchLoadedDrpc(context, { ...loaded, control }, { until });
   terminal.note(`to watch it: ${formatCommand(`placement watch ${name}`)}`);
   return EXIT.ok;
+}
+
+/**
+ * Writes what the object still lacks of a confirmed move.
+ *
+ * @throws CliError if the spec is no longer the one that the user saw
+ */
+export async function requestMove(
+  { hub, key, control }: LoadedDrpc,
+  move: PlacementMove,
+  { acceptLoss, reason }: PlacementMoveOptions,
+): Promise<DRPlacementControl> {
+  const isRequested = requestsMove(control.spec, move);
+  const acceptance = acceptLoss === true ? buildLossAcceptance(control, move) : undefined;
+  if (isRequested && acceptance === undefined) return control;
+  const { uid, generation } = control.metadata;
+  if ((await hub.kube.get(key))?.metadata.generation !== generation)
+    throw new CliError(`the spec of ${key.name} changed in the meantime; no move was requested`, {
+      hints: ['repeat the command to see its current state'],
+    });
+  const annotations = { ...buildChangeCause(describeMove(move), reason), ...acceptance };
+  return hub.kube.patch(
+    key,
+    { metadata: { uid, annotations }, spec: isRequested ? undefined : buildMovePatch(move) },
+    { kind: 'merge', fieldManager: FIELD_MANAGER },
+  );
 }
 
 /** @throws CliError if the placement would reject or misinterpret the move */

@@ -8,7 +8,8 @@ import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
-import { drpcConfirmationFacts, loadDrpc } from '../control.js';
+import { drpcConfirmationFacts, loadDrpc, type LoadedDrpc } from '../control.js';
+import { LOSS_WARNING } from './move.js';
 import { expectPlacementResponse } from './response.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import { awaitStatusChange } from '../../core/await-change.js';
@@ -41,23 +42,12 @@ export async function sendPlacementRequest(
   const facts = [...drpcConfirmationFacts(loaded), [verb, text] as const];
   await confirmAction(
     context.terminal,
-    { question: `Send this request to ${name}?`, facts, warnings: warningsOf(parsed) },
+    { question: `Send this request to ${name}?`, facts, warnings: listRequestWarnings(parsed) },
     options.yes === true,
   );
   // Only the bridge handles `adopt`, because the workflow that could respond is lost.
   const awaitResponse = parsed.verb === 'adopt' ? undefined : await expectPlacementResponse(loaded);
-  await hub.kube.patch(
-    key,
-    {
-      metadata: {
-        annotations: {
-          [PLACEMENT_ANNOTATIONS[verb]]: text,
-          ...buildChangeCause(`${verb} ${text}`, options.reason),
-        },
-      },
-    },
-    { kind: 'merge', fieldManager: FIELD_MANAGER },
-  );
+  await annotateRequest(loaded, { verb, text, reason: options.reason });
   context.terminal.note(awaitResponse === undefined ? 'sent' : 'sent; waiting for the response');
   const response = (await awaitResponse?.()) ?? { kind: 'unknown' };
   if (response.kind === 'refused') throw new CliError(`refused: ${oneLine(response.message)}`, { hints });
@@ -80,7 +70,17 @@ export async function sendPlacementRequest(
   return EXIT.ok;
 }
 
-function warningsOf(parsed: Exclude<ParsedPlacementRequest, { verb: 'malformed' }>): string[] {
+export async function annotateRequest(
+  { hub, key }: LoadedDrpc,
+  { verb, text, reason }: { verb: 'resolve' | 'abandon'; text: string; reason?: string },
+): Promise<void> {
+  const annotations = { [PLACEMENT_ANNOTATIONS[verb]]: text, ...buildChangeCause(`${verb} ${text}`, reason) };
+  await hub.kube.patch(key, { metadata: { annotations } }, { kind: 'merge', fieldManager: FIELD_MANAGER });
+}
+
+export function listRequestWarnings(
+  parsed: Exclude<ParsedPlacementRequest, { verb: 'malformed' }>,
+): string[] {
   switch (parsed.verb) {
     case 'retry':
       return parsed.step === 'pause'
@@ -89,7 +89,7 @@ function warningsOf(parsed: Exclude<ParsedPlacementRequest, { verb: 'malformed' 
     case 'skip':
       return [`if ${parsed.step} can be skipped, the plan continues without what that step is waiting for`];
     case 'acceptLoss':
-      return ['claims that the target cannot restore start empty, and their data is lost'];
+      return [LOSS_WARNING];
     case 'adopt':
       return ['a new workflow takes over; the one in the other Temporal can no longer write'];
     case 'abandon':

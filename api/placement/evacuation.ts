@@ -1,0 +1,115 @@
+/** Which applications leave a cluster, and how far they are (P28). Pure. */
+import { findRamenCondition, primaryClusterOf } from './control.js';
+import { describeMove, moveOf, moveStateOf, type MoveWaitCondition, type PlacementMove } from './move.js';
+import { priorityOf } from './priority.js';
+import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
+import { outlineOf } from './steps.js';
+import type { DRPlacementControl } from './types.js';
+import { findPrimaryOutage, readPlacementWaits } from './waits.js';
+
+export interface Evacuation {
+  from: string;
+  action: PlacementAction;
+  /** The clusters that the hub is known to consider unavailable. */
+  unavailable: readonly string[];
+}
+
+export type EvacuationEntry = { control: DRPlacementControl } & (
+  | { kind: 'move'; move: PlacementMove; /** The spec has this move already. */ isRequested: boolean }
+  | { kind: 'refused'; message: string }
+);
+
+/** Lists the applications that are on the cluster, or are moving from or to it, with the highest priority first. */
+export const planEvacuation = (
+  controls: readonly DRPlacementControl[],
+  evacuation: Evacuation,
+): EvacuationEntry[] =>
+  controls
+    .filter((control) => isAffected(control, evacuation.from))
+    .toSorted((a, b) => priorityOf(b) - priorityOf(a))
+    .map((control) => toEntry(control, evacuation));
+
+function isAffected(control: DRPlacementControl, from: string): boolean {
+  const [primary, plan, requested] = [
+    primaryClusterOf(control),
+    recordedPlanOf(control),
+    moveOf(control.spec),
+  ];
+  const isMoving =
+    plan !== undefined && plan.done === undefined && !plan.dryRun && plan.sequence !== 'revert';
+  const isRequested = !requested.dryRun && (requested.action !== undefined || primary === undefined);
+  return (
+    primary === from ||
+    (isMoving && [plan.home, plan.target].includes(from)) ||
+    (isRequested && requested.cluster === from)
+  );
+}
+
+function toEntry(control: DRPlacementControl, evacuation: Evacuation): EvacuationEntry {
+  const { from, action } = evacuation;
+  const refuse = (message: string): EvacuationEntry => ({ control, kind: 'refused', message });
+  const [primary, requested] = [primaryClusterOf(control), moveOf(control.spec)];
+  const peer = recordedPlanOf(control)?.clusters.find((cluster) => cluster !== from);
+  if (control.metadata.deletionTimestamp !== undefined) return refuse('it is being deleted');
+  // While paused, an edit would count as the user's decision (P13.4).
+  if (findRamenCondition(control, 'Progressing')?.reason === 'Paused')
+    return refuse('it is paused for your decision');
+  if (primary === undefined || peer === undefined) return refuse('Drover has not deployed or adopted it yet');
+  const isLeaving = requested.action !== undefined && requested.cluster === peer && !requested.dryRun;
+  if (isLeaving && (requested.action === action || primary === peer))
+    return { control, kind: 'move', move: requested, isRequested: true };
+  if (isLeaving || requested.dryRun || primary !== from)
+    return refuse(`it is in the middle of ${describeMove(requested)}`);
+  const obstacle = findObstacle(control, peer, evacuation);
+  if (obstacle !== undefined) return refuse(obstacle);
+  return { control, kind: 'move', move: { action, cluster: peer, dryRun: false }, isRequested: false };
+}
+
+function findObstacle(
+  control: DRPlacementControl,
+  peer: string,
+  { from, action, unavailable }: Evacuation,
+): string | undefined {
+  if (unavailable.includes(peer)) return `its peer ${peer} is unavailable`;
+  if (action === 'Relocate' && unavailable.includes(from))
+    return `${from} is unavailable, so only a failover can leave it`;
+  const ready = findRamenCondition(control, 'PeerReady');
+  if (ready?.status !== 'True') return `its peer ${peer} is not ready: ${ready?.message ?? 'no status yet'}`;
+  const plan = recordedPlanOf(control);
+  return plan && plan.done === undefined
+    ? `it is in the middle of ${plan.action} to ${plan.target}`
+    : undefined;
+}
+
+/** Whether a cleanup or a deletion needs this cluster (P12.3). */
+export const awaitsCluster = (control: DRPlacementControl, cluster: string): boolean =>
+  control.metadata.deletionTimestamp === undefined
+    ? readPlacementWaits(control).some(
+        ({ step, subjects }) =>
+          outlineOf(step).cleansOldPrimary !== undefined && subjects?.includes(cluster) === true,
+      ) && primaryClusterOf(control) !== cluster
+    : recordedPlanOf(control)?.clusters.includes(cluster) === true;
+
+export const EVACUATION_STAGES = ['queued', 'restoring', 'available', 'stuck'] as const;
+
+export type EvacuationProgress =
+  | { stage: 'queued' | 'restoring' | 'available' }
+  | { stage: 'stuck'; message: string };
+
+/** An application is stuck if its move has failed, has exceeded a time limit, or needs a user. */
+export function evacuationProgressOf(
+  control: DRPlacementControl,
+  move: PlacementMove,
+  until: MoveWaitCondition,
+): EvacuationProgress {
+  const state = moveStateOf(control, move, until);
+  if (state.kind === 'failed') return { stage: 'stuck', message: state.message };
+  if (state.kind === 'done')
+    return findPrimaryOutage(control)
+      ? { stage: 'stuck', message: `${move.cluster} is unavailable too` }
+      : { stage: 'available' };
+  if (control.status?.observedGeneration !== control.metadata.generation) return { stage: 'queued' };
+  return state.isStuck || readPlacementWaits(control).length > 0
+    ? { stage: 'stuck', message: state.message }
+    : { stage: 'restoring' };
+}

@@ -1,0 +1,102 @@
+/** `drover placement failover --from` and `relocate --from` (P28). */
+import { countOf } from '../../../../../api/core/text.js';
+import { planEvacuation, type EvacuationEntry } from '../../../../../api/placement/evacuation.js';
+import { describeBadPriority, priorityOf } from '../../../../../api/placement/priority.js';
+import { recordedPlanOf, type PlacementAction } from '../../../../../api/placement/recorded-plan.js';
+import { confirmAction, type ConfirmationPrompt } from '../../../core/confirm.js';
+import type { CommandContext } from '../../../core/context.js';
+import { EXIT } from '../../../core/exit-codes.js';
+import { renderTextTable } from '../../../core/render/table.js';
+import { oneLine } from '../../../core/render/text.js';
+import { age } from '../../../core/render/time.js';
+import { LOSS_WARNING, requestMove, type PlacementMoveOptions } from '../move.js';
+import {
+  nameOf,
+  selectPlacements,
+  sendToEach,
+  type PlacementSelection,
+  type SelectionOptions,
+} from './selection.js';
+import { watchEvacuation } from './watch.js';
+
+type EvacuateOptions = PlacementMoveOptions & SelectionOptions & { action: PlacementAction };
+
+export async function evacuateCluster(context: CommandContext, options: EvacuateOptions): Promise<number> {
+  const { terminal } = context;
+  const { from, action, acceptLoss = false, until = 'Available' } = options;
+  const selection = await selectPlacements(context, options);
+  const entries = planEvacuation(selection.controls, { from, action, unavailable: selection.unavailable });
+  if (entries.length === 0) {
+    terminal.out(`no application ${selection.scope} is on ${from}`);
+    return EXIT.ok;
+  }
+  for (const line of renderEntries(entries, context.now())) terminal.note(line);
+  const moves = entries.filter((entry) => entry.kind === 'move');
+  if (moves.some(({ isRequested }) => acceptLoss || !isRequested))
+    await confirmAction(terminal, buildPrompt(selection, moves, options), options.yes === true);
+  const sent = await sendToEach(context, { hub: selection.hub, items: moves }, async (loaded, { move }) => ({
+    move,
+    control: await requestMove(loaded, move, options),
+  }));
+  const code =
+    sent.length === 0 ? EXIT.ok : await watchEvacuation(context, selection, { moves: sent, until });
+  const started = new Set(sent.map(({ control }) => nameOf(control)));
+  const left = entries.map(({ control }) => nameOf(control)).filter((name) => !started.has(name));
+  if (left.length === 0) return code;
+  terminal.out(`${terminal.outStyle.sign('Failed')} left out, for the reasons above: ${left.join(', ')}`);
+  return code === EXIT.ok ? EXIT.runFailed : code;
+}
+
+const renderEntries = (entries: readonly EvacuationEntry[], now: number): string[] =>
+  renderTextTable(
+    ['APPLICATION', 'PRIORITY', 'LAST SYNC', 'MOVE'],
+    entries.map((entry) => {
+      const { control } = entry;
+      const plan = recordedPlanOf(control);
+      // Status has no sync time while the application is leaving its cluster.
+      const synced =
+        control.status?.lastGroupSyncTime ?? (plan?.done ? undefined : plan?.before.lastGroupSyncTime);
+      const move =
+        entry.kind === 'refused'
+          ? `left out: ${entry.message}`
+          : `to ${entry.move.cluster}${entry.isRequested ? ', already requested' : ''}`;
+      return [
+        nameOf(control),
+        String(priorityOf(control)),
+        synced ? `${age(synced, now)} ago` : 'unknown',
+        move,
+      ].map(oneLine);
+    }),
+  );
+
+function buildPrompt(
+  { hub, scope, available }: PlacementSelection,
+  moves: readonly EvacuationEntry[],
+  { from, action, acceptLoss }: EvacuateOptions,
+): ConfirmationPrompt {
+  const count = countOf(moves.length, 'application');
+  const isFailover = action === 'Failover';
+  const warnings = moves.flatMap(({ control }) => {
+    const problem = describeBadPriority(control);
+    return problem === undefined ? [] : oneLine(`${nameOf(control)}: ${problem}`);
+  });
+  if (isFailover && available.includes(from))
+    warnings.push(
+      `the hub still considers ${from} available; if it is healthy, a relocate would lose no data`,
+    );
+  if (acceptLoss === true) warnings.push(LOSS_WARNING);
+  return {
+    question: isFailover ? `Fail ${count} over from ${from}?` : `Stop and move ${count} from ${from}?`,
+    facts: [
+      ['hub', `${hub.context} (${hub.kube.server})`],
+      ['moves', `${count} ${scope}`],
+      [
+        'data loss',
+        isFailover
+          ? `data written on ${from} since each last sync, and any claim that is not protected`
+          : 'only claims that are not protected; each application is stopped while it moves',
+      ],
+    ],
+    warnings,
+  };
+}

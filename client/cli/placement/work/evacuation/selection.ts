@@ -1,0 +1,106 @@
+/** Finds the applications that `--from`, `-A` and `-l` select, and sends a request to each (P28.1). */
+import { errorMessage } from '../../../../../api/core/errors.js';
+import { primaryClusterOf } from '../../../../../api/placement/control.js';
+import { isManagedClusterAvailable } from '../../../../../api/placement/managed-objects.js';
+import { DRPC, OCM_APIS } from '../../../../../api/placement/names.js';
+import { recordedPlanOf } from '../../../../../api/placement/recorded-plan.js';
+import type { DRPlacementControl, ManagedCluster } from '../../../../../api/placement/types.js';
+import { isKindNotFound, KubeError } from '../../../../../kube/error.js';
+import { CliError } from '../../../core/cli-error.js';
+import type { ClusterConnection } from '../../../core/cluster.js';
+import type { CommandContext } from '../../../core/context.js';
+import { collectListPages } from '../../../core/list-all.js';
+import { oneLine } from '../../../core/render/text.js';
+import { buildMissingCrdError, type LoadedDrpc } from '../../control.js';
+
+export interface SelectionOptions {
+  from: string;
+  allNamespaces?: boolean;
+  selector?: string;
+}
+
+export interface PlacementSelection {
+  hub: ClusterConnection;
+  /** Undefined for all namespaces. */
+  namespace: string | undefined;
+  /** Such as `in namespace shop with labels tier=1`. */
+  scope: string;
+  controls: DRPlacementControl[];
+  /** A cluster that the user may not read is in neither list. */
+  available: string[];
+  unavailable: string[];
+}
+
+const CONCURRENT_REQUESTS = 4;
+const REPORT_EVERY_MS = 2000;
+
+export const nameOf = ({ metadata }: DRPlacementControl): string => `${metadata.namespace}/${metadata.name}`;
+
+/** @throws CliError if nothing is selected, or nothing that uses the cluster */
+export async function selectPlacements(
+  context: CommandContext,
+  { from, allNamespaces, selector }: SelectionOptions,
+): Promise<PlacementSelection> {
+  const hub = await context.openCluster();
+  const namespace = allNamespaces === true ? undefined : hub.namespace;
+  const scope = `in ${namespace === undefined ? 'any namespace' : `namespace ${namespace}`}${selector ? ` with labels ${selector}` : ''}`;
+  const controls = await collectListPages<DRPlacementControl, DRPlacementControl>(hub.kube, DRPC, {
+    namespace,
+    labelSelector: selector,
+    keep: (page) => page,
+  }).catch((error: unknown) => {
+    throw isKindNotFound(error) ? buildMissingCrdError(DRPC.kind) : error;
+  });
+  const hints = namespace === undefined ? [] : ['add -A to select from all namespaces'];
+  if (controls.length === 0) throw new CliError(`there is no placement ${scope}`, { hints });
+  const clusters = [
+    ...new Set(
+      controls.flatMap(
+        (one) => recordedPlanOf(one)?.clusters ?? primaryClusterOf(one) ?? one.spec.preferredCluster ?? [],
+      ),
+    ),
+  ].sort();
+  if (!clusters.includes(from))
+    throw new CliError(
+      `no placement ${scope} uses the cluster "${from}"; their clusters are ${oneLine(clusters.join(', '))}`,
+      { hints },
+    );
+  const states = await Promise.all(clusters.map((name) => readAvailability(hub, name)));
+  const having = (state: boolean): string[] => clusters.filter((_, index) => states[index] === state);
+  return { hub, namespace, scope, controls, available: having(true), unavailable: having(false) };
+}
+
+const readAvailability = ({ kube }: ClusterConnection, name: string): Promise<boolean | undefined> =>
+  kube
+    .get<ManagedCluster>({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name })
+    .then(isManagedClusterAvailable, () => undefined);
+
+/** Starts the requests in order, names each that fails, and returns the results of the others. */
+export async function sendToEach<T extends { control: DRPlacementControl }, R>(
+  { terminal }: CommandContext,
+  { hub, items }: { hub: ClusterConnection; items: readonly T[] },
+  send: (loaded: LoadedDrpc, item: T) => Promise<R>,
+): Promise<R[]> {
+  const results: R[] = [];
+  const pending = items.values();
+  const work = async (): Promise<void> => {
+    for (const item of pending) {
+      const { control } = item;
+      const { namespace = '', name } = control.metadata;
+      try {
+        results.push(await send({ hub, control, key: { ...DRPC, namespace, name } }, item));
+      } catch (error) {
+        if (!(error instanceof KubeError || error instanceof CliError)) throw error;
+        terminal.out(
+          `${terminal.outStyle.sign('Failed')} ${nameOf(control)}: ${oneLine(errorMessage(error))}`,
+        );
+      }
+    }
+  };
+  const timer = setInterval(
+    () => terminal.note(`sent ${results.length} of ${items.length} requests`),
+    REPORT_EVERY_MS,
+  );
+  await Promise.all(Array.from({ length: CONCURRENT_REQUESTS }, work)).finally(() => clearInterval(timer));
+  return results;
+}

@@ -1,0 +1,133 @@
+/** Shows the totals of an evacuation until every application is available or stuck (P28.3). */
+import { errorMessage } from '../../../../../api/core/errors.js';
+import {
+  EVACUATION_STAGES,
+  evacuationProgressOf,
+  type EvacuationProgress,
+} from '../../../../../api/placement/evacuation.js';
+import type { MoveWaitCondition, PlacementMove } from '../../../../../api/placement/move.js';
+import { DRPC } from '../../../../../api/placement/names.js';
+import type { DRPlacementControl } from '../../../../../api/placement/types.js';
+import { listAndWatch } from '../../../../../kube/list-and-watch.js';
+import { sleepUnlessAborted } from '../../../../../runtime/poll.js';
+import { FOLLOW_BACKOFF } from '../../../../shared/follow.js';
+import type { CommandContext } from '../../../core/context.js';
+import { EXIT } from '../../../core/exit-codes.js';
+import { createLiveScreen } from '../../../core/live-screen.js';
+import type { Style } from '../../../core/render/style.js';
+import { clipLine, oneLine } from '../../../core/render/text.js';
+import { limitWatch } from '../../../core/watch-limit.js';
+import { nameOf, type PlacementSelection } from './selection.js';
+
+const DRAW_EVERY_MS = 500;
+/** A request that ends a wait, such as an accepted loss, takes a moment to reach status. */
+const STUCK_FOR_MS = 10_000;
+const BAR_WIDTH = 20;
+const MAX_LIVE_PROBLEMS = 5;
+
+interface Snapshot {
+  /** By UID. */
+  controls: Map<string | undefined, DRPlacementControl>;
+  /** Why the hub cannot be read. */
+  outage?: string;
+}
+
+interface Frame {
+  totals: string;
+  problems: string[];
+  isMoving: boolean;
+}
+
+interface WatchedMoves {
+  moves: readonly { control: DRPlacementControl; move: PlacementMove }[];
+  until: MoveWaitCondition;
+}
+
+export async function watchEvacuation(
+  context: CommandContext,
+  selection: PlacementSelection,
+  watched: WatchedMoves,
+): Promise<number> {
+  const { out, note, outStyle } = context.terminal;
+  const snapshot: Snapshot = { controls: byUid(watched.moves.map(({ control }) => control)) };
+  const render = (): Frame => renderFrame(snapshot, watched, outStyle);
+  const limit = limitWatch(context);
+  const ended = new AbortController();
+  const signal = AbortSignal.any([limit.signal, ended.signal]);
+  const tasks = [followControls(selection, snapshot, signal), showFrames(context, render, signal)];
+  await Promise.all(tasks.map((task) => task.finally(() => ended.abort()))).finally(() => limit.dispose());
+  const { totals, problems, isMoving } = render();
+  for (const line of [...problems, totals]) out(line);
+  if (!isMoving && problems.length === 0) return EXIT.ok;
+  const code = limit.wasReached() ? limit.reportStop() : EXIT.waits;
+  note('the moves continue; repeat this command to watch them');
+  return code;
+}
+
+const byUid = (controls: readonly DRPlacementControl[]): Snapshot['controls'] =>
+  new Map(controls.map((control) => [control.metadata.uid, control]));
+
+/** It has no label selector, because an application whose labels change keeps moving. */
+async function followControls(
+  { hub: { kube }, namespace }: PlacementSelection,
+  snapshot: Snapshot,
+  signal: AbortSignal,
+): Promise<void> {
+  const steps = listAndWatch({
+    read: async () => {
+      const { items, metadata } = await kube.list<DRPlacementControl>(DRPC, { namespace, signal });
+      return { items, version: metadata.resourceVersion };
+    },
+    watch: (resourceVersion) => kube.watch<DRPlacementControl>(DRPC, { namespace, signal, resourceVersion }),
+    backoff: FOLLOW_BACKOFF,
+    signal,
+  });
+  for await (const step of steps) {
+    if (step.kind === 'read')
+      Object.assign(snapshot, { controls: byUid(step.state.items), outage: undefined });
+    if (step.kind === 'failed' && step.during === 'read') snapshot.outage = errorMessage(step.error);
+    if (step.kind !== 'event' || step.event.type === 'BOOKMARK') continue;
+    const { type, object } = step.event;
+    if (type === 'DELETED') snapshot.controls.delete(object.metadata.uid);
+    else snapshot.controls.set(object.metadata.uid, object);
+  }
+}
+
+async function showFrames(
+  { terminal: { screen, note }, now }: CommandContext,
+  render: () => Frame,
+  signal: AbortSignal,
+): Promise<void> {
+  const live = screen && createLiveScreen(screen);
+  let [movedAt, shown] = [now(), [] as string[]];
+  while (!signal.aborted) {
+    const { totals, problems, isMoving } = render();
+    if (isMoving) movedAt = now();
+    else if (problems.length === 0 || now() - movedAt >= STUCK_FOR_MS) break;
+    const lines = [...problems.slice(0, MAX_LIVE_PROBLEMS), totals];
+    if (screen) live?.draw(lines.map((line) => clipLine(line, screen.size().columns)));
+    else for (const line of lines) if (!shown.includes(line)) note(line);
+    shown = lines;
+    await sleepUnlessAborted(DRAW_EVERY_MS, signal);
+  }
+  live?.close();
+}
+
+function renderFrame({ controls, outage }: Snapshot, { moves, until }: WatchedMoves, style: Style): Frame {
+  const counts = { queued: 0, restoring: 0, available: 0, stuck: 0 };
+  const problems = outage === undefined ? [] : [style.warn(`the hub is unreachable: ${oneLine(outage)}`)];
+  for (const { control, move } of moves) {
+    const current = controls.get(control.metadata.uid);
+    const progress: EvacuationProgress = current
+      ? evacuationProgressOf(current, move, until)
+      : { stage: 'stuck', message: 'it was deleted' };
+    counts[progress.stage] += 1;
+    if (progress.stage === 'stuck')
+      problems.push(`${style.warn('!')} ${nameOf(control)}: ${oneLine(progress.message)}`);
+  }
+  const [full, empty] = style.unicode ? ['█', '░'] : ['#', '.'];
+  const filled = Math.floor((BAR_WIDTH * counts.available) / moves.length);
+  const bar = style.good(full.repeat(filled)) + style.dim(empty.repeat(BAR_WIDTH - filled));
+  const totals = EVACUATION_STAGES.map((stage) => `${counts[stage]} ${stage}`).join(', ');
+  return { totals: `${bar}  ${totals}`, problems, isMoving: counts.queued + counts.restoring > 0 };
+}
