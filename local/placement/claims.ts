@@ -19,6 +19,8 @@ const REQUEUE_MS = 100;
 export interface ClaimUsage {
   /** Whether a pod uses a claim. */
   inUse(namespace: string, claim: string): boolean;
+  /** Undefined if no claim is bound to the image's volume. */
+  findClaimOfImage(image: string): SimClaim | undefined;
 }
 
 /** Removes a finalizer. A conflict is retried here, because the owner of the finalizer may be about to disappear. */
@@ -90,6 +92,10 @@ export function createClaimAgent(context: SimAgentContext): SimAgent & ClaimUsag
   });
   return {
     inUse: pods.inUse,
+    findClaimOfImage(image) {
+      const ref = volumes.list().find(({ spec }) => spec.csi?.volumeHandle === image)?.spec.claimRef;
+      return ref && claims.get(ref.namespace, ref.name);
+    },
     run: (signal) =>
       Promise.all([
         ...[deployments, claims, volumes].map((cache) => cache.run(signal)),

@@ -9,6 +9,7 @@ export interface SimWorkQueue {
 }
 
 const RETRY_MS = 500;
+const DEFAULT_WORKERS = 8;
 
 /**
  * Creates a controller-style work queue.
@@ -19,9 +20,10 @@ export function createSimWorkQueue(options: {
   name: string;
   handle: (key: string) => Promise<number | undefined>;
   log: (line: string) => void;
-  workers?: number;
+  /** How many keys may be processed at once, if not the default. */
+  workers?: () => number | undefined;
 }): SimWorkQueue {
-  const { name, handle, log, workers = 8 } = options;
+  const { name, handle, log, workers } = options;
   const due = new Set<string>();
   const busy = new Set<string>();
   const requeueTimers = new Map<string, NodeJS.Timeout>();
@@ -58,7 +60,7 @@ export function createSimWorkQueue(options: {
       while (!signal.aborted) {
         const woken = new Promise<void>((resolve) => (wake = resolve));
         for (const key of due) {
-          if (busy.size >= workers) break;
+          if (busy.size >= (workers?.() ?? DEFAULT_WORKERS)) break;
           if (busy.has(key)) continue;
           due.delete(key);
           void processKey(key);

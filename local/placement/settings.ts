@@ -18,6 +18,8 @@ export interface SimSettings {
   evictAfter: number;
   /** Delay before a view gets its result. */
   viewDelay: number;
+  /** Gives the view agent the limits of the real one: one worker, a write at each refresh, five writes a second. */
+  viewLimits: boolean;
   /** Makes view results malformed in the given way. */
   viewMalformed: 'no' | 'noCondition' | 'twoConditions' | 'noResult' | 'otherKind' | 'failed';
   /** Stops updating views. */
@@ -66,6 +68,7 @@ export const DEFAULT_SIM_SETTINGS: SimSettings = {
   applyAgain: [240_000, 360_000],
   evictAfter: 3_600_000,
   viewDelay: 0,
+  viewLimits: false,
   viewMalformed: 'no',
   viewDead: false,
   leaseDead: false,

@@ -1,4 +1,5 @@
 /** The view agent (stolostron/multicloud-operators-foundation, pkg/klusterlet/view). */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { SimAgent, SimAgentContext } from './agent.js';
@@ -8,11 +9,14 @@ import { findSimCondition, SIM_KINDS, setSimCondition, type SimCondition, type S
 import { createSimWorkQueue } from './queue.js';
 
 const DEFAULT_INTERVAL_S = 30;
+/** The defaults of client-go, which the agent keeps for its connection to the hub (cmd/agent/agent.go). */
+const HUB_LIMIT = { everyMs: 200, burst: 10 };
 const TYPE = 'Processing';
 type ViewResult = Pick<SimCondition, 'status' | 'reason' | 'message'> & { result?: KubeObject };
 
 export function createViewAgent(context: SimAgentContext): SimAgent {
   const { cluster, hub, link, settings, log } = context;
+  const throttle = createThrottle();
   const views = createSimCache<SimView>({
     ...SIM_KINDS.view,
     kube: hub,
@@ -23,6 +27,7 @@ export function createViewAgent(context: SimAgentContext): SimAgent {
   });
   const queue = createSimWorkQueue({
     name: 'view',
+    workers: () => (settings.now.viewLimits ? 1 : undefined),
     log,
     handle: async (key) => {
       if (link.cut || settings.now.viewDead) return 500;
@@ -34,16 +39,29 @@ export function createViewAgent(context: SimAgentContext): SimAgent {
         const age = Date.now() - Date.parse(before.lastTransitionTime);
         if (age < intervalMs) return intervalMs - age;
       }
-      if (settings.now.viewDelay > 0)
-        await new Promise((resolve) => setTimeout(resolve, settings.now.viewDelay));
-      await updateViewStatus(context, view);
+      if (settings.now.viewDelay > 0) await sleep(settings.now.viewDelay);
+      await updateViewStatus(context, view, throttle);
       return intervalMs;
     },
   });
   return { run: (signal) => Promise.all([views.run(signal), queue.run(signal)]) };
 }
 
-async function updateViewStatus({ hub, own, settings }: SimAgentContext, view: SimView): Promise<void> {
+/** A token bucket. */
+function createThrottle(): () => Promise<void> {
+  const { everyMs, burst } = HUB_LIMIT;
+  let allowedAt = 0;
+  return () => {
+    allowedAt = Math.max(allowedAt, Date.now() - burst * everyMs) + everyMs;
+    return sleep(Math.max(0, allowedAt - Date.now()));
+  };
+}
+
+async function updateViewStatus(
+  { hub, own, settings }: SimAgentContext,
+  view: SimView,
+  throttle: () => Promise<void>,
+): Promise<void> {
   const { result, ...outcome } = await fetchResource(own, view);
   const conditions = setSimCondition(view.status?.conditions ?? [], { type: TYPE, ...outcome });
   const status = corruptStatus(settings.now.viewMalformed, {
@@ -51,7 +69,8 @@ async function updateViewStatus({ hub, own, settings }: SimAgentContext, view: S
     // On failure, the previous result is kept.
     ...(result !== undefined && { result }),
   });
-  if (
+  if (settings.now.viewLimits) await throttle();
+  else if (
     toSortedJson(status.conditions) === toSortedJson(view.status?.conditions) &&
     (result === undefined || toSortedJson(result) === toSortedJson(view.status?.result))
   )

@@ -50,8 +50,11 @@ export async function listSelectedClaims(context: SimAgentContext, vrg: SimVrg):
   const { protectedNamespaces = [], pvcSelector } = vrg.spec;
   const namespaces =
     protectedNamespaces.length > 0 ? protectedNamespaces : [vrg.metadata.namespace ?? 'default'];
+  const labelSelector = Object.entries(pvcSelector?.matchLabels ?? {})
+    .map((pair) => pair.join('='))
+    .join();
   const lists = await Promise.all(
-    namespaces.map((namespace) => own.list<SimClaim>(SIM_KINDS.claim, { namespace })),
+    namespaces.map((namespace) => own.list<SimClaim>(SIM_KINDS.claim, { namespace, labelSelector })),
   );
   const claims = lists
     .flatMap(({ items }) => items)

@@ -2,6 +2,7 @@
  * The VRG agent, which simulates Ramen's operator on a managed cluster (internal/controller/vrg_volrep.go,
  * vrg_vrgobject.go).
  */
+import { matchesSimSelector } from '../../label-selector.js';
 import { DelayTracker, type SimAgent, type SimAgentContext } from '../agent.js';
 import { createSimCache, splitCacheKey } from '../cache.js';
 import { toSortedJson } from '../canonical.js';
@@ -36,7 +37,7 @@ const EMPTY_SELECTORS = {
   volumeGroupSnapshotClassSelector: {},
 };
 
-/** Creates the agent. `enqueueVrgs` enqueues the VRGs that may own an image, or all VRGs if no image is given. */
+/** Creates the agent. `enqueueVrgs` enqueues the VRGs that select an image's claim, or all VRGs if no image is given. */
 export function createVrgAgent(
   context: SimAgentContext,
   usage: ClaimUsage,
@@ -48,11 +49,13 @@ export function createVrgAgent(
   const queue = createSimWorkQueue({ name: 'vrg', log, handle: (key) => reconcile(deps, archived, key) });
   const vrgs = createSimCache<SimVrg>({ ...SIM_KINDS.vrg, kube: own, log, onKey: (key) => queue.add(key) });
   const enqueueVrgs = (image?: string): void => {
-    // An image's name contains the namespace of its claim.
-    const mayHave = (namespace = ''): boolean => image?.includes(`${namespace}.`) !== false;
-    for (const { metadata, spec } of vrgs.list())
-      if ([metadata.namespace, ...(spec.protectedNamespaces ?? [])].some(mayHave))
-        queue.add(`${metadata.namespace}/${metadata.name}`);
+    const claim = image === undefined ? undefined : usage.findClaimOfImage(image)?.metadata;
+    const selects = ({ metadata, spec }: SimVrg): boolean =>
+      claim !== undefined &&
+      [metadata.namespace, ...(spec.protectedNamespaces ?? [])].includes(claim.namespace) &&
+      matchesSimSelector(spec.pvcSelector ?? {}, claim.labels);
+    for (const { metadata } of image === undefined ? vrgs.list() : vrgs.list().filter(selects))
+      queue.add(`${metadata.namespace}/${metadata.name}`);
   };
   return {
     enqueueVrgs,

@@ -13,6 +13,7 @@ export const PLACEMENT_FAULTS = {
   partition: (_, site) => site.updateSettings({ partition: true, storagePartition: true }),
   'interrupted sync': (_, site) => site.updateSettings({ syncInterrupted: true }),
   'stale views': (_, site) => site.updateSettings({ viewDead: true }),
+  'slow views': (_, site) => site.updateSettings({ viewDelay: 7000 }),
   'bad views': (_, site) => site.updateSettings({ viewMalformed: 'otherKind' }),
 } satisfies Record<string, (env: PlacementTestEnv, site: TestSite) => Promise<void>>;
 
