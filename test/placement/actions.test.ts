@@ -3,6 +3,7 @@ import { afterEach, beforeAll, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
 import type { Action, ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
+import { deleteSimS3Prefix } from '../../local/placement/s3.js';
 import { droverIn } from '../support/drover-in.js';
 import { poll } from '../support/poll.js';
 import { servePlanNamespace } from '../support/shipped-rbac.js';
@@ -37,8 +38,15 @@ async function createPlan(apps: TestApplication[], ...stages: Action[][]) {
     kind: 'ServiceAccount',
     metadata: { namespace, name: 'mover' },
   });
+  const acceptsLoss = stages.flat().some(({ placement }) => placement?.acceptLoss);
   for (const app of apps)
-    await app.allow({ kind: 'ServiceAccount', namespace, name: 'mover' }, ['get', 'list', 'watch', 'patch']);
+    await app.allow({ kind: 'ServiceAccount', namespace, name: 'mover' }, [
+      'get',
+      'list',
+      'watch',
+      'patch',
+      ...(acceptsLoss ? ['resolve'] : []),
+    ]);
   for (const [index, actions] of stages.entries()) await create('DRWorkflow', `w${index}`, { actions });
   await create('DRPlan', 'plan', {
     serviceAccountName: 'mover',
@@ -167,3 +175,16 @@ it(
     await app.remove();
   },
 );
+
+it('fails over without a claim whose loss the plan accepts [P27.4]', LONG_TIMEOUT, async () => {
+  const app = await new TestApplication(env, 'cache').deploy();
+  await deleteSimS3Prefix(env.east.store, `${app.namespace}/`);
+  const plan = await createPlan(
+    [app],
+    [move('Failover', app, { placement: { name: 'app', cluster: 'west', acceptLoss: true } })],
+  );
+  await plan.run();
+  expect(await plan.ended('run')).toMatchObject([{ phase: 'Succeeded' }]);
+  await app.waitForEvent('ClaimsNotRestored', `${app.namespace}/data`);
+  await app.remove();
+});
