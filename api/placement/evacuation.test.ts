@@ -67,7 +67,11 @@ it.each<[string, Parameters<typeof decide>[0]]>([
   ['not selected', { on: 'west', spec: failover('west'), plan: { target: 'west' } }],
   ['not selected', { on: 'west' }],
   ['it is in the middle of Failover to east', { on: 'west', spec: failover('east') }],
-  ['it is in the middle of Relocate to west', { spec: { action: 'Relocate', preferredCluster: 'west' } }],
+  [
+    'it is in the middle of Relocate to west',
+    { spec: { action: 'Relocate', preferredCluster: 'west' }, evacuation: { unavailable: [] } },
+  ],
+  ['request Failover to west', { spec: { action: 'Relocate', preferredCluster: 'west' } }],
   ['it is in the middle of a test failover to west', { spec: failover('west', true) }],
   ['it is paused for your decision', { progressing: 'Paused' }],
   ['its peer west is not ready: Cleaning', { peer: 'False' }],

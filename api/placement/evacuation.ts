@@ -46,7 +46,7 @@ function isAffected(control: DRPlacementControl, from: string): boolean {
 }
 
 function toEntry(control: DRPlacementControl, evacuation: Evacuation): EvacuationEntry {
-  const { from, action } = evacuation;
+  const { from, action, unavailable } = evacuation;
   const refuse = (message: string): EvacuationEntry => ({ control, kind: 'refused', message });
   const [primary, requested] = [primaryClusterOf(control), moveOf(control.spec)];
   const peer = recordedPlanOf(control)?.clusters.find((cluster) => cluster !== from);
@@ -58,11 +58,15 @@ function toEntry(control: DRPlacementControl, evacuation: Evacuation): Evacuatio
   const isLeaving = requested.action !== undefined && requested.cluster === peer && !requested.dryRun;
   if (isLeaving && (requested.action === action || primary === peer))
     return { control, kind: 'move', move: requested, isRequested: true };
+  const move = { action, cluster: peer, dryRun: false };
+  // A relocation cannot finish without its source, and a failover continues from wherever it has stopped (P9.3).
+  if (isLeaving && action === 'Failover' && unavailable.includes(from) && !unavailable.includes(peer))
+    return { control, kind: 'move', move, isRequested: false };
   if (isLeaving || requested.dryRun || primary !== from)
     return refuse(`it is in the middle of ${describeMove(requested)}`);
   const obstacle = findObstacle(control, peer, evacuation);
   if (obstacle !== undefined) return refuse(obstacle);
-  return { control, kind: 'move', move: { action, cluster: peer, dryRun: false }, isRequested: false };
+  return { control, kind: 'move', move, isRequested: false };
 }
 
 function findObstacle(

@@ -164,7 +164,7 @@ const isRunning = ({ metadata, spec }: SimDeployment): boolean =>
 async function reconcileClaim(
   context: SimAgentContext,
   volumes: SimCache<SimVolume>,
-  usage: ClaimUsage,
+  usage: Pick<ClaimUsage, 'inUse'>,
   key: string,
 ): Promise<number | undefined> {
   const { own } = context;

@@ -5,7 +5,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { PLACEMENT_ANNOTATIONS, RAMEN_API } from '../../api/placement/names.js';
 import { SIM_KINDS, type SimClaim, type SimVrg } from '../../local/placement/kinds.js';
-import { deleteSimS3Prefix } from '../../local/placement/s3.js';
+import {
+  deleteSimS3Prefix,
+  getSimS3Object,
+  listSimS3Keys,
+  putSimS3Object,
+} from '../../local/placement/s3.js';
 import { droverIn } from '../support/drover-in.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
@@ -93,6 +98,21 @@ describe('an evacuation', { timeout: 400_000 }, () => {
       code: 0,
       out: expect.stringContaining('no application') as string,
     });
+  });
+
+  it('holds a failover until the store is repaired and the restore is repeated [P27.2]', async () => {
+    const { namespace } = shop;
+    await deleteSimS3Prefix(env.east.store, `${namespace}/`);
+    await shop.failOver('east');
+    expect(await shop.waitForCondition('Stuck', 'ClaimsMissing')).toContain(`${namespace}/data`);
+    for (const key of await listSimS3Keys(env.west.store, `${namespace}/app/`))
+      await putSimS3Object(env.east.store, key, (await getSimS3Object(env.west.store, key))!);
+    await env.east.kube.patch(
+      { ...SIM_KINDS.vrg, namespace, name: 'app' },
+      { status: { conditions: null } },
+      { kind: 'merge', subresource: 'status' },
+    );
+    await shop.waitUntilIdleOn('east');
     await shop.remove();
   });
 
@@ -161,6 +181,13 @@ describe('an evacuation', { timeout: 400_000 }, () => {
     for (const app of [files, logs]) await app.waitUntilDeleted();
     expect(await readClaims()).toEqual(before);
     for (const name of ['regional', 'metro']) await env.hub.delete({ ...cluster, kind: 'DRPolicy', name });
+    const { items } = await env.hub.list(SIM_KINDS.work, { namespace: 'east' });
+    for (const { metadata } of items)
+      await env.hub.patch(
+        { ...SIM_KINDS.work, namespace: 'east', name: metadata.name },
+        { metadata: { finalizers: null } },
+        { kind: 'merge' },
+      );
     await poll(
       () => env.hub.get(cluster),
       (found) => found === undefined,

@@ -4,9 +4,16 @@
  * Ramen's operator restores whatever the first usable S3 store holds, and reports Ready even if that is nothing.
  * VolSync claims come from snapshots instead, and have their own checks in `volsync.ts`.
  */
+import type { AwaitedClaims } from '../../api/placement/awaited-claims.js';
 import { outlineOf, planStepsOf } from '../../api/placement/steps.js';
-import { lastVrgOf, type PlacementObservation, type VrgFacts } from './contract/observation.js';
-import { foundVrgOf, hasTrueCondition } from './facts.js';
+import type { StoreAnswer } from './contract/activities.js';
+import {
+  lastVrgOf,
+  type ClusterAnswer,
+  type PlacementObservation,
+  type VrgFacts,
+} from './contract/observation.js';
+import { clusterAnswerOf, foundVrgOf, hasTrueCondition, isSecondaryProven, isVrgReady } from './facts.js';
 import type { PlacementState, RunningPlan } from './state.js';
 import { listClaims } from './volsync.js';
 
@@ -18,20 +25,65 @@ export interface ClaimsAtRisk {
   claims: string[];
 }
 
+const unite = (...lists: (readonly string[] | undefined)[]): string[] => [
+  ...new Set(lists.flatMap((list) => list ?? [])),
+];
+
+function primaryVrgOf(answer: ClusterAnswer): VrgFacts | undefined {
+  const vrg = lastVrgOf(answer);
+  return vrg?.replicationState === 'primary' && !vrg.dryRun ? vrg : undefined;
+}
+
 /** Follows the claims of the cluster that runs the application. Without a record, a plan's source provides one. */
 export function observeProtectedClaims({ state, obs }: Known): void {
   const { current, retained } = obs.hub.decision;
   for (const [cluster, answer] of Object.entries(obs.clusters)) {
-    const vrg = lastVrgOf(answer);
-    if (vrg?.claims === undefined || vrg.replicationState !== 'primary' || vrg.dryRun) continue;
+    if (isSecondaryProven(answer)) delete state.unrestored?.[cluster];
+    const vrg = primaryVrgOf(answer);
+    if (vrg?.claims === undefined) continue;
     const { home, running, protectedClaims: known } = state;
     const isRunningThere = cluster === home && [current, ...retained].includes(cluster);
     const isSource = running !== undefined && cluster !== running.record.target;
-    if (isRunningThere || (known === undefined && isSource))
-      state.protectedClaims = listsAllClaims(vrg)
-        ? vrg.claims
-        : [...new Set([...(known ?? []), ...vrg.claims])];
+    if (!isRunningThere && !(known === undefined && isSource)) continue;
+    const all = unite(known, vrg.claims);
+    // A VRG that was created again has only what it could restore, so it is trusted once it lists every claim.
+    if (state.claimsVrg === undefined || all.length === vrg.claims.length) state.claimsVrg = vrg.uid;
+    state.protectedClaims = state.claimsVrg === vrg.uid && listsAllClaims(vrg) ? vrg.claims : all;
   }
+}
+
+/** Gives a new epoch its record: that of the running plan, or else what the primaries and the stores list (P27.5). */
+export function adoptProtectedClaims({ state, obs }: Known, store: StoreAnswer | undefined): void {
+  const { drpc, decision } = obs.hub;
+  const isStoreNeeded = store?.kind === 'Found' && clusterAnswerOf(obs, store.cluster).kind === 'Unknown';
+  const primaries = Object.entries(obs.clusters).filter(([, answer]) => primaryVrgOf(answer) !== undefined);
+  const found = primaries
+    // A single primary without a decision may be a target that has lost claims, and must not be compared with itself.
+    .filter(([cluster]) => primaries.length > 1 || [decision.current, ...decision.retained].includes(cluster))
+    .map(([, answer]) => lastVrgOf(answer)?.claims);
+  if (isStoreNeeded) found.push(store.claims);
+  state.protectedClaims ??=
+    drpc?.awaitedClaims?.protected ?? (found.some(Boolean) ? unite(...found) : undefined);
+  state.unrestored ??= drpc?.awaitedClaims?.unrestored;
+  // A restored hub may give any primary a decision (P13.3).
+  if (decision.token === undefined)
+    for (const [cluster, answer] of Object.entries(obs.clusters))
+      if (isVrgReady(answer)) keepUnrestored({ state, obs }, cluster);
+}
+
+/** Call it before a workload starts. A claim of the same name that appears later may be empty. */
+function keepUnrestored(known: Known, cluster: string): void {
+  known.state.unrestored = {
+    ...known.state.unrestored,
+    [cluster]: findUnrestoredClaims(known, cluster) ?? [],
+  };
+}
+
+/** What a test copy lacks is still lacking if the copy is kept. After any other restore, the target is the reference. */
+export function noteProvenRestore(known: Known, { sequence, record: { target } }: RunningPlan): void {
+  if (sequence === 'test') return keepUnrestored(known, target);
+  delete known.state.unrestored?.[target];
+  delete known.state.claimsVrg;
 }
 
 /** Only such a list shows that a claim was deleted on purpose. */
@@ -39,31 +91,38 @@ const listsAllClaims = (vrg: VrgFacts): boolean =>
   hasTrueCondition(vrg, 'ClusterDataReady') && !vrg.deleting && !vrg.prepareForFinalSync && !vrg.runFinalSync;
 
 /** The claims whose restore the running plan has yet to prove. */
-export function awaitedClaimsOf({ running, protectedClaims }: PlacementState): string[] | undefined {
-  if (running === undefined || running.sequence === 'deploy') return undefined;
-  const remaining = planStepsOf(running.record).slice(running.index);
-  return remaining.some((step) => outlineOf(step).restoresTarget) ? protectedClaims : undefined;
+export function awaitedClaimsOf({
+  running,
+  protectedClaims,
+  unrestored = {},
+}: PlacementState): AwaitedClaims | undefined {
+  if (running === undefined || running.sequence === 'deploy' || protectedClaims === undefined)
+    return undefined;
+  const remaining = planStepsOf(running.record).slice(running.index).map(outlineOf);
+  return remaining.some((step) => step.restoresTarget ?? step.holdsTest)
+    ? { protected: protectedClaims, unrestored }
+    : undefined;
 }
 
 /** The protected claims that a Ready target lacks, or undefined if there is nothing to compare. */
-export function findUnrestoredClaims({ state, obs }: Known, plan: RunningPlan): string[] | undefined {
-  const { claims, unreadyClaims = [], volSync } = foundVrgOf(obs, plan.record.target)?.vrg ?? {};
+export function findUnrestoredClaims({ state, obs }: Known, target: string): string[] | undefined {
+  const { claims, unreadyClaims = [], volSync } = foundVrgOf(obs, target)?.vrg ?? {};
   if (claims === undefined || state.protectedClaims === undefined) return undefined;
   const restored = new Set([...claims, ...Object.keys(volSync?.claims ?? {})]);
   for (const claim of unreadyClaims) restored.delete(claim);
   const missing = state.protectedClaims.filter((claim) => !restored.has(claim));
-  return [...new Set([...missing, ...(plan.unrestored ?? [])])];
+  return unite(missing, state.unrestored?.[target]);
 }
 
 /** F6 and R6: the target has every claim whose loss the user has not accepted. */
 export function checkRestoredClaims(known: Known, plan: RunningPlan): ClaimsAtRisk | undefined {
   const { generation, target } = plan.record;
-  const claims = withoutAccepted(known.state, generation, findUnrestoredClaims(known, plan) ?? []);
+  const claims = withoutAccepted(known.state, generation, findUnrestoredClaims(known, target) ?? []);
   if (claims.length === 0) return undefined;
   return { claims, seen: `${target} has not restored the claims ${listClaims(claims)}` };
 }
 
-/** R1 and R3: the store from which the target will restore has every claim. */
+/** Before a promotion: the store from which the target will restore has every claim. */
 export function checkStoredClaims(
   { state, obs: { stored } }: Known,
   generation: number,
@@ -72,7 +131,7 @@ export function checkStoredClaims(
   if (stored === undefined || needed.length === 0) return undefined;
   if (stored.kind === 'Unknown')
     // Skipping this wait gives up no claim, so R6 still checks them all.
-    return state.skippedClaims?.generation === generation
+    return state.storesSkippedFor === generation
       ? undefined
       : { claims: [], seen: `no S3 store is usable: ${stored.message}` };
   const claims = needed.filter((claim) => !stored.claims.includes(claim));
@@ -88,7 +147,8 @@ const withoutAccepted = (state: PlacementState, generation: number, claims: stri
     ? []
     : claims.filter((claim) => !skippedClaimsOf(state, generation).includes(claim));
 
-/** Accepts the loss of these claims, and of no others, for one move. */
+/** Accepts the loss of these claims, and of no others, for one move. A wait that names none is for the stores. */
 export function skipClaims(state: PlacementState, generation: number, claims: readonly string[]): void {
+  if (claims.length === 0) state.storesSkippedFor = generation;
   state.skippedClaims = { generation, claims: [...skippedClaimsOf(state, generation), ...claims] };
 }

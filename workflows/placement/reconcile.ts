@@ -101,12 +101,10 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
   const isPending = desired.generation > state.handled;
   // A missing claim may turn out to be deleted on the source.
   const both = running === undefined || state.stuck?.reason === 'ClaimsMissing' ? [...clusters] : [];
-  const listsStoredClaims =
-    (freshReads.length > 0 && desired.spec.action === 'Relocate') ||
-    (running && currentCheckOf(running)?.listsStoredClaims);
+  const listsStoredClaims = findStoreListing(placement, freshReads.length > 0);
   const all = [...new Set([...(planned?.clusters ?? []), ...freshReads, ...both])];
   const isBrief =
-    listsStoredClaims !== true &&
+    listsStoredClaims === undefined &&
     // That cluster's DRCluster may be deleted during this wait (P12.5).
     placement.waiting?.reason !== 'WaitingForOldHome' &&
     hasNoPendingRequest(placement) &&
@@ -142,6 +140,16 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
   else placement.observedPosition = planPositionOf(running);
   placement.evaluatedGeneration = desired.generation;
   return obs;
+}
+
+function findStoreListing(
+  { state: { running }, effects }: PlacementContext,
+  isAsking: boolean,
+): ObserveTask['listsStoredClaims'] {
+  const { action, isDiscovered } = effects.desired().spec;
+  const listing = running && currentCheckOf(running)?.listsStoredClaims;
+  if (listing === 'ifDiscovered') return isDiscovered === true ? listing : undefined;
+  return isAsking && action === 'Relocate' ? 'ifBothRespond' : listing;
 }
 
 /** Repairs drift, then runs the plan or, without one, waits. */

@@ -44,8 +44,6 @@ export interface RunningPlan {
   since: number;
   /** Steps that the user has skipped (P11.3). */
   skipped: string[];
-  /** Claims that were missing when the target got a decision. Whatever appears there later may be empty (P27.5). */
-  unrestored?: string[];
   /** Replication ids whose MaintenanceMode has our claim. */
   claimed: string[];
   /** The plan to resume if this one is dropped: a deploy, or a plan that was past its point of no return (P9, I5). */
@@ -141,6 +139,12 @@ export interface PlacementState {
   replicationIds: Record<string, ReplicationId[]>;
   /** The replicated claims that were last known to be protected (P27.1). */
   protectedClaims?: string[];
+  /** The UID of the VRG that may shorten that list. */
+  claimsVrg?: string;
+  /** By cluster: the claims that were missing while a workload could create them empty (P27.5). */
+  unrestored?: Record<string, string[]>;
+  /** The generation whose relocation the user has allowed although no store is usable. */
+  storesSkippedFor?: number;
   /** The claims whose loss the user has accepted for the move of one generation (P27.4). */
   skippedClaims?: { generation: number; claims: string[] };
   /** The generation whose move may lose any claim that cannot be restored. */

@@ -87,13 +87,10 @@ export async function observeDrpc(
   const liveStores = task.isBrief
     ? undefined
     : await listLiveStores({ hub, signal }, scene.drClusters, task.abandoned);
-  const answers = Object.values(clusters);
-  // A relocation waits for a silent cluster anyway, and that cluster's store would delay the next request.
-  const hasClaims =
-    answers.every(({ kind }) => kind === 'Found') &&
-    answers.some((answer) => (lastVrgOf(answer)?.claims ?? []).length > 0);
   return {
-    stored: task.listsStoredClaims && hasClaims ? await listStoredClaims({ hub, signal }, scene) : undefined,
+    stored: needsStoredClaims(task, Object.values(clusters))
+      ? await listStoredClaims({ hub, signal }, scene)
+      : undefined,
     pendingViews: Object.fromEntries(
       readings.flatMap(([cluster, { pendingView }]) => (pendingView ? [[cluster, pendingView]] : [])),
     ),
@@ -102,6 +99,15 @@ export async function observeDrpc(
     hub: { liveStores, ...(await readHubFacts(hub, scene, task, { answers: clusters, live, claims })) },
     clusters,
   };
+}
+
+function needsStoredClaims({ listsStoredClaims }: ObserveTask, answers: readonly ClusterAnswer[]): boolean {
+  if (listsStoredClaims !== 'ifBothRespond') return listsStoredClaims !== undefined;
+  // A relocation waits for a silent cluster anyway, and that cluster's store would delay the next request.
+  return (
+    answers.every(({ kind }) => kind === 'Found') &&
+    answers.some((answer) => (lastVrgOf(answer)?.claims ?? []).length > 0)
+  );
 }
 
 async function queryCluster(

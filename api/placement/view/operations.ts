@@ -48,7 +48,7 @@ const ADVISED_SKIPS: Partial<Record<string, string>> = {
   TargetNotSecondary:
     'The failover starts. Claims that never reached the target are empty or incomplete there.',
   ClaimsMissing: 'The application starts with the missing claims empty, and their data is lost.',
-  ClaimsNotStored: 'The relocation continues, and the data of the claims that the message names is lost.',
+  ClaimsNotStored: 'The move continues, and the data of the claims that the message names is lost.',
   SnapshotMissing: 'The plan continues. Claims without a snapshot are empty or incomplete on the target.',
 };
 

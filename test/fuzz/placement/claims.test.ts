@@ -117,6 +117,59 @@ describe('a failover whose target lacks a claim', () => {
     expect(await untilHeld(driver)).toBe(HELD);
     setClaims(driver, 'west', ['app/data', 'app/logs']);
     expect(await untilHeld(driver)).toBe(HELD);
+    driver.restart();
+    expect(await untilHeld(driver)).toBe(HELD);
+  });
+
+  it('stays held on a hub whose backup predates the failover [P27.5]', async () => {
+    const backup = (await driverAfter()).world;
+    const driver = await moveWithoutLogs(failoverSpec('west'));
+    await untilHeld(driver);
+    restoreHub(driver.world, backup);
+    driver.restart();
+    await runUntilStable(driver);
+    driver.setSpec(failoverSpec('west'));
+    expect(await untilHeld(driver)).toBe(HELD);
+  });
+
+  it('takes its record from the stores if the hub and the source are lost together [P27.1]', async () => {
+    const driver = await driverAfter();
+    driver.world.clusters.east.alive = false;
+    driver.world.store.claims = ['app/data'];
+    restoreHub(driver.world);
+    driver.restart();
+    await driver.reconcile();
+    driver.setSpec(failoverSpec('west'));
+    expect(await untilHeld(driver)).toBe(HELD);
+  });
+
+  it('stays held if the source is rebuilt without the claim [P27.1]', async () => {
+    const driver = await moveWithoutLogs(failoverSpec('west'));
+    await untilHeld(driver);
+    Object.assign(setClaims(driver, 'east', ['app/data']), { uid: 'rebuilt' });
+    expect(await untilHeld(driver)).toBe(HELD);
+  });
+
+  it.each([false, true])(
+    'is held again when a skipped test is kept, with a new epoch: %s [P27.4]',
+    async (isLost) => {
+      const driver = await moveWithoutLogs(testFailoverSpec('west'));
+      await untilHeld(driver);
+      skip(driver, 'F6');
+      await runUntilStable(driver);
+      setClaims(driver, 'west', ['app/data', 'app/logs']);
+      if (isLost) driver.restart();
+      driver.setSpec(failoverSpec('west'));
+      expect(await untilHeld(driver)).toBe(HELD);
+    },
+  );
+
+  it('does not promote a discovered application, which the operator would start [P27.3]', async () => {
+    const driver = await moveWithoutLogs({ ...failoverSpec('west'), isDiscovered: true });
+    expect(await untilHeld(driver)).toBe('F2 ClaimsNotStored app/logs');
+    expect(driver.world.works.west?.replicationState).toBe('secondary');
+    skip(driver, 'F2');
+    expect(await finish(driver)).toEqual(healthyOn('west'));
   });
 
   it('proceeds with a warning if there is no record [P27.2]', async () => {

@@ -56,6 +56,7 @@ interface Vrg extends VrgWant {
   rdSpec?: string[];
   volSync?: VolSyncFacts;
   claims?: string[];
+  uid?: string;
 }
 
 export interface ModelCluster {
@@ -332,7 +333,7 @@ const condition = (isTrue: boolean, observedGeneration: number) => ({
 function toVrgFacts(vrg: Vrg, { pvc, isUnsynced, isCleaningUp }: ModelCluster): VrgFacts {
   const at = vrg.observedGeneration;
   return {
-    uid: 'vrg',
+    uid: vrg.uid ?? 'vrg',
     deleting: false,
     generation: vrg.generation,
     observedGeneration: at,

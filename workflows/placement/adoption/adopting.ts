@@ -20,6 +20,7 @@ import {
   noteRefusal,
 } from '../context.js';
 import type { PlacementContext } from '../context-types.js';
+import { adoptProtectedClaims } from '../claims.js';
 import { reportPaused } from './pause.js';
 import { RECORDED_ANNOTATIONS, atStep } from '../moves/plan.js';
 import { enterStep, archivePlan } from '../moves/planning.js';
@@ -38,7 +39,6 @@ export async function adoptPlacement(placement: PlacementContext): Promise<boole
   );
   applyObservation(placement, obs);
   if (await yieldToRamen(placement, obs)) return false;
-  state.protectedClaims ??= obs.hub.drpc?.awaitedClaims;
   // Without a DRPolicy, use the recorded clusters if the hub knows them.
   const recordedClusters = parseRecordedPlan(obs.hub.drpc?.plan)?.clusters;
   if (recordedClusters?.every((cluster) => cluster in obs.hub.clusters) === true)
@@ -72,6 +72,7 @@ export async function adoptPlacement(placement: PlacementContext): Promise<boole
     placement.store = await effects.store('query the S3 stores');
     return adoptPlacement(placement);
   }
+  adoptProtectedClaims({ state, obs }, placement.store);
   delete placement.store;
   const wasRolledBack =
     state.paused === undefined ? isHubRolledBack(placement, obs) : isGenerationRolledBack(state, obs);

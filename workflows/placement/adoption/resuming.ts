@@ -2,15 +2,8 @@
 import { outlineOf } from '../../../api/placement/steps.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import type { RecordedPlan } from '../contract.js';
-import { findUnrestoredClaims, observeProtectedClaims } from '../claims.js';
 import { findLostDecision, findResumeStep } from './adoption.js';
-import {
-  clusterAnswerOf,
-  hasFinalSyncFlag,
-  isSecondaryProven,
-  isVrgReady,
-  otherClusterOf,
-} from '../facts.js';
+import { clusterAnswerOf, hasFinalSyncFlag, isSecondaryProven, otherClusterOf } from '../facts.js';
 import { recordPlacementAnnotations, queuePlacementEvent, writePlacementObject } from '../context.js';
 import type { PlacementContext } from '../context-types.js';
 import { reportPaused } from './pause.js';
@@ -73,8 +66,6 @@ export async function adoptRunningPlan(placement: PlacementContext, plan: Record
     before: { shown: state.shown },
   };
   const lost = findLostDecision(plan, name, obs);
-  if (lost?.retained.includes(plan.target) === true && isVrgReady(clusterAnswerOf(obs, plan.target)))
-    running.unrestored = findUnrestoredClaims({ state, obs }, running);
   if (lost !== undefined)
     await writePlacementObject(placement, { kind: 'decision', ...lost }, 'restore lost decisions');
   state.shown = { ...state.shown, phase: phaseOf(plan.sequence), actionStartTime: plan.startedAt };
@@ -85,7 +76,6 @@ export async function adoptRunningPlan(placement: PlacementContext, plan: Record
     state.shown = { ...state.shown, available };
   }
   enterStep(placement, atStep(running, index, now));
-  observeProtectedClaims({ state, obs });
   await recordPlacementAnnotations(placement, { [RECORDED_ANNOTATIONS.plan]: JSON.stringify(own) });
 }
 

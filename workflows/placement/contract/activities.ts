@@ -62,7 +62,7 @@ export interface ObserveTask {
   /** Clusters whose S3 store counts as lost unless it responds (P12.5). */
   abandoned?: string[];
   /** Also lists the claims in the S3 stores (P27.3). */
-  listsStoredClaims?: true;
+  listsStoredClaims?: 'ifBothRespond' | 'ifDiscovered';
   /** Skips MaintenanceModes: claims are omitted, and so are DRClusters except with Metro. */
   isBrief?: true;
   /** Allows objects shared by all placements to come from a cache up to two seconds old (P3.9). */

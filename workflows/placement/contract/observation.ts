@@ -1,4 +1,5 @@
 /** What one read of the hub and its clusters returns (P3). */
+import type { AwaitedClaims } from '../../../api/placement/awaited-claims.js';
 import type { PlacementAction, WriteToken } from '../contract.js';
 
 export interface PlacementObservation {
@@ -9,7 +10,7 @@ export interface PlacementObservation {
   clusters: Record<string, ClusterAnswer>;
   /** The UIDs of the views that did not answer a fresh read in time, by cluster. */
   pendingViews?: Record<string, string>;
-  /** Set if it was requested and a VRG has claims. */
+  /** Set if it was requested. */
   stored?: StoredClaims;
 }
 
@@ -171,7 +172,7 @@ export interface DrpcFacts {
   /** The value of `D/plan`, truncated to 4 KB. */
   plan?: string;
   /** The value of `D/claims`. */
-  awaitedClaims?: string[];
+  awaitedClaims?: AwaitedClaims;
   lastAction?: string;
   lastCluster?: string;
   appNamespace?: string;

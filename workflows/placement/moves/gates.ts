@@ -68,7 +68,7 @@ export const GATES = {
     description: '{home} is still prepared for the final sync and {target} is still Secondary (P9.2)',
     reads: [],
     freshReads: ['home', 'target'],
-    listsStoredClaims: true,
+    listsStoredClaims: 'ifBothRespond',
     evaluate: (context) => {
       const { home, target } = context.plan.record;
       if (!isSecondaryProven(clusterAnswerOf(context.obs, target)))

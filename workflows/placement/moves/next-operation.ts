@@ -145,7 +145,11 @@ function expand(context: PlacementCheckContext, write: StepWrite): PlanOperation
     case 'record':
       return recordOperation(context, write.test);
     case 'last':
-      return plan.record.dryRun ? undefined : lastAnnotations(plan);
+      if (!plan.record.dryRun) return lastAnnotations(plan);
+      // A test records only what its copy lacks, which every record includes (P27.5).
+      return context.state.unrestored?.[plan.record.target]?.length
+        ? { kind: 'record', record: plan.record, annotations: {} }
+        : undefined;
     case 'placement':
       return { kind: 'write', mutation: { kind: 'placement' } };
     case 'namespace':

@@ -22,7 +22,7 @@ import {
   isSecondaryProven,
 } from '../facts.js';
 import type { PlanClusterRole, StuckReason } from '../terms.js';
-import { checkRestoredClaims } from '../claims.js';
+import { checkRestoredClaims, checkStoredClaims } from '../claims.js';
 import { listClaims } from '../volsync.js';
 
 export const PROOFS = {
@@ -59,7 +59,14 @@ export const PROOFS = {
     description: '{home} has responded or 5 s have passed',
     reads: [],
     freshReads: ['home'],
-    evaluate: () => OK,
+    // The operator starts a discovered application by itself, so F6 would come too late (P27.3).
+    listsStoredClaims: 'ifDiscovered',
+    evaluate: (context) => {
+      const { generation, home, target } = context.plan.record;
+      const isRestoring = context.obs.stored?.kind === 'Listed' && context.state.placed[target] !== true;
+      const atRisk = isRestoring ? checkStoredClaims(context, generation) : undefined;
+      return atRisk === undefined ? OK : { ok: false, reason: 'ClaimsNotStored', cluster: home, ...atRisk };
+    },
   },
   fencedOrActivated: {
     description:

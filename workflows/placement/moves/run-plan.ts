@@ -30,7 +30,7 @@ import { PROOFS } from './proofs.js';
 import type { RunningPlan } from '../state.js';
 import { placementStepOf } from './steps.js';
 import { pollAfter } from '../status/waits.js';
-import { findUnrestoredClaims } from '../claims.js';
+import { findUnrestoredClaims, noteProvenRestore } from '../claims.js';
 import { listClaims } from '../volsync.js';
 
 /** The position of a plan. An observation is valid only for the position at which it was made. */
@@ -206,7 +206,10 @@ function handleProof(placement: PlacementContext, before: RunningPlan, after: Ru
   const { home, target, dryRun } = before.record;
   state.running = after;
   clearWait(placement);
-  if (outlineOf(name).restoresTarget && obs !== undefined) reportRestoredClaims(placement, before, obs);
+  if (outlineOf(name).restoresTarget && obs !== undefined) {
+    reportRestoredClaims(placement, before, obs);
+    noteProvenRestore({ state, obs }, before);
+  }
   if (outlineOf(name).restoresTarget && before.sequence !== 'test') state.home = target;
   if (before.sequence === 'failover' && before.index === 0 && obs !== undefined && !dryRun)
     reportOldPrimary(placement, obs, home);
@@ -223,7 +226,7 @@ function reportRestoredClaims(
   const { home, target } = plan.record;
   // The observations in released histories have no `stores`.
   if (plan.sequence === 'deploy' || foundVrgOf(obs, target)?.vrg.stores === undefined) return;
-  const missing = findUnrestoredClaims({ state: placement.state, obs }, plan);
+  const missing = findUnrestoredClaims({ state: placement.state, obs }, target);
   const warn = (reason: string, message: string): void =>
     queuePlacementEvent(placement, 'Warning', reason, message);
   if (missing !== undefined && missing.length > 0)

@@ -98,11 +98,11 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
   },
   ClaimsNotStored: {
     means: 'the S3 store from which the target would restore lacks a protected claim, or no store is usable',
-    todo: 'repair the store, and on {cluster} run `kubectl annotate pvc CLAIM volumereplicationgroups.ramendr.openshift.io/vr-archived- -n NAMESPACE`, so that each claim is uploaded again; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues and loses the data of the claims that are named',
+    todo: 'copy the missing objects from the other store, or on {cluster} run `kubectl annotate pvc CLAIM volumereplicationgroups.ramendr.openshift.io/vr-archived- -n NAMESPACE`, so that each claim is uploaded again; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues and loses the data of the claims that are named',
   },
   ClaimsMissing: {
     means: 'the target is Ready, but has not restored a claim that was protected',
-    todo: 'create the claims and their PersistentVolumes on {cluster}, as "Missing claims" in the Drover manual describes; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` starts the application with these claims empty, and their data is lost',
+    todo: 'repair the S3 store and repeat the restore on {cluster}, as "Missing claims" in the Drover manual describes; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` starts the application with these claims empty, and their data is lost',
   },
   SnapshotMissing: {
     means: 'the target cannot restore a VolSync claim, because no sync of that claim has completed',
