@@ -135,10 +135,12 @@ describe('spec.volSync', () => {
   });
 });
 
-it("a takeover from Ramen's hub rewrites neither manifest [P18.8] [P19.14]", () => {
-  expect(
-    isVrgManifestCurrent({ ...sources({ live: primary, peer: secondary }), before: primary }, primary),
-  ).toBe(true);
+it("a takeover from Ramen's hub only adds do-not-delete-pvc to the primary [P12.5] [P18.8] [P19.14]", () => {
+  const annotations = { ...primary.metadata.annotations, [RAMEN_ANNOTATIONS.keepsClaims]: 'true' };
+  const isCurrent = (before: typeof primary) =>
+    isVrgManifestCurrent({ ...sources({ live: primary, peer: secondary }), before }, primary);
+  expect(isCurrent(primary)).toBe(false);
+  expect(isCurrent({ ...primary, metadata: { ...primary.metadata, annotations } })).toBe(true);
   expect(isVrgManifestCurrent({ ...sources({ peer: primary }), before: secondary }, primary)).toBe(true);
   expect(addVolSyncEntries(secondary, primary)).toBe(secondary);
 });
