@@ -1,6 +1,11 @@
 import { Option, type Command } from 'commander';
 import { usageError } from '../../core/cli-error.js';
-import type { SelectionOptions } from '../work/evacuation/selection.js';
+
+export interface SelectionOptions {
+  from: string;
+  allNamespaces?: boolean;
+  selector?: string;
+}
 
 /** Adds the two ways to name applications: one with a cluster, or all that use a cluster. */
 export const addSelection = (command: Command, cluster: string): Command =>

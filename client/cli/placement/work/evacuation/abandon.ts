@@ -5,10 +5,11 @@ import { CliError } from '../../../core/cli-error.js';
 import { confirmAction } from '../../../core/confirm.js';
 import type { CommandContext } from '../../../core/context.js';
 import { EXIT } from '../../../core/exit-codes.js';
+import type { SelectionOptions } from '../../commands/shared.js';
 import { formatDrpcPhase } from '../../control.js';
 import { annotateRequest, listRequestWarnings } from '../request.js';
 import { expectPlacementResponse } from '../response.js';
-import { nameOf, selectPlacements, sendToEach, type SelectionOptions } from './selection.js';
+import { nameOf, selectPlacements, sendToEach } from './selection.js';
 
 export async function abandonCluster(
   context: CommandContext,

@@ -9,14 +9,9 @@ import { EXIT } from '../../../core/exit-codes.js';
 import { renderTextTable } from '../../../core/render/table.js';
 import { oneLine } from '../../../core/render/text.js';
 import { age } from '../../../core/render/time.js';
+import type { SelectionOptions } from '../../commands/shared.js';
 import { LOSS_WARNING, requestMove, type PlacementMoveOptions } from '../move.js';
-import {
-  nameOf,
-  selectPlacements,
-  sendToEach,
-  type PlacementSelection,
-  type SelectionOptions,
-} from './selection.js';
+import { nameOf, selectPlacements, sendToEach, type PlacementSelection } from './selection.js';
 import { watchEvacuation } from './watch.js';
 
 type EvacuateOptions = PlacementMoveOptions & SelectionOptions & { action: PlacementAction };

@@ -11,13 +11,8 @@ import type { ClusterConnection } from '../../../core/cluster.js';
 import type { CommandContext } from '../../../core/context.js';
 import { collectListPages } from '../../../core/list-all.js';
 import { oneLine } from '../../../core/render/text.js';
+import type { SelectionOptions } from '../../commands/shared.js';
 import { buildMissingCrdError, type LoadedDrpc } from '../../control.js';
-
-export interface SelectionOptions {
-  from: string;
-  allNamespaces?: boolean;
-  selector?: string;
-}
 
 export interface PlacementSelection {
   hub: ClusterConnection;

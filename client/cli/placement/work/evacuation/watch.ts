@@ -53,7 +53,8 @@ export async function watchEvacuation(
   const render = (): Frame => renderFrame(snapshot, watched, outStyle);
   const limit = limitWatch(context);
   const ended = new AbortController();
-  const signal = AbortSignal.any([limit.signal, ended.signal]);
+  const { signal } = ended;
+  limit.signal.addEventListener('abort', () => ended.abort(), { once: true });
   const tasks = [followControls(selection, snapshot, signal), showFrames(context, render, signal)];
   await Promise.all(tasks.map((task) => task.finally(() => ended.abort()))).finally(() => limit.dispose());
   const { totals, problems, isMoving } = render();
