@@ -132,8 +132,7 @@ export const ALLOWED_IMPORTS = {
 /** The modules of `api/` that workflow code may import. They use no schemas, YAML, Node.js APIs or clients. */
 const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|refusal|schema|sha256|text|trace-context|wait)',
-  'placement/(control|names|awaited-claims|requests|situation|steps|token)',
-  'placement/(control|names|recorded-plan|requests|situation|steps|token)',
+  'placement/(awaited-claims|control|names|recorded-plan|requests|situation|steps|token)',
   'migration/(hub-link|messages|names|schema|signed-token|stages|works-warning)',
   'plan/(outage|progress|types)',
   'plan/actions/(approval-answers|default-retry|step-input|traits)',

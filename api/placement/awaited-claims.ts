@@ -3,6 +3,8 @@ import { isObject, parseJson } from '../core/json.js';
 
 export interface AwaitedClaims {
   protected: string[];
+  /** The UID of the VRG that may shorten that list. */
+  vrg?: string;
   /** By cluster: the claims that were missing while a workload could create them empty. */
   unrestored: Record<string, string[]>;
 }

@@ -167,6 +167,7 @@ describe('an evacuation', { timeout: 400_000 }, () => {
         }),
       );
     const before = await poll(readClaims, (uids) => !uids.includes('missing'));
+    for (const app of [files, logs]) await app.waitForCondition('Progressing', 'WaitingForOldHome');
     await env.hub.delete(cluster);
     for (const { namespace } of [files, logs])
       await poll(
@@ -182,7 +183,7 @@ describe('an evacuation', { timeout: 400_000 }, () => {
     expect(await readClaims()).toEqual(before);
     for (const name of ['regional', 'metro']) await env.hub.delete({ ...cluster, kind: 'DRPolicy', name });
     const { items } = await env.hub.list(SIM_KINDS.work, { namespace: 'east' });
-    for (const { metadata } of items)
+    for (const { metadata } of items.filter((work) => work.metadata.finalizers !== undefined))
       await env.hub.patch(
         { ...SIM_KINDS.work, namespace: 'east', name: metadata.name },
         { metadata: { finalizers: null } },

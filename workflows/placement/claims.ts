@@ -5,6 +5,7 @@
  * VolSync claims come from snapshots instead, and have their own checks in `volsync.ts`.
  */
 import type { AwaitedClaims } from '../../api/placement/awaited-claims.js';
+import { parseRecordedPlan } from '../../api/placement/recorded-plan.js';
 import { outlineOf, planStepsOf } from '../../api/placement/steps.js';
 import type { StoreAnswer } from './contract/activities.js';
 import {
@@ -55,6 +56,11 @@ export function observeProtectedClaims({ state, obs }: Known): void {
 /** Gives a new epoch its record: that of the running plan, or else what the primaries and the stores list (P27.5). */
 export function adoptProtectedClaims({ state, obs }: Known, store: StoreAnswer | undefined): void {
   const { drpc, decision } = obs.hub;
+  const placed = findPlacedTarget(obs);
+  if (placed?.claims !== undefined) {
+    state.protectedClaims ??= placed.claims;
+    return;
+  }
   const isStoreNeeded = store?.kind === 'Found' && clusterAnswerOf(obs, store.cluster).kind === 'Unknown';
   const primaries = Object.entries(obs.clusters).filter(([, answer]) => primaryVrgOf(answer) !== undefined);
   const found = primaries
@@ -64,6 +70,7 @@ export function adoptProtectedClaims({ state, obs }: Known, store: StoreAnswer |
   if (isStoreNeeded) found.push(store.claims);
   state.protectedClaims ??=
     drpc?.awaitedClaims?.protected ?? (found.some(Boolean) ? unite(...found) : undefined);
+  state.claimsVrg ??= drpc?.awaitedClaims?.vrg;
   state.unrestored ??= drpc?.awaitedClaims?.unrestored;
   // A restored hub may give any primary a decision (P13.3).
   if (decision.token === undefined)
@@ -71,17 +78,31 @@ export function adoptProtectedClaims({ state, obs }: Known, store: StoreAnswer |
       if (isVrgReady(answer)) keepUnrestored({ state, obs }, cluster);
 }
 
+/** The target of a recorded move that is past its restore. Its source and an older record are out of date. */
+function findPlacedTarget(obs: PlacementObservation): VrgFacts | undefined {
+  const { plan: text, lastCluster, awaitedClaims } = obs.hub.drpc ?? {};
+  const plan = parseRecordedPlan(text);
+  if (plan === undefined || plan.done !== undefined || plan.home === plan.target) return undefined;
+  const source = foundVrgOf(obs, plan.home)?.vrg;
+  const isCleanedUp = source?.replicationState === 'secondary' && source.action === 'Failover';
+  const isPlaced = isCleanedUp || (lastCluster === plan.target && awaitedClaims === undefined);
+  return isPlaced ? primaryVrgOf(clusterAnswerOf(obs, plan.target)) : undefined;
+}
+
 /** Call it before a workload starts. A claim of the same name that appears later may be empty. */
-function keepUnrestored(known: Known, cluster: string): void {
+function keepUnrestored(known: Known, cluster: string, skipped: readonly string[] = []): void {
   known.state.unrestored = {
     ...known.state.unrestored,
-    [cluster]: findUnrestoredClaims(known, cluster) ?? [],
+    [cluster]: unite(findUnrestoredClaims(known, cluster), skipped),
   };
 }
 
 /** What a test copy lacks is still lacking if the copy is kept. After any other restore, the target is the reference. */
-export function noteProvenRestore(known: Known, { sequence, record: { target } }: RunningPlan): void {
-  if (sequence === 'test') return keepUnrestored(known, target);
+export function noteProvenRestore(
+  known: Known,
+  { sequence, record: { target, generation } }: RunningPlan,
+): void {
+  if (sequence === 'test') return keepUnrestored(known, target, skippedClaimsOf(known.state, generation));
   delete known.state.unrestored?.[target];
   delete known.state.claimsVrg;
 }
@@ -94,13 +115,14 @@ const listsAllClaims = (vrg: VrgFacts): boolean =>
 export function awaitedClaimsOf({
   running,
   protectedClaims,
+  claimsVrg,
   unrestored = {},
 }: PlacementState): AwaitedClaims | undefined {
   if (running === undefined || running.sequence === 'deploy' || protectedClaims === undefined)
     return undefined;
   const remaining = planStepsOf(running.record).slice(running.index).map(outlineOf);
   return remaining.some((step) => step.restoresTarget ?? step.holdsTest)
-    ? { protected: protectedClaims, unrestored }
+    ? { protected: protectedClaims, vrg: claimsVrg, unrestored }
     : undefined;
 }
 
@@ -127,14 +149,14 @@ export function checkStoredClaims(
   { state, obs: { stored } }: Known,
   generation: number,
 ): ClaimsAtRisk | undefined {
-  const needed = withoutAccepted(state, generation, state.protectedClaims ?? []);
+  const needed = state.protectedClaims ?? [];
   if (stored === undefined || needed.length === 0) return undefined;
   if (stored.kind === 'Unknown')
     // Skipping this wait gives up no claim, so R6 still checks them all.
     return state.storesSkippedFor === generation
       ? undefined
       : { claims: [], seen: `no S3 store is usable: ${stored.message}` };
-  const claims = needed.filter((claim) => !stored.claims.includes(claim));
+  const claims = withoutAccepted(state, generation, needed).filter((claim) => !stored.claims.includes(claim));
   if (claims.length === 0) return undefined;
   return { claims, seen: `S3 profile ${stored.profile} lacks the claims ${listClaims(claims)}` };
 }

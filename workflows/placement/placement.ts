@@ -234,11 +234,11 @@ function createEffects(
       const pendingViews = views.list(entity.desired().generation);
       const observed = observeHub({ ...taskBase(), ...task, pendingViews }, { summary, onSlow, onFailing });
       // Awaiting it here would resume the caller later, which could reorder the commands of released histories.
-      observed.then((obs) => views.note(task.fresh, obs)).catch(() => undefined);
+      observed.then(views.note).catch(() => undefined);
       return observed;
     },
     write(mutation, token, summary) {
-      views.forget('cluster' in mutation ? mutation.cluster : undefined);
+      views.forget();
       const task: WriteTask = {
         ...taskBase(),
         mutation,

@@ -1,8 +1,9 @@
 /** The reconcile loop of a placement (P4.2, P9, P11). */
 import { parseRecordedPlan } from '../../api/placement/recorded-plan.js';
-import { REQUEST_GATES } from '../../api/placement/steps.js';
+import { outlineOf, REQUEST_GATES } from '../../api/placement/steps.js';
 import { adoptPlacement, yieldToRamen } from './adoption/adopting.js';
 import type { PlacementObservation } from './contract/observation.js';
+import { awaitedClaimsOf } from './claims.js';
 import { evaluateRequest } from './requests/evaluate-request.js';
 import { beginPlanInPlace } from './moves/reverse-plan.js';
 import { runPlanSteps, isStepOnHold, hasNoPendingRequest, planPositionOf } from './moves/run-plan.js';
@@ -34,7 +35,7 @@ import {
 import { showsLastWrite } from './moves/checks.js';
 import { freshReadsForRequest } from './requests/requests.js';
 import { deletePlacement } from './retire.js';
-import type { PlacementState } from './state.js';
+import type { PlacementState, RunningPlan } from './state.js';
 import { recordIdleProblem } from './upkeep/problems.js';
 import { pollAfter, slowPollAfter } from './status/waits.js';
 import { handlePlacementManualRequest } from './requests/manual-requests.js';
@@ -99,8 +100,7 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
   const planned = running === undefined || isHeld ? undefined : readsForCheck(state, running);
   const freshReads = freshReadsForRequest(state, desired);
   const isPending = desired.generation > state.handled;
-  // A missing claim may turn out to be deleted on the source.
-  const both = running === undefined || state.stuck?.reason === 'ClaimsMissing' ? [...clusters] : [];
+  const both = running === undefined || followsSource(state, running) ? [...clusters] : [];
   const listsStoredClaims = findStoreListing(placement, freshReads.length > 0);
   const all = [...new Set([...(planned?.clusters ?? []), ...freshReads, ...both])];
   const isBrief =
@@ -141,6 +141,12 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
   placement.evaluatedGeneration = desired.generation;
   return obs;
 }
+
+/** During a failover the application keeps running on its source, where it may add and delete claims (P27.1). */
+const followsSource = (state: PlacementState, plan: RunningPlan): boolean =>
+  plan.record.action === 'Failover' &&
+  awaitedClaimsOf(state) !== undefined &&
+  !outlineOf(stepNameOf(plan)).holdsTest;
 
 function findStoreListing(
   { state: { running }, effects }: PlacementContext,

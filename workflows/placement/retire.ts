@@ -115,7 +115,10 @@ async function deleteVrg(placement: PlacementContext, step: 'X1' | 'X2', cluster
     keepAbandoned(placement, obs, cluster);
     let refused: string | undefined;
     if (work !== undefined && !work.deleting) {
-      const unsafe = step === 'X2' ? findUnsafeDeletion(state, obs, { cluster, work }) : undefined;
+      const unsafe =
+        step === 'X2' || work.replicationState === 'primary'
+          ? findUnsafeDeletion(state, obs, { cluster, work })
+          : undefined;
       if (unsafe !== undefined) {
         await prepareDeletion(placement, unsafe, { cluster, since, step, plan: state.plan });
         continue;

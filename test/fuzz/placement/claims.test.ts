@@ -148,6 +148,8 @@ describe('a failover whose target lacks a claim', () => {
     await untilHeld(driver);
     Object.assign(setClaims(driver, 'east', ['app/data']), { uid: 'rebuilt' });
     expect(await untilHeld(driver)).toBe(HELD);
+    driver.restart();
+    expect(await untilHeld(driver)).toBe(HELD);
   });
 
   it.each([false, true])(
@@ -161,6 +163,40 @@ describe('a failover whose target lacks a claim', () => {
       if (isLost) driver.restart();
       driver.setSpec(failoverSpec('west'));
       expect(await untilHeld(driver)).toBe(HELD);
+    },
+  );
+
+  it('does not keep a test copy that lacks a newer claim of the source [P27.1]', async () => {
+    const driver = await driverAfter(testFailoverSpec('west'));
+    setClaims(driver, 'east', ['app/data', 'app/logs', 'app/new']);
+    driver.setSpec(failoverSpec('west'));
+    expect(await untilHeld(driver)).toBe('F6 ClaimsMissing app/new');
+  });
+
+  it('does not keep the test copy of a discovered application that has created a skipped claim [P27.5]', async () => {
+    const driver = await moveWithoutLogs({ ...testFailoverSpec('west'), isDiscovered: true });
+    await untilHeld(driver);
+    skip(driver, 'F2');
+    driver.world.store.claims = ['app/data', 'app/logs'];
+    await runUntilStable(driver);
+    driver.setSpec({ ...failoverSpec('west'), isDiscovered: true });
+    expect(await untilHeld(driver)).toBe(HELD);
+  });
+
+  it.each(['F5', 'F8'])(
+    'does not hold for a claim that was deleted after a backup at %s [P27.5]',
+    async (step) => {
+      const driver = await driverAfter();
+      driver.world.clusters.east.lazy = step === 'F8';
+      driver.setSpec(failoverSpec('west'));
+      await driver.until(step, () => driver.step() === step);
+      const backup = structuredClone(driver.world);
+      if (step === 'F5') await runUntilStable(driver);
+      setClaims(driver, 'west', ['app/data']);
+      restoreHub(driver.world, backup);
+      driver.world.clusters.east.lazy = false;
+      driver.restart();
+      expect([await finish(driver), warningsOf(driver)]).toEqual([healthyOn('west'), []]);
     },
   );
 

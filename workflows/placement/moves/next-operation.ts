@@ -145,11 +145,7 @@ function expand(context: PlacementCheckContext, write: StepWrite): PlanOperation
     case 'record':
       return recordOperation(context, write.test);
     case 'last':
-      if (!plan.record.dryRun) return lastAnnotations(plan);
-      // A test records only what its copy lacks, which every record includes (P27.5).
-      return context.state.unrestored?.[plan.record.target]?.length
-        ? { kind: 'record', record: plan.record, annotations: {} }
-        : undefined;
+      return plan.record.dryRun ? undefined : lastAnnotations(plan);
     case 'placement':
       return { kind: 'write', mutation: { kind: 'placement' } };
     case 'namespace':

@@ -3,6 +3,7 @@ import type { PlacementAction, RecordedPlan } from '../contract.js';
 import { clearWait, mirrorPlacementStatus, queuePlacementEvent, writePlacementObject } from '../context.js';
 import type { PlacementContext } from '../context-types.js';
 import { conflictRowOf } from '../requests/conflicts.js';
+import { observeProtectedClaims } from '../claims.js';
 import { foundVrgOf } from '../facts.js';
 import { atStep, knownDecision, stepNameOf } from './plan.js';
 import type { RunningPlan, PlacementStatusFields, PlacementIntent } from '../state.js';
@@ -74,6 +75,8 @@ export async function beginPlan(
   state.shown = { ...state.shown, actionStartTime: new Date(now).toISOString() };
   delete state.shown.actionDuration;
   enterStep(placement, atStep(plan, 0, now));
+  // Only now is the source known, and it may not answer again.
+  if (placement.obs !== undefined) observeProtectedClaims({ state, obs: placement.obs });
 }
 
 const snapshotForDrop = ({ state: { shown, settled } }: PlacementContext): RunningPlan['before'] => ({

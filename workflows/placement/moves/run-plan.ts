@@ -76,6 +76,9 @@ export async function runPlanSteps(placement: PlacementContext): Promise<void> {
         break;
       case 'proven':
         handleProof(placement, plan, step.plan);
+        // Every record includes what a test copy lacks, which must be stored before its workload starts (P27.5).
+        if (outlineOf(stepNameOf(plan)).restoresTarget && state.unrestored?.[plan.record.target]?.length)
+          await recordPlacementAnnotations(placement, {});
         break;
       case 'done':
         endPlan(placement);
