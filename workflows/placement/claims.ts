@@ -45,6 +45,8 @@ export function observeProtectedClaims({ state, obs }: Known): void {
     const { home, running, protectedClaims: known } = state;
     const isRunningThere = cluster === home && [current, ...retained].includes(cluster);
     const isSource = running !== undefined && cluster !== running.record.target;
+    // A plan that a new epoch resumes may have left its source long ago.
+    if (isSource && obs.hub.drpc?.lastCluster === running.record.target) continue;
     if (!isRunningThere && !(known === undefined && isSource)) continue;
     const all = unite(known, vrg.claims);
     // A VRG that was created again has only what it could restore, so it is trusted once it lists every claim.
