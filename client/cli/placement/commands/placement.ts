@@ -4,7 +4,7 @@ import { addExamples, changeCauseOption, yesOption, type CommandRunner } from '.
 import type { PlacementMoveOptions, MoveVerb } from '../work/move.js';
 import { addWatchOptions } from '../../core/watch-options.js';
 import { addInspectCommands } from '../../inspect/commands/shared.js';
-import { addSelection, readSelection, untilOption } from './shared.js';
+import { addSelection, untilOption } from './shared.js';
 
 const NAME = ['<placement>', 'name of the DRPlacementControl'] as const;
 const TARGET = 'the target managed cluster';
@@ -98,7 +98,7 @@ function addMoveCommand(
       perform(command, async (context) => {
         const [name = '', cluster = ''] = command.args;
         const options = command.opts<PlacementMoveOptions>();
-        const selection = readSelection(command);
+        const selection = (await import('../work/evacuation/selection.js')).readSelection(command);
         if (action === undefined || selection === undefined)
           return (await import('../work/move.js')).movePlacement(context, { verb, name, cluster }, options);
         const { evacuateCluster } = await import('../work/evacuation/evacuate.js');
@@ -116,7 +116,7 @@ function addRecoveryCommands(placement: Command, perform: CommandRunner): void {
     (verb: 'resolve' | 'abandon') =>
     (name: string, text: string, options: PlacementMoveOptions, self: Command) =>
       perform(self, async (context) => {
-        const selection = readSelection(self);
+        const selection = (await import('../work/evacuation/selection.js')).readSelection(self);
         if (selection === undefined)
           return (await import('../work/request.js')).sendPlacementRequest(
             context,

@@ -1,4 +1,5 @@
 /** Finds the applications that `--from`, `-A` and `-l` select, and sends a request to each (P28.1). */
+import type { Command } from 'commander';
 import { errorMessage } from '../../../../../api/core/errors.js';
 import { primaryClusterOf } from '../../../../../api/placement/control.js';
 import { isManagedClusterAvailable } from '../../../../../api/placement/managed-objects.js';
@@ -6,7 +7,7 @@ import { DRPC, OCM_APIS } from '../../../../../api/placement/names.js';
 import { recordedPlanOf } from '../../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl, ManagedCluster } from '../../../../../api/placement/types.js';
 import { isKindNotFound, KubeError } from '../../../../../kube/error.js';
-import { CliError } from '../../../core/cli-error.js';
+import { CliError, usageError } from '../../../core/cli-error.js';
 import type { ClusterConnection } from '../../../core/cluster.js';
 import type { CommandContext } from '../../../core/context.js';
 import { collectListPages } from '../../../core/list-all.js';
@@ -30,6 +31,30 @@ const CONCURRENT_REQUESTS = 4;
 const REPORT_EVERY_MS = 2000;
 
 export const nameOf = ({ metadata }: DRPlacementControl): string => `${metadata.namespace}/${metadata.name}`;
+
+/**
+ * Returns undefined if the command names one application.
+ *
+ * @throws CliError if it uses neither way, or mixes them
+ */
+export function readSelection(command: Command): SelectionOptions | undefined {
+  const { from, allNamespaces, selector } = command.opts<Partial<SelectionOptions>>();
+  if (from !== undefined && command.args.length > 0)
+    throw usageError(
+      '--from takes no placement or cluster argument, because each application has only one peer',
+    );
+  // An unset shell variable must not select every application.
+  if (selector?.trim() === '') throw usageError('--selector is empty; omit it to select every application');
+  if (from !== undefined) return { from, allNamespaces, selector };
+  if ((allNamespaces ?? selector) !== undefined) throw usageError('-A and -l need --from CLUSTER');
+  const missing = command.registeredArguments[command.args.length];
+  if (missing !== undefined)
+    throw usageError(
+      `missing required argument '${missing.name()}'`,
+      'name a placement and a cluster, or use --from CLUSTER',
+    );
+  return undefined;
+}
 
 /** @throws CliError if nothing is selected, or nothing that uses the cluster */
 export async function selectPlacements(
