@@ -87,18 +87,23 @@ async function runScenario(scenario: Scenario, context: RunContext): Promise<Sce
   let busy: Load;
   const ownsSystem = options.kubeconfig === undefined && options.dataDir === undefined;
   let system: System | undefined;
+  const renew = async (): Promise<System> => {
+    if (!ownsSystem)
+      throw new Error(`scenario "${scenario.name}" starts its own environments: omit --data-dir`);
+    await system?.close();
+    system = undefined;
+    return (system = await openSystem(context));
+  };
   try {
     for (let repetition = 1; repetition <= wanted; repetition += 1) {
       signal.throwIfAborted();
       if (wanted > 1) progress.print(`  repetition ${repetition} of ${wanted}`);
-      if (scenario.fresh === true && ownsSystem) {
-        await system?.close();
-        system = undefined;
-      }
+      if (scenario.fresh === true && ownsSystem) await renew();
       system ??= await openSystem(context);
       repetitions.push(
         await runRepetition(scenario, context, {
           system,
+          renew,
           sizes,
           notes,
           keep: ownsSystem && scenario.fresh === true,
@@ -140,6 +145,7 @@ async function openSystem({ options, peer, progress, seen }: RunContext): Promis
 
 interface Repetition {
   system: System;
+  renew: () => Promise<System>;
   sizes: Record<string, number>;
   notes: Set<string>;
   /** Skips cleanup, because the whole system is deleted afterwards. */
@@ -192,6 +198,7 @@ async function runRepetition(
         });
       return name;
     },
+    withFreshSystem: async () => ({ ...bench, system: await repetition.renew() }),
     note: (text) => notes.add(text),
   };
   try {

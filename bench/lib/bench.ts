@@ -16,6 +16,8 @@ export interface Bench {
   commands: { kill?: string; restart?: string };
   /** Creates an empty namespace, which is removed after the repetition. */
   namespace(): Promise<string>;
+  /** Closes the system, and returns this context with a new one. Only for a `fresh` scenario. */
+  withFreshSystem(): Promise<Bench>;
   /** Records a note next to the figures. */
   note(text: string): void;
 }

@@ -13,6 +13,7 @@ import type { ChildCommand, UpOptions } from '../../local/index.js';
 import { buildNodeCommand } from '../../local/processes/node-program.js';
 import { dataPaths } from '../../local/data/paths.js';
 import { openSimCluster } from '../../local/placement/cluster-handle.js';
+import { SIM_CLUSTERS } from '../../local/placement/records.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { DataPaths } from '../../local/data/paths.js';
 import { isRecordedProcessAlive, readState } from '../../local/data/state.js';
@@ -134,7 +135,7 @@ function createProcessControl(
   paths: DataPaths,
   upOptions: UpOptions,
 ): Omit<LocalEnvironmentControl, 'addReplicas'> {
-  async function end(name: 'bridge' | 'worker', signal: NodeJS.Signals): Promise<void> {
+  async function end(name: ProcessName, signal: NodeJS.Signals): Promise<void> {
     const record = (await readState(paths.state))?.processes[name];
     if (record === undefined || !(await isRecordedProcessAlive(record))) return;
     process.kill(record.pid, signal);
@@ -162,6 +163,10 @@ function createProcessControl(
     async addSites() {
       // Nothing is written to the volumes, and reconciling 200 VRGs every five seconds takes most of a core.
       await up({ ...upOptions, placement: { knobs: { vrgAgain: 3_600_000 } } });
+    },
+    async limitViewAgents() {
+      for (const name of SIM_CLUSTERS)
+        await (await openSimCluster(paths.root, name)).updateSettings({ viewLimits: true });
     },
     killSite: async (name) => (await openSimCluster(paths.root, name)).kill(),
     serverUrl: async () => (await readEndpoints(paths.endpoints))?.server ?? '',

@@ -23,7 +23,7 @@ export interface System {
 /** Controls the processes of a local environment. */
 export interface LocalEnvironmentControl {
   /** Kills a process to simulate a crash. Resolves when it has exited. */
-  kill(name: 'bridge' | 'worker'): Promise<void>;
+  kill(name: 'bridge' | 'worker' | 'temporal'): Promise<void>;
   /** Stops a process gracefully. */
   stop(name: 'bridge' | 'worker'): Promise<void>;
   /**
@@ -45,6 +45,8 @@ export interface LocalEnvironmentControl {
   addReplicas(count: number): Promise<() => Promise<void>>;
   /** Turns the environment into a hub with the simulated clusters east and west. */
   addSites(): Promise<void>;
+  /** Gives the view agents of both clusters the limits of the real one. */
+  limitViewAgents(): Promise<void>;
   /** Kills all processes of one simulated cluster. */
   killSite(name: 'east' | 'west'): Promise<void>;
   /** URL of drover-server. */

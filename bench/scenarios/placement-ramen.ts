@@ -1,39 +1,29 @@
-/** Drover and then Ramen's hub operator move the same applications between the same simulated clusters. */
+/** Drover and Ramen's hub operator fail the same applications over, each in an environment of its own. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { decisionFacts } from '../../activities/placement/decision.js';
-import { findRamenCondition } from '../../api/placement/control.js';
-import { buildMovePatch } from '../../api/placement/move.js';
-import { DRPC, placementDecisionName } from '../../api/placement/names.js';
-import type { DRPlacementControl, PlacementDecision } from '../../api/placement/types.js';
+import { isManagedClusterAvailable } from '../../api/placement/managed-objects.js';
+import type { ManagedCluster } from '../../api/placement/types.js';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
-import { classifyRequest, counterDeltas, readApiCounters } from '../lib/api-requests.js';
 import type { Bench, Scenario } from '../lib/bench.js';
+import { watchFailovers, type Failovers } from '../lib/failovers.js';
 import type { Figure } from '../lib/figures.js';
-import { BENCH_NAMESPACE, openPlacementHub, type PlacementHub } from '../lib/hub.js';
-import { watchObjects, type ObjectWatch } from '../lib/object-watch.js';
+import { openPlacementHub, type PlacementHub } from '../lib/hub.js';
+import { meterHubCosts, type HubCosts } from '../lib/hub-costs.js';
 import { readProcessUsage } from '../lib/processes.js';
 import { withProgressStep } from '../lib/progress.js';
 import { median, sum } from '../lib/statistics.js';
 import { startRamenHub } from '../peers/ramen-hub.js';
 
-/** Time for the work that follows the last action, or a takeover, to finish. */
-const SETTLE_MS = 30_000;
-/** The managed clusters' agents make these writes, not the hub's controller. */
-const AGENT_WRITES = /(manifestworks|managedclusterviews|managedclusters)\/status$/;
+/** How many applications have a higher priority than the others. */
+const URGENT = 10;
 
-interface Comparison {
+interface Contest {
   bench: Bench;
   hub: PlacementHub;
-  decisions: ObjectWatch<PlacementDecision>;
+  failovers: Failovers;
   few: string[];
   many: string[];
-}
-
-interface Contender {
-  name: 'Drover' | 'Ramen';
-  pids: number[];
-  /** The cluster to which it moves the applications. */
-  target: 'east' | 'west';
+  /** The processes of the contender. */
+  pids: Record<string, number>;
 }
 
 export const placementRamenScenario: Scenario = {
@@ -45,142 +35,163 @@ export const placementRamenScenario: Scenario = {
   sizes: {
     moves: { value: 3, meaning: 'applications that fail over one after another' },
     applications: { value: 100, meaning: 'applications that fail over at once' },
-    seconds: { value: 60, meaning: 'seconds to measure at rest' },
+    seconds: { value: 60, meaning: 'seconds to settle, and then to measure at rest' },
+    cases: { value: 2, meaning: '1 fails over from a dead cluster, 2 also from a live one' },
   },
   async run(bench) {
+    const drover = await withContest(bench, measure);
     const binary = process.env.RAMEN_OPERATOR;
     if (binary === undefined) {
-      bench.note("not measured: set RAMEN_OPERATOR to the path of Ramen's operator binary");
-      return [];
+      bench.note("Ramen is not measured: set RAMEN_OPERATOR to the path of its operator's binary");
+      return drover;
     }
-    const hub = await openPlacementHub(bench);
-    const decisions = await watchObjects<PlacementDecision>(
-      bench.system.kube,
-      SIM_KINDS.decision,
-      BENCH_NAMESPACE,
+    const ramen = await withContest(await bench.withFreshSystem(), (contest) =>
+      measureRamen(contest, binary),
     );
-    try {
-      const few = await hub.deploy(bench.size('moves'));
-      const comparison = { bench, hub, decisions, few, many: await hub.deploy(bench.size('applications')) };
-      const { bridge = 0, worker = 0, temporal = 0 } = await bench.system.pids();
-      const drover = await measure(comparison, {
-        name: 'Drover',
-        pids: [bridge, worker, temporal],
-        target: 'west',
-      });
-      await Promise.all([hub.embedded.stop('bridge'), hub.embedded.stop('worker')]);
-      const operator = await startRamenHub(binary, bench.system);
-      const ramen = await Promise.race([
-        measure(comparison, { name: 'Ramen', pids: [operator.pid], target: 'east' }),
-        operator.exited,
-      ]).finally(() => operator.stop());
-      return drover.flatMap((ours, index) => sideBySide(ours, ramen[index] ?? ours));
-    } finally {
-      await Promise.all([hub.controls.close(), decisions.close()]);
-    }
+    return sideBySide(drover, ramen);
   },
 };
 
-async function measure(comparison: Comparison, contender: Contender): Promise<Figure[]> {
-  const { bench, few, many } = comparison;
+async function withContest(bench: Bench, run: (contest: Contest) => Promise<Figure[]>): Promise<Figure[]> {
+  const hub = await openPlacementHub(bench);
+  const failovers = await watchFailovers(bench.system.kube, hub.controls);
+  try {
+    const many = await hub.deploy(bench.size('moves') + bench.size('applications'));
+    const few = many.splice(0, bench.size('moves'));
+    await hub.embedded.limitViewAgents();
+    const { bridge = 0, worker = 0, temporal = 0 } = await bench.system.pids();
+    return await run({ bench, hub, failovers, few, many, pids: { bridge, worker, temporal } });
+  } finally {
+    await Promise.all([hub.controls.close(), failovers.close()]);
+  }
+}
+
+/** Ramen takes over the applications that Drover has deployed. */
+async function measureRamen(contest: Contest, binary: string): Promise<Figure[]> {
+  const { bench, hub } = contest;
+  await Promise.all([hub.embedded.stop('bridge'), hub.embedded.stop('worker')]);
+  await hub.embedded.kill('temporal');
+  const operator = await startRamenHub(binary, bench.system);
+  const measuring = measure({ ...contest, pids: { ramen: operator.pid } });
+  return Promise.race([measuring, operator.exited]).finally(() => operator.stop());
+}
+
+async function measure(contest: Contest): Promise<Figure[]> {
+  const { bench, many } = contest;
   const step = <T>(text: string, work: () => Promise<T>): Promise<T> =>
-    withProgressStep(bench.progress, `${contender.name}: ${text}`, work);
-  await step('settling', () => sleep(SETTLE_MS));
-  const seconds = bench.size('seconds');
-  const rest = await step(`${seconds} s at rest`, () =>
-    countCosts(bench, contender, () => sleep(seconds * 1000)),
+    withProgressStep(bench.progress, text, work);
+  await step('settling', () => sleep(bench.size('seconds') * 1000));
+  const figures = await step('at rest', () => measureRest(contest));
+  const hasLiveCase = bench.size('cases') > 1;
+  if (hasLiveCase)
+    figures.push(
+      ...(await step('failovers, one by one', () => measureSingles(contest))),
+      ...(await step(`${many.length} failovers from a live cluster`, () =>
+        measureAll(contest, 'alive', 'west'),
+      )),
+    );
+  const [source, target] = hasLiveCase ? (['west', 'east'] as const) : (['east', 'west'] as const);
+  await step(`losing ${source}`, () => loseSite(contest, source));
+  figures.push(
+    ...(await step(`${many.length} failovers from a dead cluster`, () =>
+      measureAll(contest, 'dead', target),
+    )),
   );
-  const single = await step('failovers, one by one', () =>
-    countCosts(bench, contender, async () => {
-      const times = [];
-      for (const name of few) times.push(await failOver(comparison, name, contender.target));
-      return times;
-    }),
-  );
-  const all = await step(`${many.length} failovers at once`, () =>
-    countCosts(bench, contender, () =>
-      Promise.all(many.map((name) => failOver(comparison, name, contender.target))),
-    ),
-  );
-  const figure = (name: string, value: number, unit: Figure['unit']): Figure => ({
-    name,
-    value,
-    unit,
-    better: 'lower',
-  });
+  for (const [name, pid] of Object.entries(contest.pids))
+    figures.push(figure(`peak memory, ${name}`, (await readProcessUsage(pid))?.peakMiB ?? NaN, 'MiB'));
+  return figures;
+}
+
+const figure = (name: string, value: number, unit: Figure['unit']): Figure => ({
+  name,
+  value,
+  unit,
+  better: 'lower',
+});
+
+const ownCpuOf = ({ pids }: Contest, { cpuSeconds }: HubCosts): number =>
+  sum(Object.keys(pids).map((name) => cpuSeconds[name] ?? 0));
+
+async function measureRest(contest: Contest): Promise<Figure[]> {
+  const seconds = contest.bench.size('seconds');
+  const readCosts = await meterHubCosts(contest.bench.system, contest.pids);
+  await sleep(seconds * 1000);
+  const costs = await readCosts();
   return [
-    figure('one, decision', median(single.value.map(({ decided }) => decided)), 's'),
-    figure('one, completed', median(single.value.map(({ completed }) => completed)), 's'),
-    figure('at once, median decision', median(all.value.map(({ decided }) => decided)), 's'),
-    figure('at once, last decision', Math.max(...all.value.map(({ decided }) => decided)), 's'),
-    figure('at once, last completed', Math.max(...all.value.map(({ completed }) => completed)), 's'),
-    // The request for each failover is the load generator's write.
-    figure('at once, writes each', all.writes / many.length - 1, 'requests'),
-    figure(
-      "at once, writes each with the agents'",
-      (all.writes + all.agentWrites) / many.length - 1,
-      'requests',
-    ),
-    figure('at once, CPU each', all.cpuSeconds / many.length, 'CPU s'),
-    figure('at rest, writes per minute', (60 * rest.writes) / seconds, 'requests'),
-    figure('at rest, CPU', (100 * rest.cpuSeconds) / seconds, 'CPU %'),
+    figure('at rest, writes per minute', (60 * costs.writes) / seconds, 'requests'),
+    figure('at rest, CPU', (100 * ownCpuOf(contest, costs)) / seconds, 'CPU %'),
   ];
 }
 
-const sideBySide = (drover: Figure, ramen: Figure): Figure[] => [
-  { ...drover, name: `${drover.name}: Drover` },
-  { ...ramen, name: `${ramen.name}: Ramen` },
-  ...(ramen.value > 0
-    ? [
-        {
-          ...drover,
-          name: `${drover.name}: ratio`,
-          value: drover.value / ramen.value,
-          unit: 'times' as const,
-        },
-      ]
-    : []),
-];
+async function measureSingles({ failovers, few }: Contest): Promise<Figure[]> {
+  const [decisions, completions]: [number[], number[]] = [[], []];
+  for (const name of few) {
+    const failover = await failovers.request(name, { cluster: 'west', since: performance.now() });
+    decisions.push(await failover.decided);
+    completions.push(await failover.completed());
+  }
+  return [
+    figure('one, decision', median(decisions), 's'),
+    figure('one, completed', median(completions), 's'),
+  ];
+}
 
-/** @returns the seconds from the request until the decision names the target, and until the peer is ready again */
-async function failOver(
-  { bench, hub, decisions }: Comparison,
-  name: string,
-  cluster: string,
-): Promise<{ decided: number; completed: number }> {
-  const began = performance.now();
-  const { metadata } = await bench.system.kube.patch<DRPlacementControl>(
-    { ...DRPC, namespace: BENCH_NAMESPACE, name },
-    { spec: buildMovePatch({ action: 'Failover', cluster, dryRun: false }) },
-    { kind: 'merge' },
-  );
-  const decided = await decisions.until(
-    placementDecisionName(name),
-    (one) => decisionFacts([one]).current === cluster,
-  );
-  const completed = await hub.controls.until(name, (control) => {
-    const peerReady = findRamenCondition(control, 'PeerReady');
-    const isReady = peerReady?.status === 'True' && peerReady.observedGeneration === metadata.generation;
-    return isReady && control.status?.progression === 'Completed';
+/** Kills a cluster once its applications have synced, and waits until the hub has noticed. */
+async function loseSite({ bench, hub, many }: Contest, name: 'east' | 'west'): Promise<void> {
+  for (const each of many)
+    await hub.controls.until(each, ({ status }) => status?.lastGroupSyncTime !== undefined);
+  await hub.embedded.killSite(name);
+  const key = { ...SIM_KINDS.managedCluster, name };
+  while (isManagedClusterAvailable(await bench.system.kube.get<ManagedCluster>(key))) await sleep(1000);
+}
+
+/** Requests the failovers in order of priority, as `drover placement failover --from` does. */
+async function measureAll(contest: Contest, source: 'alive' | 'dead', cluster: string): Promise<Figure[]> {
+  const { bench, failovers, many, pids } = contest;
+  const readCosts = await meterHubCosts(bench.system, pids);
+  const since = performance.now();
+  const request = (names: string[], priority?: number) =>
+    Promise.all(names.map((name) => failovers.request(name, { cluster, since, priority })));
+  const all = [...(await request(many.slice(0, URGENT), 1)), ...(await request(many.slice(URGENT)))];
+  const decisions = await Promise.all(all.map(({ decided }) => decided));
+  const untilDecided = await readCosts();
+  // The cleanup of a dead cluster never completes.
+  const ends = await Promise.all(all.map((one) => (source === 'alive' ? one.completed() : one.available())));
+  const costs = await readCosts();
+  const lastUrgent = Math.max(...decisions.slice(0, URGENT));
+  const each = (name: string, total: number, unit: Figure['unit']): Figure =>
+    figure(name, total / many.length, unit);
+  const details = [
+    ...Object.entries(untilDecided.cpuSeconds).map(([name, used]) =>
+      each(`CPU to decide, ${name}`, used, 'CPU s'),
+    ),
+    ...[...costs.requests].map(([counter, count]) => each(counter, count, 'requests')),
+  ];
+  return [
+    figure('median decision', median(decisions), 's'),
+    figure('last decision', Math.max(...decisions), 's'),
+    figure('last urgent decision', lastUrgent, 's'),
+    figure(
+      'decided before an urgent one',
+      decisions.slice(URGENT).filter((at) => at < lastUrgent).length,
+      '',
+    ),
+    figure(`last ${source === 'alive' ? 'completed' : 'available'}`, Math.max(...ends), 's'),
+    // The request for each failover is the load generator's write.
+    each('writes each', costs.writes - many.length, 'requests'),
+    each("writes each with the agents'", costs.writes + costs.agentWrites - many.length, 'requests'),
+    each('CPU each', ownCpuOf(contest, costs), 'CPU s'),
+    ...details.map((one): Figure => ({ ...one, detail: true })),
+  ].map((one) => ({ ...one, name: `${source}, ${one.name}` }));
+}
+
+const sideBySide = (drover: Figure[], ramen: Figure[]): Figure[] =>
+  [...new Set([...drover, ...ramen].map(({ name }) => name))].flatMap((name) => {
+    const [ours, theirs] = [drover, ramen].map((figures) => figures.find((one) => one.name === name));
+    const isComparable = ours !== undefined && !ours.detail && theirs !== undefined && theirs.value > 0;
+    return [
+      ours && { ...ours, name: `${name}: Drover` },
+      theirs && { ...theirs, name: `${name}: Ramen` },
+      isComparable ? figure(`${name}: ratio`, ours.value / theirs.value, 'times') : undefined,
+    ].filter((one) => one !== undefined);
   });
-  return { decided: (decided.at - began) / 1000, completed: (completed.at - began) / 1000 };
-}
-
-/** Counts the hub's API writes, Events included, and the contender's CPU time while `work` runs. */
-async function countCosts<T>(
-  { system }: Bench,
-  { pids }: Contender,
-  work: () => Promise<T>,
-): Promise<{ value: T; writes: number; agentWrites: number; cpuSeconds: number }> {
-  const readCpu = async (): Promise<number> =>
-    sum((await Promise.all(pids.map(readProcessUsage))).map((usage) => usage?.cpuSeconds ?? 0));
-  const [before, cpuBefore] = [await readApiCounters(system.kube), await readCpu()];
-  const value = await work();
-  const cpuSeconds = (await readCpu()) - cpuBefore;
-  const all = [...counterDeltas((await readApiCounters(system.kube)).requests, before.requests)].filter(
-    ([counter]) => ['write', 'event'].includes(classifyRequest(counter)),
-  );
-  const count = (byAgents: boolean): number =>
-    sum(all.filter(([counter]) => AGENT_WRITES.test(counter) === byAgents).map(([, requests]) => requests));
-  return { value, writes: count(false), agentWrites: count(true), cpuSeconds };
-}
