@@ -1,5 +1,6 @@
 import type { Worker } from '@temporalio/worker';
 import type { Logger } from 'pino';
+import { createViewBudget } from '../activities/placement/observe/view-budget.js';
 import { createRecentReads } from '../activities/placement/observe/recent-reads.js';
 import { createSharedReads } from '../activities/placement/observe/shared-reads.js';
 import { createIdentityCheck } from '../activities/core/identity.js';
@@ -86,6 +87,7 @@ export async function assembleWorkers(
           firstRunOf: createFirstRunReader(client),
           share: createSharedReads(),
           recent: createRecentReads(),
+          viewBudget: createViewBudget(),
           ramenNamespace: config['ramen-namespace'],
           gitopsNamespaces: config['gitops-namespaces'],
           ...(account !== undefined && { account }),

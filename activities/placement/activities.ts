@@ -28,6 +28,7 @@ import {
   writeVrgWork,
 } from './works.js';
 import { writePeerCopies } from './peer-copies.js';
+import { promoteAfterDecision } from './promote.js';
 import { Context } from '@temporalio/activity';
 
 export function createPlacementActivities(deps: PlacementDeps): PlacementActivities {
@@ -43,7 +44,10 @@ export function createPlacementActivities(deps: PlacementDeps): PlacementActivit
           await findNewestPrimary(stores, { name, vrgNamespace: names.vrgNamespace }, drClusters),
         );
       }),
-    'placement.write': (task) => runPlacementWrite(deps, task, (hub) => applyMutation(hub, task)),
+    'placement.write': (task) =>
+      runPlacementWrite(deps, task, async (hub) =>
+        promoteAfterDecision(hub, task, await applyMutation(hub, task)),
+      ),
     'placement.remove': (task) =>
       runPlacementWrite(deps, task, async (hub) => {
         const { entity, desired } = task.authority;

@@ -4,6 +4,7 @@ import type { KubeClient } from '../../kube/client.js';
 import type { SharedRead } from './observe/shared-reads.js';
 import type { ConfirmIdentity } from '../core/identity.js';
 import type { RecentRead } from './observe/recent-reads.js';
+import type { ViewBudget } from './observe/view-budget.js';
 
 export interface PlacementDeps {
   /** Client for the hub, with the controller's identity. */
@@ -27,5 +28,6 @@ export interface PlacementDeps {
   /** Coalesces reads of objects that all placements need, because in a disaster they all move at once. */
   share: SharedRead;
   recent: RecentRead;
+  viewBudget: ViewBudget;
   log: Logger;
 }

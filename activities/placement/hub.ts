@@ -7,6 +7,7 @@ import {
   OCM_APIS,
   RAMEN_API,
   RAMEN_LABELS,
+  RAMEN_SETTINGS,
   placementDecisionName,
   namespaceWorkName,
   vrgViewName,
@@ -37,6 +38,8 @@ import {
   type UserPlacement,
 } from '../../api/placement/placement-rule.js';
 
+type SettingsConfigMap = { data?: Record<string, string> };
+
 /** Reads hub objects. A missing object is undefined; API server errors are thrown. */
 export interface PlacementHubClient {
   kube: KubeClient;
@@ -44,6 +47,7 @@ export interface PlacementHubClient {
   ramenNamespace: string;
   /** Namespaces whose ApplicationSets may request protection of a different namespace (P1.6). */
   gitopsNamespaces: readonly string[];
+  viewBudget: PlacementDeps['viewBudget'];
   get<T>(key: ObjectKey): Promise<T | undefined>;
   /** Returns an empty list if the CRD is not installed. */
   list<T>(
@@ -52,6 +56,8 @@ export interface PlacementHubClient {
   ): Promise<T[]>;
   /** Cached for the duration of the activity. */
   drpc(place: { namespace: string; name: string }): Promise<DRPlacementControl | undefined>;
+  /** Ramen's ConfigMap, also cached for the activity. */
+  settings(): Promise<SettingsConfigMap | undefined>;
   policy(name: string): Promise<DRPolicy | undefined>;
   drCluster(name: string): Promise<DRCluster | undefined>;
   /** Finds the Placement or the PlacementRule with this name (P20.1). */
@@ -151,6 +157,7 @@ export function createPlacementHubClient(
     });
   };
   const controls = new Map<string, Promise<DRPlacementControl | undefined>>();
+  let settings: Promise<SettingsConfigMap | undefined> | undefined;
   const findPlacement: PlacementHubClient['placement'] = async (place) => {
     const placement = await get<Placement>(HUB_OBJECT_KEYS.placement(place));
     if (isClaimedPlacement(placement)) return placement;
@@ -165,6 +172,17 @@ export function createPlacementHubClient(
     list,
     ramenNamespace: deps.ramenNamespace,
     gitopsNamespaces: deps.gitopsNamespaces,
+    viewBudget: deps.viewBudget,
+    settings: () =>
+      (settings ??= getCommon<SettingsConfigMap>(
+        {
+          apiVersion: 'v1',
+          kind: 'ConfigMap',
+          namespace: deps.ramenNamespace,
+          name: RAMEN_SETTINGS.configMap,
+        },
+        (found) => found !== undefined,
+      )),
     drpc(place) {
       const key = `${place.namespace}/${place.name}`;
       const control = controls.get(key) ?? get<DRPlacementControl>(HUB_OBJECT_KEYS.drpc(place));

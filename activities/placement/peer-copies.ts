@@ -1,9 +1,11 @@
 /** Copies the Recipe and the metadata of a discovered application's namespaces to the peer (P18.7). */
+import { createHash } from 'node:crypto';
+import { GROUP } from '../../api/core/group.js';
 import { canonicalJson, isObject } from '../../api/core/json.js';
 import { viewState } from '../../api/placement/managed-objects.js';
 import { OCM_APIS, RAMEN_API, RAMEN_LABELS, recipeWorkName } from '../../api/placement/names.js';
 import { recipeObjectOf } from '../../api/placement/recipe.js';
-import type { TypedObject } from '../../kube/object.js';
+import type { KubeObject, TypedObject } from '../../kube/object.js';
 import type { RemoveResult, WriteResult } from '../../workflows/placement/contract/activities.js';
 import type { DrpcContext } from './drpc-context.js';
 import { HUB_OBJECT_KEYS, type DrpcObjectNames, type PlacementHubClient } from './hub.js';
@@ -12,9 +14,13 @@ import { recreateView } from './observe/views.js';
 import { writeOrphaningWork } from './works.js';
 
 type Source = { apiVersion: string; kind: string; name: string; namespace?: string };
-type Read = { kind: 'Found'; object: TypedObject } | { kind: 'Missing'; message: string };
+type Read =
+  | { kind: 'Found'; object: TypedObject }
+  | { kind: 'Missing'; message: string; isPending?: boolean };
 
 const VIEW_WAIT_MS = 5000;
+/** On the views of a copy: identifies their placement. */
+const COPY_LABEL = `${GROUP}/copy-for`;
 const NAMESPACE = { apiVersion: 'v1', kind: 'Namespace' };
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
@@ -39,9 +45,13 @@ export async function writePeerCopies(
     ...(isDiscovered ? (drpc.spec.protectedNamespaces ?? []) : []).map((name) => ({ ...NAMESPACE, name })),
     ...(recipe === undefined ? [] : [{ apiVersion: RAMEN_API, kind: 'Recipe', ...recipe }]),
   ];
+  const kept = await listCopyViews(hub, names, from);
   const reads = await Promise.all(
-    sources.map((source) => readOnCluster(hub, { cluster: from, names, source, signal })),
+    sources.map((source) => readOnCluster(hub, { cluster: from, names, source, signal, kept })),
   );
+  // A slow agent's answers are left for the next attempt, which would otherwise be too impatient again.
+  const isPending = reads.some((one) => one.kind === 'Missing' && one.isPending);
+  await removeCopyViews(hub, names, isPending ? [to] : [from, to]);
   const keepsScc = retainNamespaceSCCAcrossPeers && drpc.spec.retainNamespaceSCCAcrossPeers === true;
   const copies = reads.flatMap((one) => (one.kind === 'Found' ? [toPeerCopy(one.object, keepsScc)] : []));
   const results = [
@@ -102,30 +112,67 @@ async function writeRecipe(
   { from, to, copy }: { from: string; to: string; copy: TypedObject | undefined },
 ): Promise<WriteResult[]> {
   if (copy === undefined) return [];
-  await removePeerCopies(hub, names, [from]);
+  await removeRecipeWork(hub, names, from);
   const name = recipeWorkName(names.drpc.name, names.vrgNamespace);
   return [await writeOrphaningWork(hub, { cluster: to, name, names }, () => [copy])];
 }
 
-/** Deletes the Recipe's ManifestWorks. The Recipes stay. */
+/** Deletes the Recipe's ManifestWorks and any unanswered views. The Recipes stay. */
 export async function removePeerCopies(
   hub: PlacementHubClient,
-  { drpc, vrgNamespace }: DrpcObjectNames,
+  names: DrpcObjectNames,
   clusters: readonly string[],
 ): Promise<RemoveResult> {
-  const name = recipeWorkName(drpc.name, vrgNamespace);
-  for (const cluster of clusters)
-    if ((await hub.work(cluster, name)) !== undefined)
-      await hub.kube.delete(HUB_OBJECT_KEYS.work(cluster, name));
+  for (const cluster of clusters) await removeRecipeWork(hub, names, cluster);
+  await removeCopyViews(hub, names, clusters);
   return { kind: 'Requested' };
+}
+
+async function removeRecipeWork(
+  hub: PlacementHubClient,
+  { drpc, vrgNamespace }: DrpcObjectNames,
+  cluster: string,
+): Promise<void> {
+  const name = recipeWorkName(drpc.name, vrgNamespace);
+  if ((await hub.work(cluster, name)) !== undefined)
+    await hub.kube.delete(HUB_OBJECT_KEYS.work(cluster, name));
+}
+
+const copyIdOf = ({ view }: DrpcObjectNames): string =>
+  createHash('sha256').update(view).digest('hex').slice(0, 32);
+
+const listCopyViews = (
+  hub: PlacementHubClient,
+  names: DrpcObjectNames,
+  cluster: string,
+): Promise<KubeObject[]> =>
+  hub.list(
+    { apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' },
+    { namespace: cluster, labelSelector: `${COPY_LABEL}=${copyIdOf(names)}` },
+  );
+
+async function removeCopyViews(
+  hub: PlacementHubClient,
+  names: DrpcObjectNames,
+  clusters: readonly string[],
+): Promise<void> {
+  for (const cluster of clusters)
+    for (const { metadata } of await listCopyViews(hub, names, cluster))
+      await hub.kube.delete(HUB_OBJECT_KEYS.view(cluster, metadata.name));
 }
 
 /** Reads an object through a view that exists only for this read, so that no agent polls it in between. */
 async function readOnCluster(
   hub: PlacementHubClient,
-  options: { cluster: string; names: DrpcObjectNames; source: Source; signal: AbortSignal },
+  options: {
+    cluster: string;
+    names: DrpcObjectNames;
+    source: Source;
+    signal: AbortSignal;
+    kept: KubeObject[];
+  },
 ): Promise<Read> {
-  const { cluster, names, source, signal } = options;
+  const { cluster, names, source, signal, kept } = options;
   const { apiVersion, kind, ...place } = source;
   const [version, apiGroup = ''] = apiVersion.split('/').toReversed();
   const name = `${names.drpc.name}-${place.namespace ?? place.name}-${kind.toLowerCase()}-mcv`;
@@ -134,12 +181,19 @@ async function readOnCluster(
     {
       apiVersion: OCM_APIS.view,
       kind: 'ManagedClusterView',
-      metadata: { name, namespace: cluster, labels: { [RAMEN_LABELS.excludeFromBackup]: 'true' } },
+      metadata: {
+        name,
+        namespace: cluster,
+        labels: { [RAMEN_LABELS.excludeFromBackup]: 'true', [COPY_LABEL]: copyIdOf(names) },
+      },
       spec: { scope: { apiGroup, version, kind, ...place } },
     },
-    { waitMs: VIEW_WAIT_MS, signal },
+    {
+      waitMs: () => VIEW_WAIT_MS,
+      signal,
+      keptUid: kept.find(({ metadata }) => metadata.name === name)?.metadata.uid,
+    },
   );
-  await hub.kube.delete(HUB_OBJECT_KEYS.view(cluster, name));
   const state = view === undefined ? 'processing' : viewState(view);
   const object = view?.status?.result;
   if (state === 'found' && isSource(object, source)) return { kind: 'Found', object };
@@ -149,6 +203,7 @@ async function readOnCluster(
   const cause = view?.status?.conditions?.[0]?.message?.slice(0, 300) ?? 'its view has no result';
   return {
     kind: 'Missing',
+    isPending: state === 'processing',
     message: `${what} cannot be read on ${cluster}: ${cause}; check the view agent of ${cluster}`,
   };
 }

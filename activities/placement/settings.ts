@@ -1,29 +1,30 @@
 /** The parts of Ramen's configuration that Drover reads (P1.7). */
+import { LRUCache } from 'lru-cache';
 import { isObject } from '../../api/core/json.js';
 import { readYaml } from '../../api/core/documents/yaml.js';
 import { RAMEN_SETTINGS } from '../../api/placement/names.js';
 import { OPERATOR_SETTINGS, type RamenSettings, type S3Profile } from '../../api/placement/settings.js';
-import type { KubeObject } from '../../kube/object.js';
 import type { PlacementHubClient } from './hub.js';
 
 export type RamenSettingsResult =
   | { kind: 'read'; settings: RamenSettings }
   | { kind: 'bad'; message: string };
 
+/** Most activities need the settings, and parsing YAML costs more than a request. Callers must not modify the result. */
+const parsedSettings = new LRUCache<string, RamenSettingsResult>({
+  max: 1,
+  memoMethod: (text) => parseRamenSettings(text),
+});
+
 /** Reads the ConfigMap. A missing or unparsable ConfigMap is reported; there are no defaults. */
 export async function readRamenSettings(hub: PlacementHubClient): Promise<RamenSettingsResult> {
   const { ramenNamespace: namespace } = hub;
   const where = `ConfigMap ${namespace}/${RAMEN_SETTINGS.configMap}`;
-  const found = await hub.get<KubeObject & { data?: Record<string, string> }>({
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    namespace,
-    name: RAMEN_SETTINGS.configMap,
-  });
+  const found = await hub.settings();
   if (found === undefined) return { kind: 'bad', message: `${where} does not exist; create it` };
   const text = found.data?.[RAMEN_SETTINGS.key];
   if (text === undefined) return { kind: 'bad', message: `${where} has no key ${RAMEN_SETTINGS.key}` };
-  const settings = parseRamenSettings(text);
+  const settings = parsedSettings.memo(text);
   return settings.kind === 'bad'
     ? { kind: 'bad', message: `${where}, ${RAMEN_SETTINGS.key}: ${settings.message}` }
     : settings;

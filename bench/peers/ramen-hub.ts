@@ -17,7 +17,7 @@ export interface RamenHub {
 
 /** By default the operator listens on all interfaces, needs a pod for leader election, and installs itself with OLM. */
 const LOCAL_SETTINGS = {
-  // As in the configuration that Ramen creates for itself. Without the field, it reconciles one object at a time.
+  // Ramen's own default, which only its recent builds merge into an existing configuration.
   maxConcurrentReconciles: 50,
   health: { healthProbeBindAddress: '0' },
   metrics: { bindAddress: '0' },

@@ -15,6 +15,8 @@ import { startRamenHub } from '../peers/ramen-hub.js';
 
 /** How many applications have a higher priority than the others. */
 const URGENT = 10;
+/** The writes that follow the last failover count too. */
+const AFTERMATH_MS = 10_000;
 
 interface Contest {
   bench: Bench;
@@ -157,6 +159,7 @@ async function measureAll(contest: Contest, source: 'alive' | 'dead', cluster: s
   const untilDecided = await readCosts();
   // The cleanup of a dead cluster never completes.
   const ends = await Promise.all(all.map((one) => (source === 'alive' ? one.completed() : one.available())));
+  await sleep(AFTERMATH_MS);
   const costs = await readCosts();
   const lastUrgent = Math.max(...decisions.slice(0, URGENT));
   const each = (name: string, total: number, unit: Figure['unit']): Figure =>

@@ -1,7 +1,6 @@
 /** The DRPlacementControl controller. Each object has a workflow for its whole lifetime (P16). */
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { findRamenCondition, isDrpcIdle } from '../../api/placement/control.js';
-import { ramenLeaseKey } from '../../api/placement/lease.js';
 import { DRPC, RAMEN_FINALIZERS, RECORDED_ANNOTATIONS } from '../../api/placement/names.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { SIGNALS, taskQueues } from '../../workflows/core/contract.js';
@@ -25,7 +24,7 @@ import {
 } from './control-status.js';
 import { placementTimesOf, type PlacementControllerDeps } from './deps.js';
 import { createPlacementMetrics } from './metrics.js';
-import { createPlacementPacing } from './pacing.js';
+import { createPlacementPacing, isHubCrowded } from './pacing.js';
 import {
   placementDigestOf,
   labelForBackup,
@@ -41,7 +40,7 @@ import { getCachedPlacement } from './cached-placement.js';
 export function createDrpcController(deps: PlacementControllerDeps): Controller {
   const { caches, writer } = deps;
   const requests = createDrpcRequestHandler(deps);
-  const pacing = createPlacementPacing(() => deps.kube.get(ramenLeaseKey(deps.config['ramen-namespace'])));
+  const pacing = createPlacementPacing(caches);
   return createEntityController(deps, {
     cache: caches.controls,
     kind: controlKind(deps, requests),
@@ -154,6 +153,7 @@ function controlProjection(deps: PlacementControllerDeps): EntityProjection<DRPl
     }),
     recordable: (key) => RECORDED_ANNOTATIONS.includes(key),
     waits: (update) => (update as PlacementUpdate).waits,
+    skipsPassedUpdates: () => isHubCrowded(deps.caches),
     admit: () => assertRamenStopped(deps),
     written(control, report) {
       const { events, ended = [] } = report.update as PlacementUpdate;

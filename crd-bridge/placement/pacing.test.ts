@@ -1,50 +1,85 @@
-import { expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { DRPlacementControl } from '../../api/placement/types.js';
-import { createPlacementPacing } from './pacing.js';
+import { holdRefreshes } from './held-refreshes.js';
+import { createPlacementPacing, isHubCrowded, mustYieldCleanup } from './pacing.js';
 
-const edited = (name: string, reason = 'Idle') =>
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const statusOf = (reason: string, phase: string, observedGeneration = 2) =>
   ({
-    metadata: { namespace: 'shop', name, generation: 2 },
-    spec: {},
-    status: { observedGeneration: 1, conditions: [{ type: 'Progressing', reason }] },
-  }) as DRPlacementControl;
+    phase,
+    observedGeneration,
+    conditions: [{ type: 'Progressing', reason }],
+  }) as DRPlacementControl['status'];
 
-it('admits real failovers first, and then by priority [P11.4]', async () => {
-  const pacing = createPlacementPacing(() => Promise.resolve());
-  const enqueued: string[] = [];
-  pacing.connect({ add: (key) => void enqueued.push(key), addAfter: () => undefined });
-  for (const [name, priority] of Object.entries({
-    first: '0',
-    test: '99',
-    low: '-1',
-    typo: 'high',
-    nine: '9',
-    ten: '10',
-  })) {
-    const control = edited(name);
-    control.metadata.annotations = { 'dr.bkbcs.tencent.com/priority': priority };
-    Object.assign(control.spec, { action: 'Failover', failoverCluster: 'west', dryRun: name === 'test' });
-    pacing.admits(control);
-  }
-  await expect
-    .poll(() => enqueued.join(), { timeout: 20_000 })
-    .toBe('shop/ten,shop/nine,shop/typo,shop/low,shop/test');
+function openHub() {
+  const controls = new Map<string, DRPlacementControl>();
+  const unanswered = new Set<string>();
+  const caches = {
+    controls: { list: () => [...controls.values()], get: (_: string, name: string) => controls.get(name) },
+    views: { get: (_: string, name: string) => (unanswered.has(name) ? { metadata: {} } : undefined) },
+  } as unknown as Parameters<typeof createPlacementPacing>[0];
+  const pacing = createPlacementPacing(caches);
+  const started: string[] = [];
+  const queue = { add: (key: string) => void started.push(key.slice(5)), addAfter: () => undefined };
+  pacing.connect(queue);
+  const add = (name: string, { priority = '0', dryRun = false } = {}) => {
+    const annotations = { 'dr.bkbcs.tencent.com/priority': priority };
+    const control = {
+      metadata: { namespace: 'shop', name, generation: 2, annotations },
+      spec: { action: 'Failover', failoverCluster: 'west', dryRun },
+      status: statusOf('Idle', 'Deployed', 1),
+    } as unknown as DRPlacementControl;
+    controls.set(name, control);
+    return control;
+  };
+  const addMany = (length: number, options = {}) => Array.from({ length }, (_, n) => add(`a${n}`, options));
+  const startedAfter = (ms: number) => (vi.advanceTimersByTime(ms), started.splice(0));
+  return { caches, controls, unanswered, pacing, queue, add, addMany, startedAfter };
+}
+
+it('admits real failovers first, and then by priority, also after a restart [P11.4]', () => {
+  const { add, pacing, startedAfter } = openHub();
+  const test = add('test', { priority: '99', dryRun: true });
+  for (const priority of ['-1', 'high', '9', '10']) add(priority, { priority });
+  pacing.admits(test);
+  expect(startedAfter(0)).toEqual(['10', '9', 'high', '-1', 'test']);
 });
 
-it.each([
-  ['responds', () => Promise.resolve()],
-  ['fails', () => Promise.reject(new Error('away'))],
-  ['does not respond', () => new Promise(() => undefined)],
-])(
-  'admits requests in order while the hub %s, and never delays one that changes a running plan [P11.4]',
-  async (_, probe) => {
-    const pacing = createPlacementPacing(probe);
-    const enqueued: string[] = [];
-    pacing.connect({ add: (key) => void enqueued.push(key), addAfter: () => undefined });
-    const controls = [edited('a'), edited('b'), edited('c'), edited('moving', 'R4')];
-    expect(controls.map((control) => pacing.admits(control))).toEqual([true, false, false, true]);
-    await expect.poll(() => enqueued, { timeout: 20_000 }).toEqual(['shop/b', 'shop/c']);
-    expect(controls.every((control) => pacing.admits(control))).toBe(true);
-  },
-  30_000,
-);
+it('frees a slot when its request has promoted, is deleted, waits for an agent or takes too long [P11.4]', () => {
+  const { addMany, controls, pacing, startedAfter, unanswered } = openHub();
+  const all = addMany(15);
+  expect(all.filter((one) => pacing.admits(one))).toHaveLength(startedAfter(0).length);
+  all[0]!.status = statusOf('F2', 'Initiating');
+  expect(startedAfter(500)).toEqual([]);
+  all[0]!.status = statusOf('F5', 'FailingOver');
+  controls.delete('a1');
+  unanswered.add('a2-shop-vrg-mcv');
+  expect(startedAfter(500)).toEqual(['a10', 'a11']);
+  expect(startedAfter(3000)).toEqual(['a12']);
+  expect(startedAfter(17_000)).toEqual(['a13', 'a14']);
+});
+
+it('delays neither a failover behind tests, nor an edit of a running plan [P11.4]', () => {
+  const { add, addMany, pacing, startedAfter } = openHub();
+  for (const test of addMany(12, { dryRun: true })) pacing.admits(test);
+  expect(startedAfter(0)).toHaveLength(10);
+  expect(pacing.admits(Object.assign(add('moving'), { status: statusOf('R4', 'Relocating', 1) }))).toBe(true);
+  pacing.admits(add('down'));
+  expect(startedAfter(100)).toEqual(['down']);
+});
+
+it('holds the signals of a cleanup while ten applications are still down [P11.6]', () => {
+  const { add, addMany, caches, controls, queue, startedAfter } = openHub();
+  addMany(10);
+  const placed = Object.assign(add('placed'), { status: statusOf('F8', 'FailedOver') });
+  placed.metadata.annotations = {
+    'drplacementcontrol.ramendr.openshift.io/last-app-deployment-cluster': 'west',
+  };
+  const trigger = { connect: ({ add: signal }: typeof queue) => void ['shop/placed', 'shop/a0'].map(signal) };
+  holdRefreshes(trigger, (key) => mustYieldCleanup(caches, key)).connect(queue);
+  expect([startedAfter(5000), isHubCrowded(caches)]).toEqual([['a0'], true]);
+  for (const name of ['a0', 'a1']) controls.get(name)!.status = statusOf('WaitingForOldHome', 'FailedOver');
+  expect([startedAfter(5000), isHubCrowded(caches)]).toEqual([['placed'], false]);
+});

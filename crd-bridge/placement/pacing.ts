@@ -1,53 +1,72 @@
 /**
- * Starts new requests one at a time, at a rate that follows the hub's latency (P11.4). In a disaster all requests
- * arrive at once. If they started together, they would slow the hub until calls time out and are retried, and no
- * application would recover until nearly all of them had.
+ * Decides which placements get the hub's time (P11.4, P11.6). In a disaster all requests arrive at once. If they started
+ * together, they would slow the hub until calls time out, and no application would recover until nearly all had.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { findRamenCondition, primaryClusterOf } from '../../api/placement/control.js';
+import { findRamenCondition, primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
+import { CROWD_SIZE } from '../../api/placement/crowd.js';
+import { viewState } from '../../api/placement/managed-objects.js';
 import { moveOf } from '../../api/placement/move.js';
+import { vrgViewName } from '../../api/placement/names.js';
 import { priorityOf } from '../../api/placement/priority.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
+import { getCachedObject, type WatchHandler } from '../core/controller.js';
 import { keyOf } from '../core/object-ref.js';
-import type { WatchHandler } from '../core/controller.js';
+import type { PlacementCaches } from './caches.js';
 
-/**
- * The pause between two starts, as a multiple of the hub's read latency. An action makes around a hundred sequential
- * requests, so about ten actions run at a time.
- */
-const PAUSE_IN_READS = 12;
-/**
- * The longest pause, even if the hub is slow or unresponsive. It is well above the time that a small hub needs for one
- * action, because once this limit sets the rate there is no more backpressure.
- */
-const MAX_PAUSE_MS = 3000;
+/** How many requests may be starting at once. */
+const WINDOW = 10;
+/** How long a request keeps its slot at most, and while it waits for its target's view agent. */
+const SLOT_MS = { max: 20_000, unanswered: 3000 };
+const TICK_MS = 100;
 
-/** Also a watch handler, which enqueues the object that is next in line. */
+/** Also a watch handler, which enqueues the objects that are next in line. */
 export interface PlacementPacing extends WatchHandler {
   /** Whether the latest spec may be sent to the workflow now. A spec that redirects a running plan always may. */
   admits(control: DRPlacementControl): boolean;
 }
 
-/** @param probe reads a small object from the hub, to measure its latency */
-export function createPlacementPacing(probe: () => Promise<unknown>): PlacementPacing {
-  const waiting = new Map<string, DRPlacementControl>();
-  const admitted = new Set<string>();
-  let isPausing = false;
-  let enqueue: ((key: string) => void) | undefined;
+type Caches = Pick<PlacementCaches, 'controls' | 'views'>;
 
-  async function admit(key: string): Promise<void> {
-    isPausing = true;
-    waiting.delete(key);
-    admitted.add(key);
-    const startedAt = performance.now();
-    const pause = (ms: number): Promise<void> => sleep(ms, undefined, { ref: false });
-    const paced = (): Promise<void> => pause(PAUSE_IN_READS * (performance.now() - startedAt));
-    await Promise.race([probe().then(paced, paced), pause(MAX_PAUSE_MS)]);
-    isPausing = false;
-    const [next] = [...waiting.values()].sort(byUrgency).map(keyOf);
-    if (next === undefined) return;
-    void admit(next);
-    enqueue?.(next);
+export function createPlacementPacing(caches: Caches): PlacementPacing {
+  /** In order of arrival. */
+  const queued = new Set<string>();
+  const admitted = new Map<string, { generation: number | undefined; at: number }>();
+  let enqueue: ((key: string) => void) | undefined;
+  let timer: NodeJS.Timeout | undefined;
+
+  const needsSlot = (control: DRPlacementControl): boolean =>
+    hasNewRequest(control) && admitted.get(keyOf(control))?.generation !== control.metadata.generation;
+
+  const listHolders = (): DRPlacementControl[] =>
+    [...admitted].flatMap(([key, { at }]) => {
+      const control = getCachedObject(caches.controls, key);
+      if (control === undefined || !isStarting(control)) admitted.delete(key);
+      else if (Date.now() - at < (awaitsAgent(caches, control) ? SLOT_MS.unanswered : SLOT_MS.max))
+        return [control];
+      return [];
+    });
+
+  /** The queue comes from the cache, so that a bridge that has just started also begins with the most urgent. */
+  function fillWindow(): void {
+    const holders = listHolders();
+    const due = new Map(
+      caches.controls
+        .list()
+        .filter(needsSlot)
+        .map((one) => [keyOf(one), one]),
+    );
+    for (const key of queued) if (!due.has(key)) queued.delete(key);
+    for (const key of due.keys()) queued.add(key);
+    for (const control of [...queued].flatMap((key) => due.get(key) ?? []).sort(byUrgency)) {
+      // An application that is down never waits for one that is not.
+      if ((isFailingOver(control) ? holders.filter(isFailingOver) : holders).length >= WINDOW) break;
+      const key = keyOf(control);
+      holders.push(control);
+      queued.delete(key);
+      admitted.set(key, { generation: control.metadata.generation, at: Date.now() });
+      enqueue?.(key);
+    }
+    timer = queued.size === 0 ? undefined : setTimeout(fillWindow, TICK_MS).unref();
   }
 
   return {
@@ -55,18 +74,35 @@ export function createPlacementPacing(probe: () => Promise<unknown>): PlacementP
       enqueue = (key) => queue.add(key);
     },
     admits(control) {
-      const key = keyOf(control);
-      if (!hasNewRequest(control)) {
-        admitted.delete(key);
-        waiting.delete(key);
-        return true;
-      }
-      if (admitted.has(key)) return true;
-      if (isPausing) waiting.set(key, control);
-      else void admit(key);
-      return admitted.has(key);
+      if (!needsSlot(control)) return true;
+      queued.add(keyOf(control));
+      if (timer === undefined) fillWindow();
+      return !needsSlot(control);
     },
   };
+}
+
+const progressOf = (control: DRPlacementControl): string | undefined =>
+  findRamenCondition(control, 'Progressing')?.reason;
+
+/** Whether the workflow has yet to report on the latest spec of an idle placement. */
+export const hasNewRequest = (control: DRPlacementControl): boolean =>
+  ['Idle', 'Drift'].includes(progressOf(control) ?? '') &&
+  (control.status?.observedGeneration ?? 0) < (control.metadata.generation ?? 0);
+
+/** A failover reports its next phase with its first wait, which normally follows the promotion. */
+const isStarting = (control: DRPlacementControl): boolean =>
+  hasNewRequest(control) || (control.status?.phase === 'Initiating' && !isStuck(control));
+
+const isStuck = (control: DRPlacementControl): boolean =>
+  findRamenCondition(control, 'Stuck')?.status === 'True';
+
+function awaitsAgent({ views }: Caches, control: DRPlacementControl): boolean {
+  const view = views.get(
+    moveOf(control.spec).cluster,
+    vrgViewName(control.metadata.name, vrgNamespaceOf(control)),
+  );
+  return view !== undefined && viewState(view) === 'processing';
 }
 
 const isFailingOver = (control: DRPlacementControl): boolean => {
@@ -78,6 +114,20 @@ const isFailingOver = (control: DRPlacementControl): boolean => {
 const byUrgency = (a: DRPlacementControl, b: DRPlacementControl): number =>
   Number(isFailingOver(b)) - Number(isFailingOver(a)) || priorityOf(b) - priorityOf(a);
 
-const hasNewRequest = (control: DRPlacementControl): boolean =>
-  findRamenCondition(control, 'Progressing')?.reason === 'Idle' &&
-  (control.status?.observedGeneration ?? 0) < (control.metadata.generation ?? 0);
+/** A move that only waits, for a user or a lost cluster, costs nothing. */
+const isMoving = (control: DRPlacementControl): boolean =>
+  hasNewRequest(control) || (/^[FRS]\d/.test(progressOf(control) ?? '') && !isStuck(control));
+
+export const isHubCrowded = ({ controls }: Pick<Caches, 'controls'>): boolean =>
+  controls.list().filter(isMoving).length >= CROWD_SIZE;
+
+/** Whether this placement is about to clean up after its failover, while many applications are still down. */
+export const mustYieldCleanup = ({ controls }: Pick<Caches, 'controls'>, key: string): boolean => {
+  const control = getCachedObject(controls, key);
+  return (
+    control !== undefined &&
+    progressOf(control) === 'F8' &&
+    !isFailingOver(control) &&
+    controls.list().filter((one) => isMoving(one) && isFailingOver(one)).length >= CROWD_SIZE
+  );
+};

@@ -41,6 +41,8 @@ import { drpcStatusSequence } from './control-status.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { placementDigestOf, enqueueWhenRamenStops } from './ramen-entity.js';
 import { isPlacementRule, type PlacementRule } from '../../api/placement/placement-rule.js';
+import { holdRefreshes } from './held-refreshes.js';
+import { hasNewRequest, mustYieldCleanup } from './pacing.js';
 import { getCachedPlacement } from './cached-placement.js';
 import { claimKeyOf, volSyncClaimsOf } from '../../api/placement/volsync.js';
 
@@ -120,7 +122,7 @@ export function drpcRefreshTriggers(deps: PlacementControllerDeps): WatchHandler
       (control) => isBusy(control) || !appearsConsistent(caches, control),
     ),
     enqueueOnAvailabilityChange(caches, isBusy),
-    viewRefreshTrigger(caches),
+    holdRefreshes(viewRefreshTrigger(caches), (key) => mustYieldCleanup(caches, key)),
     onLiveChange(caches.works, (change) => (isOwnWrite(change) ? [] : drpcOwnerKeys(change.object))),
     onLiveChange(caches.decisions, (change) => {
       const { object, previous = object } = change.kind === 'gone' ? { object: change.object } : change;
@@ -234,7 +236,9 @@ function viewRefreshTrigger({ controls, views }: PlacementCaches): WatchHandler 
         }
         const digest = viewDigest(object);
         if (digest === undefined) unansweredSince.set(key, askedAt);
-        const isLate = Date.now() - askedAt > LATE_ANSWER_MS;
+        const control = getCachedObject(controls, owner);
+        // A workflow that has reported nothing yet is still waiting for this answer.
+        const isLate = Date.now() - askedAt > LATE_ANSWER_MS && !(control && hasNewRequest(control));
         if (digest === undefined || (digests.get(key) === digest && !isLate)) return;
         digests.set(key, digest);
         queue.add(owner);
@@ -264,6 +268,10 @@ function viewDigest(view: ManagedClusterView): string | undefined {
       claimKeyOf(one),
       one.storageClassName,
       one.replicationID,
+      // A claim counts as protected or restored only with its own DataReady (P27.1).
+      objectsInList(one.conditions).flatMap(({ type, status: is, reason, observedGeneration }) =>
+        type === 'DataReady' ? [is, reason, observedGeneration] : [],
+      ),
     ]),
     // The peer needs each VolSync claim as it is, and a failover needs to know of its first sync (P19.4, P19.9).
     volSyncClaimsOf(vrg).map((one) => ({

@@ -2,6 +2,7 @@
 import { pino } from 'pino';
 import { beforeAll, describe, it } from 'vitest';
 import { writePlacementDecision } from '../../activities/placement/decision.js';
+import { createViewBudget } from '../../activities/placement/observe/view-budget.js';
 import { createPlacementHubClient } from '../../activities/placement/hub.js';
 import { readDrpcContext } from '../../activities/placement/drpc-context.js';
 import { writeVrgWork } from '../../activities/placement/works.js';
@@ -77,6 +78,7 @@ describe.concurrent('on one hub', { timeout: 400_000 }, () => {
         firstRunOf: unused,
         share: (_key, read) => read(),
         recent: ({ read }) => read(),
+        viewBudget: createViewBudget(),
         sealer: { verify: unused },
         log: pino({ enabled: false }),
       },
@@ -186,3 +188,21 @@ describe.concurrent('on one hub', { timeout: 400_000 }, () => {
     expect((await env.west.kube.get(legacy))?.metadata.annotations).toEqual({ team: 'a' });
   });
 });
+
+it(
+  'copies a namespace although views take 7 s [P18.7]',
+  { timeout: 400_000 },
+  async ({ expect, onTestFinished }) => {
+    const slow = { ...SIM_KINDS.namespace, name: 'slow' };
+    await env.east.kube.create({
+      ...SIM_KINDS.namespace,
+      metadata: { name: 'slow', labels: { tier: 'old' } },
+    });
+    await env.east.updateSettings({ viewDelay: 7000 });
+    onTestFinished(() => env.reset());
+    await protect({ namespace: 'ramen-ops', name: 'slow' }, { protectedNamespaces: ['slow'] });
+    await expect
+      .poll(() => env.west.kube.get(slow), { timeout: 300_000 })
+      .toMatchObject({ metadata: { labels: { tier: 'old' } } });
+  },
+);

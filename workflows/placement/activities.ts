@@ -113,8 +113,12 @@ export function writeOnHub(
       : placementActivity(entity, 'placement.write', summary, 1);
   return once(task).catch(async (): Promise<WriteResult> => {
     onSlow();
-    const result = await runPlacementActivity('placement.write', task, { summary, onFailing });
-    // A hub that was unavailable may have been restored from a backup. Drop its response to force a new read.
+    const result = await runPlacementActivity(
+      'placement.write',
+      { ...task, promotion: undefined },
+      { summary, onFailing },
+    );
+    // A hub that was unavailable may have been restored from a backup. Nothing may follow without a new read.
     return result.kind === 'Written' ? { kind: 'Written' } : result;
   });
 }

@@ -7,6 +7,7 @@
 import type { AwaitedClaims } from '../../api/placement/awaited-claims.js';
 import { parseRecordedPlan } from '../../api/placement/recorded-plan.js';
 import { outlineOf, planStepsOf } from '../../api/placement/steps.js';
+import { compareFencingTokens, formatFencingToken } from '../../api/placement/token.js';
 import type { StoreAnswer } from './contract/activities.js';
 import {
   lastVrgOf,
@@ -14,7 +15,14 @@ import {
   type PlacementObservation,
   type VrgFacts,
 } from './contract/observation.js';
-import { clusterAnswerOf, foundVrgOf, hasTrueCondition, isSecondaryProven, isVrgReady } from './facts.js';
+import {
+  clusterAnswerOf,
+  foundVrgOf,
+  hasTrueCondition,
+  hasRestored,
+  isSecondaryProven,
+  isVrgReady,
+} from './facts.js';
 import type { PlacementState, RunningPlan } from './state.js';
 import { listClaims } from './volsync.js';
 
@@ -76,8 +84,8 @@ export function adoptProtectedClaims({ state, obs }: Known, store: StoreAnswer |
   state.unrestored ??= drpc?.awaitedClaims?.unrestored;
   // A restored hub may give any primary a decision (P13.3).
   if (decision.token === undefined)
-    for (const [cluster, answer] of Object.entries(obs.clusters))
-      if (isVrgReady(answer)) keepUnrestored({ state, obs }, cluster);
+    for (const cluster of Object.keys(obs.clusters))
+      if (hasRestored(obs, cluster)) keepUnrestored({ state, obs }, cluster);
 }
 
 /** The target of a recorded move that is past its restore. Its source and an older record are out of date. */
@@ -86,7 +94,10 @@ function findPlacedTarget(obs: PlacementObservation): VrgFacts | undefined {
   const plan = parseRecordedPlan(text);
   if (plan === undefined || plan.done !== undefined || plan.home === plan.target) return undefined;
   const source = foundVrgOf(obs, plan.home)?.vrg;
-  const isCleanedUp = source?.replicationState === 'secondary' && source.action === 'Failover';
+  const isCleanedUp =
+    source?.replicationState === 'secondary' &&
+    source.action === 'Failover' &&
+    compareFencingTokens(source.token, formatFencingToken({ ...plan, write: 0 })) > 0;
   const isPlaced = isCleanedUp || (lastCluster === plan.target && awaitedClaims === undefined);
   return isPlaced ? primaryVrgOf(clusterAnswerOf(obs, plan.target)) : undefined;
 }
@@ -128,12 +139,13 @@ export function awaitedClaimsOf({
     : undefined;
 }
 
-/** The protected claims that a Ready target lacks, or undefined if there is nothing to compare. */
+/** The protected claims that a restored target lacks, or undefined if there is nothing to compare. */
 export function findUnrestoredClaims({ state, obs }: Known, target: string): string[] | undefined {
   const { claims, unreadyClaims = [], volSync } = foundVrgOf(obs, target)?.vrg ?? {};
   if (claims === undefined || state.protectedClaims === undefined) return undefined;
   const restored = new Set([...claims, ...Object.keys(volSync?.claims ?? {})]);
-  for (const claim of unreadyClaims) restored.delete(claim);
+  // Until the target is Ready, an unready claim is only being promoted.
+  if (isVrgReady(clusterAnswerOf(obs, target))) for (const claim of unreadyClaims) restored.delete(claim);
   const missing = state.protectedClaims.filter((claim) => !restored.has(claim));
   return unite(missing, state.unrestored?.[target]);
 }

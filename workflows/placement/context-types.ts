@@ -12,6 +12,7 @@ import type {
 import type {
   PlacementMutation,
   ObserveTask,
+  Promotion,
   RemoveResult,
   RemoveTask,
   StoreAnswer,
@@ -30,6 +31,7 @@ export interface PlacementEffects {
     mutation: PlacementMutation,
     token: WriteToken | undefined,
     summary: string,
+    promotion?: Promotion,
   ) => Promise<WriteResult>;
   remove: (target: RemoveTask['target'], summary: string) => Promise<RemoveResult>;
   store: (summary: string) => Promise<StoreAnswer>;

@@ -5,41 +5,31 @@
  */
 import type { PlacementObservation } from './contract/observation.js';
 import type { PlacementEvent, PlacementTimes, PlacementUpdate, WriteToken } from './contract.js';
-import type { PlacementMutation } from './contract/activities.js';
 import { clusterAnswerOf, foundVrgOf, isSecondaryProven } from './facts.js';
 import { PLACEMENT_ANNOTATIONS, vrgWorkName } from '../../api/placement/names.js';
 import { formatRecordedSteps } from '../../api/placement/steps.js';
-import { compareFencingTokens, formatFencingToken, parseFencingToken } from '../../api/placement/token.js';
+import { compareFencingTokens, parseFencingToken } from '../../api/placement/token.js';
 import { formatAwaitedClaims } from '../../api/placement/awaited-claims.js';
 import { awaitedClaimsOf, observeProtectedClaims } from './claims.js';
-import { knownDecision } from './moves/plan.js';
+import { knownDecision, stepNameOf } from './moves/plan.js';
 import type { PlacementState } from './state.js';
 import { buildPlacementUpdate } from './status/status.js';
-import type { StuckReason } from './terms.js';
+import { observePromotion } from './writes.js';
 import { isOverrulable, listWaitRecords, toWaitRecord } from './status/wait-records.js';
 import {
   STUCK_REASONS,
   stuckAdviceFor,
   boundMs,
+  crowdedPollAfter,
+  isCrowded,
   slowPollAfter,
   pollAfter,
   withDefaultTimes,
 } from './status/waits.js';
-import { noteVolSyncWrite, observeVolSync } from './volsync.js';
+import { observeVolSync } from './volsync.js';
 import { explainWait, findFix } from './status/explain.js';
 import { explainConditions, progressingOf } from './status/conditions.js';
 import type { PlacementContext, PlacementEffects, PlacementWait } from './context-types.js';
-
-/** Ends this workflow because it cannot continue. The bridge then starts a new epoch (P13.2). */
-export class EpochOver extends Error {
-  override readonly name = 'EpochOver';
-  readonly reason: 'NotSealed' | 'HubPutBack' | 'OriginalControllerRan' | 'ObjectGone';
-
-  constructor(reason: EpochOver['reason'], message: string) {
-    super(message);
-    this.reason = reason;
-  }
-}
 
 export const placementTimesFor = ({ effects }: PlacementContext): PlacementTimes =>
   withDefaultTimes(effects.desired().spec.times);
@@ -150,86 +140,6 @@ function buildStepsAnnotation({ running, past }: PlacementState): Record<string,
   return plan === undefined ? {} : { [PLACEMENT_ANNOTATIONS.steps]: formatRecordedSteps(plan) };
 }
 
-/**
- * Returns the next token. Each write attempt has its own, so that a write whose response was lost can be recognized
- * (P3.2).
- */
-export function nextToken({ state }: PlacementContext): WriteToken {
-  state.writes += 1;
-  return formatFencingToken({ fence: state.fence, plan: state.plan, write: state.writes });
-}
-
-const KINDS_WITH_TOKEN: ReadonlySet<PlacementMutation['kind']> = new Set([
-  'vrg',
-  'volSync',
-  'vrgSettings',
-  'decision',
-  'adopt',
-]);
-
-export type PlacementWriteOutcome =
-  /** For a write of decisions, `decision` is the hub's response. */
-  | { kind: 'done'; isChanged: boolean; decision?: PlacementObservation['hub']['decision'] | undefined }
-  | { kind: 'adopt' }
-  | { kind: 'failed'; reason: StuckReason; message: string };
-
-/** Performs a write and, if it succeeds, records the written value in the state. */
-export async function writePlacementObject(
-  placement: PlacementContext,
-  mutation: PlacementMutation,
-  summary: string,
-): Promise<PlacementWriteOutcome> {
-  const token = KINDS_WITH_TOKEN.has(mutation.kind) ? nextToken(placement) : undefined;
-  placement.hasWritten = true;
-  delete placement.observedPosition;
-  const result = await placement.effects.write(mutation, token, summary);
-  switch (result.kind) {
-    case 'Written':
-    case 'Unchanged':
-      remember(placement, mutation, token ?? '');
-      return result.kind === 'Written'
-        ? { kind: 'done', isChanged: true, decision: result.decision }
-        : { kind: 'done', isChanged: false };
-    case 'Superseded':
-    case 'OtherOwner':
-      return { kind: 'adopt' };
-    case 'Conflict':
-    case 'Deleting':
-    case 'Missing':
-      return { kind: 'failed', reason: 'WorkConflict', message: result.message };
-    case 'Forbidden':
-    case 'Invalid':
-      return { kind: 'failed', reason: 'Forbidden', message: result.message };
-    case 'Rejected':
-      return { kind: 'failed', reason: 'Rejected', message: result.message };
-    case 'LeaseHeld':
-      return { kind: 'failed', reason: 'Superseded', message: result.message };
-    case 'NotSealed':
-      throw new EpochOver('NotSealed', result.message);
-  }
-}
-
-function remember(
-  { state, effects }: PlacementContext,
-  mutation: PlacementMutation,
-  token: WriteToken,
-): void {
-  if (mutation.kind === 'vrg') {
-    noteVolSyncWrite(state, mutation.cluster, mutation.want, effects.now());
-    state.written[mutation.cluster] = { ...mutation.want, token };
-  } else if (mutation.kind === 'volSync' || mutation.kind === 'vrgSettings') {
-    const written = state.written[mutation.cluster];
-    if (written !== undefined) state.written[mutation.cluster] = { ...written, token };
-    // A cluster that receives a claim deletes its stopped ReplicationSource.
-    if (written?.replicationState === 'secondary' && state.volSync?.stopped?.cluster === mutation.cluster)
-      delete state.volSync.stopped;
-  } else if (mutation.kind === 'decision') {
-    const { current, retained } = mutation;
-    state.decision = { current, retained, token };
-    for (const cluster of [current, ...retained]) if (cluster !== null) state.placed[cluster] = true;
-  }
-}
-
 /** Updates the context and state from an observation. */
 export function applyObservation(placement: PlacementContext, obs: PlacementObservation): void {
   const { state } = placement;
@@ -238,6 +148,7 @@ export function applyObservation(placement: PlacementContext, obs: PlacementObse
   if (obs.hub.drpc?.isStatusStale === true) placement.sent = '';
   state.vrgNamespace = obs.hub.vrgNamespace;
   if (state.clusters === undefined && obs.hub.policy !== undefined) state.clusters = obs.hub.policy.clusters;
+  observePromotion(placement, obs);
   observeVolSync({ state, obs });
   observeProtectedClaims({ state, obs });
   const decision = knownDecision({ state, obs });
@@ -295,7 +206,22 @@ export async function reportAndWait(placement: PlacementContext, waiting: Placem
   await effects.checkpoint(state, false);
   const isPatient =
     waiting.endless === true && placement.request === undefined && state.running?.isBack !== true;
-  await effects.wait(isPatient ? slowPollAfter(age, times) : pollAfter(age, times));
+  await effects.wait(isPatient ? slowPollAfter(age, times) : pollDelayOf(placement, age));
+}
+
+/** In a crowd, polls would only find the same views again, and the cleanup yields to other failovers (P11.6). */
+export function pollDelayOf(placement: PlacementContext, ageMs: number): number {
+  const {
+    obs,
+    state: { running },
+    request,
+  } = placement;
+  const times = placementTimesFor(placement);
+  // The bridge does not signal the late answer to a request that it has not seen waiting.
+  const awaitsAnswer = request !== undefined && obs?.pendingViews?.[request.cluster] !== undefined;
+  if (!isCrowded(obs) || awaitsAnswer) return pollAfter(ageMs, times);
+  const yields = running !== undefined && request === undefined && stepNameOf(running) === 'F8';
+  return yields ? slowPollAfter(ageMs, times) : crowdedPollAfter(ageMs, times);
 }
 
 /** Records the current wait, and sets or clears Stuck. */

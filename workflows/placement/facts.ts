@@ -47,6 +47,12 @@ export const isVrgReady = (answer: ClusterAnswer, without?: string): boolean =>
   answer.vrg.state === 'Primary' &&
   ['DataReady', 'ClusterDataReady'].every((type) => type === without || hasTrueCondition(answer.vrg, type));
 
+/** Whether a cluster has restored its claims, so that a workload could start there. */
+export function hasRestored(obs: PlacementObservation, cluster: string): boolean {
+  const vrg = foundVrgOf(obs, cluster)?.vrg;
+  return vrg?.replicationState === 'primary' && hasTrueCondition(vrg, 'ClusterDataReady');
+}
+
 /** Whether the VRG's spec is primary and not a dry run. */
 export const isVrgPrimary = (answer: ClusterAnswer): boolean =>
   answer.kind === 'Found' && answer.vrg.replicationState === 'primary' && !answer.vrg.dryRun;

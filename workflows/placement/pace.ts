@@ -7,6 +7,7 @@ import type { ObserveTask } from './contract/activities.js';
 import { placementTimesFor } from './context.js';
 import type { PlacementContext } from './context-types.js';
 import { stepNameOf } from './moves/plan.js';
+import { isCrowded } from './status/waits.js';
 import { awaitsResync } from './volsync.js';
 
 /**
@@ -34,6 +35,14 @@ export function viewPaceFor(
     return { pace: awaitsResync(placement.state) ? 'fast' : 'untilProtected' };
   }
   const pace = now - since < fastForMs(placementTimesFor(placement)) ? 'fast' : 'slow';
+  // The cleanup waits for the other cluster, and other applications need the target's agent to start.
+  if (
+    running !== undefined &&
+    !isAsking &&
+    isCrowded(placement.obs) &&
+    outlineOf(stepNameOf(running)).cleansOldPrimary
+  )
+    return { pace, slowed: [running.record.target] };
   const slowed = clusters.filter((cluster) => !read.includes(cluster));
   return {
     pace,

@@ -32,8 +32,8 @@ import type {
   PlacementResolveOutcome,
 } from './contract.js';
 import type { PlacementSite, WriteTask } from './contract/activities.js';
+import { EpochOver } from './epoch-over.js';
 import {
-  EpochOver,
   createPlacementContext,
   mirrorPlacementStatus,
   queuePlacementEvent,
@@ -237,11 +237,12 @@ function createEffects(
       observed.then(views.note).catch(() => undefined);
       return observed;
     },
-    write(mutation, token, summary) {
+    write(mutation, token, summary, promotion) {
       views.forget();
       const task: WriteTask = {
         ...taskBase(),
         mutation,
+        promotion,
         ...(token !== undefined && { token }),
         ...(getPlacement()?.state.running !== undefined && { mayRecall: true }),
       };

@@ -9,8 +9,8 @@ import { beginPlanInPlace } from './moves/reverse-plan.js';
 import { runPlanSteps, isStepOnHold, hasNoPendingRequest, planPositionOf } from './moves/run-plan.js';
 import type { ObserveTask } from './contract/activities.js';
 import { repairPlacementDrift, clustersMissingVrg } from './upkeep/drift.js';
+import { EpochOver } from './epoch-over.js';
 import {
-  EpochOver,
   isOverwritten,
   isHubRolledBack,
   applyObservation,
@@ -18,6 +18,7 @@ import {
   recordPlacementAnnotations,
   mirrorPlacementStatus,
   placementTimesFor,
+  pollDelayOf,
 } from './context.js';
 import type { PlacementContext } from './context-types.js';
 import { isSecondaryProven, clusterAnswerOf, otherClusterOf } from './facts.js';
@@ -135,6 +136,7 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
     running === undefined || name === undefined ? 'observe' : `observe: ${stepSummaryOf(name, running)}`;
   const obs = await effects.observe(task, summary);
   applyObservation(placement, obs);
+  if (state.sourceQuery === 'due' || running === undefined) delete state.sourceQuery;
   placement.pace = task.pace;
   if (running === undefined) delete placement.observedPosition;
   else placement.observedPosition = planPositionOf(running);
@@ -154,7 +156,7 @@ function findStoreListing(
 ): ObserveTask['listsStoredClaims'] {
   const { action, isDiscovered } = effects.desired().spec;
   const listing = running && currentCheckOf(running)?.listsStoredClaims;
-  if (listing === 'ifDiscovered') return isDiscovered === true ? listing : undefined;
+  if (listing === 'ifDiscovered') return isDiscovered === true ? 'always' : undefined;
   return isAsking && action === 'Relocate' ? 'ifBothRespond' : listing;
 }
 
@@ -208,7 +210,7 @@ async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservat
     );
     mirrorPlacementStatus(placement);
     await effects.checkpoint(state, false);
-    await effects.wait(pollAfter(age, placementTimesFor(placement)));
+    await effects.wait(pollDelayOf(placement, age));
     return;
   }
   await maintainPeerCopies(placement, obs);

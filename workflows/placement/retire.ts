@@ -5,12 +5,12 @@ import { clusterAnswerOf, otherClusterOf, describeClusterAnswer } from './facts.
 import {
   clearWait,
   applyObservation,
-  EpochOver,
   mirrorPlacementStatus,
   queuePlacementEvent,
   reportAndWait,
-  writePlacementObject,
 } from './context.js';
+import { EpochOver } from './epoch-over.js';
+import { writePlacementObject } from './writes.js';
 import type { PlacementContext } from './context-types.js';
 import type { PlacementState } from './state.js';
 import { findUnsafeDeletion, prepareDeletion } from './upkeep/safe-deletion.js';

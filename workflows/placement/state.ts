@@ -1,4 +1,5 @@
 /** The state that a placement carries across continue-as-new (P16). Property names are stored and must not change. */
+import type { Promotion } from './contract/activities.js';
 import type { WaitRecord } from '../../api/core/wait.js';
 import type { ReplicationId, VolSyncClaims, VrgWant } from './contract/observation.js';
 import type {
@@ -33,6 +34,8 @@ export interface WrittenDecision {
 
 /** The running plan and its position. */
 export interface RunningPlan {
+  /** F4 has also promoted the target, so the plan cannot be dropped even if that step restarts (P6.2). */
+  isPromoted?: true;
   record: RecordedPlan;
   sequence: PlacementSequenceName;
   /** Index of the current step in the sequence. */
@@ -133,6 +136,10 @@ export interface PlacementState {
   observed: number;
   written: Record<string, WrittenVrg>;
   decision?: WrittenDecision;
+  /** The writes of F4 and F5, if they were requested together and their outcome is unknown (P6.2). */
+  unconfirmed?: { plan: number; decision: WrittenDecision; promotion: Promotion };
+  /** F2 has not asked the source, so its view may hide that it is silent. `due` asks with the next observation. */
+  sourceQuery?: 'skipped' | 'due';
   /** Whether each cluster has had a decision since it was last confirmed Secondary (F3). */
   placed: Record<string, boolean>;
   /** Last known replication ids, by cluster. */

@@ -2,13 +2,7 @@
 import { findRamenCondition } from '../../../api/placement/control.js';
 import { isFencedNow } from '../../../api/placement/fenced.js';
 import { schedulingIntervalMs } from '../../../api/placement/policy.js';
-import {
-  isManagedClusterAvailable,
-  findOtherWorkOwner,
-  viewState,
-  vrgInView,
-  vrgInWork,
-} from '../../../api/placement/managed-objects.js';
+import { vrgInWork } from '../../../api/placement/managed-objects.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS, RAMEN_FINALIZERS } from '../../../api/placement/names.js';
 import type {
   DRCluster,
@@ -20,7 +14,6 @@ import type {
 } from '../../../api/placement/types.js';
 import type { ObserveTask } from '../../../workflows/placement/contract/activities.js';
 import {
-  awaitsProtection,
   lastVrgOf,
   type ClusterAnswer,
   type DrpcFacts,
@@ -29,13 +22,11 @@ import {
   type PlacementObservation,
 } from '../../../workflows/placement/contract/observation.js';
 import { findClaimedModes, listMaintenanceWorks } from '../claims.js';
-import { toClusterAnswer } from './cluster-answer.js';
 import { decisionFacts } from '../decision.js';
 import type { PlacementHubClient } from '../hub.js';
-import { isMissingNamespace } from '../hub-errors.js';
 import { validateDrpcOnHub } from './validate.js';
 import { readDrpcContext, type DrpcContext } from '../drpc-context.js';
-import { reconcileView, recreateView, buildVrgView } from './views.js';
+import { queryCluster, slowDownView, type ClusterReading } from './query-cluster.js';
 import { readRamenSettings, type RamenSettingsResult } from '../settings.js';
 import { isVrgManifestCurrent } from '../vrg/current.js';
 import { parseAwaitedClaims } from '../../../api/placement/awaited-claims.js';
@@ -44,16 +35,6 @@ import { listStoredClaims } from '../stores/stored-claims.js';
 import { workFacts } from './work-facts.js';
 import type { UserPlacement } from '../../../api/placement/placement-rule.js';
 import { needsPeerCopies } from '../../../api/placement/recipe.js';
-
-/** How long to wait for the result of a new view (P3.4). */
-const FRESH_MS = 5000;
-
-/** A cluster's result, and the whole VRG that it is derived from. */
-interface ClusterReading {
-  answer: ClusterAnswer;
-  vrg?: VolumeReplicationGroup;
-  pendingView?: string;
-}
 
 /** Also creates or recreates views, as the task requests. */
 export async function observeDrpc(
@@ -64,23 +45,20 @@ export async function observeDrpc(
   const { namespace, name, uid } = task.authority.entity;
   const scene = await readDrpcContext(hub, { namespace, name }, task.site, { isBrief: task.isBrief });
   const queried = task.clusters === 'both' ? scene.clusters : task.clusters;
-  const fresh = task.fresh === 'both' ? scene.clusters : task.fresh;
+  const unread = (task.slowed ?? []).filter((cluster) => !queried.includes(cluster));
   const [readings, claims] = await Promise.all([
     Promise.all(
-      queried.map(async (cluster): Promise<[string, ClusterReading]> => {
-        const isNew = fresh.includes(cluster);
-        return [
-          cluster,
-          await queryCluster(hub, { scene, cluster, isNew, task, signal }).catch(withoutNamespace),
-        ];
-      }),
+      queried.map(async (cluster): Promise<[string, ClusterReading]> => [
+        cluster,
+        await queryCluster({ hub, scene, cluster, task, signal }),
+      ]),
     ),
     Promise.all(
       scene.clusters.map(async (cluster) =>
         task.isBrief ? [] : findClaimedModes(await listMaintenanceWorks(hub, cluster), uid),
       ),
     ),
-    Promise.all((task.slowed ?? []).map((cluster) => slowDownView(hub, scene, cluster))),
+    Promise.all(unread.map((cluster) => slowDownView({ hub, scene, cluster, task, signal }))),
   ]);
   const clusters = Object.fromEntries(readings.map(([cluster, { answer }]) => [cluster, answer]));
   const live = Object.fromEntries(readings.map(([cluster, { vrg }]) => [cluster, vrg]));
@@ -94,6 +72,7 @@ export async function observeDrpc(
     pendingViews: Object.fromEntries(
       readings.flatMap(([cluster, { pendingView }]) => (pendingView ? [[cluster, pendingView]] : [])),
     ),
+    viewSeconds: hub.viewBudget.fastSeconds(scene.clusters),
     at: new Date(hub.kube.now()).toISOString(),
     // Read after the views, so that no view is newer than the manifest it is compared with.
     hub: { liveStores, ...(await readHubFacts(hub, scene, task, { answers: clusters, live, claims })) },
@@ -108,65 +87,6 @@ function needsStoredClaims({ listsStoredClaims }: ObserveTask, answers: readonly
     answers.every(({ kind }) => kind === 'Found') &&
     answers.some((answer) => (lastVrgOf(answer)?.claims ?? []).length > 0)
   );
-}
-
-async function queryCluster(
-  hub: PlacementHubClient,
-  options: { scene: DrpcContext; cluster: string; isNew: boolean; task: ObserveTask; signal: AbortSignal },
-): Promise<ClusterReading> {
-  const { scene, cluster, isNew, task, signal } = options;
-  const awaited = task.awaited[cluster];
-  const managed = await hub.managedCluster(cluster);
-  const reading = {
-    isNew,
-    isAsync: !scene.isMetro,
-    ...(awaited !== undefined && { awaited }),
-  };
-  if (managed === undefined) return { answer: toClusterAnswer(undefined, undefined, reading) };
-  // Until the first placement, the names may turn out to belong to another DRPlacementControl, whose view must not be
-  // touched (P2.9).
-  const other =
-    task.site.vrgNamespace === undefined
-      ? findOtherWorkOwner(await hub.work(cluster, scene.names.work), scene.names.drpc)
-      : undefined;
-  if (other !== undefined)
-    return { answer: { kind: 'Unknown', reason: 'NoAnswer', message: `its view belongs to ${other}` } };
-  const view = (isFast: boolean) => buildVrgView(cluster, scene.names, isFast ? 'fast' : 'slow');
-  // An unavailable cluster would not answer a new view, so keep the old one for users to inspect.
-  if (isNew && isManagedClusterAvailable(managed)) {
-    const renewed = await recreateView(hub, view(task.pace === 'fast'), {
-      waitMs: FRESH_MS,
-      signal,
-      keptUid: task.pendingViews?.[cluster],
-    });
-    // The cluster may have become unavailable in the meantime.
-    return {
-      answer: toClusterAnswer(await hub.managedCluster(cluster), renewed, reading),
-      vrg: vrgInView(renewed),
-      pendingView: renewed && viewState(renewed) === 'processing' ? renewed.metadata.uid : undefined,
-    };
-  }
-  const notFresh = { ...reading, isNew: false };
-  const found = await hub.view(cluster, scene.names.view);
-  const isFast =
-    task.pace === 'untilProtected'
-      ? awaitsProtection(toClusterAnswer(managed, found, notFresh))
-      : task.pace === 'fast';
-  const current = await reconcileView(hub, view(isFast), found);
-  return { answer: toClusterAnswer(managed, current, notFresh), vrg: vrgInView(current) };
-}
-
-/** A cluster without a namespace on the hub can have no view. It must not keep the other cluster from being read. */
-function withoutNamespace(error: unknown): ClusterReading {
-  if (!isMissingNamespace(error)) throw error;
-  return {
-    answer: { kind: 'Unknown', reason: 'Failed', message: `its view cannot be created: ${error.message}` },
-  };
-}
-
-async function slowDownView(hub: PlacementHubClient, { names }: DrpcContext, cluster: string): Promise<void> {
-  const found = await hub.view(cluster, names.view);
-  if (found !== undefined) await reconcileView(hub, buildVrgView(cluster, names, 'slow'), found);
 }
 
 async function readHubFacts(

@@ -9,14 +9,17 @@ import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from '../hub.js';
 import { drpcOwnerAnnotations } from '../owner-annotations.js';
 
-/** Backoff for polling a new view. A healthy agent responds within the first interval. */
-const POLL_BACKOFF = { minMs: 40, maxMs: 500 };
-const UPDATE_SECONDS = { fast: 1, slow: 30 } as const;
+/** Backoff for polling a new view, as parts of the whole wait. An idle agent responds within the first interval. */
+const pollBackoffFor = (waitMs: number): { minMs: number; maxMs: number } => ({
+  minMs: waitMs / 125,
+  maxMs: waitMs / 15,
+});
 
-/** How often the agent refreshes a view: `fast` while a step is waiting, otherwise `slow`. */
-export type ViewUpdateRate = keyof typeof UPDATE_SECONDS;
-
-export const buildVrgView = (cluster: string, names: DrpcObjectNames, pace: ViewUpdateRate): KubeObject => ({
+export const buildVrgView = (
+  cluster: string,
+  names: DrpcObjectNames,
+  updateIntervalSeconds: number,
+): KubeObject => ({
   apiVersion: OCM_APIS.view,
   kind: 'ManagedClusterView',
   metadata: {
@@ -32,7 +35,7 @@ export const buildVrgView = (cluster: string, names: DrpcObjectNames, pace: View
       kind: 'VolumeReplicationGroup',
       name: names.drpc.name,
       namespace: names.vrgNamespace,
-      updateIntervalSeconds: UPDATE_SECONDS[pace],
+      updateIntervalSeconds,
     },
   },
 });
@@ -78,15 +81,16 @@ async function create(hub: PlacementHubClient, view: KubeObject): Promise<Manage
  * Recreates a view and waits for the agent's result. Returns the new view, or undefined if the old one could not be
  * replaced in time.
  *
+ * @param options.waitMs the time limit, which may grow during the wait
  * @param options.keptUid a view that is new enough already
  */
 export async function recreateView(
   hub: PlacementHubClient,
   view: KubeObject,
-  { waitMs, signal, keptUid }: { waitMs: number; signal: AbortSignal; keptUid?: string },
+  { waitMs, signal, keptUid }: { waitMs: () => number; signal: AbortSignal; keptUid?: string },
 ): Promise<ManagedClusterView | undefined> {
   const { namespace = '', name } = view.metadata;
-  const end = Date.now() + waitMs;
+  const began = Date.now();
   const isKept = keptUid !== undefined && (await hub.view(namespace, name))?.metadata.uid === keptUid;
   if (!isKept) await hub.kube.delete(HUB_OBJECT_KEYS.view(namespace, name));
   let uid = isKept ? keptUid : undefined;
@@ -100,8 +104,8 @@ export async function recreateView(
       newest = current;
       if (viewState(current) !== 'processing') return current;
     } else uid = undefined;
-    if (Date.now() >= end) return newest;
-    await sleepUnlessAborted(backoffMs(POLL_BACKOFF, polls), signal);
+    if (Date.now() >= began + waitMs()) return newest;
+    await sleepUnlessAborted(backoffMs(pollBackoffFor(waitMs()), polls), signal);
   }
   return newest;
 }

@@ -26,6 +26,8 @@ export interface EntityProjection<T extends Cacheable> {
   recordable(key: string): boolean;
   /** For a CRD without `status.waits`: the waits of an update, which go into an annotation before its status. */
   waits?(update: unknown): WaitRecord[] | undefined;
+  /** Whether updates that arrive together may share one write, so that watchers see only the last. */
+  skipsPassedUpdates?(): boolean;
   /** Throws a retryable error while writes are not allowed. */
   admit?(): void;
   /**
@@ -112,7 +114,10 @@ export function createEntityMirror<T extends Cacheable>(
   }
   const batch = createWriteBatcher<MirrorEnvelope>({ mutex, write });
   const inOrder = async (updates: readonly MirrorEnvelope[]): Promise<void> => {
-    for (const envelope of updates) await batch(keyOf(envelope), envelope);
+    const [first] = updates;
+    if (first !== undefined && projection.skipsPassedUpdates?.())
+      await mutex.run(keyOf(first), () => write(updates));
+    else for (const envelope of updates) await batch(keyOf(envelope), envelope);
   };
 
   return {
@@ -120,8 +125,9 @@ export function createEntityMirror<T extends Cacheable>(
     verify: (envelope) => verifyCaller(envelope).then(() => projection.admit?.()),
     mirror: (envelope) => inOrder([...earlierOf(envelope), contentOf(envelope)]),
     async record(envelope) {
-      await inOrder(earlierOf(envelope));
       const { labels, annotations, status } = contentOf(envelope).update as RecordUpdate;
+      const earlier = earlierOf(envelope);
+      if (status === undefined || !projection.skipsPassedUpdates?.()) await inOrder(earlier.splice(0));
       await mutex.run(keyOf(envelope), async () => {
         if (labels !== undefined || annotations !== undefined) {
           await writer.metadata(cache, envelope.object, (object) => {
@@ -136,7 +142,7 @@ export function createEntityMirror<T extends Cacheable>(
           });
         }
         if (status === undefined) return;
-        await write([{ ...envelope, update: status }], { confirm: true });
+        await write([...earlier, { ...envelope, update: status }], { confirm: true });
       });
     },
     release: (envelope) =>

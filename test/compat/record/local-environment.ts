@@ -129,7 +129,7 @@ async function notifyAboutReadiness(cli: Cli): Promise<void> {
 async function deleteLongLivedObjects(cli: Cli): Promise<void> {
   for (const kind of ['obtenantbackuppolicy', 'obtenantoperation'])
     await cli.run('kubectl', 'delete', kind, '--all', '-n', 'default');
-  await cli.run('kubectl', 'delete', 'drplacementcontrol', '--all', '-n', 'retail');
+  await cli.run('kubectl', 'delete', 'drplacementcontrol', '--all', '-A');
   await cli.run('kubectl', 'delete', 'drpolicy.ramendr.openshift.io', '--all');
   await cli.run('kubectl', 'delete', 'drcluster', '--all');
   await poll(

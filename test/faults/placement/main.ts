@@ -1,6 +1,6 @@
 /** Fault injection for placements: `npm run faults -- --kind placement --help`. */
 import { group, setting } from '../../../runtime/options/option.js';
-import { count } from '../../../runtime/options/types.js';
+import { count, onOff } from '../../../runtime/options/types.js';
 import { startPlacementTestEnv } from '../../placement/support/environment.js';
 import { markdownTable } from '../markdown-table.js';
 import { defineFaultHarness } from '../runner.js';
@@ -14,6 +14,9 @@ const OPTIONS = group('Faults', {
   }),
   journeys: setting(count({ min: 8 }), '16', {
     description: 'number of applications that move concurrently',
+  }),
+  evacuate: setting(onOff, 'false', {
+    description: 'fail all applications over together, one of them with emptied S3 stores',
   }),
   volsync: setting(count({ min: 0, max: 100 }), '30', {
     description: 'percentage of applications whose volume is protected by VolSync',

@@ -49,7 +49,7 @@ const MOVES: Record<string, Move> = {
   },
 };
 
-interface Scenario {
+export interface PlacementScenario {
   env: PlacementTestEnv;
   /** The chance, in percent, that the application uses VolSync. */
   volsync: number;
@@ -65,7 +65,7 @@ interface Scenario {
  */
 export async function runPlacementScenario(
   app: TestApplication,
-  { env, volsync, random, signal, done }: Scenario,
+  { env, volsync, random, signal, done }: PlacementScenario,
 ): Promise<void> {
   const isVolSync = random.int(100) < volsync;
   await app.deploy({
@@ -77,16 +77,36 @@ export async function runPlacementScenario(
   for (const [name, move] of random.shuffle(Object.entries(MOVES)).slice(random.int(4))) {
     if (signal.aborted) break;
     const peer: SimClusterName = primary === 'east' ? 'west' : 'east';
-    // An interrupted sync leaves less on the peer's volume than in its snapshot, so the volume is no measure.
-    const synced = await env[peer].snapshot(app.namespace, 'data');
-    primary = await move(app, primary, peer);
-    await app.waitUntilIdleOn(primary);
-    const lost = findLostLines(synced, await env[primary].lines(`${app.namespace}.data.volsync`));
-    if (lost.length > 0) throw new Error(`${name} lost ${lost.length} lines of the last complete sync`);
+    const from = primary;
+    primary = await moveAndCheck(env, [app], peer, () => move(app, from, peer));
     done(isVolSync ? `${name} (VolSync)` : name);
   }
   await app.remove();
   const violations = app.violations();
   if (violations.length > 0) throw new Error(violations.join('; '));
   done('delete');
+}
+
+/** Runs a move that returns the new primary, and checks that this has all data that had reached `peer`. */
+export async function moveAndCheck(
+  env: PlacementTestEnv,
+  apps: TestApplication[],
+  peer: SimClusterName,
+  move: () => Promise<SimClusterName>,
+): Promise<SimClusterName> {
+  // An interrupted sync leaves less on the peer's volume than in its snapshot, so the volume is no measure.
+  const synced = await Promise.all(apps.map(({ namespace }) => env[peer].snapshot(namespace, 'data')));
+  const primary = await move();
+  await Promise.all(
+    apps.map(async (app, index) => {
+      await app.waitUntilIdleOn(primary);
+      const lost = findLostLines(
+        synced[index] ?? [],
+        await env[primary].lines(`${app.namespace}.data.volsync`),
+      );
+      if (lost.length > 0)
+        throw new Error(`${app.namespace} lost ${lost.length} lines of the last complete sync`);
+    }),
+  );
+  return primary;
 }

@@ -9,9 +9,10 @@ import { PLACEMENT_PROGRESS_QUERY, type PlacementProgress } from '../../../workf
 import { PLACEMENT_STEPS } from '../../../workflows/placement/moves/steps.js';
 import { TestApplication } from '../../placement/support/application.js';
 import type { PlacementTestEnv } from '../../placement/support/environment.js';
+import { runEvacuations } from './evacuations.js';
 import { createRandom } from '../random.js';
 import { PLACEMENT_FAULT_NAMES, PLACEMENT_FAULTS, type PlacementFaultName } from './faults.js';
-import { runPlacementScenario } from './scenario.js';
+import { runPlacementScenario, type PlacementScenario } from './scenario.js';
 
 /** The step that an application was at when a fault was injected. */
 interface StepPosition {
@@ -32,6 +33,8 @@ export interface PlacementFaultSession {
   seed: number;
   faults: number;
   journeys: number;
+  /** Whether the applications move together, instead of each on its own way. */
+  evacuate: boolean;
   /** The percentage of applications that use VolSync. */
   volsync: number;
   /** No faults are injected after this many seconds. */
@@ -58,24 +61,29 @@ export async function runPlacementSession(
   const { signal } = stop;
   session.signal.addEventListener('abort', () => stop.abort());
   setTimeout(() => stop.abort(), session.signal.aborted ? 0 : session.seconds * 1000).unref();
-  const scenarios = Array.from({ length: session.journeys }, async (_, index) => {
-    const random = createRandom(session.seed * 1000 + index);
+  const scenarioFor = (index: number): PlacementScenario => ({
+    env,
+    volsync: session.volsync,
+    random: createRandom(session.seed * 1000 + index),
+    signal,
+    done: (move) => void outcome.moves.push(move),
+  });
+  const reportFor = (subject: string) => (error: unknown) => {
+    outcome.violations.push(`${subject}: ${errorMessage(error)}`);
+    session.log(`VIOLATION ${outcome.violations.at(-1)}`);
+    stop.abort();
+  };
+  const runJourney = async (_: unknown, index: number): Promise<void> => {
+    const scenario = scenarioFor(index);
     await sleep(index * 2000);
     while (!signal.aborted) {
       const app = new TestApplication(env, 'faults');
-      await runPlacementScenario(app, {
-        env,
-        volsync: session.volsync,
-        random,
-        signal,
-        done: (move) => void outcome.moves.push(move),
-      }).catch((error: unknown) => {
-        outcome.violations.push(`${app.namespace}: ${errorMessage(error)}`);
-        session.log(`VIOLATION ${outcome.violations.at(-1)}`);
-        stop.abort();
-      });
+      await runPlacementScenario(app, scenario).catch(reportFor(app.namespace));
     }
-  });
+  };
+  const scenarios = session.evacuate
+    ? [runEvacuations(session.journeys, scenarioFor(0)).catch(reportFor('evacuation'))]
+    : Array.from({ length: session.journeys }, runJourney);
   try {
     await injectFaults(env, { ...session, signal }, outcome);
   } finally {
@@ -87,7 +95,7 @@ export async function runPlacementSession(
 
 async function injectFaults(
   env: PlacementTestEnv,
-  { seed, faults, log, signal }: PlacementFaultSession,
+  { seed, faults, evacuate, log, signal }: PlacementFaultSession,
   { injected }: PlacementFaultOutcome,
 ): Promise<void> {
   const random = createRandom(seed);
@@ -95,7 +103,7 @@ async function injectFaults(
     for (const fault of random.shuffle(PLACEMENT_FAULT_NAMES)) {
       const isNew = ({ step, isWaiting }: StepPosition): boolean =>
         !injected.some((one) => one.fault === fault && one.step === step && one.isWaiting === isWaiting);
-      const positions = await waitForTargets(env, isNew, signal);
+      const positions = await waitForTargets(env, { isNew, minChanges: evacuate ? 1 : 2 }, signal);
       if (signal.aborted || injected.length >= faults) return;
       await PLACEMENT_FAULTS[fault](env, (round + seed) % 2 === 0 ? env.east : env.west);
       injected.push(...positions.map((position) => ({ ...position, fault })));
@@ -109,7 +117,7 @@ async function injectFaults(
 /** Waits until applications have made progress, and then briefly for positions that the fault has not hit yet. */
 async function waitForTargets(
   env: PlacementTestEnv,
-  isNew: (position: StepPosition) => boolean,
+  { isNew, minChanges }: { isNew: (position: StepPosition) => boolean; minChanges: number },
   signal: AbortSignal,
 ): Promise<StepPosition[]> {
   let positions = await currentPositions(env);
@@ -118,7 +126,7 @@ async function waitForTargets(
   // Back-to-back faults would keep hitting the same steps.
   while (
     !signal.aborted &&
-    positions.filter((position) => !before.includes(JSON.stringify(position))).length < 2
+    positions.filter((position) => !before.includes(JSON.stringify(position))).length < minChanges
   )
     positions = await pollAgain();
   const end = Date.now() + TARGET_WAIT_MS;

@@ -121,6 +121,21 @@ describe('a failover whose target lacks a claim', () => {
     expect(await untilHeld(driver)).toBe(HELD);
   });
 
+  it('stays held on a hub that is restored while the other claim is being promoted [P27.5]', async () => {
+    const driver = await moveWithoutLogs(failoverSpec('west'));
+    await untilHeld(driver);
+    const { west } = driver.world.clusters;
+    west.lazy = true;
+    west.vrg!.dataReady = false;
+    restoreHub(driver.world);
+    driver.restart();
+    await driver.until('a decision', () => driver.world.decision.retained.includes('west'));
+    setClaims(driver, 'west', ['app/data', 'app/logs']);
+    west.lazy = false;
+    west.vrg!.dataReady = true;
+    expect(await untilHeld(driver)).toBe(HELD);
+  });
+
   it('stays held on a hub whose backup predates the failover [P27.5]', async () => {
     const backup = (await driverAfter()).world;
     const driver = await moveWithoutLogs(failoverSpec('west'));

@@ -5,8 +5,9 @@ import type {
   PlacementUpdate,
   PlacementResolveRequest,
 } from '../../../workflows/placement/contract.js';
-import type { ObserveTask } from '../../../workflows/placement/contract/activities.js';
-import { EpochOver, createPlacementContext } from '../../../workflows/placement/context.js';
+import type { ObserveTask, WriteResult } from '../../../workflows/placement/contract/activities.js';
+import { EpochOver } from '../../../workflows/placement/epoch-over.js';
+import { createPlacementContext } from '../../../workflows/placement/context.js';
 import type { PlacementEffects, PlacementContext } from '../../../workflows/placement/context-types.js';
 import { reconcilePlacement } from '../../../workflows/placement/reconcile.js';
 import { initialPlacementState } from '../../../workflows/placement/state.js';
@@ -30,6 +31,10 @@ export interface PlacementDriver {
   beforeEffect: (what: string) => void;
   /** Whether the reconciler is waiting only for changes, or for its next check of the VolSync key. */
   idle: boolean;
+  /** Replaces the response of a write that has also promoted, as the retry after a lost response does. */
+  promotionResponse?: WriteResult;
+  /** Above 1, other placements are moving too. */
+  viewSeconds?: number;
   /** Replaces the spec. */
   setSpec: (spec: Partial<PlacementDesired>) => void;
   /** Reconciles until `test` passes. */
@@ -106,14 +111,26 @@ export function createPlacementDriver(
       driver.beforeEffect('observe');
       driver.lastObserved = { ...task, at: world.now };
       world.now += 10;
-      return Promise.resolve(observe(world, task));
+      return Promise.resolve({ ...observe(world, task), viewSeconds: driver.viewSeconds });
     },
-    write: (mutation, token) => {
+    write: (mutation, token, _summary, promotion) => {
+      const { generation } = world;
       driver.beforeEffect(`write ${mutation.kind}`);
       world.now += 10;
       const result = writeHub(world, mutation, token);
       driver.writes.push(`${driver.step() ?? '-'} ${JSON.stringify(mutation)} ${result.kind}`);
-      return Promise.resolve(result);
+      if (promotion === undefined || result.kind !== 'Written') return Promise.resolve(result);
+      const { token: own, ...vrg } = promotion;
+      for (const next of [
+        { kind: 'namespace', cluster: vrg.cluster },
+        { kind: 'vrg', ...vrg },
+      ] as const) {
+        driver.beforeEffect(`write ${next.kind}`);
+        const { kind } = world.generation === generation ? writeHub(world, next, own) : { kind: 'Skipped' };
+        if (kind !== 'Written' && kind !== 'Unchanged') return Promise.resolve({ kind: 'Written' });
+        driver.writes.push(`F5 ${JSON.stringify(next)} ${kind}`);
+      }
+      return Promise.resolve(driver.promotionResponse ?? { ...result, isPromoted: true });
     },
     remove: (target) => {
       driver.beforeEffect('remove');

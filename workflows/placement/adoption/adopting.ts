@@ -8,7 +8,6 @@ import { decideAdoption, highestFence, inferRamenPlan, findOrphanedVrgs } from '
 import { clusterAnswerOf, foundVrgOf, isSecondaryProven, vrgWorkOf } from '../facts.js';
 import {
   clearWait,
-  EpochOver,
   isHubRolledBack,
   isGenerationRolledBack,
   applyObservation,
@@ -16,9 +15,10 @@ import {
   mirrorPlacementStatus,
   queuePlacementEvent,
   placementTimesFor,
-  writePlacementObject,
   noteRefusal,
 } from '../context.js';
+import { EpochOver } from '../epoch-over.js';
+import { writePlacementObject } from '../writes.js';
 import type { PlacementContext } from '../context-types.js';
 import { adoptProtectedClaims } from '../claims.js';
 import { reportPaused } from './pause.js';

@@ -7,7 +7,7 @@ import {
   clusterAnswerOf,
   foundVrgOf,
   hasFinalSyncFlag,
-  hasTrueCondition,
+  hasRestored,
   isVrgPrimary,
   otherClusterOf,
   vrgWorkOf,
@@ -258,9 +258,7 @@ export function findLostDecision(
       const isReleased = foundVrgOf(obs, old)?.vrg.replicationState === 'secondary';
       if (isReleased) return undefined;
       // A restored target may already run the workload, and removing the workload would delete its volumes (P4.4a).
-      const target = foundVrgOf(obs, plan.target)?.vrg;
-      const isRestored =
-        target?.replicationState === 'primary' && hasTrueCondition(target, 'ClusterDataReady');
+      const isRestored = hasRestored(obs, plan.target);
       return { current: null, retained: [...new Set([...all, ...(isRestored ? [plan.target] : [])])] };
     }
     case 'F2':

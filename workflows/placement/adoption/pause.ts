@@ -124,12 +124,14 @@ async function recallClaims(
     answer.kind !== 'Unknown' ||
     lastVrgOf(answer) !== undefined ||
     state.volSync?.claims[source] !== undefined;
-  if (isKnown || obs.hub.policy?.allowsVolSync !== true) return;
+  if (isKnown) return;
+  const allowsVolSync = obs.hub.policy?.allowsVolSync === true;
+  if (!allowsVolSync && !effects.isPatched('placement-recalls-metro-claims')) return;
   const store = await effects.store('query the S3 stores');
   if (store.kind !== 'Found' || store.cluster !== source) return;
   state.protectedClaims ??= store.claims;
   const claims = store.volSyncClaims ?? {};
-  if (Object.keys(claims).length === 0) return;
+  if (!allowsVolSync || Object.keys(claims).length === 0) return;
   state.volSync ??= { claims: {} };
   state.volSync.claims[source] = claims;
 }

@@ -42,7 +42,7 @@ export interface ObserveTask {
   /** The clusters to read. `[]` reads only the hub, and `both` reads both clusters of the site. */
   clusters: string[] | 'both';
   /**
-   * Clusters whose view is recreated, waiting at most 5 s for the result (P3.4). For all other clusters the existing
+   * Clusters whose view is recreated, waiting briefly for the result (P3.4). For all other clusters the existing
    * view is read, and a missing view is created.
    */
   fresh: string[] | 'both';
@@ -51,18 +51,18 @@ export interface ObserveTask {
   /** The token that each cluster's VRG is expected to carry. A result with this token or a higher one is fresh. */
   awaited: Record<string, WriteToken>;
   /**
-   * Sets `updateIntervalSeconds` of the views that are read to 1 or 30. `untilProtected` sets 1 if a view shows an
-   * unprotected primary (P3.6).
+   * Sets `updateIntervalSeconds` of the views that are read. `untilProtected` is fast if a view shows an unprotected
+   * primary (P3.6).
    */
   pace: 'fast' | 'slow' | 'untilProtected';
-  /** Clusters that are not read, and whose views are set to 30 s. */
+  /** Clusters whose views are set to 30 s, whatever the pace and whether or not they are read. */
   slowed?: string[];
   /** Requests validation of the spec (P2). If the application was deployed before, P2.2 and P2.5 are lenient. */
   judge?: { deployed: boolean; home?: string };
   /** Clusters whose S3 store counts as lost unless it responds (P12.5). */
   abandoned?: string[];
   /** Also lists the claims in the S3 stores (P27.3). */
-  listsStoredClaims?: 'ifBothRespond' | 'ifDiscovered';
+  listsStoredClaims?: 'ifBothRespond' | 'always';
   /** Skips MaintenanceModes: claims are omitted, and so are DRClusters except with Metro. */
   isBrief?: true;
   /** Allows objects shared by all placements to come from a cache up to two seconds old (P3.9). */
@@ -75,8 +75,17 @@ export interface WriteTask<S = PlacementAuthority | PlacementAuthority<DrCluster
   /** Set only for writes to VRGs and PlacementDecisions. */
   token?: WriteToken;
   mutation: PlacementMutation;
+  /** Follows a write of decisions. A worker may leave it undone. */
+  promotion?: Promotion;
   /** Allows cached reads, as in {@link ObserveTask}. */
   mayRecall?: true;
+}
+
+/** The writes of F5: the namespace and the primary VRG on a cluster (P6.2). */
+export interface Promotion {
+  cluster: string;
+  want: VrgWant;
+  token: WriteToken;
 }
 
 export type PlacementMutation =
@@ -115,7 +124,7 @@ export type PlacementMutation =
 
 export type WriteResult =
   /** For a write of decisions, `decision` is the hub's response. */
-  | { kind: 'Written'; decision?: HubFacts['decision'] }
+  | { kind: 'Written'; decision?: HubFacts['decision']; isPromoted?: true }
   /** The object already had this content and token, for example after a lost response. */
   | { kind: 'Unchanged' }
   /** The object has a higher token, so nothing was written. */

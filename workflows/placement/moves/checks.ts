@@ -4,7 +4,7 @@
  * treated as Absent, and no effect depends on it (P3.3).
  */
 import { compareFencingTokens } from '../../../api/placement/token.js';
-import type { ObserveTask, StoreAnswer } from '../contract/activities.js';
+import type { StoreAnswer } from '../contract/activities.js';
 import { lastVrgOf, type ReplicationId, type PlacementObservation } from '../contract/observation.js';
 import {
   clusterAnswerOf,
@@ -52,7 +52,7 @@ export interface PlacementCheck {
   /** Clusters that need a fresh read (P3.4). */
   freshReads: readonly PlanClusterRole[];
   /** The check also needs the claims in the S3 stores. */
-  listsStoredClaims?: ObserveTask['listsStoredClaims'];
+  listsStoredClaims?: 'ifBothRespond' | 'ifDiscovered';
   evaluate: (context: PlacementCheckContext) => PlacementCheckResult;
 }
 

@@ -27,6 +27,7 @@ import {
 import { PROOFS, proofOf } from './proofs.js';
 import type { RunningPlan } from '../state.js';
 import {
+  FAILOVER_PRIMARY,
   placementStepOf,
   type DecisionWrite,
   type PlacementStep,
@@ -232,6 +233,12 @@ function wantOf({ plan, state, obs }: PlacementCheckContext, cluster: string, wa
     vrgWorkOf(obs, cluster)?.test === 'true' ||
     (answer.kind === 'Found' && answer.vrg.test === 'true');
   return isMarked ? { ...want, test: 'false' } : want;
+}
+
+/** The manifest that F5 writes. */
+export function promotionOf(context: PlacementCheckContext): { cluster: string; want: VrgWant } {
+  const cluster = context.plan.record.target;
+  return { cluster, want: wantOf(context, cluster, FAILOVER_PRIMARY) };
 }
 
 function lastWant(context: PlacementCheckContext, cluster: string): VrgWant {

@@ -78,7 +78,9 @@ export function readsForCheck(
   const freshReads = check.freshReads.map((role) => clusterForRole(plan, role));
   const reads = check.reads.map((role) => clusterForRole(plan, role));
   const isKnown = (cluster: string): boolean => isWrittenByPlan({ plan, state }, cluster);
-  const needsFresh = reads.filter((cluster) => !isKnown(cluster) && !CHECKS_WITHOUT_FRESH_READ.has(check));
+  const needsFresh = reads.filter(
+    (cluster) => state.sourceQuery === 'due' || (!isKnown(cluster) && !CHECKS_WITHOUT_FRESH_READ.has(check)),
+  );
   const clusters = [...new Set([...freshReads, ...reads])];
   return {
     clusters,

@@ -1,6 +1,7 @@
 /** Begins, replaces and ends plans (P4, P8). */
 import type { PlacementAction, RecordedPlan } from '../contract.js';
-import { clearWait, mirrorPlacementStatus, queuePlacementEvent, writePlacementObject } from '../context.js';
+import { clearWait, mirrorPlacementStatus, queuePlacementEvent } from '../context.js';
+import { writePlacementObject } from '../writes.js';
 import type { PlacementContext } from '../context-types.js';
 import { conflictRowOf } from '../requests/conflicts.js';
 import { observeProtectedClaims } from '../claims.js';

@@ -1,12 +1,8 @@
 /** Drops and reverses plans (P9). */
 import { outlineOf } from '../../../api/placement/steps.js';
 import type { PlacementContext } from '../context-types.js';
-import {
-  clearWait,
-  recordPlacementAnnotations,
-  queuePlacementEvent,
-  writePlacementObject,
-} from '../context.js';
+import { clearWait, recordPlacementAnnotations, queuePlacementEvent } from '../context.js';
+import { writePlacementObject } from '../writes.js';
 import { vrgWorkOf } from '../facts.js';
 import { RECORDED_ANNOTATIONS, atStep, stepNameOf } from './plan.js';
 import { beginPlan, isDecisionGone, releaseClaims, enterStep, archivePlan, stepIndexOf } from './planning.js';

@@ -5,15 +5,15 @@ import {
   clearWait,
   recordPlacementAnnotations,
   queuePlacementEvent,
-  placementTimesFor,
+  pollDelayOf,
   reportAndWait,
-  writePlacementObject,
 } from '../context.js';
-import type { PlacementWriteOutcome } from '../context.js';
+import { writePlacementObject } from '../writes.js';
+import type { PlacementWriteOutcome } from '../writes.js';
 import type { PlacementContext } from '../context-types.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { isVrgPrimary, clusterAnswerOf, otherClusterOf, foundVrgOf } from '../facts.js';
-import { nextPlanOperation, advancePastWrite, type PlanOperation } from './next-operation.js';
+import { nextPlanOperation, advancePastWrite, promotionOf, type PlanOperation } from './next-operation.js';
 import { yieldToHigherFence } from '../adoption/pause.js';
 import {
   atStep,
@@ -29,7 +29,12 @@ import { showsLastWrite } from './checks.js';
 import { PROOFS } from './proofs.js';
 import type { RunningPlan } from '../state.js';
 import { placementStepOf } from './steps.js';
-import { pollAfter } from '../status/waits.js';
+import {
+  canSkipAskingSource,
+  mustAskSource,
+  observesBeforeCleanup,
+  promotesWithDecision,
+} from './short-path.js';
 import { findUnrestoredClaims, noteProvenRestore } from '../claims.js';
 import { listClaims } from '../volsync.js';
 
@@ -49,12 +54,19 @@ export async function runPlanSteps(placement: PlacementContext): Promise<void> {
   let hasJustObserved =
     state.running !== undefined && placement.observedPosition === planPositionOf(state.running);
   let isReadBack = false;
+  let isPromoted = false;
+  const observedAt = effects.now();
   for (;;) {
     const plan = state.running;
     const { obs } = placement;
     if (plan === undefined || obs === undefined) return;
     if (isStepOnHold(plan)) return waitForSourceCluster(placement, plan);
+    const skipsRead =
+      hasNoPendingRequest(placement) && canSkipAskingSource(placement, plan, effects.now() - observedAt);
+    hasJustObserved ||= skipsRead;
+    if (skipsRead) state.sourceQuery = 'skipped';
     const isSeen =
+      skipsRead ||
       placement.observedPosition === planPositionOf(plan) ||
       (hasJustObserved && canReuseObservation(placement, plan, obs)) ||
       (isReadBack && currentCheckOf(plan) === PROOFS.decided && hasNoPendingRequest(placement));
@@ -93,15 +105,21 @@ export async function runPlanSteps(placement: PlacementContext): Promise<void> {
         state.running = advancePastWrite(plan);
         break;
       case 'write': {
-        if (hasUnevaluatedSpec(placement)) return;
         const name = stepNameOf(plan);
+        if (isPromoted && name === 'F5') {
+          state.running = advancePastWrite(plan);
+          break;
+        }
+        if (hasUnevaluatedSpec(placement)) return;
+        const following = promotesWithDecision(placement, plan) ? promotionOf(context) : undefined;
         const summary = name === undefined ? 'write' : stepSummaryOf(name, plan);
-        const result = await writePlacementObject(placement, step.mutation, summary);
+        const result = await writePlacementObject(placement, step.mutation, summary, following);
         if (result.kind === 'adopt') return yieldToHigherFence(placement);
         if (result.kind === 'failed') return waitForHub(placement, plan, result);
-        state.running = advancePastWrite(plan, step.mutation);
+        state.running = advancePastWrite(state.running ?? plan, step.mutation);
         if (outlineOf(name).restoresTarget) reportDroppedClaims(placement, step.mutation);
         const { decision } = result;
+        isPromoted = result.isPromoted === true;
         isReadBack = decision !== undefined;
         if (decision !== undefined) placement.obs = { ...obs, hub: { ...obs.hub, decision } };
       }
@@ -151,8 +169,13 @@ const waitForHub = (
 async function waitForAgents(placement: PlacementContext, plan: RunningPlan): Promise<void> {
   const isAwaited =
     placement.hasWritten === true && plan.part === 'proof' && lastWrittenOf(plan) !== undefined;
-  if (isAwaited && plan.sequence !== 'deploy' && !hasUnevaluatedSpec(placement))
-    await placement.effects.wait(pollAfter(0, placementTimesFor(placement)));
+  if (
+    isAwaited &&
+    plan.sequence !== 'deploy' &&
+    !hasUnevaluatedSpec(placement) &&
+    !observesBeforeCleanup(placement, plan)
+  )
+    await placement.effects.wait(pollDelayOf(placement, 0));
 }
 
 /**
@@ -250,7 +273,7 @@ function reportOldPrimary(placement: PlacementContext, obs: PlacementObservation
       placement,
       'Warning',
       'OldHomeReachable',
-      `${home} is reachable and still primary: any data that it writes from now on will be lost`,
+      `${home} was reachable and primary when last seen: any data that it writes from now on will be lost`,
     );
   const synced =
     foundVrgOf(obs, home)?.vrg.lastGroupSyncTime ?? placement.state.running?.record.before.lastGroupSyncTime;
@@ -269,6 +292,11 @@ async function waitStep(
   plan: RunningPlan,
   { verdict, awaited }: Extract<PlanOperation, { kind: 'wait' }>,
 ): Promise<void> {
+  if (verdict.endless === true) delete placement.state.sourceQuery;
+  if (mustAskSource(placement, plan)) {
+    placement.state.sourceQuery = 'due';
+    return;
+  }
   const name = stepNameOf(plan);
   const { obs } = placement;
   const shown = lastWrittenOf(plan);

@@ -79,6 +79,8 @@ const PRIMARY: VrgWant = {
 };
 const SECONDARY: VrgWant = { ...PRIMARY, replicationState: 'secondary' };
 
+export const FAILOVER_PRIMARY: VrgWant = { ...PRIMARY, action: 'Failover' };
+
 const RECEIVE_ON_OLD = [{ kind: 'volSyncKey' }, { kind: 'volSync', on: 'old', change: 'receive' }] as const;
 
 const FAILED_OVER_TAIL = {
@@ -204,7 +206,7 @@ export const PLACEMENT_STEPS = {
     shows: [{ at: 'written', progression: 'WaitingForResourceRestore' }],
     writes: [
       { kind: 'namespace', on: 'target' },
-      { kind: 'vrg', on: 'target', want: { ...PRIMARY, action: 'Failover' } },
+      { kind: 'vrg', on: 'target', want: FAILOVER_PRIMARY },
     ],
     proof: 'targetShowsPrimary',
     bound: 'applied',

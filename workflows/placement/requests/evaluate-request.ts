@@ -1,6 +1,7 @@
 /** Applies the latest spec to the running plan (P2, P9). */
 import type { PlacementContext } from '../context-types.js';
-import { queuePlacementEvent, writePlacementObject, noteRefusal } from '../context.js';
+import { queuePlacementEvent, noteRefusal } from '../context.js';
+import { writePlacementObject } from '../writes.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { noteHeldRequest } from './held-request.js';
 import { currentCheckOf } from '../moves/plan.js';

@@ -34,6 +34,12 @@ export function pollAfter(ageMs: number, { pollScale }: Pick<PlacementTimes, 'po
 export const slowPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pollScale'>): number =>
   pollAfter(Math.max(ageMs, 600_000 * times.pollScale), times);
 
+/** Whether many placements were waiting for the same cluster as of an observation (P11.6). */
+export const isCrowded = (obs: { viewSeconds?: number } | undefined): boolean => (obs?.viewSeconds ?? 1) > 1;
+
+export const crowdedPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pollScale'>): number =>
+  Math.max(pollAfter(ageMs, times), Math.round(30_000 * times.pollScale));
+
 /** How often an idle placement checks objects whose changes cause no signal. */
 export const restingPollMs = ({ pollScale, repair }: PlacementTimes): number =>
   Math.max(LAST_POLL * pollScale, repair);

@@ -2,12 +2,8 @@
 import type { PlacementMutation } from '../contract/activities.js';
 import type { HubFacts, PlacementObservation, WorkFacts } from '../contract/observation.js';
 import { clusterAnswerOf, describeDecisions, isUnflaggedPrimary } from '../facts.js';
-import {
-  mirrorPlacementStatus,
-  queuePlacementEvent,
-  placementTimesFor,
-  writePlacementObject,
-} from '../context.js';
+import { mirrorPlacementStatus, queuePlacementEvent, placementTimesFor } from '../context.js';
+import { writePlacementObject } from '../writes.js';
 import type { PlacementContext } from '../context-types.js';
 import { outlineOf } from '../../../api/placement/steps.js';
 import { stepNameOf } from '../moves/plan.js';

@@ -1,5 +1,6 @@
 /** Keeps the Recipe and the namespaces of a discovered application current on its peer (P18.7). */
-import { placementTimesFor, writePlacementObject } from '../context.js';
+import { placementTimesFor } from '../context.js';
+import { writePlacementObject } from '../writes.js';
 import type { IdleProblem, PlacementContext } from '../context-types.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { clusterAnswerOf, otherClusterOf } from '../facts.js';

@@ -1,5 +1,6 @@
 /** The settings without which deleting a primary VRG hangs, or deletes its claims (P12.5). */
-import { reportAndWait, writePlacementObject } from '../context.js';
+import { reportAndWait } from '../context.js';
+import { writePlacementObject } from '../writes.js';
 import type { PlacementContext, PlacementWait } from '../context-types.js';
 import type { PlacementMutation } from '../contract/activities.js';
 import type { DeletionFacts, PlacementObservation, WorkFacts } from '../contract/observation.js';

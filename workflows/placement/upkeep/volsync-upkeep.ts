@@ -1,7 +1,8 @@
 /** Keeps VolSync's key and lists up to date between the steps of plans (P19.2 to P19.6). */
 import { outlineOf } from '../../../api/placement/steps.js';
 import type { PlacementMutation } from '../contract/activities.js';
-import { placementTimesFor, queuePlacementEvent, writePlacementObject } from '../context.js';
+import { placementTimesFor, queuePlacementEvent } from '../context.js';
+import { writePlacementObject } from '../writes.js';
 import type { IdleProblem, PlacementContext } from '../context-types.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { clusterAnswerOf, isVrgReady, otherClusterOf, vrgWorkOf } from '../facts.js';

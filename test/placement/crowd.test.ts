@@ -1,0 +1,60 @@
+/** What a failover costs while many run at once, with the limits of the real view agent. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { TestApplication } from './support/application.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
+
+let env: PlacementTestEnv;
+beforeAll(async () => {
+  env = await startPlacementTestEnv({
+    timeoutMs: 300_000,
+    settings: { timeScale: 1 / 5, write: 1000 },
+    bridge: { DROVER_PLACEMENT_MINUTE: '1m', DROVER_SILENCE: '30s' },
+  });
+});
+afterAll(() => env.close());
+
+/** Counts the history from the request until the activity that writes the decision is scheduled. */
+async function countUntilDecision(app: TestApplication) {
+  const { events } = await (await app.workflow()).fetchHistory();
+  const all = events ?? [];
+  const from = all.findIndex((one) => one.workflowExecutionSignaledEventAttributes?.signalName === 'desired');
+  const to = all.findIndex((one) =>
+    Buffer.from(one.userMetadata?.summary?.data ?? [])
+      .toString()
+      .startsWith('"F7 '),
+  );
+  expect(Math.min(from, to - from)).toBeGreaterThan(0);
+  const path = all.slice(from, to + 1);
+  return {
+    events: path.length,
+    workflowTasks: path.filter((one) => one.workflowTaskCompletedEventAttributes).length,
+    activities: path.filter((one) => one.activityTaskScheduledEventAttributes).length,
+  };
+}
+
+it(
+  'fails a crowd over within its budget, and loses no synced data [P6.2] [P11.6]',
+  { timeout: 900_000 },
+  async () => {
+    const apps = await Promise.all(
+      Array.from({ length: 12 }, () => new TestApplication(env, 'crowd').deploy()),
+    );
+    await env.west.updateSettings({ viewLimits: true });
+    await env.east.updateSettings({ partition: true, storagePartition: true });
+    for (const app of apps) await app.waitForCondition('PrimaryUnreachable', 'True');
+    await Promise.all(apps.map((app) => app.failOver('west')));
+    for (const app of apps) await app.waitForCondition('Progressing', 'WaitingForOldHome');
+
+    // A view that shows a restore in progress adds a round, so the budget applies to the cheapest failover.
+    const [cheapest] = (await Promise.all(apps.map(countUntilDecision))).sort((a, b) => a.events - b.events);
+    expect(cheapest?.events).toBeLessThanOrEqual(45);
+    expect(cheapest?.workflowTasks).toBeLessThanOrEqual(7);
+    expect(cheapest?.activities).toBeLessThanOrEqual(5);
+    expect(
+      Math.min(...apps.map((app) => app.trace().filter((line) => line.startsWith('FailingOver ')).length)),
+    ).toBe(1);
+
+    await env.reset();
+    await Promise.all(apps.map((app) => app.waitUntilIdleOn('west')));
+  },
+);
