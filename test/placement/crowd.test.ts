@@ -58,3 +58,15 @@ it(
     await Promise.all(apps.map((app) => app.waitUntilIdleOn('west')));
   },
 );
+
+it('verifies the copies of a signal that piled up only once', { timeout: 400_000 }, async () => {
+  const app = await new TestApplication(env, 'copies').deploy();
+  const workflow = await app.workflow();
+  await env.kill('worker');
+  for (let n = 0; n < 100; n += 1) await workflow.signal('retire', { reason: 'copy', seal: 'none' });
+  await env.restartKilled();
+  await app.remove();
+  const { events } = await workflow.fetchHistory();
+  expect(events?.filter((one) => one.workflowExecutionSignaledEventAttributes).length).toBeGreaterThan(100);
+  expect(events?.filter((one) => one.markerRecordedEventAttributes).length).toBeLessThan(50);
+});

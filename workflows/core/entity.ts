@@ -6,6 +6,7 @@ import {
   condition,
   continueAsNew,
   defineSignal,
+  patched,
   proxyLocalActivities,
   setHandler,
   workflowInfo,
@@ -145,18 +146,23 @@ function listenForSignals<S>(input: EntityInput<S>) {
   let arrived = input.carried?.news === true ? 1 : 0;
   let seen = 0;
   let isRefreshPending = false;
+  const isRepeat = createRepeatCheck();
   setHandler(defineSignal<[unknown]>(ENTITY_SIGNALS.desired), async (payload) => {
     if (!isObject(payload) || typeof payload.generation !== 'number') return;
     const received = payload as unknown as Desired<S>;
     // Signals can be duplicated or arrive out of order.
-    if (received.generation <= desired.generation || !(await verifySealed(entity, { desired: received })))
+    if (
+      received.generation <= desired.generation ||
+      isRepeat(payload) ||
+      !(await verifySealed(entity, { desired: received }))
+    )
       return;
     if (received.generation <= desired.generation) return;
     desired = received;
     arrived += 1;
   });
   setHandler(defineSignal<[unknown]>(ENTITY_SIGNALS.retire), async (payload) => {
-    if (!isObject(payload) || retire !== undefined) return;
+    if (!isObject(payload) || retire !== undefined || isRepeat(payload)) return;
     const received = payload as unknown as Retirement;
     if (!(await verifySealed(entity, { retire: received }))) return;
     retire ??= received;
@@ -179,6 +185,18 @@ function listenForSignals<S>(input: EntityInput<S>) {
       seen = arrived;
       isRefreshPending = false;
     },
+  };
+}
+
+/** Copies of a signal pile up while no worker runs. Verifying each could outlast the workflow task, again and again. */
+function createRepeatCheck(): (payload: object) => boolean {
+  const seen = new Map<string, number>();
+  return (payload) => {
+    const text = JSON.stringify(payload);
+    // Time stands still within a workflow task. A later copy gets another chance.
+    const isRepeat = seen.get(text) === Date.now();
+    seen.set(text, Date.now());
+    return isRepeat && patched('entity-verifies-signals-once');
   };
 }
 

@@ -1,11 +1,12 @@
 /** Tracks an object that has an epoch: signals its workflow, and handles the workflow's end. */
+import { backoffMs } from '../../../api/core/backoff.js';
 import type { WorkflowDescription } from '../../../temporal/workflows.js';
 import type { Cacheable } from '../../../kube/informer.js';
 import { ENTITY_SIGNALS } from '../../../workflows/core/contract-entity.js';
 import type { EntityEnd } from '../../../workflows/core/contract-entity.js';
 import { removeEntityFinalizer, generationOf, POLL_WHILE_DELETING_MS } from './context.js';
 import { keyOf, refOf } from '../object-ref.js';
-import type { EntityContext } from './context.js';
+import type { EntityContext, EntityMemory } from './context.js';
 import type { EntityEpochs } from './epochs.js';
 import type { EntityView, RecordedEpoch } from './entity.js';
 import { isInOtherTemporal } from '../temporal-identity.js';
@@ -17,6 +18,7 @@ const QUICK_MS = 60_000;
  */
 const IDLE_FACTOR = 20;
 const BACKOFF = { firstMs: 1_000, maxMs: 300_000 };
+const RESEND_BACKOFF = { minMs: 10_000, maxMs: 600_000 };
 
 /** @returns the requeue delay in milliseconds, if any */
 export async function followEntity<T extends Cacheable>(
@@ -42,9 +44,7 @@ export async function followEntity<T extends Cacheable>(
   const isOwn = found?.firstRunId === recorded.firstRunId;
   if (isOwn && found.state === 'Running') {
     await reportStall(context, object, recorded.workflowId, found);
-    // Resend any signal that the workflow has still not observed.
-    delete memory.signalled;
-    delete memory.retireSent;
+    scheduleResend(memory, `${recorded.epoch}/${generationOf(object)}/${view.deleting}`, now());
     memory.describeAt = now() + (view.deleting ? POLL_WHILE_DELETING_MS : silenceMs);
     return memory.describeAt + idleMs - now();
   }
@@ -56,6 +56,18 @@ export async function followEntity<T extends Cacheable>(
   if (found === undefined && isInOtherTemporal(recorded, await readIdentity()))
     return reportMismatch(context, object, recorded);
   return startNextEpoch(context, epochs, object, { recorded, found });
+}
+
+/**
+ * Lets signals that the workflow has still not observed be sent again, ever more rarely. At a fixed rate they would pile
+ * up in front of a busy worker, until none of its workflow tasks ends in time.
+ */
+function scheduleResend(memory: EntityMemory, state: string, now: number): void {
+  const { count, nextAt } = memory.resent?.state === state ? memory.resent : { count: 0, nextAt: 0 };
+  if (now < nextAt) return;
+  memory.resent = { state, count: count + 1, nextAt: now + backoffMs(RESEND_BACKOFF, count + 1) };
+  delete memory.signalled;
+  delete memory.retireSent;
 }
 
 /** A stalled workflow cannot report that itself. */

@@ -297,6 +297,18 @@ describe('a deletion', () => {
     expect(world.live.metadata.finalizers).toEqual([FINALIZER]);
   });
 
+  it('does not flood a workflow that takes an hour to retire', async () => {
+    const { reconcile, world } = setup();
+    await reconcile();
+    markDeleted(world);
+    const calls: string[] = [];
+    for (const end = world.now + 3_600_000; world.now < end; world.now += 2000)
+      calls.push(...(await reconcile()).calls);
+    expect(calls.filter((call) => call === 'signal retire').length).toSatisfy(
+      (sent: number) => sent > 5 && sent < 20,
+    );
+  });
+
   it('removes the finalizer from an object that never had a workflow', async () => {
     const { reconcile, world } = setup();
     world.live = { ...world.live, metadata: { ...world.live.metadata, finalizers: [FINALIZER] } };
