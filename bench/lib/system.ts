@@ -23,7 +23,7 @@ export interface System {
 /** Controls the processes of a local environment. */
 export interface LocalEnvironmentControl {
   /** Kills a process to simulate a crash. Resolves when it has exited. */
-  kill(name: 'bridge' | 'worker' | 'temporal'): Promise<void>;
+  kill(name: 'bridge' | 'worker' | 'temporal' | 'server'): Promise<void>;
   /** Stops a process gracefully. */
   stop(name: 'bridge' | 'worker'): Promise<void>;
   /**

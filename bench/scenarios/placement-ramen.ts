@@ -56,6 +56,8 @@ export const placementRamenScenario: Scenario = {
 
 async function withContest(bench: Bench, run: (contest: Contest) => Promise<Figure[]>): Promise<Figure[]> {
   const hub = await openPlacementHub(bench);
+  // The console's watches would burden both contenders.
+  await hub.embedded.kill('server');
   const failovers = await watchFailovers(bench.system.kube, hub.controls);
   try {
     const many = await hub.deploy(bench.size('moves') + bench.size('applications'));

@@ -58,7 +58,7 @@ it('frees a slot when its request has promoted, is deleted, waits for an agent o
   unanswered.add('a2-shop-vrg-mcv');
   expect(startedAfter(500)).toEqual(['a10', 'a11']);
   expect(startedAfter(3000)).toEqual(['a12']);
-  expect(startedAfter(17_000)).toEqual(['a13', 'a14']);
+  expect(startedAfter(27_000)).toEqual(['a13', 'a14']);
 });
 
 it('delays neither a failover behind tests, nor an edit of a running plan [P11.4]', () => {

@@ -15,8 +15,7 @@ import type { PlacementCaches } from './caches.js';
 
 /** How many requests may be starting at once. */
 const WINDOW = 10;
-/** How long a request keeps its slot at most, and while it waits for its target's view agent. */
-const SLOT_MS = { max: 20_000, unanswered: 3000 };
+const SLOT_MS = { max: 30_000, unanswered: 3000 };
 const TICK_MS = 100;
 
 /** Also a watch handler, which enqueues the objects that are next in line. */
@@ -26,6 +25,17 @@ export interface PlacementPacing extends WatchHandler {
 }
 
 type Caches = Pick<PlacementCaches, 'controls' | 'views'>;
+
+interface SlotHolder {
+  control: DRPlacementControl;
+  share: number;
+}
+
+/** The part of a slot that a request takes. One that waits for an agent costs nothing yet, but answers come in bursts. */
+function shareOf(ageMs: number, isUnanswered: boolean): number {
+  if (ageMs >= SLOT_MS.max) return 0;
+  return isUnanswered && ageMs >= SLOT_MS.unanswered ? 1 / 3 : 1;
+}
 
 export function createPlacementPacing(caches: Caches): PlacementPacing {
   /** In order of arrival. */
@@ -37,13 +47,14 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
   const needsSlot = (control: DRPlacementControl): boolean =>
     hasNewRequest(control) && admitted.get(keyOf(control))?.generation !== control.metadata.generation;
 
-  const listHolders = (): DRPlacementControl[] =>
+  const listHolders = (): SlotHolder[] =>
     [...admitted].flatMap(([key, { at }]) => {
       const control = getCachedObject(caches.controls, key);
-      if (control === undefined || !isStarting(control)) admitted.delete(key);
-      else if (Date.now() - at < (awaitsAgent(caches, control) ? SLOT_MS.unanswered : SLOT_MS.max))
-        return [control];
-      return [];
+      if (control === undefined || !isStarting(control)) {
+        admitted.delete(key);
+        return [];
+      }
+      return [{ control, share: shareOf(Date.now() - at, awaitsAgent(caches, control)) }];
     });
 
   /** The queue comes from the cache, so that a bridge that has just started also begins with the most urgent. */
@@ -59,9 +70,10 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
     for (const key of due.keys()) queued.add(key);
     for (const control of [...queued].flatMap((key) => due.get(key) ?? []).sort(byUrgency)) {
       // An application that is down never waits for one that is not.
-      if ((isFailingOver(control) ? holders.filter(isFailingOver) : holders).length >= WINDOW) break;
+      const rivals = holders.filter((one) => !isFailingOver(control) || isFailingOver(one.control));
+      if (rivals.reduce((used, { share }) => used + share, 0) >= WINDOW) break;
       const key = keyOf(control);
-      holders.push(control);
+      holders.push({ control, share: 1 });
       queued.delete(key);
       admitted.set(key, { generation: control.metadata.generation, at: Date.now() });
       enqueue?.(key);

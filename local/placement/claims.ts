@@ -45,7 +45,10 @@ export async function removeStorageFinalizer(
 }
 
 /** Creates the agent, which also reports which claims are in use. */
-export function createClaimAgent(context: SimAgentContext): SimAgent & ClaimUsage {
+export function createClaimAgent(
+  context: SimAgentContext,
+  onDeleting: (image: string) => void,
+): SimAgent & ClaimUsage {
   const { own, log } = context;
   const pods = createPods(context, () => deployments);
   const claimQueue = createSimWorkQueue({
@@ -75,6 +78,10 @@ export function createClaimAgent(context: SimAgentContext): SimAgent & ClaimUsag
     log,
     onKey: (key) => {
       claimQueue.add(key);
+      const { namespace, name } = splitCacheKey(key);
+      const claim = claims.get(namespace, name);
+      const image = volumes.get(undefined, claim?.spec.volumeName ?? '')?.spec.csi?.volumeHandle;
+      if (image !== undefined && claim?.metadata.deletionTimestamp !== undefined) onDeleting(image);
       for (const { metadata, spec } of volumes.list())
         if (`${spec.claimRef?.namespace}/${spec.claimRef?.name}` === key)
           volumeQueue.add(`/${metadata.name}`);

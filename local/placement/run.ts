@@ -69,7 +69,7 @@ export async function runSimAgents(
     storage,
     log,
   };
-  const claims = createClaimAgent(context);
+  const claims = createClaimAgent(context, (image) => enqueueVrgs(image));
   const vrgs = createVrgAgent(context, claims);
   enqueueVrgs = vrgs.enqueueVrgs;
   const agents: SimAgent[] = [

@@ -125,7 +125,8 @@ export function writeOnHub(
 
 const singleAttemptLocalActivities = (summary: string): PlacementActivities =>
   proxyLocalActivities<PlacementActivities>({
-    startToCloseTimeout: '4s',
+    // Below the 8 s after which a workflow task must be renewed. A timeout repeats the work on a hub that is busy already.
+    startToCloseTimeout: '7s',
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     retry: { maximumAttempts: 1 },
     summary: truncateSummary(summary),

@@ -29,8 +29,8 @@ export interface EntityMemory {
   /** The generation that was signaled but not yet observed. */
   signalled?: number;
   retireSent?: true;
-  /** How often the signals for one state of the object were sent again, and when they may be next. */
-  resent?: { state: string; count: number; nextAt: number };
+  /** How often the signals for one state of the object were sent, and when they may be sent again. */
+  sent?: { state: string; count: number; nextAt: number };
   /** Deliveries that were already accepted. The workflow handles each only once, so resending is harmless. */
   delivered: Set<string>;
   /** Number of workflow IDs after the recorded epoch that foreign workflows have taken. */

@@ -73,6 +73,7 @@ export function createEntityEpochs<T extends Cacheable>(context: EntityContext<T
     delete memory.skippedIds;
     // An existing workflow may have been started with an earlier generation.
     if (started.kind === 'started') memory.signalled = generationOf(object);
+    delete memory.sent;
     memory.describeAt = context.now() + context.silenceMs;
     log.info({ object: keyOf(object), workflowId, at: kube.now() }, 'epoch started');
     return 0;

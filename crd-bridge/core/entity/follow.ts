@@ -6,7 +6,7 @@ import { ENTITY_SIGNALS } from '../../../workflows/core/contract-entity.js';
 import type { EntityEnd } from '../../../workflows/core/contract-entity.js';
 import { removeEntityFinalizer, generationOf, POLL_WHILE_DELETING_MS } from './context.js';
 import { keyOf, refOf } from '../object-ref.js';
-import type { EntityContext, EntityMemory } from './context.js';
+import type { EntityContext } from './context.js';
 import type { EntityEpochs } from './epochs.js';
 import type { EntityView, RecordedEpoch } from './entity.js';
 import { isInOtherTemporal } from '../temporal-identity.js';
@@ -44,7 +44,10 @@ export async function followEntity<T extends Cacheable>(
   const isOwn = found?.firstRunId === recorded.firstRunId;
   if (isOwn && found.state === 'Running') {
     await reportStall(context, object, recorded.workflowId, found);
-    scheduleResend(memory, `${recorded.epoch}/${generationOf(object)}/${view.deleting}`, now());
+    if (now() >= (memory.sent?.nextAt ?? 0)) {
+      delete memory.signalled;
+      delete memory.retireSent;
+    }
     memory.describeAt = now() + (view.deleting ? POLL_WHILE_DELETING_MS : silenceMs);
     return memory.describeAt + idleMs - now();
   }
@@ -59,15 +62,18 @@ export async function followEntity<T extends Cacheable>(
 }
 
 /**
- * Lets signals that the workflow has still not observed be sent again, ever more rarely. At a fixed rate they would pile
- * up in front of a busy worker, until none of its workflow tasks ends in time.
+ * Signals that the workflow has not observed are sent again, ever more rarely. At a fixed rate they would pile up in
+ * front of a busy worker, until none of its workflow tasks ends in time.
  */
-function scheduleResend(memory: EntityMemory, state: string, now: number): void {
-  const { count, nextAt } = memory.resent?.state === state ? memory.resent : { count: 0, nextAt: 0 };
-  if (now < nextAt) return;
-  memory.resent = { state, count: count + 1, nextAt: now + backoffMs(RESEND_BACKOFF, count + 1) };
-  delete memory.signalled;
-  delete memory.retireSent;
+function delayResend<T extends Cacheable>(
+  { memoryOf, now }: EntityContext<T>,
+  object: T,
+  epoch: number,
+): void {
+  const memory = memoryOf(object);
+  const state = `${epoch}/${generationOf(object)}/${object.metadata.deletionTimestamp ?? ''}`;
+  const count = memory.sent?.state === state ? memory.sent.count + 1 : 1;
+  memory.sent = { state, count, nextAt: now() + backoffMs(RESEND_BACKOFF, count) };
 }
 
 /** A stalled workflow cannot report that itself. */
@@ -87,17 +93,19 @@ async function reportStall<T extends Cacheable>(
 
 /** Signals the desired state, and any deletion, until the workflow has observed them. */
 async function signalChanges<T extends Cacheable>(
-  { kind, log, memoryOf, now, workflows }: EntityContext<T>,
+  context: EntityContext<T>,
   epochs: EntityEpochs<T>,
   object: T,
   view: EntityView & { recorded: RecordedEpoch },
 ): Promise<void> {
+  const { kind, log, memoryOf, now, workflows } = context;
   const { epoch, workflowId } = view.recorded;
   const memory = memoryOf(object);
   const generation = generationOf(object);
   if (view.deleting && memory.retireSent !== true) {
     const sent = await workflows.signal(workflowId, ENTITY_SIGNALS.retire, epochs.retirement(object));
     memory.retireSent = true;
+    delayResend(context, object, epoch);
     memory.describeAt = sent === 'accepted' ? now() + POLL_WHILE_DELETING_MS : 0;
     log.info({ object: keyOf(object), workflowId, sent }, 'retirement sent');
   }
@@ -105,6 +113,7 @@ async function signalChanges<T extends Cacheable>(
   if ((view.observed ?? 0) >= generation || memory.signalled === generation) return;
   const sent = await workflows.signal(workflowId, ENTITY_SIGNALS.desired, epochs.desired(object, epoch));
   memory.signalled = generation;
+  delayResend(context, object, epoch);
   if (sent === 'notRunning') memory.describeAt = 0;
   log.info({ object: keyOf(object), workflowId, generation, sent }, 'new spec sent');
 }

@@ -13,6 +13,7 @@ import { addVolSyncSources, restoreVolSyncClaims } from '../volsync/primary.js';
 import {
   hasTrueCondition,
   parseInterval,
+  retryDelayOf,
   type VrgReconcileResult,
   type VrgReconcileContext,
 } from './reconcile.js';
@@ -91,6 +92,7 @@ async function reconcileReplicated(
   const images = selected.flatMap(({ image }) => (image === undefined ? [] : [context.storage.get(image)]));
   const syncs = images.map((image) => image?.lastSync ?? undefined);
   const isReady = problems.length === 0;
+  const settledMs = failures.length === 0 ? context.settings.now.vrgAgain : retryDelayOf(deps, vrg);
   const oldest =
     syncs.length > 0 && syncs.every((sync) => sync !== undefined) ? syncs.toSorted()[0] : undefined;
   return {
@@ -142,8 +144,7 @@ async function reconcileReplicated(
         lastGroupSyncBytes: images.reduce((sum, image) => sum + (image?.lastSyncBytes ?? 0), 0),
       }),
     },
-    requeueMs:
-      isReady && failures.length === 0 && allFlagsDone(vrg, flags) ? context.settings.now.vrgAgain : BUSY_MS,
+    requeueMs: isReady && allFlagsDone(vrg, flags) ? settledMs : BUSY_MS,
   };
 }
 

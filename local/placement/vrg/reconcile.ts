@@ -28,3 +28,10 @@ export const hasTrueCondition = (vrg: SimVrg, type: string, reason: string): boo
   const condition = findSimCondition(vrg.status?.conditions, type);
   return condition?.status === 'True' && condition.reason === reason;
 };
+
+/** Ramen retries a VRG after a second, and doubles that up to a minute (volumereplicationgroup_controller.go). */
+export function retryDelayOf({ context, delays }: VrgReconcileContext, { metadata }: SimVrg): number {
+  const firstMs = Math.max(1000 * context.settings.now.timeScale, 50);
+  const maxMs = 60 * firstMs;
+  return Math.max(firstMs, maxMs - delays.remainingMs(`retry/${metadata.uid}/${metadata.generation}`, maxMs));
+}

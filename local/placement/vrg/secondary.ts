@@ -2,7 +2,7 @@ import type { SimVrg } from '../kinds.js';
 import { listClaimsByMethod, refuseDisabledVolSync } from '../method.js';
 import { VRG_CLAIM_FINALIZER, releaseClaim, type SelectedClaim } from './protect.js';
 import { addVolSyncDestinations } from '../volsync/secondary.js';
-import type { VrgReconcileResult, VrgReconcileContext } from './reconcile.js';
+import { retryDelayOf, type VrgReconcileResult, type VrgReconcileContext } from './reconcile.js';
 import { buildProtectedPvc } from './primary.js';
 
 const BUSY_MS = 100;
@@ -94,7 +94,7 @@ async function reconcileReplicated(
     requeueMs:
       isSecondary && unprotected.length === 0 && selected.length === 0
         ? context.settings.now.vrgAgain
-        : BUSY_MS,
+        : busyDelayOf(deps, vrg, selected),
   };
 }
 
@@ -133,3 +133,9 @@ async function reconcileClaim(
     message: `PVC ${namespace}/${name}: ${problem ?? 'its copies are not in sync yet'}`,
   };
 }
+
+/** The deletion of a claim enqueues its VRG, so waiting for that needs no fast polls. */
+const busyDelayOf = (deps: VrgReconcileContext, vrg: SimVrg, selected: SelectedClaim[]): number =>
+  selected.length > 0 && selected.every(({ claim }) => claim.metadata.deletionTimestamp === undefined)
+    ? retryDelayOf(deps, vrg)
+    : BUSY_MS;

@@ -51,10 +51,10 @@ export async function runEvacuations(count: number, scenario: PlacementScenario)
 /** Deletes an application's records from both stores. @returns the repair that the manual describes */
 async function emptyStores(env: PlacementTestEnv, { namespace }: TestApplication) {
   const stores = [env.east.store, env.west.store];
-  const saved = new Map<string, object>();
+  const saved = new Map<string, Buffer>();
   await persist(env, async () => {
     for (const key of await listSimS3Keys(env.east.store, `${namespace}/app/`))
-      saved.set(key, (await getSimS3Object<object>(env.east.store, key))!);
+      saved.set(key, (await getSimS3Object(env.east.store, key))!);
   });
   for (const store of stores) await persist(env, () => deleteSimS3Prefix(store, `${namespace}/`));
   return (target: SimClusterName) =>
