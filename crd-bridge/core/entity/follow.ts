@@ -66,12 +66,12 @@ export async function followEntity<T extends Cacheable>(
  * front of a busy worker, until none of its workflow tasks ends in time.
  */
 function delayResend<T extends Cacheable>(
-  { memoryOf, now }: EntityContext<T>,
+  { kind, memoryOf, now }: EntityContext<T>,
   object: T,
   epoch: number,
 ): void {
   const memory = memoryOf(object);
-  const state = `${epoch}/${generationOf(object)}/${object.metadata.deletionTimestamp ?? ''}`;
+  const state = `${epoch}/${generationOf(object)}/${kind.view(object).deleting}`;
   const count = memory.sent?.state === state ? memory.sent.count + 1 : 1;
   memory.sent = { state, count, nextAt: now() + backoffMs(RESEND_BACKOFF, count) };
 }
