@@ -15,6 +15,8 @@ import { startRamenHub } from '../peers/ramen-hub.js';
 
 /** How many applications have a higher priority than the others. */
 const URGENT = 10;
+/** Smaller costs per application are the control plane's own. */
+const MIN_DETAIL = 0.05;
 /** The writes that follow the last failover count too. */
 const AFTERMATH_MS = 10_000;
 
@@ -186,7 +188,7 @@ async function measureAll(contest: Contest, source: 'alive' | 'dead', cluster: s
     each('writes each', costs.writes - many.length, 'requests'),
     each("writes each with the agents'", costs.writes + costs.agentWrites - many.length, 'requests'),
     each('CPU each', ownCpuOf(contest, costs), 'CPU s'),
-    ...details.map((one): Figure => ({ ...one, detail: true })),
+    ...details.filter(({ value }) => value >= MIN_DETAIL).map((one): Figure => ({ ...one, detail: true })),
   ].map((one) => ({ ...one, name: `${source}, ${one.name}` }));
 }
 

@@ -122,7 +122,9 @@ export function drpcRefreshTriggers(deps: PlacementControllerDeps): WatchHandler
       (control) => isBusy(control) || !appearsConsistent(caches, control),
     ),
     enqueueOnAvailabilityChange(caches, isBusy),
-    holdRefreshes(viewRefreshTrigger(caches), (key) => mustYieldCleanup(caches, key)),
+    ...[viewRefreshTrigger(caches), lostSourceTrigger(caches)].map((trigger) =>
+      holdRefreshes(trigger, (key) => mustYieldCleanup(caches, key)),
+    ),
     onLiveChange(caches.works, (change) => (isOwnWrite(change) ? [] : drpcOwnerKeys(change.object))),
     onLiveChange(caches.decisions, (change) => {
       const { object, previous = object } = change.kind === 'gone' ? { object: change.object } : change;
@@ -213,6 +215,19 @@ function isExternalRuleChange(change: Change<PlacementRule>): boolean {
       drpcOwnerKeys(rule),
     ]);
   return digestOf(change.object) !== digestOf(change.previous) || isExternalDecisionChange(change);
+}
+
+/** No view changes when a cleanup begins on an unavailable cluster, but the workflow should report what it waits for. */
+function lostSourceTrigger({ controls, managed }: PlacementCaches): WatchHandler {
+  const awaitsLostSource = (control: DRPlacementControl | undefined): boolean =>
+    control !== undefined &&
+    findRamenCondition(control, 'Progressing')?.reason === 'F8' &&
+    !isManagedClusterAvailable(managed.get(undefined, recordedPlanOf(control)?.home ?? ''));
+  return onLiveChange(controls, (change) =>
+    change.kind === 'set' && awaitsLostSource(change.object) && !awaitsLostSource(change.previous)
+      ? [keyOf(change.object)]
+      : [],
+  );
 }
 
 function viewRefreshTrigger({ controls, views }: PlacementCaches): WatchHandler {

@@ -206,7 +206,9 @@ export async function reportAndWait(placement: PlacementContext, waiting: Placem
   await effects.checkpoint(state, false);
   const isPatient =
     waiting.endless === true && placement.request === undefined && state.running?.isBack !== true;
-  await effects.wait(isPatient ? slowPollAfter(age, times) : pollDelayOf(placement, age));
+  // The return of a cluster is signalled, and hundreds of polls a minute would slow the failovers that remain.
+  const patientMs = slowPollAfter(isCrowded(placement.obs) ? Infinity : age, times);
+  await effects.wait(isPatient ? patientMs : pollDelayOf(placement, age));
 }
 
 /** In a crowd, polls would only find the same views again, and the cleanup yields to other failovers (P11.6). */

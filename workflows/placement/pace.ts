@@ -7,6 +7,7 @@ import type { ObserveTask } from './contract/activities.js';
 import { placementTimesFor } from './context.js';
 import type { PlacementContext } from './context-types.js';
 import { stepNameOf } from './moves/plan.js';
+import type { RunningPlan } from './state.js';
 import { isCrowded } from './status/waits.js';
 import { awaitsResync } from './volsync.js';
 
@@ -25,7 +26,7 @@ const AFTER_PLAN_MS = 60_000;
 export function viewPaceFor(
   placement: PlacementContext,
   { read, isAsking }: { read: readonly string[]; isAsking: boolean },
-): Pick<ObserveTask, 'pace' | 'slowed'> {
+): Pick<ObserveTask, 'pace' | 'slowed' | 'slowedOnceReady'> {
   const { running, clusters = [] } = placement.state;
   const now = placement.effects.now();
   const since = running?.since ?? (isAsking ? (placement.request?.since ?? now) : undefined);
@@ -46,6 +47,7 @@ export function viewPaceFor(
   const slowed = clusters.filter((cluster) => !read.includes(cluster));
   return {
     pace,
+    slowedOnceReady: running && isLastWaitForTarget(running) ? running.record.target : undefined,
     ...(slowed.length > 0 && (pace === 'slow' || awaitsUnreachableOldPrimary(placement)) && { slowed }),
   };
 }
@@ -59,6 +61,10 @@ export function slowDownAt(placement: PlacementContext): number | undefined {
       : pace === 'fast' && placement.state.volSync !== undefined;
   return isFast ? watchedUntil(placement) : undefined;
 }
+
+const isLastWaitForTarget = (plan: RunningPlan): boolean =>
+  plan.sequence === 'failover' &&
+  (plan.record.volSync ? ['S1'] : ['F5', 'F6']).includes(stepNameOf(plan) ?? '');
 
 const fastForMs = ({ pollScale }: PlacementTimes): number => Math.max(3_600_000 * pollScale, 30_000);
 

@@ -9,6 +9,7 @@ import type { ManagedClusterView, VolumeReplicationGroup } from '../../../api/pl
 import type { KubeObject } from '../../../kube/object.js';
 import type { ObserveTask } from '../../../workflows/placement/contract/activities.js';
 import { awaitsProtection, type ClusterAnswer } from '../../../workflows/placement/contract/observation.js';
+import { isVrgReady } from '../../../workflows/placement/facts.js';
 import type { DrpcContext } from '../drpc-context.js';
 import { isMissingNamespace } from '../hub-errors.js';
 import type { PlacementHubClient } from '../hub.js';
@@ -67,12 +68,15 @@ async function readView(query: ClusterQuery): Promise<ClusterReading> {
     };
   }
   const found = await hub.view(cluster, scene.names.view);
-  const isFast =
-    pace === 'untilProtected'
-      ? !isCrowded(query) && awaitsProtection(toClusterAnswer(managed, found, reading))
-      : pace === 'fast';
+  const isFast = pace !== 'slow' && isStillAwaited(query, toClusterAnswer(managed, found, reading));
   const current = await reconcileView(hub, buildPacedView(query, isFast, found), found);
   return { answer: toClusterAnswer(managed, current, reading), vrg: vrgInView(current) };
+}
+
+function isStillAwaited(query: ClusterQuery, answer: ClusterAnswer): boolean {
+  const { task, cluster } = query;
+  if (task.pace === 'untilProtected') return !isCrowded(query) && awaitsProtection(answer);
+  return !(task.slowedOnceReady === cluster && isVrgReady(answer) && isCrowded(query));
 }
 
 function renewView(query: ClusterQuery, isFast: boolean): Promise<ManagedClusterView | undefined> {

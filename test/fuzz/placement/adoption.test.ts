@@ -142,6 +142,10 @@ async function withoutPlan({
     Object.assign(cluster, { alive: !unreachable.includes(name), lazy: true });
     if (empty.includes(name)) delete cluster.vrg;
     if (cluster.vrg !== undefined) cluster.vrg.replicationState = roles[name] ?? cluster.vrg.replicationState;
+    if (cluster.vrg !== undefined && roles[name] === 'primary') {
+      cluster.pvc = 'there';
+      cluster.vrg.claims = [...world.store.claims];
+    }
   }
   if (store !== undefined)
     world.store = {

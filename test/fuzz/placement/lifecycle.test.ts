@@ -258,8 +258,12 @@ group('a placement', () => {
     };
     driver.setSpec({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
     await driver.runUntilIdle();
-    expect(effects.filter((one) => one.endsWith('write vrg'))).toEqual(['F5 write vrg', 'F8 write vrg']);
-    expect(effects.filter((one) => one.startsWith('F4'))).toEqual(['F4 write decision']);
+    expect(effects.filter((one) => one.endsWith('write vrg'))).toEqual(['F4 write vrg', 'F8 write vrg']);
+    expect(effects.filter((one) => one.startsWith('F4'))).toEqual([
+      'F4 write decision',
+      'F4 write namespace',
+      'F4 write vrg',
+    ]);
   });
 
   it('relocates without data loss [P7.1] [P10.2]', async () => {

@@ -32,9 +32,19 @@ it('does not drop a plan whose promotion may have happened [P6.2]', async () => 
   expect(driver.events.join()).toContain('DRPCTurned');
 });
 
-it("gives up the target's fast view as soon as the source is demoted in a crowd [P11.6]", async () => {
+it('reports the cleanup with the decision in a crowd, and gives up the fast view of the target [P11.6]', async () => {
   const driver = Object.assign(await PLACEMENT_SCENARIOS.failover.open(), { viewSeconds: 10 });
+  const { beforeEffect } = driver;
+  const effects: string[] = [];
+  driver.beforeEffect = (what) => {
+    beforeEffect(what);
+    if (driver.step() === 'F8') effects.push(what);
+  };
   await driver.until('F8', () => driver.step() === 'F8');
+  expect([effects, driver.lastObserved]).toMatchObject([
+    ['record', 'write vrg', 'wait'],
+    { slowedOnceReady: 'west' },
+  ]);
   await driver.reconcile();
   expect(driver.lastObserved).toMatchObject({ pace: 'fast', slowed: ['west'] });
 });

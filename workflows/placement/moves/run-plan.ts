@@ -32,7 +32,7 @@ import { placementStepOf } from './steps.js';
 import {
   canSkipAskingSource,
   mustAskSource,
-  observesBeforeCleanup,
+  reportsCleanupEarly,
   promotesWithDecision,
 } from './short-path.js';
 import { findUnrestoredClaims, noteProvenRestore } from '../claims.js';
@@ -101,8 +101,10 @@ export async function runPlanSteps(placement: PlacementContext): Promise<void> {
       case 'record':
         if (hasUnevaluatedSpec(placement)) return;
         if (step.record.done !== undefined) return finishPlan(placement, plan, step.annotations);
+        if (reportsCleanupEarly(placement, plan))
+          advanceToStep(placement, plan, atStep(plan, plan.index + 1, effects.now()));
         await recordPlacementAnnotations(placement, step.annotations);
-        state.running = advancePastWrite(plan);
+        if (state.running?.index === plan.index) state.running = advancePastWrite(plan);
         break;
       case 'write': {
         const name = stepNameOf(plan);
@@ -169,12 +171,7 @@ const waitForHub = (
 async function waitForAgents(placement: PlacementContext, plan: RunningPlan): Promise<void> {
   const isAwaited =
     placement.hasWritten === true && plan.part === 'proof' && lastWrittenOf(plan) !== undefined;
-  if (
-    isAwaited &&
-    plan.sequence !== 'deploy' &&
-    !hasUnevaluatedSpec(placement) &&
-    !observesBeforeCleanup(placement, plan)
-  )
+  if (isAwaited && plan.sequence !== 'deploy' && !hasUnevaluatedSpec(placement))
     await placement.effects.wait(pollDelayOf(placement, 0));
 }
 

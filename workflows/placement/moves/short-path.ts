@@ -1,5 +1,4 @@
 /** The round trips that a failover saves on its way to the decision (P6.2). */
-import { outlineOf } from '../../../api/placement/steps.js';
 import type { PlacementContext } from '../context-types.js';
 import { placementTimesFor } from '../context.js';
 import { lastVrgOf, type PlacementObservation } from '../contract/observation.js';
@@ -8,6 +7,7 @@ import { isCrowded, slowPollAfter } from '../status/waits.js';
 import type { RunningPlan } from '../state.js';
 import { currentCheckOf, stepNameOf } from './plan.js';
 import { PROOFS } from './proofs.js';
+import { stepAt } from './steps.js';
 
 /** How old the observation of F1 may be when it stands in for that of F2. */
 const MAX_REUSE_MS = 10_000;
@@ -41,12 +41,9 @@ export function canSkipAskingSource(placement: PlacementContext, plan: RunningPl
 export const promotesWithDecision = (placement: PlacementContext, plan: RunningPlan): boolean =>
   stepNameOf(plan) === 'F4' && !plan.isPromoted && takesShortPath(placement, plan);
 
-/** F8 may wait for long, so it says why and gives up the target's fast view right after its write. */
-export const observesBeforeCleanup = (placement: PlacementContext, plan: RunningPlan): boolean =>
-  outlineOf(stepNameOf(plan)).cleansOldPrimary === 'demote' &&
-  placement.obs !== undefined &&
-  (isCrowded(placement.obs) || isUnavailable(placement.obs, plan.record.home)) &&
-  takesShortPath(placement, plan);
+/** In a crowd, the record that ends F7 also reports F8, which then needs no report until its proof is read. */
+export const reportsCleanupEarly = (placement: PlacementContext, plan: RunningPlan): boolean =>
+  stepAt(plan.record, plan.index + 1) === 'F8' && isCrowded(placement.obs) && takesShortPath(placement, plan);
 
 /** Whether F8 has waited so long for a source that F2 did not ask, that it must ask now. */
 export const mustAskSource = (placement: PlacementContext, plan: RunningPlan): boolean =>
