@@ -9,7 +9,6 @@ import type { ManagedClusterView, VolumeReplicationGroup } from '../../../api/pl
 import type { KubeObject } from '../../../kube/object.js';
 import type { ObserveTask } from '../../../workflows/placement/contract/activities.js';
 import { awaitsProtection, type ClusterAnswer } from '../../../workflows/placement/contract/observation.js';
-import { isVrgReady } from '../../../workflows/placement/facts.js';
 import type { DrpcContext } from '../drpc-context.js';
 import { isMissingNamespace } from '../hub-errors.js';
 import type { PlacementHubClient } from '../hub.js';
@@ -73,10 +72,14 @@ async function readView(query: ClusterQuery): Promise<ClusterReading> {
   return { answer: toClusterAnswer(managed, current, reading), vrg: vrgInView(current) };
 }
 
+/** Only a hint for the pace. The workflow decides whether the restore is proven. */
+const isPromoted = (answer: ClusterAnswer): boolean =>
+  answer.kind === 'Found' && answer.fresh && answer.vrg.state === 'Primary';
+
 function isStillAwaited(query: ClusterQuery, answer: ClusterAnswer): boolean {
   const { task, cluster } = query;
   if (task.pace === 'untilProtected') return !isCrowded(query) && awaitsProtection(answer);
-  return !(task.slowedOnceReady === cluster && isVrgReady(answer) && isCrowded(query));
+  return !(task.slowedOnceReady === cluster && isPromoted(answer) && isCrowded(query));
 }
 
 function renewView(query: ClusterQuery, isFast: boolean): Promise<ManagedClusterView | undefined> {

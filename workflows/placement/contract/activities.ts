@@ -57,7 +57,7 @@ export interface ObserveTask {
   pace: 'fast' | 'slow' | 'untilProtected';
   /** Clusters whose views are set to 30 s, whatever the pace and whether or not they are read. */
   slowed?: string[];
-  /** In a crowd, this cluster's view is set to 30 s as soon as it shows the awaited primary with its data ready. */
+  /** In a crowd, this cluster's view is set to 30 s as soon as it shows the awaited manifest in the state Primary. */
   slowedOnceReady?: string;
   /** Requests validation of the spec (P2). If the application was deployed before, P2.2 and P2.5 are lenient. */
   judge?: { deployed: boolean; home?: string };
