@@ -16,7 +16,7 @@ spec:
     - { zone: zone2, replica: 1 }
     - { zone: zone3, replica: 1 }
   observer:
-    image: oceanbase/oceanbase-cloud-native:4.3.5.0
+    image: oceanbase/oceanbase-cloud-native:4.3.5.3-103000092025080818
     resource: { cpu: 2, memory: 8Gi }
     storage: { dataStorage: { size: 50Gi }, redoLogStorage: { size: 50Gi }, logStorage: { size: 20Gi } }
 ---
@@ -30,6 +30,6 @@ spec:
   topology:
     - { zone: zone1, replica: 1 }
   observer:
-    image: oceanbase/oceanbase-cloud-native:4.3.5.0
+    image: oceanbase/oceanbase-cloud-native:4.3.5.3-103000092025080818
     resource: { cpu: 2, memory: 8Gi }
     storage: { dataStorage: { size: 50Gi }, redoLogStorage: { size: 50Gi }, logStorage: { size: 20Gi } }

@@ -8,6 +8,7 @@ import { createInformer } from '../../kube/informer.js';
 import type { Informer } from '../../kube/informer.js';
 import type { KubeMeta, ObjectKey } from '../../kube/object.js';
 import { fakeNodeName } from '../fake-node/node.js';
+import { matchesSimSelector } from '../label-selector.js';
 import type { World } from './context.js';
 import type { Faults } from './faults.js';
 
@@ -16,6 +17,7 @@ interface Watched {
   spec: {
     nodeName?: string;
     clusterIP?: string;
+    selector?: Record<string, string>;
     containers?: { env?: { name: string; value?: string }[] }[];
     volumes?: { persistentVolumeClaim?: { claimName: string } }[];
   };
@@ -32,6 +34,18 @@ const addressOf = ({ metadata }: Watched): string =>
     .digest()
     .subarray(0, 3)
     .join('.')}`;
+
+/** The address that a Pod requests from Calico or Kube-OVN. */
+function requestedAddressOf({ metadata: { annotations = {} } }: Watched): string | undefined {
+  const [fromCalico] = JSON.parse(annotations['cni.projectcalico.org/ipAddrs'] ?? '[]') as string[];
+  return fromCalico ?? annotations['ovn.kubernetes.io/ip_address'];
+}
+
+/** A Service without a selector has no endpoints. */
+const selects = ({ metadata, spec: { selector } }: Watched, pod: KubeMeta): boolean =>
+  metadata.namespace === pod.namespace &&
+  selector !== undefined &&
+  matchesSimSelector({ matchLabels: selector }, pod.labels);
 
 const keyOf = (kind: string, { metadata: { namespace, name } }: Watched): ObjectKey => ({
   apiVersion: 'v1',
@@ -88,7 +102,10 @@ export async function startPodFaker(kube: KubeClient, faults: Faults): Promise<W
     } else if (isServer && pod.status?.podIP === undefined) {
       await kube.patch(
         keyOf('Pod', pod),
-        { metadata: { uid }, status: { podIP: addressOf(pod), hostIP: '127.0.0.1' } },
+        {
+          metadata: { uid },
+          status: { podIP: requestedAddressOf(pod) ?? addressOf(pod), hostIP: '127.0.0.1' },
+        },
         { kind: 'merge', subresource: 'status' },
       );
     }
@@ -127,8 +144,8 @@ function createPodLookup(
 ): World['findPod'] {
   function liveAddresses({ metadata, status }: Watched): string[] {
     if (metadata.deletionTimestamp !== undefined || status?.podIP === undefined) return [];
-    const serviceIp = services.get(metadata.namespace, metadata.name)?.spec.clusterIP;
-    return serviceIp === undefined ? [status.podIP] : [status.podIP, serviceIp];
+    const selecting = services.list().filter((service) => selects(service, metadata));
+    return [status.podIP, ...selecting.flatMap(({ spec }) => spec.clusterIP ?? [])];
   }
   return (address) => {
     const pod = pods.list().find((candidate) => liveAddresses(candidate).includes(address));

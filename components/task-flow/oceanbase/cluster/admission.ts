@@ -4,6 +4,7 @@ import { getOceanbaseAnnotation } from '../relations.js';
 import type { OBCluster } from '../kinds/cluster.js';
 import { GIB, quantityToNumber } from '../kinds/shared.js';
 import { requireDistinct, violationUnless, requireUnchanged, rejectUnsupported } from '../rules.js';
+import { findUnknownVariables } from '../server/pod-fields.js';
 import { TWO_TO_ONE } from '../tenant/locality.js';
 
 type Spec = SpecOf<typeof OBCluster>;
@@ -117,9 +118,14 @@ export const validateChange = (
   ),
 ];
 
-export const warn = ({ spec }: { spec: Spec }): Violation[] =>
-  violationUnless(
+export const warn = ({ spec }: { spec: Spec }): Violation[] => [
+  ...violationUnless(
     spec.clusterId > 0,
     'spec.clusterId',
     'is 0; OceanBase needs an ID of at least 1, which should differ between a primary and its standby',
-  );
+  ),
+  ...findUnknownVariables(spec.observer, 'spec.observer'),
+  ...spec.topology.flatMap(({ observer }, index) =>
+    findUnknownVariables(observer, `spec.topology[${index}].observer`),
+  ),
+];

@@ -12,7 +12,7 @@ import {
   Secret,
   Service,
 } from 'drover/operator';
-import type { Attempt, Pending } from 'drover/operator';
+import type { Attempt, ObjectOf, Pending } from 'drover/operator';
 import { readPassword } from '../database/login.js';
 import { connectToCluster, isBootstrapped } from '../database/session.js';
 import { ensurePassword, ensureUser } from '../database/users.js';
@@ -34,22 +34,37 @@ const { task, wait } = builders(OBCluster);
 const USERS = ['operator', 'monitor', 'proxyro'] as const;
 const MIN_VERSIONS: Record<string, string> = { standalone: '4.2.0.0', service: '4.2.1.4' };
 
+interface Check {
+  command: string[];
+  /** Mounts a volume like that of the redo log. */
+  mountPath?: string;
+  /** The exit code of an image that does not have the check. */
+  unsupportedCode?: number;
+}
+
+function exitCodeOf(pod: ObjectOf<typeof Pod> | undefined): number | undefined {
+  const { containerStatuses = [] } = (pod?.status ?? {}) as {
+    containerStatuses?: { name: string; state?: { terminated?: { exitCode: number } } }[];
+  };
+  return containerStatuses.find(({ name }) => name === 'check')?.state?.terminated?.exitCode;
+}
+
 /**
  * Runs a command in the cluster's image. The Job's name is derived from the idempotency key, so a repeated attempt
  * finds the same Job and a retry creates a new one.
  */
 async function runCheckJob(
   c: Attempt<typeof OBCluster>,
-  command: string[],
-  mountPath?: string,
+  { command, mountPath, unsupportedCode }: Check,
 ): Promise<Pending | undefined> {
-  const { image, storage } = c.spec.observer;
+  const { image, storage, podFields } = c.spec.observer;
   const name = `${c.name}-check-${createHash('sha256').update(c.key).digest('hex').slice(0, 8)}`;
   const labels = { 'ref-obcluster': c.name };
   const volumeMounts = mountPath === undefined ? [] : [{ name: 'checked', mountPath }];
   const pod = {
     restartPolicy: 'Never',
     serviceAccountName: c.spec.serviceAccount,
+    schedulerName: podFields?.schedulerName,
     // This policy puts the end of the log into the pod's status, so the operator needs no access to logs.
     containers: [
       { name: 'check', image, command, volumeMounts, terminationMessagePolicy: 'FallbackToLogsOnError' },
@@ -69,26 +84,34 @@ async function runCheckJob(
     if (mountPath !== undefined)
       await c.ensure(PersistentVolumeClaim, {
         metadata: { name, labels },
-        spec: claimSpec(storage.redoLogStorage.storageClass, '100Mi'),
+        // A smaller claim may be below the minimum of the storage class.
+        spec: claimSpec(storage.redoLogStorage.storageClass, storage.redoLogStorage.size),
       });
     return pending(`Job ${name} has not finished: ${state}`);
   }
   for (const claim of await c.children(PersistentVolumeClaim))
     await c.remove(PersistentVolumeClaim, refOf(claim));
-  if (end.type === 'Failed') throw failed('CheckFailed', `Job ${name} with image ${image} failed: ${state}`);
+  if (unsupportedCode !== undefined && exitCodeOf(jobPod) === unsupportedCode)
+    c.log.warn(`image ${image} does not support "${command.join(' ')}", so that check is skipped: ${state}`);
+  else if (end.type === 'Failed')
+    throw failed('CheckFailed', `Job ${name} with image ${image} failed: ${state}`);
   return undefined;
 }
 
-export const checkImage = task('check image ready', { deadline: '2h', run: (c) => runCheckJob(c, ['true']) });
+export const checkImage = task('check image ready', {
+  deadline: '2h',
+  run: (c) => runCheckJob(c, { command: ['true'] }),
+});
 
 export const checkEnvironment = task('check environment', {
   deadline: '2h',
   run: (c) =>
-    runCheckJob(
-      c,
-      ['/home/admin/oceanbase/bin/oceanbase-helper', 'env-check', 'storage', '/home/admin/data-log'],
-      '/home/admin/data-log',
-    ),
+    runCheckJob(c, {
+      command: ['/home/admin/oceanbase/bin/oceanbase-helper', 'env-check', 'storage', '/home/admin/data-log'],
+      mountPath: '/home/admin/data-log',
+      // The helper exits with 1 for an unknown command, and with 10 for an unsuitable file system.
+      unsupportedCode: 1,
+    }),
 });
 
 export const checkMode = wait('check cluster mode', {

@@ -62,6 +62,13 @@ export async function listEndpoints(c: ReadContext, cluster: Cluster): Promise<E
     .toSorted((a, b) => Number(b.isMember) - Number(a.isMember));
 }
 
+/**
+ * Root's password is empty until a task sets it. With the empty one first, a change between the two logins is harmless.
+ * No task runs in an archived flow, where that order would cost a failed login on every sweep.
+ */
+const listRootPasswords = ({ status }: Cluster, password: string): string[] =>
+  status?.status === 'Failed' ? [password, ''] : ['', password];
+
 /** The login to the tenant `sys`: root until the cluster has its users, and then `operator`. */
 export async function buildSysLogin(c: ReadContext, cluster: Cluster): Promise<Login> {
   const { name } = cluster.metadata;
@@ -76,8 +83,7 @@ export async function buildSysLogin(c: ReadContext, cluster: Cluster): Promise<L
     cluster: name,
     servers,
     mayBeNew,
-    // Root's password is empty until a task sets it. In this order, a change between the two logins is harmless.
-    credentials: [...(isRoot ? [''] : []), password].map((one) => ({
+    credentials: (isRoot ? listRootPasswords(cluster, password) : [password]).map((one) => ({
       user,
       password: one,
       database: 'oceanbase',

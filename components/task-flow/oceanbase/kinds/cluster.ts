@@ -155,6 +155,7 @@ export const OBServer = defineKind({
     ready: z.boolean().default(false).describe("Whether the server's Pod is ready."),
     podIp: textField('Last known IP address of the Pod.').default(''),
     serviceIp: textField("IP address of the server's Service, if it has one.").optional(),
+    cni: textField('The network plugin. With `calico` or `kube-ovn`, a new Pod can keep the IP.').optional(),
     nodeIp: textField('IP address of the node.').default(''),
     nodeName: textField('Name of the node.').optional(),
     obStatus: textField('Status of the server as reported by the database.').optional(),

@@ -18,6 +18,7 @@ import {
   ownClusterWatch,
 } from '../relations.js';
 import { OBServer } from '../kinds/cluster.js';
+import { detectNetworkPlugin, pinnedAddressOf } from './pinned-address.js';
 import * as t from './tasks.js';
 
 const { flow } = builders(OBServer);
@@ -41,33 +42,36 @@ export const server = defineResource(OBServer, {
   lane: clusterNameOf,
   maxRetry: MAX_RETRY,
   async observe(c) {
-    const { pod, address, serviceIp } = await t.locateServer(c);
+    const { pod, address, service, isDetached } = await t.locateServer(c);
     const afterLoss = t.statusAfterPodLoss(c.object);
     // A lost Pod is handled without querying the database, which may be down because of that loss.
     if (pod === undefined)
       return {
-        facts: { afterLoss, hasPod: false, obStatus: '' },
+        facts: { afterLoss, isAttached: false, obStatus: '' },
         status: { ready: false, podPhase: '', obStatus: '' },
       };
-    const hasJoined = address !== undefined && ['running', 'annotate'].includes(c.status);
+    const hasJoined = !isDetached && address !== undefined && ['running', 'annotate'].includes(c.status);
     const obStatus = hasJoined ? ((await t.findServerRow(c, address))?.status ?? '') : '';
     const { phase = '', podIP = '', hostIP = '' } = pod.status ?? {};
     return {
-      facts: { afterLoss, hasPod: true, obStatus },
+      facts: { afterLoss, isAttached: !isDetached, obStatus },
       status: {
         image: c.spec.observerTemplate.image,
         ready: isPodReady(pod),
         podPhase: phase,
-        podIp: podIP,
+        // A new Pod has neither an IP nor the plugin's annotation at first, and status is the only record of both.
+        podIp: pinnedAddressOf(c.object) ?? podIP,
+        cni: detectNetworkPlugin(pod) ?? c.object.status?.cni,
         nodeIp: hostIP,
         nodeName: pod.spec.nodeName,
-        serviceIp,
+        serviceIp: service?.spec.clusterIP,
         obStatus,
       },
     };
   },
-  select({ facts: { afterLoss, hasPod, obStatus } }) {
-    if (!hasPod) return afterLoss;
+  select({ facts: { afterLoss, isAttached, obStatus } }) {
+    // The recovery deletes only a lost Pod. One that its Service does not select is repaired in place.
+    if (!isAttached) return afterLoss;
     if (obStatus === '') return 'new';
     return obStatus === 'ACTIVE' ? 'running' : pending(`the database reports the server as ${obStatus}`);
   },
@@ -85,7 +89,9 @@ export const server = defineResource(OBServer, {
     }),
     flow('recover observer', {
       on: 'recover observer',
-      plan: async (c) => ({ lost: (await c.children(Pod)).filter(t.isPodLost).map(refOf) }),
+      plan: async (c) => ({
+        lost: (await c.children(Pod)).filter((pod) => t.isPodLost(c.object, pod)).map(refOf),
+      }),
       tasks: [t.deletePod, t.waitPodDeleted, t.createPod, t.waitReady, ...join],
     }),
     flow('delete observer finalizer', {

@@ -5,6 +5,9 @@ import type { OBServer } from '../kinds/cluster.js';
 import { quantityToNumber } from '../kinds/shared.js';
 import { buildMonitorContainers, buildObserverContainer, PORTS } from './containers.js';
 import type { PodSurroundings } from './containers.js';
+import { buildAddressRequest } from './pinned-address.js';
+import { resolvePodFields } from './pod-fields.js';
+import { buildSelectedLabels, buildServerSelector } from './service.js';
 
 type Context = ReadContext<typeof OBServer>;
 
@@ -50,16 +53,12 @@ export function buildServerClaims(c: Context): Manifest<ObjectOf<typeof Persiste
 
 export const buildServerService = (c: Context): Manifest<ObjectOf<typeof Service>> => ({
   metadata: { name: c.name, labels: labelsOf(c) },
-  spec: { selector: { 'ref-observer': c.name }, ports: PORTS, publishNotReadyAddresses: true },
+  spec: { selector: buildServerSelector(c.object), ports: PORTS, publishNotReadyAddresses: true },
 });
 
 export function buildServerPod(c: Context, surroundings: PodSurroundings): Manifest<ObjectOf<typeof Pod>> {
-  const { observerTemplate: template, backupVolume, nodeSelector, affinity, tolerations } = c.spec;
-  const { labels, annotations, hostName, ...podFields } = (template.podFields ?? {}) as Record<
-    string,
-    Record<string, string> | undefined
-  >;
-  const allowed = Object.entries(podFields).filter(([field]) => POD_FIELDS.includes(field));
+  const { backupVolume, nodeSelector, affinity, tolerations } = c.spec;
+  const { labels, annotations, spec } = resolvePodFields(c);
   const observer = {
     ...buildObserverContainer(c, surroundings),
     volumeMounts: [
@@ -73,11 +72,15 @@ export function buildServerPod(c: Context, surroundings: PodSurroundings): Manif
     ],
   };
   return {
-    metadata: { name: c.name, labels: { ...labels, ...labelsOf(c) }, annotations },
+    metadata: {
+      name: c.name,
+      // As in ob-operator, the Pod has the OBServer's labels, which a user's Service or policy may select.
+      labels: { ...labels, ...c.object.metadata.labels, ...labelsOf(c), ...buildSelectedLabels(c.object) },
+      annotations: { ...annotations, ...buildAddressRequest(c.object) },
+    },
     spec: {
       serviceAccountName: c.spec.serviceAccount,
-      ...Object.fromEntries(allowed),
-      hostname: hostName,
+      ...spec,
       nodeSelector,
       affinity,
       tolerations,
@@ -92,16 +95,3 @@ export function buildServerPod(c: Context, surroundings: PodSurroundings): Manif
     },
   };
 }
-
-/** The Pod spec fields that `podFields` may set. */
-const POD_FIELDS = [
-  'schedulerName',
-  'priorityClassName',
-  'runtimeClassName',
-  'preemptionPolicy',
-  'priority',
-  'securityContext',
-  'dnsPolicy',
-  'subdomain',
-  'serviceAccountName',
-];

@@ -10,7 +10,7 @@ import {
   refOf,
   Service,
 } from 'drover/operator';
-import type { ReadContext, ObjectOf, Ref, Resource, ResourceType, Step } from 'drover/operator';
+import type { GoTo, ReadContext, ObjectOf, Ref, ResourceType, Step } from 'drover/operator';
 import { requireCluster } from '../database/login.js';
 import { isBootstrapped, noneBeforeBootstrap } from '../database/session.js';
 import type { ServerRow } from '../database/views/cluster.js';
@@ -24,32 +24,43 @@ import {
 } from '../relations.js';
 import { OBServer } from '../kinds/cluster.js';
 import { buildServerClaims, buildServerPod, buildServerService } from './manifests.js';
+import { hasWrongAddress, pinnedAddressOf } from './pinned-address.js';
+import { attachPodToService, findUnmatchedKeys, usesService } from './service.js';
 
 type Context = ReadContext<typeof OBServer>;
+type Server = ObjectOf<typeof OBServer>;
 const { task, wait } = builders(OBServer);
 
-/** A server behind a Service keeps its address, so a new Pod can replace a lost one. */
-const hasFixedAddress = (server: Resource): boolean =>
-  ['service', 'standalone'].includes(getOceanbaseAnnotation(server, 'mode') ?? '');
+/** How long an old Pod has to release a pinned address, and a new one to get it. */
+const ADDRESS_WAIT_MS = 600_000;
+
 const keepsClaims = (c: Context): boolean =>
   getOceanbaseAnnotation(c.object, 'independent-pvc-lifecycle') === 'true';
 
 /** The status that a server moves to when it loses its Pod (F7.5). */
-export const statusAfterPodLoss = (server: Resource): 'recover observer' | 'observer unrecoverable' =>
-  hasFixedAddress(server) ? 'recover observer' : 'observer unrecoverable';
+export const statusAfterPodLoss = (server: Server): 'recover observer' | 'observer unrecoverable' =>
+  usesService(server) || pinnedAddressOf(server) !== undefined
+    ? 'recover observer'
+    : 'observer unrecoverable';
 
-export const isPodLost = (pod: ObjectOf<typeof Pod>): boolean =>
-  isTerminating(pod) || pod.status?.phase === 'Failed';
+export const isPodLost = (server: Server, pod: ObjectOf<typeof Pod>): boolean =>
+  isTerminating(pod) || pod.status?.phase === 'Failed' || hasWrongAddress(server, pod);
+
+interface ServerLocation {
+  pod?: ObjectOf<typeof Pod>;
+  service?: ObjectOf<typeof Service>;
+  address?: string;
+  /** The Service does not select the Pod, so the address leads nowhere. */
+  isDetached?: boolean;
+}
 
 /** Returns a server's Pod, unless it is lost, and the server's address. */
-export async function locateServer(
-  c: Context,
-): Promise<{ pod?: ObjectOf<typeof Pod>; serviceIp?: string; address?: string }> {
+export async function locateServer(c: Context): Promise<ServerLocation> {
   const pod = await c.get(Pod, c.name);
-  const serviceIp = hasFixedAddress(c.object) ? (await c.get(Service, c.name))?.spec.clusterIP : undefined;
-  return pod === undefined || isPodLost(pod)
-    ? { serviceIp }
-    : { pod, serviceIp, address: serviceIp ?? pod.status?.podIP };
+  const service = usesService(c.object) ? await c.get(Service, c.name) : undefined;
+  if (pod === undefined || isPodLost(c.object, pod)) return { service };
+  const isDetached = findUnmatchedKeys(service, pod.metadata.labels).length > 0;
+  return { pod, service, isDetached, address: service?.spec.clusterIP ?? pod.status?.podIP };
 }
 
 /** Returns the database's row of the server at an address. */
@@ -64,9 +75,29 @@ export async function findServerRow(c: Context, address: string): Promise<Server
 const podLost = (c: Context) =>
   goTo(statusAfterPodLoss(c.object), { reason: 'PodLost', message: `Pod ${c.name} is gone` });
 
+/** Has the zone replace a server that cannot get its pinned address back (F7.21). */
+async function giveUpLostAddress(c: Context): Promise<GoTo<'observer unrecoverable'> | undefined> {
+  const address = pinnedAddressOf(c.object);
+  const pod = address === undefined ? undefined : await c.get(Pod, c.name);
+  if (address === undefined || pod === undefined) return undefined;
+  const { deletionTimestamp, creationTimestamp } = pod.metadata;
+  const waitingSince = deletionTimestamp ?? (pod.status?.podIP === undefined ? creationTimestamp : undefined);
+  const isLost =
+    waitingSince === undefined
+      ? hasWrongAddress(c.object, pod)
+      : Date.now() - Date.parse(waitingSince) > ADDRESS_WAIT_MS;
+  if (!isLost) return undefined;
+  // This throws while the database is down, when no replacement could join and these volumes may hold the last copy.
+  await findServerRow(c, address);
+  return goTo('observer unrecoverable', {
+    reason: 'AddressLost',
+    message: `Pod ${c.name} did not return with the address ${address}, so the server is replaced`,
+  });
+}
+
 export const createService = task('create observer svc', {
   async run(c) {
-    if (hasFixedAddress(c.object)) await c.ensure(Service, buildServerService(c));
+    if (usesService(c.object)) await c.ensure(Service, buildServerService(c));
   },
 });
 
@@ -80,9 +111,9 @@ export const createClaims = task('create observer pvc', {
 export const createPod = task('create observer pod', {
   async run(c) {
     const { spec: cluster } = await requireCluster(c, clusterNameOf(c.object));
-    const { serviceIp } = await locateServer(c);
-    const pod = await c.ensure(Pod, buildServerPod(c, { cluster, serviceIp }));
-    if (!isPodLost(pod)) return;
+    const { service } = await locateServer(c);
+    const pod = await c.ensure(Pod, buildServerPod(c, { cluster, serviceIp: service?.spec.clusterIP }));
+    if (!isPodLost(c.object, pod)) return attachPodToService(c, pod, service);
     await c.remove(Pod, refOf(pod));
     throw failed('PodLost', `Pod ${c.name} has failed`);
   },
@@ -90,6 +121,8 @@ export const createPod = task('create observer pod', {
 
 export const waitReady = wait('wait observer ready', {
   async until(c) {
+    const givenUp = await giveUpLostAddress(c);
+    if (givenUp !== undefined) return givenUp;
     const { pod } = await locateServer(c);
     if (pod === undefined) throw failed('PodLost', `Pod ${c.name} is gone`);
     return (isPodReady(pod) && pod.status?.podIP !== undefined) || pending(`Pod ${c.name} is not ready`);
@@ -109,8 +142,10 @@ export const waitBootstrapped = wait('wait obcluster bootstrapped', {
 
 export const addServer = task('add server', {
   async run(c) {
-    const { address } = await locateServer(c);
-    if (address === undefined) return podLost(c);
+    const { pod, service, address } = await locateServer(c);
+    if (pod === undefined || address === undefined) return podLost(c);
+    // A flow of an earlier release may be waiting here, with a Pod that its Service does not select.
+    await attachPodToService(c, pod, service);
     if ((await findServerRow(c, address)) !== undefined) return undefined;
     // Record the address first: if the Pod disappears, nothing else identifies the server that must be removed from the
     // database.
@@ -121,8 +156,11 @@ export const addServer = task('add server', {
 
 export const waitActive = wait('wait observer active in cluster', {
   async until(c) {
-    const { address } = await locateServer(c);
+    const { address, isDetached } = await locateServer(c);
     if (address === undefined) return podLost(c);
+    // A wait cannot write, so the flow has to start over.
+    if (isDetached)
+      throw failed('PodNotSelected', `Service ${c.name} does not select its Pod; the retry repairs that`);
     const row = await findServerRow(c, address);
     if (row?.status !== 'ACTIVE')
       return pending(`the database reports ${address} as ${row?.status ?? 'unknown'}`);
@@ -137,7 +175,10 @@ export const deletePod = task<{ lost: Ref[] }>('delete pod', {
 });
 
 export const waitPodDeleted = wait('wait for pod deleted', {
-  until: async (c) => !(await c.children(Pod)).some(isTerminating) || pending(`Pod ${c.name} still exists`),
+  until: async (c) =>
+    !(await c.children(Pod)).some(isTerminating) ||
+    (await giveUpLostAddress(c)) ||
+    pending(`Pod ${c.name} still exists`),
 });
 
 /** Returns the database row of the server being deleted. The address of a lost Pod may now belong to another server. */

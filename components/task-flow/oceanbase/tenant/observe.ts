@@ -1,15 +1,11 @@
 import type { ReadContext, ShownOf } from 'drover/operator';
-import { canLogIn } from '../database/users.js';
 import type { PoolRow, TenantRow } from '../database/views/tenant.js';
-import { ignoreFailures } from '../failures.js';
-import { getOceanbaseAnnotation } from '../relations.js';
-import { OBTenant } from '../kinds/tenant.js';
-import { sourceTenantName } from './desired.js';
+import type { OBTenant } from '../kinds/tenant.js';
 import { normalizeLocality, parseLocality } from './locality.js';
 import { describeLag } from './log-source.js';
-import { hasHadRow, lookUpTenant, rejectForeignRow, rootSecretOf } from './lookup.js';
-import type { FoundTenant } from './lookup.js';
+import { hasHadRow, lookUpTenant, rejectForeignRow } from './lookup.js';
 import { listPoolsOf } from './pools.js';
+import { findRootSecret } from './root-secret.js';
 
 type TenantStatus = ShownOf<typeof OBTenant>;
 
@@ -52,7 +48,7 @@ export async function observe(
         charset,
       },
       resourcePool: pools.map((pool) => poolStatus(pool, locality)),
-      credentials: { ...c.spec.credentials, root: await currentRootSecret(c, { object, db, row }) },
+      credentials: { ...c.spec.credentials, root: await findRootSecret(c, { object, db, row }) },
     },
   };
 }
@@ -69,24 +65,4 @@ function poolStatus(
     type: { name: replica?.type ?? '', replica: replica?.count ?? 0, isActive: replica !== undefined },
     unitConfig: { maxCPU: String(size.maxCpu), minCPU: String(size.minCpu), memorySize: String(size.memory) },
   };
-}
-
-/**
- * CHANGE_PASSWORD names its Secret in an annotation, and a user may name one in the spec. Either takes effect once the
- * database accepts its password (F8.8). Passwords are replicated, so the Secret of the source tenant comes next.
- */
-async function currentRootSecret(
-  c: ReadContext<typeof OBTenant>,
-  { db, row }: FoundTenant,
-): Promise<string | undefined> {
-  const current = rootSecretOf(c.object);
-  const named = getOceanbaseAnnotation(c.object, 'root-secret') ?? c.spec.credentials?.root;
-  const source = await c.get(OBTenant, sourceTenantName(c.spec));
-  const candidates = source === undefined ? [named] : [named, rootSecretOf(source)];
-  if (candidates.every((secret) => secret === current)) return current;
-  for (const secret of candidates) {
-    const login = db.as('root', row.name, secret).then(canLogIn);
-    if (await ignoreFailures(['SecretNotFound', 'MissingGrant'], login)) return secret;
-  }
-  return current;
 }
