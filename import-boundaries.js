@@ -133,7 +133,7 @@ export const ALLOWED_IMPORTS = {
 const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|refusal|schema|sha256|text|trace-context|wait)',
   'placement/(awaited-claims|control|names|recorded-plan|requests|situation|steps|token)',
-  'migration/(hub-link|messages|names|schema|signed-token|stages|works-warning)',
+  'migration/(hub-link|messages|names|schema|signed-token|stages|warnings)',
   'plan/(outage|progress|types)',
   'plan/actions/(approval-answers|default-retry|step-input|traits)',
   'plan/drill/placed-inputs',

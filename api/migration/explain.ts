@@ -1,9 +1,10 @@
 /** Troubleshooting advice for each condition reason in M1.4. */
 import { isLegacySendFailure, parseLegacyInterruption } from './legacy.js';
+import { CLUSTER_ANNOTATIONS } from './names.js';
 import { findMigrationCondition } from './run-record.js';
 import type { Migration } from './schema.js';
 import { isMigrationEndPhase, MIGRATION_STAGES } from './stages.js';
-import { WORKS_CONDITION, WORKS_STAY_BEHIND } from './works-warning.js';
+import { CONFIG_DROPPED, LASTING_WARNINGS, SETTINGS_STAY_BEHIND, WORKS_STAY_BEHIND } from './warnings.js';
 
 /** One problem and the next step to take. */
 export interface MigrationExplanation {
@@ -25,6 +26,9 @@ const ADVICE: Record<string, string> = {
   Waiting: 'The stage continues until its deadline. To watch it: drover migration watch NAME',
   [WORKS_STAY_BEHIND]:
     'This applies to each cluster that moves, and the hour starts when it arrives. To list its ManifestWorks, run "kubectl get manifestworks -n CLUSTER" on the source before Cleaning, or "kubectl get appliedmanifestworks" on the cluster.',
+  [SETTINGS_STAY_BEHIND]:
+    'Compare "kubectl get klusterletconfigs -o yaml" on both hubs. A cluster keeps its reference only if the target has a KlusterletConfig of that name before Deploying.',
+  [CONFIG_DROPPED]: `Create the KlusterletConfig on the target, and name it in the annotation ${CLUSTER_ANNOTATIONS.klusterletConfig} of each ManagedCluster that used it. The message counts at most 20 clusters.`,
   Cancelled:
     'The migration was cancelled or deleted. Clusters that reached the target stay there; create a new migration for the others.',
   ResourceInvalid: `${UNCHANGED} Fix the problem described in the message. ${CREATE_NEW}`,
@@ -70,8 +74,8 @@ function findAdvice(
 }
 
 /**
- * Explains each stage condition that is False, Progressing if the migration has not ended, and the ManifestWorks that
- * stay behind unless it ended before any cluster could move.
+ * Explains each stage condition that is False, Progressing if the migration has not ended, and what stays
+ * behind unless it ended before any cluster could move.
  */
 export function explainMigration({ metadata, status }: Migration): MigrationExplanation[] {
   const hasEnded = isMigrationEndPhase(status?.phase);
@@ -79,7 +83,7 @@ export function explainMigration({ metadata, status }: Migration): MigrationExpl
   const types: string[] = [
     ...Object.values(MIGRATION_STAGES).map(({ type }) => type),
     ...(hasEnded ? [] : ['Progressing']),
-    ...(hasEnded && !hasRegistered ? [] : [WORKS_CONDITION]),
+    ...(hasEnded && !hasRegistered ? [] : LASTING_WARNINGS.map(({ type }) => type)),
   ];
   return (status?.conditions ?? [])
     .filter(

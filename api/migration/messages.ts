@@ -53,6 +53,8 @@ export interface StageFindings {
   clusterErrors?: Record<string, string>;
   /** Validating on the source: the clusters that have ManifestWorks of their own. Only Drover's agent checks. */
   clustersWithWorks?: string[];
+  /** Validating on the source: describes each KlusterletConfig that the clusters use. Only Drover's agent checks. */
+  klusterletSettings?: string[];
   failedClusters?: string[];
   /** Set on an interim report that only lists the clusters that did not register. The rollback result follows. */
   failedClustersReported?: boolean;

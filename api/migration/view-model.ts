@@ -12,7 +12,7 @@ import { CLUSTER_OUTCOMES, clusterNamesWhere, formatFirstFive, isMigrationEndPha
 import type { ClusterOutcome, ClusterResults } from './stages.js';
 import { listMigrationSteps, stageOfCondition } from './view-steps.js';
 import { describeOpenRequest, canCancel, listRepairWaits } from './waits.js';
-import { WORKS_CONDITION } from './works-warning.js';
+import { findLastingWarning } from './warnings.js';
 
 export interface MigrationViewOptions {
   /** The data of the migration's result ConfigMap (M1.7). */
@@ -73,10 +73,7 @@ const listMigrationProblems = (migration: Migration): ViewProblem[] =>
         const step = stageOfCondition(condition);
         const { lastUpdateTime, lastTransitionTime } = findMigrationCondition(migration, condition) ?? {};
         const isFailure = step !== undefined && step !== 'Cleaning' && reason !== 'Cancelled';
-        const otherSubject =
-          condition === WORKS_CONDITION
-            ? 'ManifestWorks are not migrated'
-            : 'The migration is not progressing';
+        const otherSubject = findLastingWarning(reason)?.subject ?? 'The migration is not progressing';
         return {
           subject: step === undefined ? otherSubject : `Stage ${step} did not complete`,
           step,

@@ -6,12 +6,13 @@ import {
 } from '../../api/migration/run-record.js';
 import type { MigrationStatus } from '../../api/migration/schema.js';
 import {
+  formatFirstFive,
   isMigrationEndPhase,
   MIGRATION_PHASES,
   MIGRATION_STAGES,
   type MigrationStage,
 } from '../../api/migration/stages.js';
-import { WORKS_CONDITION, WORKS_STAY_BEHIND } from '../../api/migration/works-warning.js';
+import { LASTING_WARNINGS } from '../../api/migration/warnings.js';
 import type { MigrationUpdate, MigrationStageState } from '../../workflows/migration/contract.js';
 import { setCondition, type ConditionUpdate } from '../core/status/conditions.js';
 
@@ -94,20 +95,12 @@ export function mergeMigrationStatus(
   );
   const hasStageEnded = ({ type }: ConditionUpdate): boolean =>
     (findMigrationCondition({ status }, type)?.reason ?? 'Waiting') !== 'Waiting';
-  const works = warnings
-    .filter(({ reason }) => reason === WORKS_STAY_BEHIND)
-    .map(({ reason, message }): ConditionUpdate => ({
-      type: WORKS_CONDITION,
-      status: 'False',
-      reason,
-      message,
-    }));
   const next = {
     ...withMigrationConditions(
       status,
       [
         ...stages.filter((stage) => stage.reason !== 'Waiting' || !hasStageEnded(stage)),
-        ...works,
+        ...buildWarningConditions(warnings),
         ...buildCauseConditions(status, Object.values(update.stages)),
       ],
       now,
@@ -120,6 +113,14 @@ export function mergeMigrationStatus(
     now,
   );
 }
+
+const buildWarningConditions = (warnings: MigrationUpdate['warnings']): ConditionUpdate[] =>
+  LASTING_WARNINGS.flatMap(({ type, reason }): ConditionUpdate[] => {
+    const messages = new Set(warnings.filter((one) => one.reason === reason).map(({ message }) => message));
+    return messages.size === 0
+      ? []
+      : [{ type, status: 'False', reason, message: formatFirstFive([...messages], '; ') }];
+  });
 
 const listStageConditions = (status: Status): ConditionUpdate[] =>
   Object.values(MIGRATION_STAGES).flatMap(({ type }) => findMigrationCondition({ status }, type) ?? []);

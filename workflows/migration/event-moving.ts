@@ -1,6 +1,6 @@
 /** The stages up to Registering, for agents that use CloudEvents. Each returns its failure, if any. */
 import type { MigrationFailure } from '../../api/migration/stages.js';
-import { buildWorksWarnings } from '../../api/migration/works-warning.js';
+import { buildSettingsWarnings, buildWorksWarnings } from '../../api/migration/warnings.js';
 import { MAX_EVENT_ROUNDS } from './contract-events.js';
 import { startStageDeadline } from './deadline.js';
 import {
@@ -45,6 +45,7 @@ export async function validateByEvents(run: CloudEventsRun): Promise<MigrationFa
   );
   if (source.failure !== undefined) return toFailure(source, 'ClusterValidateFailed');
   ledger.warn(buildWorksWarnings(source.report?.clustersWithWorks, input.spec.to));
+  ledger.warn(buildSettingsWarnings(source.report?.klusterletSettings, input.spec.to));
   const clusters = placement === undefined ? listed : (source.report?.managedClusters ?? []);
   const target = await requestFromAgent(run, { role: 'target', stage: 'Validating', clusters }, span);
   ledger.set(clusters, target.failure === undefined ? 'Pending' : 'Untouched');

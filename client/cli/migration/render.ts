@@ -9,7 +9,7 @@ import {
   type ClusterOutcome,
 } from '../../../api/migration/stages.js';
 import { buildMigrationView } from '../../../api/migration/view-model.js';
-import { WORKS_STAY_BEHIND } from '../../../api/migration/works-warning.js';
+import { findLastingWarning } from '../../../api/migration/warnings.js';
 import type { Field } from '../core/render/fields.js';
 import { renderTextTable } from '../core/render/table.js';
 
@@ -37,7 +37,7 @@ export function summarizeMigrationStages(
         message,
       })),
     ...problems
-      .filter(({ step, reason }) => step === undefined && reason !== WORKS_STAY_BEHIND)
+      .filter(({ step, reason }) => step === undefined && findLastingWarning(reason) === undefined)
       .map(({ reason = '', message }) => ({ stage: 'Held', state: reason, message })),
   ];
 }

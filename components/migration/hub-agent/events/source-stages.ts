@@ -39,7 +39,7 @@ export const SOURCE_STAGES: Record<
   (job: OrderContext, clusters: string[]) => Promise<StageFindings>
 > = {
   async Validating(job, listed) {
-    const { clusters, claims, objections, clustersWithWorks } = await checkSourceHub(
+    const { clusters, claims, objections, clustersWithWorks, klusterletSettings } = await checkSourceHub(
       job,
       specFromOrder(job, listed),
     );
@@ -56,6 +56,7 @@ export const SOURCE_STAGES: Record<
     return {
       managedClusters: clusters,
       clustersWithWorks,
+      klusterletSettings,
       ...findingsFromObjections([...claimed, ...objections]),
     };
   },

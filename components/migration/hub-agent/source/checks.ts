@@ -22,6 +22,11 @@ import {
   type HubStepContext,
 } from '../hub.js';
 import { MAX_MOVED_BYTES, toPortableObjects, movedObjectsSize } from '../moved-objects.js';
+import {
+  describeKlusterletSettings,
+  listKlusterletConfigUses,
+  type KlusterletConfigUse,
+} from './klusterlet-settings.js';
 
 export interface SourceValidation {
   clusters: string[];
@@ -30,6 +35,8 @@ export interface SourceValidation {
   objections: ValidationObjection[];
   /** The clusters that have ManifestWorks that the target does not recreate. */
   clustersWithWorks: string[];
+  /** Describes each KlusterletConfig that the clusters use. */
+  klusterletSettings: string[];
 }
 
 /**
@@ -51,8 +58,14 @@ export async function checkSourceHub(
 ): Promise<SourceValidation> {
   const selected = await resolveSelectedClusters(context, spec);
   if (!Array.isArray(selected))
-    return { clusters: [], claims: {}, objections: [selected], clustersWithWorks: [] };
-  const findings: SourceValidation = {
+    return {
+      clusters: [],
+      claims: {},
+      objections: [selected],
+      clustersWithWorks: [],
+      klusterletSettings: [],
+    };
+  const findings: Omit<SourceValidation, 'klusterletSettings'> = {
     clusters: selected,
     claims: {},
     objections: [],
@@ -64,6 +77,7 @@ export async function checkSourceHub(
       message: `${context.name} does not have the KlusterletConfig CRD; a source hub requires the multicluster engine`,
     });
   const provisioned = await findProvisionedNamespaces(context);
+  const configUses: KlusterletConfigUse[] = [];
   await forEachClusterInParallel(context, selected, async (name) => {
     const cluster = await readManagedCluster(context, name);
     if (cluster === undefined)
@@ -72,6 +86,7 @@ export async function checkSourceHub(
         cluster: name,
         message: `${context.name} has no such ManagedCluster`,
       });
+    configUses.push(...listKlusterletConfigUses(cluster));
     const holder = ownerMigrationUid(cluster);
     if (holder !== undefined && holder !== context.run.uid) findings.claims[name] = holder;
     const works: string[] = [];
@@ -92,7 +107,7 @@ export async function checkSourceHub(
     if (message !== undefined)
       findings.objections.push({ reason: 'ClusterValidateFailed', cluster: name, message });
   });
-  return findings;
+  return { ...findings, klusterletSettings: await describeKlusterletSettings(context, configUses) };
 }
 
 /** Returns the reason why the ManagedCluster itself cannot be migrated, if any. */

@@ -9,6 +9,7 @@ import {
 import { CLUSTER_ANNOTATIONS } from '../../../../api/migration/names.js';
 import { MigrationRejectedError } from '../../../../api/migration/signed-token.js';
 import { isAlreadyExists } from '../../../../kube/error.js';
+import { CONFIG_DROPPED } from '../../../../api/migration/warnings.js';
 import type { MigrationWarning } from '../../../../workflows/migration/contract.js';
 import type { WaitReason } from '../each-cluster.js';
 import { hasKlusterletArrived, isAutoImportDisabled, checkClusterSecured } from '../evidence.js';
@@ -109,7 +110,7 @@ async function dropUnknownKlusterletConfig(
   if (!name || (await ifInstalled(context.kube.get({ ...HUB_KINDS.klusterletConfig, name }))) !== undefined)
     return cluster;
   warn({
-    reason: 'KlusterletConfigDropped',
+    reason: CONFIG_DROPPED,
     message: `${context.name} has no KlusterletConfig ${name}, so cluster ${cluster.metadata.name} is migrated without it`,
   });
   return withHubAnnotations(cluster, { [klusterletConfig]: undefined });
