@@ -8,7 +8,6 @@ import { createInformer } from '../../kube/informer.js';
 import type { Informer } from '../../kube/informer.js';
 import type { KubeMeta, ObjectKey } from '../../kube/object.js';
 import { fakeNodeName } from '../fake-node/node.js';
-import { matchesSimSelector } from '../label-selector.js';
 import type { World } from './context.js';
 import type { Faults } from './faults.js';
 
@@ -45,7 +44,7 @@ function requestedAddressOf({ metadata: { annotations = {} } }: Watched): string
 const selects = ({ metadata, spec: { selector } }: Watched, pod: KubeMeta): boolean =>
   metadata.namespace === pod.namespace &&
   selector !== undefined &&
-  matchesSimSelector({ matchLabels: selector }, pod.labels);
+  Object.entries(selector).every(([key, value]) => pod.labels?.[key] === value);
 
 const keyOf = (kind: string, { metadata: { namespace, name } }: Watched): ObjectKey => ({
   apiVersion: 'v1',

@@ -1511,6 +1511,9 @@ spec:
                 serviceIp:
                   description: IP address of the server's Service, if it has one.
                   type: string
+                cni:
+                  description: The network plugin. With `calico` or `kube-ovn`, a new Pod can keep the IP.
+                  type: string
                 nodeIp:
                   description: IP address of the node.
                   default: ""
