@@ -16,6 +16,7 @@ interface Watched {
   spec: {
     nodeName?: string;
     clusterIP?: string;
+    selector?: Record<string, string>;
     containers?: { env?: { name: string; value?: string }[] }[];
     volumes?: { persistentVolumeClaim?: { claimName: string } }[];
   };
@@ -32,6 +33,18 @@ const addressOf = ({ metadata }: Watched): string =>
     .digest()
     .subarray(0, 3)
     .join('.')}`;
+
+/** The address that a Pod requests from Calico or Kube-OVN. */
+function requestedAddressOf({ metadata: { annotations = {} } }: Watched): string | undefined {
+  const [fromCalico] = JSON.parse(annotations['cni.projectcalico.org/ipAddrs'] ?? '[]') as string[];
+  return fromCalico ?? annotations['ovn.kubernetes.io/ip_address'];
+}
+
+/** A Service without a selector has no endpoints. */
+const selects = ({ metadata, spec: { selector } }: Watched, pod: KubeMeta): boolean =>
+  metadata.namespace === pod.namespace &&
+  selector !== undefined &&
+  Object.entries(selector).every(([key, value]) => pod.labels?.[key] === value);
 
 const keyOf = (kind: string, { metadata: { namespace, name } }: Watched): ObjectKey => ({
   apiVersion: 'v1',
@@ -88,7 +101,10 @@ export async function startPodFaker(kube: KubeClient, faults: Faults): Promise<W
     } else if (isServer && pod.status?.podIP === undefined) {
       await kube.patch(
         keyOf('Pod', pod),
-        { metadata: { uid }, status: { podIP: addressOf(pod), hostIP: '127.0.0.1' } },
+        {
+          metadata: { uid },
+          status: { podIP: requestedAddressOf(pod) ?? addressOf(pod), hostIP: '127.0.0.1' },
+        },
         { kind: 'merge', subresource: 'status' },
       );
     }
@@ -127,8 +143,8 @@ function createPodLookup(
 ): World['findPod'] {
   function liveAddresses({ metadata, status }: Watched): string[] {
     if (metadata.deletionTimestamp !== undefined || status?.podIP === undefined) return [];
-    const serviceIp = services.get(metadata.namespace, metadata.name)?.spec.clusterIP;
-    return serviceIp === undefined ? [status.podIP] : [status.podIP, serviceIp];
+    const selecting = services.list().filter((service) => selects(service, metadata));
+    return [status.podIP, ...selecting.flatMap(({ spec }) => spec.clusterIP ?? [])];
   }
   return (address) => {
     const pod = pods.list().find((candidate) => liveAddresses(candidate).includes(address));
