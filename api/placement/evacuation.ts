@@ -1,5 +1,5 @@
 /** Which applications leave a cluster, and how far they are (P28). Pure. */
-import { findRamenCondition, primaryClusterOf } from './control.js';
+import { findRamenCondition, isDrpcIdle, primaryClusterOf } from './control.js';
 import { describeMove, moveOf, moveStateOf, type MoveWaitCondition, type PlacementMove } from './move.js';
 import { priorityOf } from './priority.js';
 import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
@@ -94,7 +94,19 @@ export const awaitsCluster = (control: DRPlacementControl, cluster: string): boo
       ) && primaryClusterOf(control) !== cluster
     : recordedPlanOf(control)?.clusters.includes(cluster) === true;
 
-export const EVACUATION_STAGES = ['queued', 'restoring', 'available', 'stuck'] as const;
+const EVACUATION_STAGES = ['queued', 'restoring', 'available', 'stuck'] as const;
+
+export type EvacuationStage = (typeof EVACUATION_STAGES)[number];
+export type EvacuationTotals = Record<EvacuationStage, number>;
+
+export function countEvacuationStages(all: readonly { stage: EvacuationStage }[]): EvacuationTotals {
+  const totals = { queued: 0, restoring: 0, available: 0, stuck: 0 };
+  for (const { stage } of all) totals[stage] += 1;
+  return totals;
+}
+
+export const formatEvacuationTotals = (totals: EvacuationTotals): string =>
+  EVACUATION_STAGES.map((stage) => `${totals[stage]} ${stage}`).join(', ');
 
 export type EvacuationProgress =
   | { stage: 'queued' | 'restoring' | 'available' }
@@ -116,4 +128,12 @@ export function evacuationProgressOf(
   return state.isStuck || readPlacementWaits(control).length > 0
     ? { stage: 'stuck', message: state.message }
     : { stage: 'restoring' };
+}
+
+/** The progress of a cleanup or a deletion after `abandon` (P28.4). A deleted object is undefined. */
+export function cleanupProgressOf(control: DRPlacementControl | undefined): EvacuationProgress {
+  if (control === undefined || (control.metadata.deletionTimestamp === undefined && isDrpcIdle(control)))
+    return { stage: 'available' };
+  const [wait] = readPlacementWaits(control);
+  return wait === undefined ? { stage: 'restoring' } : { stage: 'stuck', message: wait.message };
 }

@@ -45,11 +45,16 @@ export async function loadDrpc(context: CommandContext, text: string): Promise<L
 export const formatDrpcPhase = ({ status }: DRPlacementControl): string =>
   oneLine([...new Set([status?.phase ?? 'New', status?.progression])].filter(Boolean).join(', '));
 
+export const buildHubFact = ({ context, kube }: ClusterConnection): readonly [string, string] => [
+  'hub',
+  `${context} (${kube.server})`,
+];
+
 /** The lines that every confirmation prompt starts with. */
 export function drpcConfirmationFacts({ hub, key, control }: LoadedDrpc): (readonly [string, string])[] {
   const progressing = oneLine(findRamenCondition(control, 'Progressing')?.message ?? '');
   return [
-    ['hub', `${hub.context} (${hub.kube.server})`],
+    buildHubFact(hub),
     [
       'application',
       `${key.namespace}/${key.name} on ${oneLine(primaryClusterOf(control) ?? 'no cluster')}: ${formatDrpcPhase(control)}`,

@@ -1,6 +1,5 @@
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { findRamenCondition, primaryClusterOf, vrgNamespaceOf } from '../../../../api/placement/control.js';
-import { isManagedClusterAvailable } from '../../../../api/placement/managed-objects.js';
 import {
   requestsMove,
   lastMoveOf,
@@ -10,9 +9,8 @@ import {
   type PlacementMove,
   type MoveWaitCondition,
 } from '../../../../api/placement/move.js';
-import { OCM_APIS } from '../../../../api/placement/names.js';
 import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
-import type { DRPlacementControl, ManagedCluster } from '../../../../api/placement/types.js';
+import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import { CliError } from '../../core/cli-error.js';
 import { confirmAction, type ConfirmationPrompt } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
@@ -20,11 +18,15 @@ import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 import { drpcConfirmationFacts, loadDrpc, type LoadedDrpc } from '../control.js';
+import { readAvailability } from './evacuation/selection.js';
 import { watchLoadedDrpc } from './watch.js';
 import { buildChangeCause } from '../../core/change-cause.js';
 
 /** The hub notices that a cluster is down only after five missed heartbeats. */
-const AVAILABLE = 'available, according to its last heartbeats';
+function describeAvailability(isAvailable: boolean | undefined): string {
+  if (isAvailable === undefined) return 'cannot be read';
+  return isAvailable ? 'available, according to its last heartbeats' : 'unavailable';
+}
 
 /** The commands that change the spec. */
 export type MoveVerb = 'failover' | 'relocate' | 'test' | 'promote' | 'revert-test';
@@ -140,14 +142,8 @@ async function buildIntent(
   const { control, hub, key } = loaded;
   const home = primaryClusterOf(control) ?? '';
   const clusters = recordedPlanOf(control)?.clusters ?? [cluster];
-  // A user who can move an application may not have permission to read ManagedClusters.
-  const readAvailability = (name: string): Promise<string> =>
-    hub.kube.get<ManagedCluster>({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }).then(
-      (found) => (isManagedClusterAvailable(found) ? AVAILABLE : 'unavailable'),
-      () => 'cannot be read',
-    );
   const availability = new Map(
-    await Promise.all(clusters.map(async (name) => [name, await readAvailability(name)] as const)),
+    await Promise.all(clusters.map(async (name) => [name, await readAvailability(hub, name)] as const)),
   );
   const needed = verb === 'failover' || verb === 'promote' ? [cluster] : clusters;
   const synced = control.status?.lastGroupSyncTime;
@@ -157,13 +153,13 @@ async function buildIntent(
     question: QUESTIONS[verb](key.name, cluster),
     facts: [
       ...drpcConfirmationFacts(loaded),
-      ...availability,
+      ...clusters.map((name) => [name, describeAvailability(availability.get(name))] as const),
       ['last sync', synced === undefined ? 'unknown' : `${synced} (${age(synced, context.now())} ago)`],
       ['protected claims', describeProtectedClaims(control)],
       ['data loss', describeDataLoss(verb, control, cluster)],
     ],
     warnings: [
-      ...(isLeaving && availability.get(home) === AVAILABLE
+      ...(isLeaving && availability.get(home) === true
         ? [`the hub still considers ${home} available; if it is healthy, a relocate would lose no data`]
         : []),
       ...(protectedClaimsOf(control)?.length === 0 && (isLeaving || (verb === 'relocate' && cluster !== home))
@@ -175,7 +171,7 @@ async function buildIntent(
         ? [`unless both clusters share storage, the copy on ${cluster} may be stale or incomplete`]
         : []),
       ...needed
-        .filter((name) => availability.get(name) === 'unavailable')
+        .filter((name) => availability.get(name) === false)
         .map((name) => `the move will wait until ${name} is available`),
       ...(peer?.status === 'False' && control.spec.dryRun !== true
         ? [`the peer is not ready, so the move may have to wait: ${oneLine(peer.message ?? '')}`]

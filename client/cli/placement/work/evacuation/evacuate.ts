@@ -1,8 +1,14 @@
 /** `drover placement failover --from` and `relocate --from` (P28). */
 import { countOf } from '../../../../../api/core/text.js';
-import { planEvacuation, type EvacuationEntry } from '../../../../../api/placement/evacuation.js';
+import {
+  evacuationProgressOf,
+  formatEvacuationTotals,
+  planEvacuation,
+  type EvacuationEntry,
+} from '../../../../../api/placement/evacuation.js';
 import { describeBadPriority, priorityOf } from '../../../../../api/placement/priority.js';
 import { recordedPlanOf, type PlacementAction } from '../../../../../api/placement/recorded-plan.js';
+import { placementNameOf } from '../../../../../api/placement/selection.js';
 import { confirmAction, type ConfirmationPrompt } from '../../../core/confirm.js';
 import type { CommandContext } from '../../../core/context.js';
 import { EXIT } from '../../../core/exit-codes.js';
@@ -10,9 +16,10 @@ import { renderTextTable } from '../../../core/render/table.js';
 import { oneLine } from '../../../core/render/text.js';
 import { age } from '../../../core/render/time.js';
 import type { SelectionOptions } from '../../commands/shared.js';
+import { buildHubFact } from '../../control.js';
 import { LOSS_WARNING, requestMove, type PlacementMoveOptions } from '../move.js';
-import { nameOf, selectPlacements, sendToEach, type PlacementSelection } from './selection.js';
-import { watchEvacuation } from './watch.js';
+import { selectPlacements, sendToEach, type PlacementSelection } from './selection.js';
+import { watchEvacuation, type WatchedPlacement } from './watch.js';
 
 type EvacuateOptions = PlacementMoveOptions & SelectionOptions & { action: PlacementAction };
 
@@ -29,14 +36,22 @@ export async function evacuateCluster(context: CommandContext, options: Evacuate
   const moves = entries.filter((entry) => entry.kind === 'move');
   if (moves.some(({ isRequested }) => acceptLoss || !isRequested))
     await confirmAction(terminal, buildPrompt(selection, moves, options), options.yes === true);
-  const sent = await sendToEach(context, { hub: selection.hub, items: moves }, async (loaded, { move }) => ({
-    move,
-    control: await requestMove(loaded, move, options),
-  }));
-  const code =
-    sent.length === 0 ? EXIT.ok : await watchEvacuation(context, selection, { moves: sent, until });
-  const started = new Set(sent.map(({ control }) => nameOf(control)));
-  const left = entries.map(({ control }) => nameOf(control)).filter((name) => !started.has(name));
+  const sent = await sendToEach(
+    context,
+    { hub: selection.hub, items: moves },
+    async (loaded, { move }): Promise<WatchedPlacement> => ({
+      control: await requestMove(loaded, move, options),
+      evaluate: (current) =>
+        current ? evacuationProgressOf(current, move, until) : { stage: 'stuck', message: 'it was deleted' },
+    }),
+  );
+  const code = await watchEvacuation(context, selection, {
+    placements: sent,
+    formatTotals: formatEvacuationTotals,
+    hint: 'the moves continue; repeat this command to watch them',
+  });
+  const started = new Set(sent.map(({ control }) => placementNameOf(control)));
+  const left = entries.map(({ control }) => placementNameOf(control)).filter((name) => !started.has(name));
   if (left.length === 0) return code;
   terminal.out(`${terminal.outStyle.sign('Failed')} left out, for the reasons above: ${left.join(', ')}`);
   return code === EXIT.ok ? EXIT.runFailed : code;
@@ -56,7 +71,7 @@ const renderEntries = (entries: readonly EvacuationEntry[], now: number): string
           ? `left out: ${entry.message}`
           : `to ${entry.move.cluster}${entry.isRequested ? ', already requested' : ''}`;
       return [
-        nameOf(control),
+        placementNameOf(control),
         String(priorityOf(control)),
         synced ? `${age(synced, now)} ago` : 'unknown',
         move,
@@ -73,7 +88,7 @@ function buildPrompt(
   const isFailover = action === 'Failover';
   const warnings = moves.flatMap(({ control }) => {
     const problem = describeBadPriority(control);
-    return problem === undefined ? [] : oneLine(`${nameOf(control)}: ${problem}`);
+    return problem === undefined ? [] : oneLine(`${placementNameOf(control)}: ${problem}`);
   });
   if (isFailover && available.includes(from))
     warnings.push(
@@ -83,7 +98,7 @@ function buildPrompt(
   return {
     question: isFailover ? `Fail ${count} over from ${from}?` : `Stop and move ${count} from ${from}?`,
     facts: [
-      ['hub', `${hub.context} (${hub.kube.server})`],
+      buildHubFact(hub),
       ['moves', `${count} ${scope}`],
       [
         'data loss',

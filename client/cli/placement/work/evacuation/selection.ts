@@ -1,12 +1,19 @@
 /** Finds the applications that `--from`, `-A` and `-l` select, and sends a request to each (P28.1). */
 import type { Command } from 'commander';
 import { errorMessage } from '../../../../../api/core/errors.js';
-import { primaryClusterOf } from '../../../../../api/placement/control.js';
 import { isManagedClusterAvailable } from '../../../../../api/placement/managed-objects.js';
-import { DRPC, OCM_APIS } from '../../../../../api/placement/names.js';
-import { recordedPlanOf } from '../../../../../api/placement/recorded-plan.js';
+import { DRPC } from '../../../../../api/placement/names.js';
+import {
+  describePlacementScope,
+  explainEmptySelection,
+  listPlacementClusters,
+  managedClusterKey,
+  MAX_CONCURRENT_REQUESTS,
+  placementNameOf,
+} from '../../../../../api/placement/selection.js';
 import type { DRPlacementControl, ManagedCluster } from '../../../../../api/placement/types.js';
 import { isKindNotFound, KubeError } from '../../../../../kube/error.js';
+import { forEachWithLimit } from '../../../../../runtime/concurrency.js';
 import { CliError, usageError } from '../../../core/cli-error.js';
 import type { ClusterConnection } from '../../../core/cluster.js';
 import type { CommandContext } from '../../../core/context.js';
@@ -27,10 +34,7 @@ export interface PlacementSelection {
   unavailable: string[];
 }
 
-const CONCURRENT_REQUESTS = 4;
 const REPORT_EVERY_MS = 2000;
-
-export const nameOf = ({ metadata }: DRPlacementControl): string => `${metadata.namespace}/${metadata.name}`;
 
 /**
  * Returns undefined if the command names one application.
@@ -63,37 +67,32 @@ export async function selectPlacements(
 ): Promise<PlacementSelection> {
   const hub = await context.openCluster();
   const namespace = allNamespaces === true ? undefined : hub.namespace;
-  const scope = `in ${namespace === undefined ? 'any namespace' : `namespace ${namespace}`}${selector ? ` with labels ${selector}` : ''}`;
+  const scope = { namespace, labelSelector: selector };
   const controls = await collectListPages<DRPlacementControl, DRPlacementControl>(hub.kube, DRPC, {
-    namespace,
-    labelSelector: selector,
+    ...scope,
     keep: (page) => page,
   }).catch((error: unknown) => {
     throw isKindNotFound(error) ? buildMissingCrdError(DRPC.kind) : error;
   });
   const hints = namespace === undefined ? [] : ['add -A to select from all namespaces'];
-  if (controls.length === 0) throw new CliError(`there is no placement ${scope}`, { hints });
-  const clusters = [
-    ...new Set(
-      controls.flatMap(
-        (one) => recordedPlanOf(one)?.clusters ?? primaryClusterOf(one) ?? one.spec.preferredCluster ?? [],
-      ),
-    ),
-  ].sort();
-  if (!clusters.includes(from))
-    throw new CliError(
-      `no placement ${scope} uses the cluster "${from}"; their clusters are ${oneLine(clusters.join(', '))}`,
-      { hints },
-    );
+  const problem = explainEmptySelection(controls, scope, from);
+  if (problem !== undefined) throw new CliError(oneLine(problem), { hints });
+  const clusters = listPlacementClusters(controls);
   const states = await Promise.all(clusters.map((name) => readAvailability(hub, name)));
   const having = (state: boolean): string[] => clusters.filter((_, index) => states[index] === state);
-  return { hub, namespace, scope, controls, available: having(true), unavailable: having(false) };
+  return {
+    hub,
+    namespace,
+    scope: describePlacementScope(scope),
+    controls,
+    available: having(true),
+    unavailable: having(false),
+  };
 }
 
-const readAvailability = ({ kube }: ClusterConnection, name: string): Promise<boolean | undefined> =>
-  kube
-    .get<ManagedCluster>({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name })
-    .then(isManagedClusterAvailable, () => undefined);
+/** Undefined if unknown: a user who can move an application may not have permission to read ManagedClusters. */
+export const readAvailability = ({ kube }: ClusterConnection, name: string): Promise<boolean | undefined> =>
+  kube.get<ManagedCluster>(managedClusterKey(name)).then(isManagedClusterAvailable, () => undefined);
 
 /** Starts the requests in order, names each that fails, and returns the results of the others. */
 export async function sendToEach<T extends { control: DRPlacementControl }, R>(
@@ -102,25 +101,22 @@ export async function sendToEach<T extends { control: DRPlacementControl }, R>(
   send: (loaded: LoadedDrpc, item: T) => Promise<R>,
 ): Promise<R[]> {
   const results: R[] = [];
-  const pending = items.values();
-  const work = async (): Promise<void> => {
-    for (const item of pending) {
-      const { control } = item;
-      const { namespace = '', name } = control.metadata;
-      try {
-        results.push(await send({ hub, control, key: { ...DRPC, namespace, name } }, item));
-      } catch (error) {
-        if (!(error instanceof KubeError || error instanceof CliError)) throw error;
-        terminal.out(
-          `${terminal.outStyle.sign('Failed')} ${nameOf(control)}: ${oneLine(errorMessage(error))}`,
-        );
-      }
+  const sendOne = async (item: T): Promise<void> => {
+    const { control } = item;
+    const { namespace = '', name } = control.metadata;
+    try {
+      results.push(await send({ hub, control, key: { ...DRPC, namespace, name } }, item));
+    } catch (error) {
+      if (!(error instanceof KubeError || error instanceof CliError)) throw error;
+      terminal.out(
+        `${terminal.outStyle.sign('Failed')} ${placementNameOf(control)}: ${oneLine(errorMessage(error))}`,
+      );
     }
   };
   const timer = setInterval(
     () => terminal.note(`sent ${results.length} of ${items.length} requests`),
     REPORT_EVERY_MS,
   );
-  await Promise.all(Array.from({ length: CONCURRENT_REQUESTS }, work)).finally(() => clearInterval(timer));
+  await forEachWithLimit(items, MAX_CONCURRENT_REQUESTS, sendOne).finally(() => clearInterval(timer));
   return results;
 }

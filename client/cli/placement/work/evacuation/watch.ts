@@ -1,12 +1,12 @@
 /** Shows the totals of an evacuation until every application is available or stuck (P28.3). */
 import { errorMessage } from '../../../../../api/core/errors.js';
 import {
-  EVACUATION_STAGES,
-  evacuationProgressOf,
+  countEvacuationStages,
   type EvacuationProgress,
+  type EvacuationTotals,
 } from '../../../../../api/placement/evacuation.js';
-import type { MoveWaitCondition, PlacementMove } from '../../../../../api/placement/move.js';
 import { DRPC } from '../../../../../api/placement/names.js';
+import { placementNameOf } from '../../../../../api/placement/selection.js';
 import type { DRPlacementControl } from '../../../../../api/placement/types.js';
 import { listAndWatch } from '../../../../../kube/list-and-watch.js';
 import { sleepUnlessAborted } from '../../../../../runtime/poll.js';
@@ -17,7 +17,7 @@ import { createLiveScreen } from '../../../core/live-screen.js';
 import type { Style } from '../../../core/render/style.js';
 import { clipLine, oneLine } from '../../../core/render/text.js';
 import { limitWatch } from '../../../core/watch-limit.js';
-import { nameOf, type PlacementSelection } from './selection.js';
+import type { PlacementSelection } from './selection.js';
 
 const DRAW_EVERY_MS = 500;
 /** A request that ends a wait, such as an accepted loss, takes a moment to reach status. */
@@ -38,18 +38,27 @@ interface Frame {
   isMoving: boolean;
 }
 
-interface WatchedMoves {
-  moves: readonly { control: DRPlacementControl; move: PlacementMove }[];
-  until: MoveWaitCondition;
+export interface WatchedPlacement {
+  control: DRPlacementControl;
+  /** @param current undefined once the object is deleted */
+  evaluate: (current: DRPlacementControl | undefined) => EvacuationProgress;
+}
+
+interface Watched {
+  placements: readonly WatchedPlacement[];
+  formatTotals: (totals: EvacuationTotals) => string;
+  /** Shown if the watch ends before the work does. */
+  hint: string;
 }
 
 export async function watchEvacuation(
   context: CommandContext,
   selection: PlacementSelection,
-  watched: WatchedMoves,
+  watched: Watched,
 ): Promise<number> {
+  if (watched.placements.length === 0) return EXIT.ok;
   const { out, note, outStyle } = context.terminal;
-  const snapshot: Snapshot = { controls: byUid(watched.moves.map(({ control }) => control)) };
+  const snapshot: Snapshot = { controls: byUid(watched.placements.map(({ control }) => control)) };
   const render = (): Frame => renderFrame(snapshot, watched, outStyle);
   const limit = limitWatch(context);
   const ended = new AbortController();
@@ -61,7 +70,7 @@ export async function watchEvacuation(
   for (const line of [...problems, totals]) out(line);
   if (!isMoving && problems.length === 0) return EXIT.ok;
   const code = limit.wasReached() ? limit.reportStop() : EXIT.waits;
-  note('the moves continue; repeat this command to watch them');
+  note(watched.hint);
   return code;
 }
 
@@ -114,21 +123,26 @@ async function showFrames(
   live?.close();
 }
 
-function renderFrame({ controls, outage }: Snapshot, { moves, until }: WatchedMoves, style: Style): Frame {
-  const counts = { queued: 0, restoring: 0, available: 0, stuck: 0 };
+function renderFrame(
+  { controls, outage }: Snapshot,
+  { placements, formatTotals }: Watched,
+  style: Style,
+): Frame {
+  const all = placements.map(({ control, evaluate }) => ({
+    control,
+    ...evaluate(controls.get(control.metadata.uid)),
+  }));
+  const counts = countEvacuationStages(all);
   const problems = outage === undefined ? [] : [style.warn(`the hub is unreachable: ${oneLine(outage)}`)];
-  for (const { control, move } of moves) {
-    const current = controls.get(control.metadata.uid);
-    const progress: EvacuationProgress = current
-      ? evacuationProgressOf(current, move, until)
-      : { stage: 'stuck', message: 'it was deleted' };
-    counts[progress.stage] += 1;
-    if (progress.stage === 'stuck')
-      problems.push(`${style.warn('!')} ${nameOf(control)}: ${oneLine(progress.message)}`);
-  }
+  for (const one of all)
+    if (one.stage === 'stuck')
+      problems.push(`${style.warn('!')} ${placementNameOf(one.control)}: ${oneLine(one.message)}`);
   const [full, empty] = style.unicode ? ['█', '░'] : ['#', '.'];
-  const filled = Math.floor((BAR_WIDTH * counts.available) / moves.length);
+  const filled = Math.floor((BAR_WIDTH * counts.available) / all.length);
   const bar = style.good(full.repeat(filled)) + style.dim(empty.repeat(BAR_WIDTH - filled));
-  const totals = EVACUATION_STAGES.map((stage) => `${counts[stage]} ${stage}`).join(', ');
-  return { totals: `${bar}  ${totals}`, problems, isMoving: counts.queued + counts.restoring > 0 };
+  return {
+    totals: `${bar}  ${formatTotals(counts)}`,
+    problems,
+    isMoving: counts.queued + counts.restoring > 0,
+  };
 }

@@ -1,0 +1,20 @@
+/**
+ * Runs `body` for each item in order, at most `limit` at a time. After an error, it starts no other item, and throws once
+ * the running ones have ended.
+ */
+export async function forEachWithLimit<T>(
+  items: readonly T[],
+  limit: number,
+  body: (item: T) => Promise<void>,
+): Promise<void> {
+  const queue = items.values();
+  const errors: unknown[] = [];
+  const runSlot = async (): Promise<void> => {
+    for (const item of queue) {
+      if (errors.length > 0) return;
+      await body(item).catch((error: unknown) => errors.push(error));
+    }
+  };
+  await Promise.all(Array.from({ length: limit }, runSlot));
+  if (errors.length > 0) throw errors[0];
+}
