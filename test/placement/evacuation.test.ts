@@ -174,9 +174,11 @@ describe('an evacuation', { timeout: 400_000 }, () => {
         () => env.west.kube.get<SimVrg>({ ...SIM_KINDS.vrg, namespace, name: 'app' }),
         (vrg) => vrg?.spec.s3Profiles?.join() === 's3-west',
       );
-    expect(await onAll('abandon')).toMatchObject({
+    expect(await onAll('abandon', '--timeout', '2m')).toMatchObject({
       code: 0,
-      out: 'east is abandoned for 2 of 2 applications\n',
+      out: expect.stringMatching(
+        /abandoned for 2 of 2 applications\n.*0 cleaning up, 2 done, 0 stuck/,
+      ) as string,
     });
     for (const app of [files, logs]) await env.hub.delete(app.key);
     for (const app of [files, logs]) await app.waitUntilDeleted();

@@ -103,8 +103,8 @@ function buildPrompt(
       [
         'data loss',
         isFailover
-          ? `data written on ${from} since each last sync, and any claim that is not protected`
-          : 'only claims that are not protected; each application is stopped while it moves',
+          ? `writes on ${from} since each last sync, and unprotected claims`
+          : 'only unprotected claims; each application stops while it moves',
       ],
     ],
     warnings,

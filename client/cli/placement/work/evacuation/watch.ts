@@ -104,7 +104,7 @@ async function followControls(
 }
 
 async function showFrames(
-  { terminal: { screen, note }, now }: CommandContext,
+  { terminal: { screen, note, outStyle }, now }: CommandContext,
   render: () => Frame,
   signal: AbortSignal,
 ): Promise<void> {
@@ -114,14 +114,24 @@ async function showFrames(
     const { totals, problems, isMoving } = render();
     if (isMoving) movedAt = now();
     else if (problems.length === 0 || now() - movedAt >= STUCK_FOR_MS) break;
-    const lines = [...problems.slice(0, MAX_LIVE_PROBLEMS), totals];
-    if (screen) live?.draw(lines.map((line) => clipLine(line, screen.size().columns)));
+    const lines = [...problems, totals];
+    if (screen)
+      live?.draw(
+        [...limitProblems(problems), totals].map((line) =>
+          clipLine(line, screen.size().columns - 1, outStyle.unicode),
+        ),
+      );
     else for (const line of lines) if (!shown.includes(line)) note(line);
     shown = lines;
     await sleepUnlessAborted(DRAW_EVERY_MS, signal);
   }
   live?.close();
 }
+
+const limitProblems = (problems: string[]): string[] =>
+  problems.length <= MAX_LIVE_PROBLEMS
+    ? problems
+    : [...problems.slice(0, MAX_LIVE_PROBLEMS), `  and ${problems.length - MAX_LIVE_PROBLEMS} more`];
 
 function renderFrame(
   { controls, outage }: Snapshot,
