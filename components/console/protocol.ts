@@ -2,6 +2,7 @@
 import type { ObjectAddress } from '../../api/core/console-path.js';
 import type { PatchOperation } from '../../api/core/documents/json-diff.js';
 import type { ViewInputs, ViewModel, ViewOperation } from '../../api/core/view/model.js';
+import type { Departure } from '../../api/placement/departure.js';
 
 /** A write must have this header, which a form on another site cannot set (O10.11). */
 export const WRITE_HEADER = 'x-drover';
@@ -60,6 +61,17 @@ export interface ListState {
   rows: Record<string, ListRow>;
 }
 
+export interface MoveRow {
+  /** Where the application was last placed. */
+  cluster?: string | undefined;
+  departure?: Departure | undefined;
+}
+
+export interface MovesState {
+  /** By UID. */
+  rows: Record<string, MoveRow>;
+}
+
 export type OfferedOperation = Omit<ViewOperation, 'addInputs'>;
 
 export interface ObjectState extends Omit<ViewModel, 'operations'> {
@@ -106,6 +118,7 @@ export interface LogState {
 /** The state of each type of topic. */
 export interface TopicStates {
   list: ListState;
+  moves: MovesState;
   object: ObjectState;
   events: EventsState;
   plan: PlanTextState;
@@ -114,7 +127,7 @@ export interface TopicStates {
 
 export type TopicType = keyof TopicStates;
 
-/** The name of a list is empty. */
+/** The name is empty for `list` and `moves`. */
 export interface Topic<T extends TopicType = TopicType> extends ObjectAddress {
   type: T;
 }

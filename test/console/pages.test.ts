@@ -3,6 +3,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import axe from 'axe-core';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
+import { SAMPLE_PLACEMENT_PLAN } from '../../api/testing/sample-objects.js';
 import { HOSTILE_TEXT, hostileRun } from '../../api/plan/testing/sample-runs.js';
 import { button, operate, see, seePhase, useBrowser } from './support/browser.js';
 import { serveSampleConsole, type SampleConsole } from './support/sample-api.js';
@@ -145,4 +147,40 @@ it('keeps within its budgets of bytes, requests and DOM nodes [O10.9] [O10.3]', 
   await see(page, 'move-service-1', '.timeline');
   expect(await page.evaluate('document.querySelector(".timeline").scrollHeight')).toBe(2020 * 32);
   expect(await page.evaluate(countNodes)).toBeLessThan(2500);
+});
+
+it('shows the totals of an evacuation live, without tests and old moves [P28.9]', async () => {
+  const { placement: stuck } = samples;
+  const withStatus = (name: string, status: object) => ({
+    ...renamed(stuck, name),
+    status: { ...stuck.status, conditions: [], ...status },
+  });
+  const arrived = (name: string, startedAt = SAMPLE_PLACEMENT_PLAN.startedAt) => {
+    const conditions = [{ type: 'Available', status: 'True', observedGeneration: 2 }];
+    const control = withStatus(name, { phase: 'FailedOver', progression: 'Completed', conditions });
+    control.metadata.annotations = {
+      [RAMEN_ANNOTATIONS.lastCluster]: 'west',
+      [PLACEMENT_ANNOTATIONS.plan]: JSON.stringify({
+        ...SAMPLE_PLACEMENT_PLAN,
+        startedAt,
+        done: 'Completed',
+      }),
+    };
+    return control;
+  };
+  await site.close();
+  site = await serveSampleConsole([
+    stuck,
+    withStatus('queued', { observedGeneration: 1 }),
+    withStatus('restoring', {}),
+    arrived('available'),
+    arrived('old', '2020-01-01T00:00:00Z'),
+    { ...withStatus('tested', {}), spec: { ...stuck.spec, dryRun: true } },
+  ]);
+  const page = await open('/');
+  await see(page, /leaving east\s+1 stays on east\s+1 queued\s+1 restoring\s+1 available\s+1 stuck/);
+  site.update(arrived('restoring'));
+  await see(page, /0 restoring\s+2 available/);
+  await page.goto(`${site.url}/lists/ramendr.openshift.io/drplacementcontrols`);
+  await see(page, /0 restoring\s+2 available/);
 });

@@ -1,5 +1,5 @@
 /** One server-sent event stream for each tab, which carries all topics of its page (O10.6). */
-import { once } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { PING_MS } from '../../protocol.js';
 import type { StreamMessage, Topic, TopicMessage, TopicType } from '../../protocol.js';
@@ -9,11 +9,13 @@ import { HttpError, toHttpError, type Exchange } from '../http.js';
 import { streamLog, streamPlanText } from '../terraform/topics.js';
 import { streamEvents } from './events.js';
 import { streamList } from './list.js';
+import { streamMoves } from './moves.js';
 import { streamObject } from './object.js';
 import type { TopicSource } from './source.js';
 
 const SOURCES: Readonly<Record<TopicType, TopicSource>> = {
   list: streamList,
+  moves: streamMoves,
   object: streamObject,
   events: streamEvents,
   plan: streamPlanText,
@@ -40,6 +42,8 @@ export function createStreamHandler(): (user: UserContext, exchange: Exchange) =
       throw new HttpError(429, 'TooManyPages', message);
     }
     const stop = new AbortController();
+    // Every topic listens to it.
+    setMaxListeners(0, stop.signal);
     open.set(response, user.session.id);
     response.once('close', () => stop.abort());
     const forgetSession = user.sessions.onEnd(user.session, () => stop.abort());
@@ -92,7 +96,7 @@ async function pump(user: UserContext, name: string, { response, stop, ping }: C
 
 function parseTopic(text: string): Topic {
   const [type = '', group = '', plural = '', namespace = '', name = '', ...rest] = text.split('/');
-  if (!Object.hasOwn(SOURCES, type) || rest.length > 0 || (name === '') !== (type === 'list'))
+  if (!Object.hasOwn(SOURCES, type) || rest.length > 0 || (name === '') !== ['list', 'moves'].includes(type))
     throw new HttpError(404, 'NotFound', `${JSON.stringify(text)} is not a topic. Correct the address.`);
   return {
     type: type as TopicType,

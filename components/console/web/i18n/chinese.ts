@@ -65,6 +65,9 @@ export const CHINESE: Dictionary = {
 
   waitingForPeople: '等待人工处理',
   inProgress: '进行中',
+  movesFrom: (cluster) => `迁出 ${cluster} 的应用`,
+  stayOn: (count, cluster) => `${count} 个仍留在 ${cluster}`,
+  moveStages: { queued: '排队中', restoring: '恢复中', available: '可用', stuck: '受阻' },
   notReady: '未就绪的预案',
   nextDrills: '即将进行的演练',
   nothingWaits: '没有待决定的事项。',

@@ -101,6 +101,10 @@ export const ENGLISH = {
 
   waitingForPeople: 'Waiting for a person',
   inProgress: 'In progress',
+  movesFrom: (cluster: string): string => `Applications leaving ${cluster}`,
+  stayOn: (count: number, cluster: string): string =>
+    `${count} ${count === 1 ? 'stays' : 'stay'} on ${cluster}`,
+  moveStages: { queued: 'queued', restoring: 'restoring', available: 'available', stuck: 'stuck' },
   notReady: 'Plans that are not ready',
   nextDrills: 'Next scheduled drills',
   nothingWaits: 'Nothing is waiting for a decision.',

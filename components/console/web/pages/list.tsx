@@ -1,6 +1,7 @@
 import type { ReactNode } from 'react';
 import type { ConsoleKind } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
+import { Evacuations } from '../lists/evacuations.js';
 import { ListTable } from '../lists/list-table.js';
 import { ListRefusal } from '../lists/refusal.js';
 import { listTopic } from '../lists/use-rows.js';
@@ -26,6 +27,7 @@ function KindList({ kind }: { kind: ConsoleKind }): ReactNode {
   return (
     <>
       <PageTitle title={t.kindTitle(kind.kind)} />
+      <Evacuations kinds={[kind]} />
       {live.status === 'refused' ? (
         <ListRefusal problem={live.problem} />
       ) : (

@@ -1,6 +1,7 @@
 import type { ReactNode } from 'react';
 import type { ConsoleKind } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
+import { Evacuations } from '../lists/evacuations.js';
 import { IncompleteNotice } from '../lists/refusal.js';
 import { RowCard } from '../lists/row-card.js';
 import { compare, type Row } from '../lists/rows.js';
@@ -31,6 +32,7 @@ export function OverviewPage(): ReactNode {
     <>
       <PageTitle title={t.overview} />
       <IncompleteNotice refused={refused} />
+      <Evacuations kinds={kinds} />
       <div className="columns">
         <RowCard
           title={t.waitingForPeople}
