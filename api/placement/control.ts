@@ -22,3 +22,7 @@ export const isDrpcIdle = (control: DRPlacementControl): boolean =>
   control.status?.progression === 'Completed' &&
   findRamenCondition(control, 'Progressing')?.reason === 'Idle' &&
   findRamenCondition(control, 'Available')?.status === 'True';
+
+/** While paused, an edit of the spec would count as the user's decision (P13.4). */
+export const isDrpcPaused = (control: DRPlacementControl): boolean =>
+  findRamenCondition(control, 'Progressing')?.reason === 'Paused';

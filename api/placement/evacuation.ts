@@ -1,5 +1,5 @@
 /** Which applications leave a cluster, and how far they are (P28). Pure. */
-import { findRamenCondition, isDrpcIdle, primaryClusterOf } from './control.js';
+import { findRamenCondition, isDrpcIdle, isDrpcPaused, primaryClusterOf } from './control.js';
 import { describeMove, moveOf, moveStateOf, type MoveWaitCondition, type PlacementMove } from './move.js';
 import { priorityOf } from './priority.js';
 import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
@@ -51,9 +51,7 @@ function toEntry(control: DRPlacementControl, evacuation: Evacuation): Evacuatio
   const [primary, requested] = [primaryClusterOf(control), moveOf(control.spec)];
   const peer = recordedPlanOf(control)?.clusters.find((cluster) => cluster !== from);
   if (control.metadata.deletionTimestamp !== undefined) return refuse('it is being deleted');
-  // While paused, an edit would count as the user's decision (P13.4).
-  if (findRamenCondition(control, 'Progressing')?.reason === 'Paused')
-    return refuse('it is paused for your decision');
+  if (isDrpcPaused(control)) return refuse('it is paused for your decision');
   if (primary === undefined || peer === undefined) return refuse('Drover has not deployed or adopted it yet');
   const isLeaving = requested.action !== undefined && requested.cluster === peer && !requested.dryRun;
   if (isLeaving && (requested.action === action || primary === peer))
@@ -135,5 +133,7 @@ export function cleanupProgressOf(control: DRPlacementControl | undefined): Evac
   if (control === undefined || (control.metadata.deletionTimestamp === undefined && isDrpcIdle(control)))
     return { stage: 'available' };
   const [wait] = readPlacementWaits(control);
-  return wait === undefined ? { stage: 'restoring' } : { stage: 'stuck', message: wait.message };
+  return wait === undefined
+    ? { stage: 'restoring' }
+    : { stage: 'stuck', message: findRamenCondition(control, 'Progressing')?.message ?? wait.reason };
 }

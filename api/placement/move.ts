@@ -2,7 +2,7 @@
 import { findRamenCondition, primaryClusterOf, isDrpcIdle } from './control.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from './names.js';
 import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
-import type { DRPlacementControl, DrpcSpec } from './types.js';
+import type { DRPlacementControl, DrpcSpec, RamenCondition } from './types.js';
 import { findSpecRefusal } from './waits.js';
 
 /** The move that a spec requests. Without an action, the application stays where it was deployed. */
@@ -133,3 +133,26 @@ export function moveStateOf(
     ? { kind: 'done' }
     : moving;
 }
+
+/** Whether the undo of a move can be requested now (P15.3). */
+export function checkCanMoveBack(control: DRPlacementControl, forward: PlacementMove): MoveState {
+  const requested = moveOf(control.spec);
+  if (requested.cluster !== forward.cluster || requested.dryRun !== forward.dryRun)
+    return {
+      kind: 'failed',
+      reason: 'Superseded',
+      message: `${describeMove(requested)} has been requested since`,
+    };
+  if (forward.dryRun || findRamenCondition(control, 'PeerReady')?.status === 'True') return { kind: 'done' };
+  return {
+    kind: 'moving',
+    isStuck: true,
+    message: `its peer is not ready; ${findRamenCondition(control, 'Progressing')?.message ?? ''}`,
+  };
+}
+
+/** The condition that makes a move doubtful in advance. */
+export const findUnmetCondition = (control: DRPlacementControl): RamenCondition | undefined =>
+  ['PeerReady', 'Protected']
+    .map((type) => findRamenCondition(control, type))
+    .find((condition) => condition?.status !== 'True');

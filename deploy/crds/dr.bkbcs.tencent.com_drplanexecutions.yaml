@@ -856,6 +856,36 @@ spec:
                                           - from
                                           - to
                                           - phase
+                                      evacuation:
+                                        description: "Failover and Relocate with from: the totals when the action ended."
+                                        type: object
+                                        properties:
+                                          queued:
+                                            description: Applications whose move has not started.
+                                            type: integer
+                                            format: int64
+                                          restoring:
+                                            description: Applications that are moving.
+                                            type: integer
+                                            format: int64
+                                          available:
+                                            description: Applications that have reached the state that until names.
+                                            type: integer
+                                            format: int64
+                                          stuck:
+                                            description: Applications whose move waits or has failed.
+                                            type: integer
+                                            format: int64
+                                          leftOut:
+                                            description: Applications whose move could not be requested.
+                                            type: integer
+                                            format: int64
+                                        required:
+                                          - queued
+                                          - restoring
+                                          - available
+                                          - stuck
+                                          - leftOut
                                       created:
                                         description: Objects that did not exist before; a revert deletes only these.
                                         maxItems: 256

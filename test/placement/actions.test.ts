@@ -188,3 +188,65 @@ it('fails over without a claim whose loss the plan accepts [P27.4]', LONG_TIMEOU
   await app.waitForEvent('ClaimsNotRestored', `${app.namespace}/data`);
   await app.remove();
 });
+
+it(
+  'evacuates what it may change although the worker is killed, and brings back only that [P28.5] [P28.6] [P28.7] [P28.8]',
+  LONG_TIMEOUT,
+  async () => {
+    const apps = await Promise.all([
+      new TestApplication(env, 'db').deploy(),
+      new TestApplication(env, 'shop').deploy({ storageClass: 'regional-mode' }),
+      new TestApplication(env, 'denied').deploy(),
+    ]);
+    const [db, shop, denied] = apps;
+    const label = ({ key }: TestApplication, site: string | null) =>
+      env.hub.patch(key, { metadata: { labels: { site } } }, { kind: 'merge' });
+    for (const app of apps) await label(app, db.namespace);
+    const selector = { matchLabels: { site: db.namespace } };
+    const plan = await createPlan(
+      [db, shop],
+      [
+        move('Failover', db, {
+          placement: { from: 'east', allNamespaces: true, selector, acceptLoss: true },
+        }),
+      ],
+    );
+    await allowListing(db.namespace);
+    expect((await plan.cli('preflight', 'plan')).out).toContain('2 of 3 applications');
+    await env.west.updateSettings({ modeNever: true });
+    for (const app of apps) await app.allowLossOfLinesNotOn('west');
+    await plan.run();
+    await shop.waitUntilWaitingAt('F3');
+    await env.kill('worker');
+    await label(db, null);
+    await env.reset();
+    expect(await plan.ended('run')).toMatchObject([
+      {
+        reason: 'NotAllMoved',
+        message: expect.stringMatching(`${denied.namespace}/app: .*cannot patch`),
+        outputs: { evacuation: { available: 2, stuck: 0, leftOut: 1 } },
+      },
+    ]);
+    await denied.relocate('west');
+    expect(await plan.revert()).toMatchObject([{ phase: 'Succeeded' }]);
+    for (const app of [db, shop]) expect((await app.waitUntilIdleOn('east')).metadata.generation).toBe(3);
+    expect((await denied.waitUntilIdleOn('west')).metadata.generation).toBe(2);
+    await Promise.all(apps.map((app) => app.remove()));
+  },
+);
+
+/** Lets the plan of a namespace list the placements of all. */
+async function allowListing(namespace: string): Promise<void> {
+  const apiGroup = 'rbac.authorization.k8s.io';
+  const common = { apiVersion: `${apiGroup}/v1`, metadata: { name: namespace } };
+  const rules = [
+    { apiGroups: ['ramendr.openshift.io'], resources: ['drplacementcontrols'], verbs: ['list'] },
+  ];
+  await env.hub.create({ ...common, kind: 'ClusterRole', rules });
+  await env.hub.create({
+    ...common,
+    kind: 'ClusterRoleBinding',
+    subjects: [{ kind: 'ServiceAccount', namespace, name: 'mover' }],
+    roleRef: { apiGroup, kind: 'ClusterRole', name: namespace },
+  });
+}

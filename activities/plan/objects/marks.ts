@@ -85,7 +85,7 @@ const joined = (map: StringMap, marks: Record<string, string>): StringMap =>
  * Whether the action with this key created or last wrote the object, in any round. A definite failure of one document
  * starts a new round, but objects from the earlier round still belong to the action.
  */
-export function isMarkedBy(object: KubeObject, key: string): boolean {
+export function isMarkedBy(object: Pick<KubeObject, 'metadata'>, key: string): boolean {
   const found = object.metadata.annotations?.[ANNOTATIONS.key];
   return found !== undefined && withoutRound(found) === withoutRound(key);
 }

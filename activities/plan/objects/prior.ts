@@ -1,4 +1,6 @@
 /** Types for the state of objects before and after an action, and for its store. */
+import type { PlacementMove } from '../../../api/placement/move.js';
+import type { PlacementScope } from '../../../api/placement/selection.js';
 import type { KubeObject, ManagedFields, ObjectKey } from '../../../kube/object.js';
 import type { PriorRef } from '../../../workflows/plan/contract/tasks.js';
 import type { PriorOwner } from './prior-secret.js';
@@ -25,7 +27,7 @@ export interface PriorDocument {
 /** One object after an action, as the server stored it. */
 export interface AfterDocument {
   key: ObjectKey;
-  /** Null if the action deleted the object. */
+  /** Null if the action deleted the object, or records only `move`. */
   object: KubeObject | null;
   /** Set if no other write happened between recording the prior state and the action's write. */
   exact?: true;
@@ -33,6 +35,18 @@ export interface AfterDocument {
   part?: Record<string, unknown>;
   /** The selected object was gone before the action reached it, so there is nothing to undo. */
   untouched?: true;
+  move?: RecordedMove;
+}
+
+/** The request of an evacuation to one application (P28.6). */
+export interface RecordedMove {
+  state: 'sending' | 'sent' | 'refused';
+  forward: PlacementMove;
+  back: PlacementMove;
+  /** The list that found the application. */
+  scope: PlacementScope;
+  /** The idempotency key that the object had before. */
+  earlierKey?: string;
 }
 
 /** The recorded state of an action's objects. */

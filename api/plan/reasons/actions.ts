@@ -216,6 +216,10 @@ export const SYSTEM_ACTIONS: ReasonGroup = {
   reasons: {
     ApplyUnknown: ['It is unknown what the Terraform apply changed.', TERRAFORM],
     ApprovalTimeout: ['The Terraform plan was not approved in time.', 'Run the action again.'],
+    NotAllMoved: [
+      'Some applications of an evacuation, or of its undo, did not move.',
+      'Fix those that the message names, then retry the action or revert again.',
+    ],
     PeerNotReady: [
       'The other cluster did not become ready for the undo.',
       'Check the placement, then revert again.',

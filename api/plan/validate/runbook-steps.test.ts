@@ -261,6 +261,30 @@ describe('a plan', () => {
   });
 });
 
+describe('the selection of a Failover action [P28.5]', () => {
+  const failover = (placement: object) => ({ name: 'f', type: 'Failover', placement });
+  const named = { name: 'shop', cluster: 'west' };
+
+  it.each([
+    [{ from: 'east', allNamespaces: true, selector }, []],
+    [{}, ['name', 'cluster']],
+    [{ ...named, from: 'East' }, ['from', 'name', 'cluster']],
+    [{ ...named, allNamespaces: true, selector }, ['allNamespaces', 'selector']],
+    [{ from: 'east', allNamespaces: true, namespace: 'shop', selector: {} }, ['selector', 'namespace']],
+  ])('of %j has the invalid fields %j', (placement, fields) => {
+    expect(problemsOf(failover(placement)).map(({ path }) => path.split('.').at(-1))).toEqual(fields);
+  });
+
+  it.each([
+    [named, undefined],
+    [{ ...named, acceptLoss: true }, 3],
+    [{ from: 'east' }, 3],
+  ])('of %j needs the revision %s [S8.21]', (placement, revision) => {
+    const workflows = { w: { spec: { actions: [failover(placement)] } } };
+    expect(findRequiredRevision({ plan: { spec: { stages: [] } }, workflows } as never)).toBe(revision);
+  });
+});
+
 describe('the choices of a revert [S8.19]', () => {
   const copy = (item: string) => ({
     workflowRef: { name: 'move' },

@@ -11,9 +11,10 @@ import {
   moveOf,
   buildLossAcceptance,
   buildMovePatch,
+  checkCanMoveBack,
   describeMove,
+  findUnmetCondition,
   type PlacementMove,
-  type MoveState,
 } from '../../../../api/placement/move.js';
 import { recordedPlanOf, type PlacementAction } from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
@@ -21,11 +22,13 @@ import { renderString } from '../../../../api/plan/template/render.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import type { WatchPool } from '../../objects/watch-pool.js';
 import { problemFinding, untriedFinding, type PreflightFinding } from '../../../core/finding.js';
-import type { Attempt, AttemptResult, Handler } from '../../attempt/handler.js';
+import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { isAutomaticUndo, refusalResult, interruptedUndoResult } from '../objects/object-action.js';
 import { capturePriorState } from '../objects/object-perform.js';
 import { loadRecordedState } from '../objects/object-undo-all.js';
 import { openPlacementControl, type PlacementControlHandle, type PlacementWatchResult } from './control.js';
+import { createEvacuationHandler } from './evacuation/handler.js';
+import { isTestMove, NOT_IN_A_DRILL, waitConditionOf, type PlacementHandler } from './settings.js';
 
 /** An attempt and the move that it requests. */
 interface MoveAttempt {
@@ -34,18 +37,27 @@ interface MoveAttempt {
   move: PlacementMove;
 }
 
-const NOT_IN_A_DRILL = 'a Drill does not relocate';
+export function createPlacementHandler(action: PlacementAction, watches: WatchPool): PlacementHandler {
+  const [single, evacuation] = [createSingleMoveHandler(action, watches), createEvacuationHandler(action)];
+  const choose = (attempt: Attempt): PlacementHandler =>
+    attempt.action.placement?.from === undefined ? single : evacuation;
+  return {
+    run: (attempt) => choose(attempt).run(attempt),
+    undo: (attempt) => choose(attempt).undo(attempt),
+    inspect: (attempt, options) => choose(attempt).inspect(attempt, options),
+    settle: async (attempt) =>
+      isAutomaticUndo(attempt) ? interruptedUndoResult() : choose(attempt).settle(attempt),
+    capture: (attempt) => choose(attempt).capture(attempt),
+  };
+}
 
-export function createPlacementHandler(
-  action: PlacementAction,
-  watches: WatchPool,
-): Handler & Required<Pick<Handler, 'capture' | 'inspect'>> {
+function createSingleMoveHandler(action: PlacementAction, watches: WatchPool): PlacementHandler {
   const open = (attempt: Attempt): MoveAttempt => {
-    const { cluster = '', dryRun = false } = attempt.action.placement ?? {};
+    const { cluster = '' } = attempt.action.placement ?? {};
     const move = {
       action,
       cluster: renderString(cluster, attempt.scope),
-      dryRun: dryRun || attempt.task.run.runMode === 'Drill',
+      dryRun: isTestMove(attempt),
     };
     return { attempt, object: openPlacementControl(attempt, watches), move };
   };
@@ -53,7 +65,7 @@ export function createPlacementHandler(
     run: (attempt) => run(open(attempt)),
     undo: (attempt) => undo(open(attempt)),
     inspect: (attempt) => preflightMove(open(attempt)),
-    settle: async (attempt) => (isAutomaticUndo(attempt) ? interruptedUndoResult() : settle(open(attempt))),
+    settle: (attempt) => settle(open(attempt)),
     capture(attempt) {
       const { object, move } = open(attempt);
       const { apiVersion, kind, ...metadata } = object.key;
@@ -132,7 +144,7 @@ async function run(moveAttempt: MoveAttempt): Promise<AttemptResult> {
     if (refusal !== undefined) return refusalResult(refusal);
     control = await object.requestMove(control, move, { annotations });
   }
-  const until = attempt.action.placement?.until ?? (move.action === 'Failover' ? 'Available' : 'Completed');
+  const until = waitConditionOf(attempt, move.action);
   return toAttemptResult(moveAttempt, await object.follow(control, move, until));
 }
 
@@ -246,22 +258,6 @@ async function undo({ attempt, object }: MoveAttempt): Promise<AttemptResult> {
   return toAttemptResult({ attempt, object, move: back }, await object.follow(control, back, 'Completed'));
 }
 
-function checkCanMoveBack(control: DRPlacementControl, forward: PlacementMove): MoveState {
-  const requested = moveOf(control.spec);
-  if (requested.cluster !== forward.cluster || requested.dryRun !== forward.dryRun)
-    return {
-      kind: 'failed',
-      reason: 'Superseded',
-      message: `${describeMove(requested)} has been requested since`,
-    };
-  if (forward.dryRun || findRamenCondition(control, 'PeerReady')?.status === 'True') return { kind: 'done' };
-  return {
-    kind: 'moving',
-    isStuck: true,
-    message: `its peer is not ready; ${findRamenCondition(control, 'Progressing')?.message ?? ''}`,
-  };
-}
-
 async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding> {
   const { object, move } = moveAttempt;
   const ok = (message: string): PreflightFinding => ({ level: 'ok', reason: 'Accepted', message });
@@ -276,9 +272,7 @@ async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding
     dryRun: true,
     annotations: lossAcceptanceOf(moveAttempt, control),
   });
-  const lacking = ['PeerReady', 'Protected']
-    .map((type) => findRamenCondition(control, type))
-    .find((condition) => condition?.status !== 'True');
+  const lacking = findUnmetCondition(control);
   return lacking === undefined
     ? ok(
         `${object.name} would accept ${describeMove(move)}; last sync ${control.status?.lastGroupSyncTime ?? 'not known'}`,

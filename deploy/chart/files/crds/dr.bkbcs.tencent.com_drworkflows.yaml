@@ -1317,24 +1317,71 @@ spec:
                         required:
                           - workspaceRef
                       placement:
-                        description: The application to move (types Failover and Relocate).
+                        description: The applications to move (types Failover and Relocate).
                         type: object
                         properties:
                           name:
-                            description: Name of the DRPlacementControl. May be a placeholder.
+                            description: Name of the DRPlacementControl; required without from. May be a placeholder.
                             minLength: 1
                             maxLength: 1024
                             type: string
                           namespace:
-                            description: "Its namespace (default: the execution's). May be a placeholder."
+                            description: "Its namespace, or the one to select from (default: the execution's). May be a placeholder."
                             minLength: 1
                             maxLength: 1024
                             type: string
                           cluster:
-                            description: Cluster to move the application to. May be a placeholder.
+                            description: Cluster to move the application to; required without from. May be a placeholder.
                             minLength: 1
                             maxLength: 1024
                             type: string
+                          from:
+                            description: "Instead of name and cluster: move every application of this cluster to its peer. May be a placeholder."
+                            minLength: 1
+                            maxLength: 1024
+                            type: string
+                          allNamespaces:
+                            description: "With from: select from all namespaces (default false)."
+                            type: boolean
+                          selector:
+                            description: "With from: select only the DRPlacementControls with these labels."
+                            type: object
+                            properties:
+                              matchLabels:
+                                description: Labels that must all match. Values may contain placeholders.
+                                type: object
+                                additionalProperties:
+                                  type: string
+                              matchExpressions:
+                                description: Requirements that must all be met.
+                                maxItems: 64
+                                type: array
+                                items:
+                                  description: A requirement on one label.
+                                  type: object
+                                  properties:
+                                    key:
+                                      description: The label key.
+                                      minLength: 1
+                                      maxLength: 317
+                                      type: string
+                                    operator:
+                                      description: In, NotIn, Exists or DoesNotExist.
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                      type: string
+                                    values:
+                                      description: Values for In and NotIn. May contain placeholders.
+                                      maxItems: 256
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - key
+                                    - operator
                           dryRun:
                             description: "Failover only: start a test copy without moving the application (default false). A Drill always tests."
                             type: boolean
@@ -1347,9 +1394,6 @@ spec:
                               - Available
                               - Completed
                             type: string
-                        required:
-                          - name
-                          - cluster
                       timeout:
                         description: Timeout of one attempt (default 5m; 15s for Notify; none for Plan and Terraform). 0s means no timeout, capped at 30 days.
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$

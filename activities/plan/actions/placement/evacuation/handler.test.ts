@@ -1,0 +1,227 @@
+import { pino } from 'pino';
+import { describe, it } from 'vitest';
+import { ANNOTATIONS } from '../../../../../api/core/group.js';
+import { PLACEMENT_ANNOTATIONS } from '../../../../../api/placement/names.js';
+import { idempotencyKey } from '../../../../../api/plan/naming.js';
+import { policyFor } from '../../../../../api/plan/policy.js';
+import type { DrillFence } from '../../../../../api/plan/types.js';
+import { KubeError } from '../../../../../kube/error.js';
+import { createRandomKeySealer } from '../../../../core/testing/random-key-sealer.js';
+import { withFencedPolicy } from '../../../attempt/fence.js';
+import type { Attempt } from '../../../attempt/handler.js';
+import { createPriorStore } from '../../../objects/prior-store.js';
+import { createEvacuationHandler } from './handler.js';
+import { FakeHub } from './testing/fake-hub.js';
+
+const TO_WEST = { spec: { action: 'Failover', failoverCluster: 'west' } };
+const TO_EAST = { spec: { action: 'Relocate', preferredCluster: 'east' } };
+const OTHER_KEY = { metadata: { annotations: { [ANNOTATIONS.key]: 'other/0' } } };
+const FORBIDDEN = new KubeError('cannot patch', { code: 403, reason: 'Forbidden' });
+const failOn = (names: string[], error: Error) => (name: string) => {
+  if (names.includes(name)) throw error;
+};
+
+async function setUp(names: string[], placement = {}, fence?: DrillFence) {
+  const hub = new FakeHub();
+  for (const name of names) hub.deploy(name);
+  const handler = createEvacuationHandler('Failover');
+  const priors = createPriorStore({ kube: hub as never, sealer: createRandomKeySealer() });
+  const [at, policy] = [{ stage: 0, workflow: 0, action: 0 }, policyFor('shop', [])];
+  const run = { namespace: 'shop', name: 'run', uid: 'u', fence, runMode: fence ? 'Drill' : 'Planned' };
+  const [captured, reports] = [{}, [] as string[]];
+  const attempt = (direction: 'forward' | 'undo', { round = 0, timeoutMs = 60_000 } = {}) => {
+    const abort = new AbortController();
+    setTimeout(() => abort.abort('timeout'), timeoutMs).unref();
+    return {
+      task: { run, at, direction, timeoutMs, ...captured },
+      action: { placement: { from: 'east', ...placement } },
+      scope: { params: {}, outputs: {} },
+      key: idempotencyKey({ uid: 'u', at, direction, round }),
+      signal: abort.signal,
+      kube: hub,
+      identity: 'mover',
+      priors,
+      policy: fence ? withFencedPolicy(policy, fence, 'Failover') : policy,
+      log: pino({ level: 'silent' }),
+      beforeEffect: () => undefined,
+      reportProgress: (message: string) => reports.push(message),
+    } as unknown as Attempt;
+  };
+  Object.assign(captured, await handler.capture(attempt('forward')));
+  return {
+    hub,
+    reports,
+    run: (options = {}) => handler.run(attempt('forward', options)),
+    undo: (options = {}) => handler.undo(attempt('undo', options)),
+    settle: () => handler.settle(attempt('forward')),
+    inspect: () => handler.inspect(attempt('forward'), { listsUnknown: false }),
+  };
+}
+
+describe.concurrent('an evacuation in a plan', () => {
+  it('goes by priority, names what it leaves out, and moves only the rest in a retry [P28.5] [P28.8]', async ({
+    expect,
+  }) => {
+    const { hub, run, undo, inspect } = await setUp(['denied', 'lonely', 'gone']);
+    hub.deploy('typo', 'high');
+    hub.deploy('first', '9');
+    hub.edit('gone', TO_WEST);
+    hub.controls.get('lonely').status.conditions[0].status = 'False';
+    hub.beforePatch = failOn(['denied'], FORBIDDEN);
+    const message = expect.stringMatching(
+      /shop\/denied: cannot patch; shop\/lonely: its peer west is not ready.*shop\/typo: .*"high"/,
+    );
+    expect(await inspect()).toMatchObject({ level: 'warning', verdict: 'failed', message });
+    expect(hub.patched).toEqual([]);
+    expect(await run()).toMatchObject({
+      reason: 'NotAllMoved',
+      effect: 'Done',
+      message,
+      outputs: { evacuation: { available: 2, leftOut: 2 } },
+    });
+    hub.beforePatch = undefined;
+    hub.edit('lonely', {});
+    hub.deploy('new');
+    expect(await run({ round: 1 })).toMatchObject({ kind: 'succeeded' });
+    const moved = hub.patched.splice(0);
+    expect(moved).toEqual(['first', 'typo', 'denied', 'lonely', 'new']);
+    expect(await undo()).toMatchObject({ kind: 'succeeded' });
+    expect(hub.patched).toEqual(moved);
+  });
+
+  it('distinguishes a wrong selection, a lost peer and an empty cluster [P28.5]', async ({ expect }) => {
+    expect(await (await setUp([])).run()).toMatchObject({ reason: 'NothingSelected', effect: 'None' });
+    expect(await (await setUp(['a'], { from: 'north' })).run()).toMatchObject({
+      message: expect.stringContaining('"north"; their clusters are east, west'),
+    });
+    const { hub, run, undo } = await setUp(['a']);
+    hub.unavailable.add('west');
+    expect(await run()).toMatchObject({
+      effect: 'None',
+      message: expect.stringContaining('its peer west is unavailable'),
+    });
+    hub.edit('a', TO_WEST);
+    expect(await run()).toMatchObject({ kind: 'succeeded', isUnproven: true });
+    expect(await undo()).toMatchObject({ reason: 'NothingToUndo' });
+  });
+
+  it('undoes only the requests that arrived before a crash, and names a doubtful one [P28.6] [P28.7]', async ({
+    expect,
+  }) => {
+    const { hub, run, undo } = await setUp(['sent', 'doubtful', 'unsent', 'manual']);
+    hub.beforePatch = failOn(['unsent', 'manual'], new Error('killed'));
+    await expect(run()).rejects.toThrow('killed');
+    hub.beforePatch = undefined;
+    hub.edit('manual', TO_WEST);
+    hub.edit('doubtful', OTHER_KEY);
+    expect(await undo()).toMatchObject({
+      reason: 'NotAllMoved',
+      message: expect.stringContaining('1 available, 0 stuck, 1 left out; shop/doubtful: it is unknown'),
+    });
+    expect(hub.patched).toEqual(['sent', 'doubtful', 'sent']);
+  });
+
+  it('repeats no request after a lost response, or after a user has moved the application back [P28.6]', async ({
+    expect,
+  }) => {
+    const { hub, run, undo, settle } = await setUp(['a', 'b']);
+    hub.afterPatch = failOn(['a'], new KubeError('reset', { code: 0, reason: 'Unreachable' }));
+    expect(await run()).toMatchObject({ kind: 'succeeded' });
+    expect(await settle()).toMatchObject({
+      effect: 'Done',
+      message: expect.stringMatching(/^2 requested moves/),
+    });
+    hub.edit('a', OTHER_KEY);
+    hub.edit('b', TO_EAST);
+    expect(await run()).toMatchObject({
+      message: expect.stringContaining('shop/b: the spec now requests Relocate to east'),
+    });
+    expect(await undo()).toMatchObject({ kind: 'succeeded' });
+    expect(hub.patched).toEqual(['a', 'b', 'a']);
+  });
+
+  it('leaves a move that a user requests after the list, but not a change of status [P28.6]', async ({
+    expect,
+  }) => {
+    const { hub, run, undo } = await setUp(['theirs', 'ours']);
+    hub.beforePatch = () => {
+      hub.beforePatch = undefined;
+      hub.edit('theirs', TO_WEST);
+      hub.edit('ours', {});
+    };
+    expect([await run(), await undo()]).toMatchObject([{ kind: 'succeeded' }, { kind: 'succeeded' }]);
+    expect(hub.patched).toEqual(['ours', 'ours']);
+  });
+
+  it('moves nothing that it cannot record [P28.6]', async ({ expect }) => {
+    const { hub, run } = await setUp(['a']);
+    const result = run();
+    hub.secrets.clear();
+    expect([await result, hub.patched]).toMatchObject([{ kind: 'failed', effect: 'None' }, []]);
+  });
+
+  it('brings back the others while one peer is not ready, and each only once [P28.7]', async ({ expect }) => {
+    const { hub, run, undo } = await setUp(['late', 'b']);
+    await run();
+    hub.controls.get('late').status.conditions[0].status = 'False';
+    expect(await undo({ timeoutMs: 1500 })).toMatchObject({
+      reason: 'Timeout',
+      message: expect.stringContaining('shop/late: its peer is not ready'),
+    });
+    hub.edit('late', {});
+    hub.edit('b', TO_WEST);
+    expect(await undo()).toMatchObject({ message: expect.stringContaining('shop/b: it was moved again') });
+    expect(hub.patched).toEqual(['late', 'b', 'b', 'late']);
+  });
+
+  it('waits for the end of a test, reports its totals, and accepts a loss [P28.5] [P27.4]', async ({
+    expect,
+  }) => {
+    const { hub, run, reports } = await setUp(['a', 'tested'], { acceptLoss: true });
+    hub.edit('tested', { spec: { ...TO_WEST.spec, dryRun: true } });
+    const result = run();
+    await expect
+      .poll(() => reports.join(), { timeout: 30_000 })
+      .toContain('0 queued, 0 restoring, 1 available, 1 stuck; shop/tested: its test');
+    hub.edit('tested', { spec: { action: null, dryRun: null } });
+    expect(await result).toMatchObject({ kind: 'succeeded' });
+    expect(hub.controls.get('tested').metadata.annotations[PLACEMENT_ANNOTATIONS.resolve]).toBe(
+      'accept-loss/4',
+    );
+  });
+
+  it('tests inside a fence only, and ends the tests that no real move has replaced [P28.8]', async ({
+    expect,
+  }) => {
+    const { hub, run, undo } = await setUp(
+      ['a', 'b', 'outside'],
+      { acceptLoss: true },
+      { placements: ['shop/a', 'shop/b'] },
+    );
+    expect([await run(), hub.patched]).toMatchObject([{ reason: 'PolicyRefused', effect: 'None' }, []]);
+    hub.controls.delete('outside');
+    expect(await run()).toMatchObject({ kind: 'succeeded' });
+    const tested = hub.controls.get('a');
+    expect([tested.spec.dryRun, tested.metadata.annotations[PLACEMENT_ANNOTATIONS.resolve]]).toEqual([
+      true,
+      undefined,
+    ]);
+    hub.edit('b', { spec: { dryRun: null } });
+    expect(await undo()).toMatchObject({ kind: 'succeeded' });
+    expect([...hub.controls.values()].map((one) => one.spec.action)).toEqual([undefined, 'Failover']);
+  });
+
+  it('needs few reads and a small result for 400 applications, and counts those that it cannot name [P28.6]', async ({
+    expect,
+  }) => {
+    const names = Array.from({ length: 400 }, (_, index) => `application-${index}`);
+    const { hub, run } = await setUp(names);
+    hub.beforePatch = failOn(names.slice(300), FORBIDDEN);
+    const result = await run();
+    expect(result).toMatchObject({
+      message: expect.stringMatching(/300 available, 0 stuck, 100 left out; .*; and \d+ more$/),
+    });
+    expect(JSON.stringify(result).length).toBeLessThan(2000);
+    expect(hub.reads).toBeLessThan(20);
+  });
+});

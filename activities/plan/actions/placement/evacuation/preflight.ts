@@ -1,0 +1,73 @@
+/** Sends the requests of an evacuation as dry runs (P28.8). */
+import { countOf } from '../../../../../api/core/text.js';
+import { findUnmetCondition } from '../../../../../api/placement/move.js';
+import type { PlacementAction } from '../../../../../api/placement/recorded-plan.js';
+import {
+  describePlacementScope,
+  explainEmptySelection,
+  MAX_CONCURRENT_REQUESTS,
+} from '../../../../../api/placement/selection.js';
+import {
+  acceptedFinding,
+  problemFinding,
+  warningFinding,
+  type PreflightFinding,
+} from '../../../../core/finding.js';
+import type { Attempt } from '../../../attempt/handler.js';
+import { readClusterHealth, readPlacements } from './hub.js';
+import { describeProblems, type ApplicationProgress } from './progress.js';
+import { createRequestSender } from './requests.js';
+import { evaluateSelection, renderEvacuationSelection } from './selection.js';
+
+export async function preflightEvacuation(
+  attempt: Attempt,
+  action: PlacementAction,
+): Promise<PreflightFinding> {
+  // A preflight that runs out of time is a problem, which would keep a gated plan from moving anything.
+  const stopAt = Date.now() + attempt.task.timeoutMs / 2;
+  const selection = renderEvacuationSelection(attempt, action);
+  const { from, scope } = selection;
+  const controls = await readPlacements(attempt, scope, new Map());
+  const message = explainEmptySelection([...controls.values()], scope, from);
+  if (message !== undefined) return problemFinding({ reason: 'NothingSelected', message });
+  const { unavailable, unreadable } = await readClusterHealth(attempt, [...controls.values()], from);
+  const all = evaluateSelection(selection, { controls, recorded: new Map(), unavailable });
+  const sender = createRequestSender(attempt, { dryRun: true });
+  const due = sender.listDue(all);
+  while (due.length > 0 && Date.now() < stopAt) await sender.send(due.splice(0, MAX_CONCURRENT_REQUESTS));
+  const gaps = [
+    ...(due.length === 0 ? [] : [`there was no time to try ${countOf(due.length, 'request')}`]),
+    ...(unreadable.length === 0
+      ? []
+      : [`the availability of the clusters is unknown: grant ${attempt.identity} get on managedclusters`]),
+  ];
+  return toFinding(
+    sender.addFailures(all).map(warnIfUnprotected),
+    `${describePlacementScope(scope)} can leave ${from}`,
+    gaps,
+  );
+}
+
+function warnIfUnprotected(one: ApplicationProgress): ApplicationProgress {
+  const unmet = one.stage === 'queued' && one.request ? findUnmetCondition(one.request.control) : undefined;
+  return unmet ? { ...one, warning: `it is not ${unmet.type}: ${unmet.message ?? unmet.reason}` } : one;
+}
+
+/** Only warns while some application can move, because a gate must not hold back the others. */
+function toFinding(
+  all: readonly ApplicationProgress[],
+  claim: string,
+  gaps: readonly string[],
+): PreflightFinding {
+  const ready = all.filter(({ message }) => message === undefined).length;
+  const problems = describeProblems(all);
+  const message = [`${ready} of ${countOf(all.length, 'application')} ${claim}`, ...gaps, ...problems].join(
+    '; ',
+  );
+  if (ready < all.length)
+    return all.every(({ stage }) => stage === 'leftOut')
+      ? problemFinding({ reason: 'NotAllMoved', message })
+      : warningFinding('failed', 'NotAllMoved', message);
+  if (gaps.length > 0) return warningFinding('notChecked', 'NotChecked', message);
+  return problems.length > 0 ? warningFinding('passed', 'Warning', message) : acceptedFinding(message);
+}

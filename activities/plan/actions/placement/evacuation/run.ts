@@ -1,0 +1,143 @@
+/** The forward direction of an evacuation (P28.5). */
+import { ANNOTATIONS } from '../../../../../api/core/group.js';
+import type { Refusal } from '../../../../../api/core/refusal.js';
+import { countOf } from '../../../../../api/core/text.js';
+import { lastMoveOf } from '../../../../../api/placement/move.js';
+import type { PlacementAction } from '../../../../../api/placement/recorded-plan.js';
+import { describePlacementScope, explainEmptySelection } from '../../../../../api/placement/selection.js';
+import { pollUntil } from '../../../../../runtime/poll.js';
+import type { Attempt, AttemptResult } from '../../../attempt/handler.js';
+import { isMarkedBy } from '../../../objects/marks.js';
+import {
+  placementKeyOf,
+  readClusterHealth,
+  readPlacements,
+  refuseByPolicy,
+  type PlacementsByName,
+} from './hub.js';
+import { openMoveJournal, type JournalEntry, type MoveJournal } from './journal.js';
+import { concludeMoves, pollMoves } from './poll.js';
+import type { ApplicationProgress } from './progress.js';
+import { createRequestSender, type DueRequest, type RequestSender } from './requests.js';
+import { evaluateSelection, renderEvacuationSelection, type EvacuationSelection } from './selection.js';
+
+interface Run {
+  attempt: Attempt;
+  selection: EvacuationSelection;
+  journal: MoveJournal;
+  sender: RequestSender;
+}
+
+/** A cancelled attempt keeps sending until its next heartbeat, and a rollback must not overtake it. */
+const SENDER_STOPS_WITHIN_MS = 30_000;
+
+const countEntries = (journal: MoveJournal, state: JournalEntry['state']): number =>
+  [...journal.entries().values()].filter((entry) => entry.state === state).length;
+
+const toUnknownEffect = ({ reason, message }: Refusal): AttemptResult => ({
+  kind: 'failed',
+  reason,
+  message,
+  effect: 'Unknown',
+});
+
+export async function runEvacuation(attempt: Attempt, action: PlacementAction): Promise<AttemptResult> {
+  const journal = await openMoveJournal(attempt);
+  if (!journal.ok) return toUnknownEffect(journal);
+  // An error in a retry must not report that the action had no effect, because a revert would then skip it.
+  if (journal.entries().size > 0) attempt.beforeEffect();
+  const selection = renderEvacuationSelection(attempt, action);
+  const run = { attempt, selection, journal, sender: createRequestSender(attempt) };
+  const polled = await pollMoves(attempt, () => reconcile(run));
+  const unconfirmed = journal.entries().size > 0 ? 'Unknown' : 'None';
+  const result = concludeMoves(attempt, polled, countEntries(journal, 'sent') > 0 ? 'Done' : unconfirmed);
+  if (result.kind !== 'succeeded' || polled.all?.length !== 0) return result;
+  const message = `no application ${describePlacementScope(selection.scope)} is on ${selection.from}`;
+  return { ...result, message, isUnproven: true };
+}
+
+/** Selects again each time, so that a success leaves nothing on the cluster, whatever has been deployed meanwhile. */
+async function reconcile(run: Run): Promise<ApplicationProgress[] | Refusal> {
+  const { attempt, selection, journal, sender } = run;
+  const controls = await readPlacements(attempt, selection.scope, journal.entries());
+  const listed = [...controls.values()];
+  const message = explainEmptySelection(listed, selection.scope, selection.from);
+  if (message !== undefined) return { reason: 'NothingSelected', message };
+  const problem = await confirmMarkedRequests(run, controls);
+  if (problem !== undefined) return problem;
+  const { unavailable } = await readClusterHealth(attempt, listed, selection.from);
+  const all = evaluateSelection(selection, { controls, recorded: journal.entries(), unavailable });
+  const due = sender.listDue(all);
+  return checkFence(attempt, due) ?? (await recordAndSend(run, due)) ?? sender.addFailures(all);
+}
+
+/** Finds the requests whose response was lost, or whose worker was. */
+function confirmMarkedRequests(
+  { attempt, journal }: Run,
+  controls: PlacementsByName,
+): Promise<Refusal | undefined> {
+  const marked = [...journal.entries()].filter(([name, { state }]) => {
+    const control = controls.get(name);
+    return state === 'sending' && control !== undefined && isMarkedBy(control, attempt.key);
+  });
+  return journal.write(marked.map(([, entry]) => ({ ...entry, state: 'sent' })));
+}
+
+/** As for other actions, one object outside a drill's fence keeps all from being written (O4.3). */
+function checkFence(attempt: Attempt, due: readonly DueRequest[]): Refusal | undefined {
+  if (attempt.task.run.fence === undefined) return undefined;
+  const [message] = due.flatMap(({ request }) => refuseByPolicy(attempt, request.control) ?? []);
+  return message === undefined ? undefined : { reason: 'PolicyRefused', message };
+}
+
+async function recordAndSend(
+  { attempt, selection, journal, sender }: Run,
+  due: readonly DueRequest[],
+): Promise<Refusal | undefined> {
+  if (due.length === 0) return undefined;
+  // The other requests only accept a loss.
+  const moves = due.filter(({ stage }) => stage === 'queued');
+  const record = (): Promise<Refusal | undefined> => {
+    attempt.beforeEffect();
+    return journal.write(
+      moves.map((one) => toEntry(one, selection, sender.resultOf(one)?.state ?? 'sending')),
+    );
+  };
+  const problem = await record();
+  if (problem !== undefined) return problem;
+  await sender.send(due);
+  return record();
+}
+
+const toEntry = (
+  { request: { control, move } }: DueRequest,
+  { from, scope }: EvacuationSelection,
+  state: JournalEntry['state'],
+): JournalEntry => ({
+  key: placementKeyOf(control),
+  state,
+  forward: move,
+  back: move.dryRun ? lastMoveOf(control) : { action: 'Relocate', cluster: from, dryRun: false },
+  scope,
+  earlierKey: control.metadata.annotations?.[ANNOTATIONS.key],
+});
+
+/** Only the poll has ended (P15.3). The undo finds out which of the unconfirmed requests have arrived. */
+export async function settleEvacuation(attempt: Attempt): Promise<AttemptResult> {
+  const journal = await pollUntil(
+    () => openMoveJournal(attempt),
+    (found) => !found.ok || countEntries(found, 'sending') === 0,
+    { timeoutMs: SENDER_STOPS_WITHIN_MS, everyMs: 1000, signal: attempt.signal },
+  );
+  if (!journal.ok) return toUnknownEffect(journal);
+  const [sent, { size }] = [countEntries(journal, 'sent'), journal.entries()];
+  const count =
+    size === 0 ? 'any requested move' : `${sent < size ? 'up to ' : ''}${countOf(size, 'requested move')}`;
+  return {
+    kind: 'failed',
+    reason: 'Interrupted',
+    message: `${count} will continue in the background`,
+    outputs: { priorRef: attempt.task.prior },
+    effect: sent > 0 ? 'Done' : 'Unknown',
+  };
+}

@@ -1,0 +1,125 @@
+/** Decides what an evacuation does with each application (P28.5). */
+import { findRamenCondition } from '../../../../../api/placement/control.js';
+import { planEvacuation, type EvacuationEntry } from '../../../../../api/placement/evacuation.js';
+import {
+  buildLossAcceptance,
+  describeMove,
+  moveOf,
+  type MoveWaitCondition,
+  type PlacementMove,
+} from '../../../../../api/placement/move.js';
+import { describeBadPriority } from '../../../../../api/placement/priority.js';
+import { recordedPlanOf, type PlacementAction } from '../../../../../api/placement/recorded-plan.js';
+import { placementNameOf, type PlacementScope } from '../../../../../api/placement/selection.js';
+import type { DRPlacementControl } from '../../../../../api/placement/types.js';
+import { renderSelector } from '../../../../../api/plan/template/render-selector.js';
+import { renderString } from '../../../../../api/plan/template/render.js';
+import type { Attempt } from '../../../attempt/handler.js';
+import { isTestMove, waitConditionOf } from '../settings.js';
+import type { PlacementsByName } from './hub.js';
+import type { JournalEntries } from './journal.js';
+import {
+  DELETED_PROGRESS,
+  followMove,
+  isHeadedFor,
+  leaveOut,
+  type ApplicationProgress,
+  type MoveProgress,
+} from './progress.js';
+
+export interface EvacuationSelection {
+  action: PlacementAction;
+  from: string;
+  scope: PlacementScope;
+  until: MoveWaitCondition;
+  isTest: boolean;
+  acceptsLoss: boolean;
+}
+
+export function renderEvacuationSelection(attempt: Attempt, action: PlacementAction): EvacuationSelection {
+  const { from = '', namespace = '', allNamespaces, selector, acceptLoss } = attempt.action.placement ?? {};
+  const { scope, task } = attempt;
+  const isTest = isTestMove(attempt);
+  return {
+    action,
+    from: renderString(from, scope),
+    scope: {
+      namespace: allNamespaces === true ? undefined : renderString(namespace, scope) || task.run.namespace,
+      labelSelector: selector && renderSelector(selector, scope),
+    },
+    until: waitConditionOf(attempt, action),
+    isTest,
+    // A test must show what a real move would lose (P27.4).
+    acceptsLoss: acceptLoss === true && !isTest,
+  };
+}
+
+/** Lists the applications that have received a request, and then the others on the cluster, by priority. */
+export function evaluateSelection(
+  selection: EvacuationSelection,
+  {
+    controls,
+    recorded,
+    unavailable,
+  }: { controls: PlacementsByName; recorded: JournalEntries; unavailable: readonly string[] },
+): ApplicationProgress[] {
+  const progress = new Map<string, MoveProgress>();
+  for (const [name, { state, forward }] of recorded) {
+    const control = controls.get(name);
+    if (state === 'sent')
+      progress.set(name, control ? follow(control, forward, selection) : DELETED_PROGRESS);
+  }
+  const others = [...controls.values()].filter((control) => !progress.has(placementNameOf(control)));
+  for (const entry of planEvacuation(others, { ...selection, unavailable }))
+    progress.set(
+      placementNameOf(entry.control),
+      (selection.isTest ? evaluateTest : evaluateMove)(entry, selection),
+    );
+  return [...progress].map(([name, one]) => {
+    const control = controls.get(name);
+    return { ...one, name, warning: control && describeBadPriority(control) };
+  });
+}
+
+function evaluateMove(entry: EvacuationEntry, selection: EvacuationSelection): MoveProgress {
+  const { control } = entry;
+  // A drill that this run has preempted is about to end its tests.
+  if (entry.kind === 'refused')
+    return isInTest(control)
+      ? { stage: 'stuck', message: 'its test failover must be ended or promoted first' }
+      : leaveOut(entry.message);
+  const { move } = entry;
+  if (entry.isRequested) return follow(control, move, selection);
+  const annotations = selection.acceptsLoss ? buildLossAcceptance(control, move) : undefined;
+  return { stage: 'queued', request: { control, move, annotations } };
+}
+
+/** A test never interrupts a real move, and such a move does not count as a test. */
+function evaluateTest(entry: EvacuationEntry, selection: EvacuationSelection): MoveProgress {
+  const { control } = entry;
+  const requested = moveOf(control.spec);
+  if (requested.dryRun && requested.cluster !== selection.from) return follow(control, requested, selection);
+  if (entry.kind === 'refused') return leaveOut(entry.message);
+  if (isHeadedFor(control, entry.move) || findRamenCondition(control, 'Progressing')?.status === 'True')
+    return leaveOut(`it is busy with ${describeMove(requested)}`);
+  return { stage: 'queued', request: { control, move: { ...entry.move, dryRun: true } } };
+}
+
+function isInTest(control: DRPlacementControl): boolean {
+  const plan = recordedPlanOf(control);
+  const isRunning = plan !== undefined && plan.done === undefined;
+  return control.spec.dryRun === true || (isRunning && (plan.dryRun || plan.sequence === 'revert'));
+}
+
+/** A stuck move gets the acceptance again, because a user may have requested it, and a new epoch forgets it. */
+function follow(
+  control: DRPlacementControl,
+  wanted: PlacementMove,
+  { until, acceptsLoss }: EvacuationSelection,
+): MoveProgress {
+  const progress = followMove(control, wanted, until);
+  if (!acceptsLoss || progress.stage !== 'stuck' || progress.hasFailed === true) return progress;
+  const move = moveOf(control.spec);
+  const annotations = buildLossAcceptance(control, move);
+  return { ...progress, request: annotations && { control, move, annotations } };
+}
