@@ -1,5 +1,5 @@
 /** Which applications leave a cluster, and how far they are (P28). Pure. */
-import { findRamenCondition, primaryClusterOf } from './control.js';
+import { findRamenCondition, isDrpcIdle, isDrpcPaused, primaryClusterOf } from './control.js';
 import { describeMove, moveOf, moveStateOf, type MoveWaitCondition, type PlacementMove } from './move.js';
 import { priorityOf } from './priority.js';
 import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
@@ -51,9 +51,7 @@ function toEntry(control: DRPlacementControl, evacuation: Evacuation): Evacuatio
   const [primary, requested] = [primaryClusterOf(control), moveOf(control.spec)];
   const peer = recordedPlanOf(control)?.clusters.find((cluster) => cluster !== from);
   if (control.metadata.deletionTimestamp !== undefined) return refuse('it is being deleted');
-  // While paused, an edit would count as the user's decision (P13.4).
-  if (findRamenCondition(control, 'Progressing')?.reason === 'Paused')
-    return refuse('it is paused for your decision');
+  if (isDrpcPaused(control)) return refuse('it is paused for your decision');
   if (primary === undefined || peer === undefined) return refuse('Drover has not deployed or adopted it yet');
   const isLeaving = requested.action !== undefined && requested.cluster === peer && !requested.dryRun;
   if (isLeaving && (requested.action === action || primary === peer))
@@ -94,7 +92,19 @@ export const awaitsCluster = (control: DRPlacementControl, cluster: string): boo
       ) && primaryClusterOf(control) !== cluster
     : recordedPlanOf(control)?.clusters.includes(cluster) === true;
 
-export const EVACUATION_STAGES = ['queued', 'restoring', 'available', 'stuck'] as const;
+const EVACUATION_STAGES = ['queued', 'restoring', 'available', 'stuck'] as const;
+
+export type EvacuationStage = (typeof EVACUATION_STAGES)[number];
+export type EvacuationTotals = Record<EvacuationStage, number>;
+
+export function countEvacuationStages(all: readonly { stage: EvacuationStage }[]): EvacuationTotals {
+  const totals = { queued: 0, restoring: 0, available: 0, stuck: 0 };
+  for (const { stage } of all) totals[stage] += 1;
+  return totals;
+}
+
+export const formatEvacuationTotals = (totals: EvacuationTotals): string =>
+  EVACUATION_STAGES.map((stage) => `${totals[stage]} ${stage}`).join(', ');
 
 export type EvacuationProgress =
   | { stage: 'queued' | 'restoring' | 'available' }
@@ -116,4 +126,14 @@ export function evacuationProgressOf(
   return state.isStuck || readPlacementWaits(control).length > 0
     ? { stage: 'stuck', message: state.message }
     : { stage: 'restoring' };
+}
+
+/** The progress of a cleanup or a deletion after `abandon` (P28.4). A deleted object is undefined. */
+export function cleanupProgressOf(control: DRPlacementControl | undefined): EvacuationProgress {
+  if (control === undefined || (control.metadata.deletionTimestamp === undefined && isDrpcIdle(control)))
+    return { stage: 'available' };
+  const [wait] = readPlacementWaits(control);
+  return wait === undefined
+    ? { stage: 'restoring' }
+    : { stage: 'stuck', message: findRamenCondition(control, 'Progressing')?.message ?? wait.reason };
 }
