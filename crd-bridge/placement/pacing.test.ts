@@ -61,6 +61,16 @@ it('frees a slot when its request has promoted, is deleted, waits for an agent o
   expect(startedAfter(27_000)).toEqual(['a13', 'a14']);
 });
 
+it('keeps the slots of the first ten failovers from lower priorities until they are decided [P11.4]', () => {
+  const { add, addMany, pacing, startedAfter } = openHub();
+  const urgent = addMany(10, { priority: '1' });
+  pacing.admits(add('low'));
+  for (const one of urgent) one.status = statusOf('F5', 'FailingOver');
+  expect(startedAfter(5000)).not.toContain('low');
+  urgent[0]!.status = statusOf('WaitingForOldHome', 'FailedOver');
+  expect(startedAfter(100)).toEqual(['low']);
+});
+
 it('delays neither a failover behind tests, nor an edit of a running plan [P11.4]', () => {
   const { add, addMany, pacing, startedAfter } = openHub();
   for (const test of addMany(12, { dryRun: true })) pacing.admits(test);

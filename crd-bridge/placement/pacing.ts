@@ -40,7 +40,9 @@ function shareOf(ageMs: number, isUnanswered: boolean): number {
 export function createPlacementPacing(caches: Caches): PlacementPacing {
   /** In order of arrival. */
   const queued = new Set<string>();
-  const admitted = new Map<string, { generation: number | undefined; at: number }>();
+  const admitted = new Map<string, { generation: number | undefined; at: number; isLeader: boolean }>();
+  /** How many requests have started since the hub was last quiet. */
+  let starts = 0;
   let enqueue: ((key: string) => void) | undefined;
   let timer: NodeJS.Timeout | undefined;
 
@@ -48,18 +50,30 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
     hasNewRequest(control) && admitted.get(keyOf(control))?.generation !== control.metadata.generation;
 
   const listHolders = (): SlotHolder[] =>
-    [...admitted].flatMap(([key, { at }]) => {
+    [...admitted].flatMap(([key, { at, isLeader }]) => {
       const control = getCachedObject(caches.controls, key);
-      if (control === undefined || !isStarting(control)) {
+      if (
+        control === undefined ||
+        !(isStarting(control) || (isLeader && isFailingOver(control) && isMoving(control)))
+      ) {
         admitted.delete(key);
         return [];
       }
-      return [{ control, share: shareOf(Date.now() - at, awaitsAgent(caches, control)) }];
+      return [
+        {
+          control,
+          share: shareOf(
+            Date.now() - at,
+            !(isLeader && priorityOf(control) > 0) && awaitsAgent(caches, control),
+          ),
+        },
+      ];
     });
 
   /** The queue comes from the cache, so that a bridge that has just started also begins with the most urgent. */
   function fillWindow(): void {
     const holders = listHolders();
+    if (timer === undefined && holders.every(({ share }) => share === 0)) starts = 0;
     const due = new Map(
       caches.controls
         .list()
@@ -69,13 +83,17 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
     for (const key of queued) if (!due.has(key)) queued.delete(key);
     for (const key of due.keys()) queued.add(key);
     for (const control of [...queued].flatMap((key) => due.get(key) ?? []).sort(byUrgency)) {
-      // An application that is down never waits for one that is not.
-      const rivals = holders.filter((one) => !isFailingOver(control) || isFailingOver(one.control));
+      const rivals = holders.filter((one) => mustWaitFor(control, one.control));
       if (rivals.reduce((used, { share }) => used + share, 0) >= WINDOW) break;
       const key = keyOf(control);
       holders.push({ control, share: 1 });
       queued.delete(key);
-      admitted.set(key, { generation: control.metadata.generation, at: Date.now() });
+      admitted.set(key, {
+        generation: control.metadata.generation,
+        at: Date.now(),
+        isLeader: starts < WINDOW,
+      });
+      starts += 1;
       enqueue?.(key);
     }
     timer = queued.size === 0 ? undefined : setTimeout(fillWindow, TICK_MS).unref();
@@ -93,6 +111,14 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
     },
   };
 }
+
+/**
+ * An application that is down never waits for one that is not. The first failovers keep their slots from lower
+ * priorities until they are decided, so that they are not overtaken in the view agent's queue.
+ */
+const mustWaitFor = (request: DRPlacementControl, holder: DRPlacementControl): boolean =>
+  (!isFailingOver(request) || isFailingOver(holder)) &&
+  (isStarting(holder) || priorityOf(holder) > priorityOf(request));
 
 const progressOf = (control: DRPlacementControl): string | undefined =>
   findRamenCondition(control, 'Progressing')?.reason;

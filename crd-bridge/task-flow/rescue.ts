@@ -25,7 +25,7 @@ import { checkRequestFreshness } from './freshness.js';
 import { annotationsWithout, readAndCache } from './parts.js';
 import type { FlowBridge, ServedKind } from './parts.js';
 
-const RESEND_MS = 5000;
+const RESEND_MS = { min: 5000, max: 600_000 };
 
 const hasResult = ({ status }: RescueObject): boolean => (status?.status ?? '') !== '';
 
@@ -127,6 +127,10 @@ export async function confirmRescue(
   return rescueOf(requesterOf(bridge, rescue), rescue.spec.type, rescue.spec.targetStatus);
 }
 
+/** Grows with the age of a rescue, because a workflow without a worker accepts only so many signals. */
+const resendDelayAfter = (createdAt = ''): number =>
+  Math.min(Math.max((Date.now() - Date.parse(createdAt)) / 10 || 0, RESEND_MS.min), RESEND_MS.max);
+
 /** The controller for rescue objects. */
 export const createRescueController = (bridge: FlowBridge): Reconciler => ({
   watches: [enqueueOn(bridge.rescues, ({ object }) => [keyOf(object)])],
@@ -140,7 +144,7 @@ export const createRescueController = (bridge: FlowBridge): Reconciler => ({
       refusal !== undefined || served === undefined
         ? { refusal }
         : await processRescue(bridge, served, rescue);
-    if (outcome === undefined) return RESEND_MS;
+    if (outcome === undefined) return resendDelayAfter(rescue.metadata.creationTimestamp);
     await writeRescueResult(bridge, refOf(rescue), outcome);
     return undefined;
   },

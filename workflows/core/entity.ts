@@ -189,7 +189,7 @@ function listenForSignals<S>(input: EntityInput<S>) {
 }
 
 /** Copies of a signal pile up while no worker runs. Verifying each could outlast the workflow task, again and again. */
-function createRepeatCheck(): (payload: object) => boolean {
+export function createRepeatCheck(): (payload: unknown) => boolean {
   const seen = new Map<string, number>();
   return (payload) => {
     const text = JSON.stringify(payload);

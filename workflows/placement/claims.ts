@@ -88,6 +88,17 @@ export function adoptProtectedClaims({ state, obs }: Known, store: StoreAnswer |
       if (hasRestored(obs, cluster)) keepUnrestored({ state, obs }, cluster);
 }
 
+/** On a restored hub: a cluster whose operator has reported its restore, but lists the claims only in its next pass. */
+export const findUnlistedRestore = (obs: PlacementObservation): string | undefined =>
+  Object.keys(obs.hub.decision.token === undefined ? obs.clusters : {}).find((cluster) => {
+    const { claims, staleClaims = [] } = foundVrgOf(obs, cluster)?.vrg ?? {};
+    return (
+      claims?.length === staleClaims.length &&
+      hasRestored(obs, cluster) &&
+      !isVrgReady(clusterAnswerOf(obs, cluster))
+    );
+  });
+
 /** The target of a recorded move that is past its restore. Its source and an older record are out of date. */
 function findPlacedTarget(obs: PlacementObservation): VrgFacts | undefined {
   const { plan: text, lastCluster, awaitedClaims } = obs.hub.drpc ?? {};
@@ -141,11 +152,12 @@ export function awaitedClaimsOf({
 
 /** The protected claims that a restored target lacks, or undefined if there is nothing to compare. */
 export function findUnrestoredClaims({ state, obs }: Known, target: string): string[] | undefined {
-  const { claims, unreadyClaims = [], volSync } = foundVrgOf(obs, target)?.vrg ?? {};
+  const { claims, unreadyClaims = [], staleClaims = [], volSync } = foundVrgOf(obs, target)?.vrg ?? {};
   if (claims === undefined || state.protectedClaims === undefined) return undefined;
   const restored = new Set([...claims, ...Object.keys(volSync?.claims ?? {})]);
-  // Until the target is Ready, an unready claim is only being promoted.
-  if (isVrgReady(clusterAnswerOf(obs, target))) for (const claim of unreadyClaims) restored.delete(claim);
+  // Until the target is Ready, an unready claim of this generation is only being promoted.
+  for (const claim of isVrgReady(clusterAnswerOf(obs, target)) ? unreadyClaims : staleClaims)
+    restored.delete(claim);
   const missing = state.protectedClaims.filter((claim) => !restored.has(claim));
   return unite(missing, state.unrestored?.[target]);
 }

@@ -95,6 +95,8 @@ export interface PlacementContext {
   volSyncFailure?: { reason: StuckReason; message: string };
   /** Describes the activity that keeps failing. It replaces Stuck until the activity ends (P11.5). */
   failing?: string;
+  /** Since when adoption has waited for a cluster to list its restored claims, in milliseconds. */
+  unlistedSince?: number;
   /** The next reconcile must run adoption. */
   mustAdopt: boolean;
   events: PlacementEvent[];

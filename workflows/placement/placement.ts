@@ -13,7 +13,7 @@ import { defineSearchAttributeKey } from '@temporalio/common';
 import { isObject } from '../../api/core/json.js';
 import { listenForCancel } from '../core/cancel.js';
 import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
-import { openEntity } from '../core/entity.js';
+import { createRepeatCheck, openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
 import {
   hubRefusalOf,
@@ -165,7 +165,9 @@ function listenForManualRequests(
       ? { kind: 'done', message: 'accepted' }
       : { kind: 'refused', message: refusal };
   };
+  const isRepeat = createRepeatCheck();
   setHandler(resolveSignal, async (request) => {
+    if (isRepeat(request)) return;
     await CancellationScope.nonCancellable(() => take(request));
   });
   setHandler(resolveUpdate, (request) => CancellationScope.nonCancellable(() => take(request)));

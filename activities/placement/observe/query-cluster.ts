@@ -85,10 +85,11 @@ function isStillAwaited(query: ClusterQuery, answer: ClusterAnswer): boolean {
 function renewView(query: ClusterQuery, isFast: boolean): Promise<ManagedClusterView | undefined> {
   const { hub, cluster, task, signal } = query;
   const view = buildPacedView(query, isFast);
-  // Only requests wait long, because the bridge limits their number. The source of a failover is probably down.
+  // Only new requests wait long, because the bridge limits their number. The source of a failover is probably down.
   const { action, failoverCluster } = task.authority.desired.spec;
   const isRequest =
     task.judge !== undefined &&
+    task.pendingViews?.[cluster] === undefined &&
     task.fresh !== 'both' &&
     (action !== 'Failover' || cluster === failoverCluster);
   const waitMs = (): number => (isRequest && isCrowded(query) ? FRESH_MS.crowded : FRESH_MS.alone);

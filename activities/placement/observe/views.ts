@@ -90,7 +90,7 @@ export async function recreateView(
   { waitMs, signal, keptUid }: { waitMs: () => number; signal: AbortSignal; keptUid?: string },
 ): Promise<ManagedClusterView | undefined> {
   const { namespace = '', name } = view.metadata;
-  const began = Date.now();
+  let began: number | undefined;
   const isKept = keptUid !== undefined && (await hub.view(namespace, name))?.metadata.uid === keptUid;
   if (!isKept) await hub.kube.delete(HUB_OBJECT_KEYS.view(namespace, name));
   let uid = isKept ? keptUid : undefined;
@@ -104,6 +104,8 @@ export async function recreateView(
       newest = current;
       if (viewState(current) !== 'processing') return current;
     } else uid = undefined;
+    // The bridge, which signals late answers, also counts from the creation.
+    began ??= Date.now();
     if (Date.now() >= began + waitMs()) return newest;
     await sleepUnlessAborted(backoffMs(pollBackoffFor(waitMs()), polls), signal);
   }

@@ -24,6 +24,7 @@ it('lists the bound claims that a store restores, and marks entries of an earlie
   expect(factsWith('s3-east')).toEqual({
     claims: ['shop/data', 'shop/stale'],
     unreadyClaims: ['shop/stale'],
+    staleClaims: ['shop/stale'],
   });
   expect(factsWith('NoS3')).toEqual({});
 });

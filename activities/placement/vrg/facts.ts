@@ -120,7 +120,9 @@ export const deletionFactsOf = (vrg: VolumeReplicationGroup): Required<DeletionF
 const NOT_BOUND = /not bound yet/;
 
 /** The claims that a promotion restores from the S3 stores. Without a store, the workload creates its own (P27.1). */
-export function claimFactsOf(vrg: VolumeReplicationGroup): Pick<VrgFacts, 'claims' | 'unreadyClaims'> {
+export function claimFactsOf(
+  vrg: VolumeReplicationGroup,
+): Pick<VrgFacts, 'claims' | 'unreadyClaims' | 'staleClaims'> {
   if (storesOf(vrg).every((name) => name === NO_S3)) return {};
   const readinessOf = ({ conditions }: ProtectedPvc): RamenCondition | undefined =>
     objectsInList(conditions).find(({ type }) => type === 'DataReady');
@@ -133,8 +135,10 @@ export function claimFactsOf(vrg: VolumeReplicationGroup): Pick<VrgFacts, 'claim
       ready !== undefined && (ready.status !== 'True' || ready.observedGeneration !== vrg.metadata.generation)
     );
   });
+  const stale = unready.filter((claim) => readinessOf(claim)?.observedGeneration !== vrg.metadata.generation);
   return {
     claims: claims.map(claimKeyOf),
+    ...(stale.length > 0 && { staleClaims: stale.map(claimKeyOf) }),
     ...(unready.length > 0 && { unreadyClaims: unready.map(claimKeyOf) }),
   };
 }

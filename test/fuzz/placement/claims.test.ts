@@ -136,6 +136,21 @@ describe('a failover whose target lacks a claim', () => {
     expect(await untilHeld(driver)).toBe(HELD);
   });
 
+  it('misses only that claim on a hub that is restored before the target lists any [P27.5]', async () => {
+    const driver = await moveWithoutLogs(failoverSpec('west'));
+    await untilHeld(driver);
+    const { west } = driver.world.clusters;
+    west.lazy = true;
+    Object.assign(west.vrg!, { dataReady: false, claims: [] });
+    restoreHub(driver.world);
+    driver.restart();
+    await driver.reconcile();
+    expect(driver.placement.waiting?.message).toContain('west lists the claims');
+    setClaims(driver, 'west', ['app/data']);
+    west.lazy = false;
+    expect(await untilHeld(driver)).toBe(HELD);
+  });
+
   it('stays held on a hub whose backup predates the failover [P27.5]', async () => {
     const backup = (await driverAfter()).world;
     const driver = await moveWithoutLogs(failoverSpec('west'));

@@ -16,11 +16,12 @@ import {
   queuePlacementEvent,
   placementTimesFor,
   noteRefusal,
+  reportAndWait,
 } from '../context.js';
 import { EpochOver } from '../epoch-over.js';
 import { writePlacementObject } from '../writes.js';
-import type { PlacementContext } from '../context-types.js';
-import { adoptProtectedClaims } from '../claims.js';
+import type { PlacementContext, PlacementWait } from '../context-types.js';
+import { adoptProtectedClaims, findUnlistedRestore } from '../claims.js';
 import { reportPaused } from './pause.js';
 import { RECORDED_ANNOTATIONS, atStep } from '../moves/plan.js';
 import { enterStep, archivePlan } from '../moves/planning.js';
@@ -29,6 +30,8 @@ import type { PlacementState, RunningPlan } from '../state.js';
 import { pollAfter } from '../status/waits.js';
 
 const PAUSE_HAS_REMEDY = 'placement-pause-has-remedy';
+/** The longest delay with which Ramen's operator retries a VRG. */
+const CLAIM_LIST_MS = 60_000;
 
 /** Adopts the placement and returns true. If it cannot be adopted yet, waits and returns false. */
 export async function adoptPlacement(placement: PlacementContext): Promise<boolean> {
@@ -47,6 +50,8 @@ export async function adoptPlacement(placement: PlacementContext): Promise<boole
   const { judgement } = obs.hub;
   if (clusters === undefined || (judgement?.kind === 'Refused' && judgement.isForeign === true))
     return refuseAdoption(placement);
+  const unlisted = findClaimListWait(placement, obs);
+  if (unlisted !== undefined) return reportAndWait(placement, unlisted).then(() => false);
   const recorded = recordedPlan(placement, {
     uid: placement.name.uid,
     desired: effects.desired(),
@@ -368,4 +373,27 @@ function restartStep(placement: PlacementContext, running: RunningPlan): void {
   const record = { ...running.record, fence: state.fence };
   const steps = running.steps.slice(0, -1);
   enterStep(placement, atStep({ ...running, record, steps }, running.index, effects.now()));
+}
+
+/** Adopting before the list arrives would record every claim as not restored (P27.5). */
+function findClaimListWait(
+  placement: PlacementContext,
+  obs: PlacementObservation,
+): PlacementWait | undefined {
+  const { effects, state } = placement;
+  const cluster = findUnlistedRestore(obs);
+  if (cluster === undefined) return undefined;
+  const since = (placement.unlistedSince ??= effects.now());
+  if (effects.now() - since >= CLAIM_LIST_MS) return undefined;
+  const awaited = `${cluster} lists the claims that it has restored`;
+  return {
+    reason: 'RestorePending',
+    step: 'Observe',
+    cluster,
+    awaited,
+    seen: 'none',
+    plan: state.plan,
+    since,
+    bound: 'none',
+  };
 }

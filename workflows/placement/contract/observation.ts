@@ -88,6 +88,8 @@ export interface VrgFacts extends DeletionFacts {
   claims?: string[];
   /** Those of them that are not ready, or are left over from an earlier generation. */
   unreadyClaims?: string[];
+  /** Only the leftovers. */
+  staleClaims?: string[];
   /** Up to ten PVCs that prevent it from becoming Secondary because they are in use or not deleted. */
   holdingPvcs: string[];
   /** The operator is removing the application's virtual machines by itself (P18.5). */
