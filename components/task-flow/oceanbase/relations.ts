@@ -31,6 +31,7 @@ export const getOceanbaseAnnotation = (
     | 'deletion-priority'
     | 'source-cluster-address'
     | 'root-secret'
+    | 'pin-pod-ip'
     | 'ignore-deletion',
 ): string | undefined => metadata.annotations?.[`${API.group}/${name}`];
 

@@ -18,7 +18,7 @@ import {
   ownClusterWatch,
 } from '../relations.js';
 import { OBServer } from '../kinds/cluster.js';
-import { detectNetworkPlugin, pinnedAddressOf } from './pinned-address.js';
+import { observeNetworkPlugin, pinnedAddressOf } from './pinned-address.js';
 import * as t from './tasks.js';
 
 const { flow } = builders(OBServer);
@@ -43,12 +43,13 @@ export const server = defineResource(OBServer, {
   maxRetry: MAX_RETRY,
   async observe(c) {
     const { pod, address, service, isDetached } = await t.locateServer(c);
-    const afterLoss = t.statusAfterPodLoss(c.object);
+    const afterLoss = await t.statusAfterPodLoss(c);
+    const cni = await observeNetworkPlugin(c, pod);
     // A lost Pod is handled without querying the database, which may be down because of that loss.
     if (pod === undefined)
       return {
         facts: { afterLoss, isAttached: false, obStatus: '' },
-        status: { ready: false, podPhase: '', obStatus: '' },
+        status: { ready: false, podPhase: '', obStatus: '', cni },
       };
     const hasJoined = !isDetached && address !== undefined && ['running', 'annotate'].includes(c.status);
     const obStatus = hasJoined ? ((await t.findServerRow(c, address))?.status ?? '') : '';
@@ -61,7 +62,7 @@ export const server = defineResource(OBServer, {
         podPhase: phase,
         // A new Pod has neither an IP nor the plugin's annotation at first, and status is the only record of both.
         podIp: pinnedAddressOf(c.object) ?? podIP,
-        cni: detectNetworkPlugin(pod) ?? c.object.status?.cni,
+        cni,
         nodeIp: hostIP,
         nodeName: pod.spec.nodeName,
         serviceIp: service?.spec.clusterIP,

@@ -24,22 +24,21 @@ import {
 } from '../relations.js';
 import { OBServer } from '../kinds/cluster.js';
 import { buildServerClaims, buildServerPod, buildServerService } from './manifests.js';
-import { hasWrongAddress, pinnedAddressOf } from './pinned-address.js';
+import { hasWrongAddress, isAddressOverdue, isPinningDisabled, pinnedAddressOf } from './pinned-address.js';
 import { attachPodToService, findUnmatchedKeys, usesService } from './service.js';
 
 type Context = ReadContext<typeof OBServer>;
 type Server = ObjectOf<typeof OBServer>;
 const { task, wait } = builders(OBServer);
 
-/** How long an old Pod has to release a pinned address, and a new one to get it. */
-const ADDRESS_WAIT_MS = 600_000;
-
 const keepsClaims = (c: Context): boolean =>
   getOceanbaseAnnotation(c.object, 'independent-pvc-lifecycle') === 'true';
 
 /** The status that a server moves to when it loses its Pod (F7.5). */
-export const statusAfterPodLoss = (server: Server): 'recover observer' | 'observer unrecoverable' =>
-  usesService(server) || pinnedAddressOf(server) !== undefined
+export const statusAfterPodLoss = async (
+  c: Context,
+): Promise<'recover observer' | 'observer unrecoverable'> =>
+  usesService(c.object) || (pinnedAddressOf(c.object) !== undefined && !(await isPinningDisabled(c)))
     ? 'recover observer'
     : 'observer unrecoverable';
 
@@ -72,20 +71,18 @@ export async function findServerRow(c: Context, address: string): Promise<Server
   return rows.find((row) => row.address === address);
 }
 
-const podLost = (c: Context) =>
-  goTo(statusAfterPodLoss(c.object), { reason: 'PodLost', message: `Pod ${c.name} is gone` });
+const podLost = async (c: Context) =>
+  goTo(await statusAfterPodLoss(c), { reason: 'PodLost', message: `Pod ${c.name} is gone` });
 
 /** Has the zone replace a server that cannot get its pinned address back (F7.21). */
 async function giveUpLostAddress(c: Context): Promise<GoTo<'observer unrecoverable'> | undefined> {
   const address = pinnedAddressOf(c.object);
   const pod = address === undefined ? undefined : await c.get(Pod, c.name);
   if (address === undefined || pod === undefined) return undefined;
-  const { deletionTimestamp, creationTimestamp } = pod.metadata;
-  const waitingSince = deletionTimestamp ?? (pod.status?.podIP === undefined ? creationTimestamp : undefined);
-  const isLost =
-    waitingSince === undefined
-      ? hasWrongAddress(c.object, pod)
-      : Date.now() - Date.parse(waitingSince) > ADDRESS_WAIT_MS;
+  const isWaiting = isTerminating(pod) || pod.status?.podIP === undefined;
+  const isLost = isWaiting
+    ? isAddressOverdue(pod) || (await isPinningDisabled(c))
+    : hasWrongAddress(c.object, pod);
   if (!isLost) return undefined;
   // This throws while the database is down, when no replacement could join and these volumes may hold the last copy.
   await findServerRow(c, address);
