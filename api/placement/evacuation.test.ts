@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { planEvacuation, type Evacuation } from './evacuation.js';
+import { cleanupProgressOf, planEvacuation, type Evacuation } from './evacuation.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from './names.js';
 import type { DRPlacementControl } from './types.js';
 
@@ -80,4 +80,15 @@ it.each<[string, Parameters<typeof decide>[0]]>([
   ['Drover has not deployed or adopted it yet', { plan: { clusters: [] } }],
 ])('evacuates east: %s, for %j [P28.1]', (expected, application) => {
   expect(decide(application)).toBe(expected);
+});
+
+it.each([
+  ['Idle', undefined, 'available'],
+  ['F9', undefined, 'restoring'],
+  ['Idle', '2026-01-01T00:00:00Z', 'restoring'],
+])('counts an abandoned cleanup at %s, deleted at %s, as %s [P28.4]', (reason, deletionTimestamp, stage) => {
+  const status = { progression: 'Cleaning Up', conditions: [{ type: 'Progressing', reason }] };
+  expect(
+    cleanupProgressOf({ metadata: { deletionTimestamp }, spec: {}, status } as DRPlacementControl),
+  ).toEqual({ stage });
 });

@@ -1,5 +1,5 @@
 /** Which applications leave a cluster, and how far they are (P28). Pure. */
-import { findRamenCondition, isDrpcIdle, isDrpcPaused, primaryClusterOf } from './control.js';
+import { findRamenCondition, isDrpcPaused, primaryClusterOf } from './control.js';
 import { describeMove, moveOf, moveStateOf, type MoveWaitCondition, type PlacementMove } from './move.js';
 import { priorityOf } from './priority.js';
 import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
@@ -130,10 +130,15 @@ export function evacuationProgressOf(
 
 /** The progress of a cleanup or a deletion after `abandon` (P28.4). A deleted object is undefined. */
 export function cleanupProgressOf(control: DRPlacementControl | undefined): EvacuationProgress {
-  if (control === undefined || (control.metadata.deletionTimestamp === undefined && isDrpcIdle(control)))
+  const progressing = findRamenCondition(control, 'Progressing');
+  // An abandoned plan never reaches the progression Completed.
+  if (
+    control === undefined ||
+    (control.metadata.deletionTimestamp === undefined && progressing?.reason === 'Idle')
+  )
     return { stage: 'available' };
   const [wait] = readPlacementWaits(control);
   return wait === undefined
     ? { stage: 'restoring' }
-    : { stage: 'stuck', message: findRamenCondition(control, 'Progressing')?.message ?? wait.reason };
+    : { stage: 'stuck', message: progressing?.message ?? wait.reason };
 }
