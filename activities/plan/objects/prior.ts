@@ -47,6 +47,7 @@ export interface RecordedMove {
   scope: PlacementScope;
   /** The idempotency key that the object had before. */
   earlierKey?: string;
+  promotesTest?: boolean;
 }
 
 /** The recorded state of an action's objects. */

@@ -28,7 +28,14 @@ import { capturePriorState } from '../objects/object-perform.js';
 import { loadRecordedState } from '../objects/object-undo-all.js';
 import { openPlacementControl, type PlacementControlHandle, type PlacementWatchResult } from './control.js';
 import { createEvacuationHandler } from './evacuation/handler.js';
-import { isTestMove, NOT_IN_A_DRILL, waitConditionOf, type PlacementHandler } from './settings.js';
+import { findUnavailableClusters } from './evacuation/hub.js';
+import {
+  describeKeptTest,
+  isTestMove,
+  NOT_IN_A_DRILL,
+  waitConditionOf,
+  type PlacementHandler,
+} from './settings.js';
 
 /** An attempt and the move that it requests. */
 interface MoveAttempt {
@@ -45,8 +52,7 @@ export function createPlacementHandler(action: PlacementAction, watches: WatchPo
     run: (attempt) => choose(attempt).run(attempt),
     undo: (attempt) => choose(attempt).undo(attempt),
     inspect: (attempt, options) => choose(attempt).inspect(attempt, options),
-    settle: async (attempt) =>
-      isAutomaticUndo(attempt) ? interruptedUndoResult() : choose(attempt).settle(attempt),
+    settle: (attempt) => choose(attempt).settle(attempt),
     capture: (attempt) => choose(attempt).capture(attempt),
   };
 }
@@ -65,7 +71,7 @@ function createSingleMoveHandler(action: PlacementAction, watches: WatchPool): P
     run: (attempt) => run(open(attempt)),
     undo: (attempt) => undo(open(attempt)),
     inspect: (attempt) => preflightMove(open(attempt)),
-    settle: (attempt) => settle(open(attempt)),
+    settle: async (attempt) => (isAutomaticUndo(attempt) ? interruptedUndoResult() : settle(open(attempt))),
     capture(attempt) {
       const { object, move } = open(attempt);
       const { apiVersion, kind, ...metadata } = object.key;
@@ -235,27 +241,45 @@ async function undo({ attempt, object }: MoveAttempt): Promise<AttemptResult> {
     requestsMove(before.spec, forward)
   )
     return nothing;
-  let control = await object.read();
+  const control = await object.read();
   if (control === undefined)
     return refusalResult({ reason: 'NotFound', message: `${object.name} no longer exists` });
   const back: PlacementMove = forward.dryRun
     ? lastMoveOf(before)
     : { action: 'Relocate', cluster: previousPrimary, dryRun: false };
   if (!object.hasRequested(control) && isAlreadyOnTarget(control, back)) return nothing;
-  if (!requestsMove(control.spec, back)) {
-    const ready = await object.watch(control, (now) => checkCanMoveBack(now, forward));
-    if (ready.kind === 'interrupted') return { kind: 'interrupted', effect: 'None' };
-    // A real move has replaced the test of a fenced drill, so nothing is left to end.
-    if (ready.kind === 'failed' && ready.reason === 'Superseded' && attempt.task.run.fence !== undefined)
-      return { ...nothing, message: ready.message };
-    if (ready.kind === 'failed')
-      return refusalResult({
-        reason: ready.reason === 'Timeout' ? 'PeerNotReady' : ready.reason,
-        message: ready.message,
-      });
-    control = await object.requestMove(ready.control, back);
-  }
-  return toAttemptResult({ attempt, object, move: back }, await object.follow(control, back, 'Completed'));
+  const moveBack = { attempt, object, move: back };
+  return requestsMove(control.spec, back)
+    ? toAttemptResult(moveBack, await object.follow(control, back, 'Completed'))
+    : requestMoveBack(moveBack, control, forward);
+}
+
+async function requestMoveBack(
+  moveBack: MoveAttempt,
+  control: DRPlacementControl,
+  forward: PlacementMove,
+): Promise<AttemptResult> {
+  const { attempt, object, move: back } = moveBack;
+  // Read first, so that a promotion has no more time to arrive between the check of the spec and the patch.
+  const unavailable = forward.dryRun ? await findUnavailableClusters(attempt, [control], [back.cluster]) : [];
+  const ready = await object.watch(control, (now) => checkCanMoveBack(now, forward));
+  if (ready.kind === 'interrupted') return { kind: 'interrupted', effect: 'None' };
+  // A real move has replaced the test of a fenced drill, so nothing is left to end.
+  if (ready.kind === 'failed' && ready.reason === 'Superseded' && attempt.task.run.fence !== undefined)
+    return { kind: 'skipped', reason: 'NothingToUndo', message: ready.message };
+  if (ready.kind === 'failed')
+    return refusalResult({
+      reason: ready.reason === 'Timeout' ? 'PeerNotReady' : ready.reason,
+      message: ready.message,
+    });
+  // Waiting for the cluster could hold the plan's lock, which the real failover needs.
+  if (unavailable.length > 0)
+    return refusalResult({
+      reason: 'PeerNotReady',
+      message: `${object.name}: ${describeKeptTest(back.cluster)}`,
+    });
+  const requested = await object.requestMove(ready.control, back);
+  return toAttemptResult(moveBack, await object.follow(requested, back, 'Completed'));
 }
 
 async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding> {

@@ -7,6 +7,10 @@ export type PlacementHandler = Handler & Required<Pick<Handler, 'capture' | 'ins
 
 export const NOT_IN_A_DRILL = 'a Drill does not relocate';
 
+/** Ending a test discards its copy, which may be the only usable one (P15.3). */
+export const describeKeptTest = (primary: string): string =>
+  `its test was not ended, because ${primary} is unavailable; promote the test or wait for ${primary}, and then revert again`;
+
 export const isTestMove = ({ action, task }: Attempt): boolean =>
   action.placement?.dryRun === true || task.run.runMode === 'Drill';
 

@@ -10,6 +10,7 @@ import { createRandomKeySealer } from '../../../../core/testing/random-key-seale
 import { withFencedPolicy } from '../../../attempt/fence.js';
 import type { Attempt } from '../../../attempt/handler.js';
 import { createPriorStore } from '../../../objects/prior-store.js';
+import { createPlacementHandler } from '../placement.js';
 import { createEvacuationHandler } from './handler.js';
 import { FakeHub } from './testing/fake-hub.js';
 
@@ -24,7 +25,9 @@ const failOn = (names: string[], error: Error) => (name: string) => {
 async function setUp(names: string[], placement = {}, fence?: DrillFence) {
   const hub = new FakeHub();
   for (const name of names) hub.deploy(name);
-  const handler = createEvacuationHandler('Failover');
+  const until = (_: unknown, { name }: { name: string }, check: (found: unknown) => unknown) =>
+    check(hub.controls.get(name));
+  const handler = createPlacementHandler('Failover', { until } as never);
   const priors = createPriorStore({ kube: hub as never, sealer: createRandomKeySealer() });
   const [at, policy] = [{ stage: 0, workflow: 0, action: 0 }, policyFor('shop', [])];
   const run = { namespace: 'shop', name: 'run', uid: 'u', fence, runMode: fence ? 'Drill' : 'Planned' };
@@ -53,7 +56,8 @@ async function setUp(names: string[], placement = {}, fence?: DrillFence) {
     reports,
     run: (options = {}) => handler.run(attempt('forward', options)),
     undo: (options = {}) => handler.undo(attempt('undo', options)),
-    settle: () => handler.settle(attempt('forward')),
+    settle: (waitMs = 0) => createEvacuationHandler('Failover', waitMs).settle(attempt('forward')),
+    settleUndo: () => handler.settle(attempt('undo')),
     inspect: () => handler.inspect(attempt('forward'), { listsUnknown: false }),
   };
 }
@@ -209,6 +213,79 @@ describe.concurrent('an evacuation in a plan', () => {
     hub.edit('b', { spec: { dryRun: null } });
     expect(await undo()).toMatchObject({ kind: 'succeeded' });
     expect([...hub.controls.values()].map((one) => one.spec.action)).toEqual([undefined, 'Failover']);
+  });
+
+  it('promotes a test only if its primary cluster is lost and its peer is not [P28.5]', async ({
+    expect,
+  }) => {
+    const { hub, run, inspect } = await setUp(['a']);
+    hub.edit('a', { spec: { ...TO_WEST.spec, dryRun: true } });
+    hub.unavailable.add('east').add('west');
+    expect([await run({ timeoutMs: 500 }), hub.patched]).toMatchObject([{ reason: 'Timeout' }, []]);
+    hub.unavailable.delete('west');
+    const message = expect.stringContaining('shop/a: the failover promotes its test copy');
+    expect([await inspect(), await run()]).toMatchObject([{ message }, { kind: 'succeeded', message }]);
+    expect(hub.controls.get('a').spec.dryRun).toBeUndefined();
+  });
+
+  it.for([
+    { reason: 'NotAllMoved', placement: {} },
+    { reason: 'PeerNotReady', placement: { from: undefined, name: 'a', cluster: 'west' } },
+  ])(
+    'keeps a test without its primary cluster, and fails with $reason [P15.3]',
+    async ({ reason, placement }, { expect }) => {
+      const { hub, run, undo } = await setUp(['a'], placement, { placements: ['shop/a'] });
+      await run();
+      hub.unavailable.add('east');
+      expect(await undo()).toMatchObject({ reason, message: expect.stringContaining('east is unavailable') });
+      hub.edit('a', { spec: { dryRun: null } });
+      expect([await undo(), hub.patched]).toMatchObject([{ reason: 'NothingToUndo' }, ['a']]);
+      hub.edit('a', { spec: { dryRun: true } });
+      hub.unavailable.clear();
+      expect(await undo()).toMatchObject({ kind: 'succeeded' });
+    },
+  );
+
+  it('settles what an abandoned attempt requests after the cancel [P28.7]', async ({ expect }) => {
+    const { run, settle } = await setUp(['a']);
+    const settled = settle(3000);
+    await run();
+    expect(await settled).toMatchObject({ effect: 'Done' });
+  });
+
+  it('undoes a request that is recorded during the undo [P28.7]', async ({ expect }) => {
+    const { hub, run, undo } = await setUp(['a']);
+    await run();
+    hub.controls.get('a').status.conditions[0].status = 'False';
+    const undone = undo();
+    hub.deploy('late');
+    await run();
+    hub.edit('a', {});
+    expect(await undone).toMatchObject({ kind: 'succeeded' });
+    expect(hub.controls.get('late')).toMatchObject(TO_EAST);
+  });
+
+  it('accepts a loss again in each epoch [P27.4]', async ({ expect }) => {
+    const { hub, run } = await setUp(['a'], { acceptLoss: true });
+    let epoch = 0;
+    hub.afterPatch = () => {
+      epoch += 1;
+      if (epoch === 3) return;
+      const { metadata, status } = hub.controls.get('a');
+      metadata.annotations[ANNOTATIONS.workflow] = JSON.stringify({ epoch });
+      status.conditions = [{ ...status.conditions[0], type: 'Stuck', reason: 'ClaimsMissing' }];
+    };
+    expect([await run(), epoch]).toMatchObject([{ kind: 'succeeded' }, 3]);
+  });
+
+  it('names what an interrupted undo has not brought back [P28.7]', async ({ expect }) => {
+    const { hub, run, settleUndo } = await setUp(['slow', 'stuck']);
+    await run();
+    hub.controls.get('stuck').status.conditions[0].status = 'False';
+    expect(await settleUndo()).toMatchObject({
+      message: expect.stringMatching(/shop\/stuck: its peer is not ready.*shop\/slow: it is still queued/),
+    });
+    expect(hub.patched).toEqual(['slow', 'stuck']);
   });
 
   it('needs few reads and a small result for 400 applications, and counts those that it cannot name [P28.6]', async ({

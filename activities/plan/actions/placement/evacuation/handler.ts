@@ -2,13 +2,17 @@
 import type { PlacementAction } from '../../../../../api/placement/recorded-plan.js';
 import { acceptedFinding } from '../../../../core/finding.js';
 import type { Attempt } from '../../../attempt/handler.js';
+import { isAutomaticUndo } from '../../objects/object-action.js';
 import { isTestMove, NOT_IN_A_DRILL, type PlacementHandler } from '../settings.js';
 import { createMoveJournal } from './journal.js';
 import { preflightEvacuation } from './preflight.js';
 import { runEvacuation, settleEvacuation } from './run.js';
-import { undoEvacuation } from './undo.js';
+import { settleEvacuationUndo, undoEvacuation } from './undo.js';
 
-export function createEvacuationHandler(action: PlacementAction): PlacementHandler {
+export function createEvacuationHandler(
+  action: PlacementAction,
+  senderStopsWithinMs?: number,
+): PlacementHandler {
   const doesNothing = (attempt: Attempt): boolean => action === 'Relocate' && isTestMove(attempt);
   return {
     capture: createMoveJournal,
@@ -16,7 +20,10 @@ export function createEvacuationHandler(action: PlacementAction): PlacementHandl
       doesNothing(attempt) ? { kind: 'succeeded', message: NOT_IN_A_DRILL } : runEvacuation(attempt, action),
     inspect: async (attempt) =>
       doesNothing(attempt) ? acceptedFinding(NOT_IN_A_DRILL) : preflightEvacuation(attempt, action),
-    settle: settleEvacuation,
+    settle: (attempt) =>
+      isAutomaticUndo(attempt)
+        ? settleEvacuationUndo(attempt)
+        : settleEvacuation(attempt, senderStopsWithinMs),
     undo: undoEvacuation,
   };
 }

@@ -71,6 +71,18 @@ export async function readClusterHealth(
   return { unavailable, unreadable };
 }
 
+/** Returns those of the clusters that are unavailable. */
+export async function findUnavailableClusters(
+  attempt: Attempt,
+  controls: readonly DRPlacementControl[],
+  clusters: readonly string[],
+): Promise<string[]> {
+  const found: string[] = [];
+  for (const name of new Set(clusters))
+    if ((await readClusterHealth(attempt, controls, name)).unavailable.includes(name)) found.push(name);
+  return found;
+}
+
 export function refuseByPolicy({ policy }: Attempt, control: DRPlacementControl): string | undefined {
   const key = placementKeyOf(control);
   return policy.refuseObject({ ...key, metadata: key }, 'Patch');

@@ -5,7 +5,13 @@ import { sleepUnlessAborted } from '../../../../../runtime/poll.js';
 import type { Attempt, AttemptResult } from '../../../attempt/handler.js';
 import { createPacedReporter } from '../../../attempt/paced-reports.js';
 import { isTransientError } from './hub.js';
-import { countProgress, describeProgress, isUnderway, type ApplicationProgress } from './progress.js';
+import {
+  countProgress,
+  describeProgress,
+  explainUnfinished,
+  isUnderway,
+  type ApplicationProgress,
+} from './progress.js';
 
 /** Reads the applications and sends what is due. A refusal ends the action. */
 type Reconcile = () => Promise<ApplicationProgress[] | Refusal>;
@@ -46,18 +52,23 @@ export async function pollMoves(attempt: Attempt, reconcile: Reconcile): Promise
   return { all, ending: signal.reason === 'timeout' ? 'timeout' : 'interrupted' };
 }
 
-/** Succeeds only if every application is available. The log names the others, because a message has room for few. */
+/** The log names every application, because a message has room for few. */
+export function logProblems(log: Attempt['log'], all: readonly ApplicationProgress[]): void {
+  for (const { name, stage, message: cause, warning } of all)
+    if (stage !== 'available' || warning !== undefined)
+      log.warn({ placement: name, stage, cause, warning }, 'an application of an evacuation needs attention');
+}
+
+/** Succeeds only if every application is available. */
 export function concludeMoves(
   { task, log }: Attempt,
   { all, ending }: PolledMoves,
   effect: 'Done' | 'None' | 'Unknown',
 ): AttemptResult {
   const outputs = { priorRef: task.prior, evacuation: all && countProgress(all) };
-  const message = all ? describeProgress(all) : 'the applications were not read';
+  const message = all ? describeProgress(explainUnfinished(all)) : 'the applications were not read';
   if (ending === 'interrupted') return { kind: 'interrupted', outputs, effect, message };
-  for (const { name, stage, message: cause, warning } of all ?? [])
-    if (stage !== 'available' || warning !== undefined)
-      log.warn({ placement: name, stage, cause, warning }, 'an application of an evacuation needs attention');
+  logProblems(log, all ?? []);
   const failed = { kind: 'failed', outputs, effect } as const;
   if (ending === 'timeout')
     return {

@@ -49,6 +49,8 @@ export async function preflightEvacuation(
 }
 
 function warnIfUnprotected(one: ApplicationProgress): ApplicationProgress {
+  // No peer is ready during a test, and the warning about the promotion matters more.
+  if (one.promotesTest === true) return one;
   const unmet = one.stage === 'queued' && one.request ? findUnmetCondition(one.request.control) : undefined;
   return unmet ? { ...one, warning: `it is not ${unmet.type}: ${unmet.message ?? unmet.reason}` } : one;
 }

@@ -29,6 +29,7 @@ export interface MoveProgress {
   hasFailed?: boolean;
   /** What is still to be sent. */
   request?: MoveRequest;
+  promotesTest?: boolean;
 }
 
 export interface ApplicationProgress extends MoveProgress {
@@ -75,6 +76,14 @@ export function describeProgress(all: readonly ApplicationProgress[]): string {
   const leftOut = totals.leftOut === 0 ? '' : `, ${totals.leftOut} left out`;
   return [formatEvacuationTotals(totals) + leftOut, ...describeProblems(all)].join('; ');
 }
+
+/** Gives the applications that are only slow a message, so that a final report names them too. */
+export const explainUnfinished = (all: readonly ApplicationProgress[]): ApplicationProgress[] => [
+  ...all.filter(({ message }) => message !== undefined),
+  ...all
+    .filter(({ message }) => message === undefined)
+    .map((one) => (isUnderway(one) ? { ...one, message: `it is still ${one.stage}` } : one)),
+];
 
 /** Names as many applications as fit, grouped by cause, and counts the rest. Warnings come last. */
 export function describeProblems(all: readonly ApplicationProgress[]): string[] {

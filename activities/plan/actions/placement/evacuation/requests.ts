@@ -1,4 +1,5 @@
 /** Sends the requests of one attempt. A failed request stops no other. */
+import { ANNOTATIONS } from '../../../../../api/core/group.js';
 import { MAX_CONCURRENT_REQUESTS } from '../../../../../api/placement/selection.js';
 import { forEachWithLimit } from '../../../../../runtime/concurrency.js';
 import type { Attempt } from '../../../attempt/handler.js';
@@ -16,10 +17,14 @@ export interface RequestSender {
   addFailures(all: readonly ApplicationProgress[]): ApplicationProgress[];
 }
 
+/** Includes the epoch, because a new one has forgotten that a loss was accepted (P27.4). */
+function idOf({ name, request }: ApplicationProgress): string {
+  const metadata = request?.control.metadata;
+  return `${name} ${metadata?.generation} ${metadata?.annotations?.[ANNOTATIONS.workflow]}`;
+}
+
 export function createRequestSender(attempt: Attempt, options?: { dryRun: boolean }): RequestSender {
   const results = new Map<string, SendResult>();
-  const idOf = ({ name, request }: ApplicationProgress): string =>
-    `${name} ${request?.control.metadata.generation}`;
   const resultOf = (one: ApplicationProgress): SendResult | undefined => results.get(idOf(one));
   return {
     resultOf,

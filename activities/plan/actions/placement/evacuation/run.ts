@@ -5,7 +5,7 @@ import { countOf } from '../../../../../api/core/text.js';
 import { lastMoveOf } from '../../../../../api/placement/move.js';
 import type { PlacementAction } from '../../../../../api/placement/recorded-plan.js';
 import { describePlacementScope, explainEmptySelection } from '../../../../../api/placement/selection.js';
-import { pollUntil } from '../../../../../runtime/poll.js';
+import { sleepUnlessAborted } from '../../../../../runtime/poll.js';
 import type { Attempt, AttemptResult } from '../../../attempt/handler.js';
 import { isMarkedBy } from '../../../objects/marks.js';
 import {
@@ -110,7 +110,7 @@ async function recordAndSend(
 }
 
 const toEntry = (
-  { request: { control, move } }: DueRequest,
+  { request: { control, move }, promotesTest }: DueRequest,
   { from, scope }: EvacuationSelection,
   state: JournalEntry['state'],
 ): JournalEntry => ({
@@ -120,15 +120,18 @@ const toEntry = (
   back: move.dryRun ? lastMoveOf(control) : { action: 'Relocate', cluster: from, dryRun: false },
   scope,
   earlierKey: control.metadata.annotations?.[ANNOTATIONS.key],
+  promotesTest,
 });
 
 /** Only the poll has ended (P15.3). The undo finds out which of the unconfirmed requests have arrived. */
-export async function settleEvacuation(attempt: Attempt): Promise<AttemptResult> {
-  const journal = await pollUntil(
-    () => openMoveJournal(attempt),
-    (found) => !found.ok || countEntries(found, 'sending') === 0,
-    { timeoutMs: SENDER_STOPS_WITHIN_MS, everyMs: 1000, signal: attempt.signal },
-  );
+export async function settleEvacuation(
+  attempt: Attempt,
+  senderStopsWithinMs = SENDER_STOPS_WITHIN_MS,
+): Promise<AttemptResult> {
+  // The journal cannot show that the attempt has stopped, because its next poll may select another application.
+  await sleepUnlessAborted(senderStopsWithinMs, attempt.signal);
+  attempt.signal.throwIfAborted();
+  const journal = await openMoveJournal(attempt);
   if (!journal.ok) return toUnknownEffect(journal);
   const [sent, { size }] = [countEntries(journal, 'sent'), journal.entries()];
   const count =

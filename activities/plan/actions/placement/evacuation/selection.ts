@@ -1,5 +1,5 @@
 /** Decides what an evacuation does with each application (P28.5). */
-import { findRamenCondition } from '../../../../../api/placement/control.js';
+import { findRamenCondition, isDrpcPaused } from '../../../../../api/placement/control.js';
 import { planEvacuation, type EvacuationEntry } from '../../../../../api/placement/evacuation.js';
 import {
   buildLossAcceptance,
@@ -64,32 +64,67 @@ export function evaluateSelection(
   }: { controls: PlacementsByName; recorded: JournalEntries; unavailable: readonly string[] },
 ): ApplicationProgress[] {
   const progress = new Map<string, MoveProgress>();
-  for (const [name, { state, forward }] of recorded) {
+  for (const [name, { state, forward, promotesTest }] of recorded) {
     const control = controls.get(name);
     if (state === 'sent')
-      progress.set(name, control ? follow(control, forward, selection) : DELETED_PROGRESS);
+      progress.set(
+        name,
+        control ? { ...follow(control, forward, selection), promotesTest } : DELETED_PROGRESS,
+      );
   }
   const others = [...controls.values()].filter((control) => !progress.has(placementNameOf(control)));
   for (const entry of planEvacuation(others, { ...selection, unavailable }))
     progress.set(
       placementNameOf(entry.control),
-      (selection.isTest ? evaluateTest : evaluateMove)(entry, selection),
+      selection.isTest ? evaluateTest(entry, selection) : evaluateMove(entry, selection, unavailable),
     );
   return [...progress].map(([name, one]) => {
     const control = controls.get(name);
-    return { ...one, name, warning: control && describeBadPriority(control) };
+    const promotion = one.promotesTest === true ? describePromotion(selection) : undefined;
+    return { ...one, name, warning: promotion ?? (control && describeBadPriority(control)) };
   });
 }
 
-function evaluateMove(entry: EvacuationEntry, selection: EvacuationSelection): MoveProgress {
+const describePromotion = ({ from }: EvacuationSelection): string =>
+  `the failover promotes its test copy, because ${from} is unavailable; what ${from} wrote since its last sync before the test is lost`;
+
+/** Without its primary cluster, a test cannot end, and its copy is the only usable one (P8.2). */
+function mustPromoteTest(
+  control: DRPlacementControl,
+  { action, from }: EvacuationSelection,
+  unavailable: readonly string[],
+): boolean {
+  if (action !== 'Failover' || !unavailable.includes(from)) return false;
+  if (control.metadata.deletionTimestamp !== undefined || isDrpcPaused(control)) return false;
+  const test = moveOf(control.spec);
+  const isOnPeer = recordedPlanOf(control)?.clusters.includes(test.cluster) === true;
+  return test.action === 'Failover' && test.dryRun && isOnPeer && !unavailable.includes(test.cluster);
+}
+
+function evaluateMove(
+  entry: EvacuationEntry,
+  selection: EvacuationSelection,
+  unavailable: readonly string[],
+): MoveProgress {
   const { control } = entry;
+  if (mustPromoteTest(control, selection, unavailable))
+    return {
+      ...queueMove(control, { ...moveOf(control.spec), dryRun: false }, selection),
+      promotesTest: true,
+    };
   // A drill that this run has preempted is about to end its tests.
   if (entry.kind === 'refused')
     return isInTest(control)
       ? { stage: 'stuck', message: 'its test failover must be ended or promoted first' }
       : leaveOut(entry.message);
-  const { move } = entry;
-  if (entry.isRequested) return follow(control, move, selection);
+  return (entry.isRequested ? follow : queueMove)(control, entry.move, selection);
+}
+
+function queueMove(
+  control: DRPlacementControl,
+  move: PlacementMove,
+  selection: EvacuationSelection,
+): MoveProgress {
   const annotations = selection.acceptsLoss ? buildLossAcceptance(control, move) : undefined;
   return { stage: 'queued', request: { control, move, annotations } };
 }

@@ -84,18 +84,20 @@ export class FakeHub {
     this.secrets.set(secret.metadata.name, secret);
   }
 
-  patch({ name }: ObjectKey, patch: Patch, { dryRun }: { dryRun?: boolean }): void {
+  patch({ name }: ObjectKey, patch: Patch, { dryRun }: { dryRun?: boolean }): unknown {
     const secret = this.secrets.get(name);
     if (secret !== undefined) {
       secret.data = merge(secret.data as object, patch.data);
-      return;
+      return secret;
     }
     this.beforePatch?.(name);
-    if (patch.metadata?.resourceVersion !== this.controls.get(name)?.metadata.resourceVersion)
+    const version = patch.metadata?.resourceVersion;
+    if (version !== undefined && version !== this.controls.get(name)?.metadata.resourceVersion)
       throw new KubeError('the object has been modified', { code: 409, reason: 'Conflict' });
-    if (dryRun) return;
+    if (dryRun) return undefined;
     this.edit(name, patch);
     if (patch.spec) this.patched.push(name);
     this.afterPatch?.(name);
+    return structuredClone(this.controls.get(name));
   }
 }
