@@ -271,9 +271,11 @@ describe.concurrent('an evacuation in a plan', () => {
     hub.afterPatch = () => {
       epoch += 1;
       if (epoch === 3) return;
-      const { metadata, status } = hub.controls.get('a');
-      metadata.annotations[ANNOTATIONS.workflow] = JSON.stringify({ epoch });
-      status.conditions = [{ ...status.conditions[0], type: 'Stuck', reason: 'ClaimsMissing' }];
+      const control = hub.controls.get('a');
+      control.metadata.annotations[ANNOTATIONS.workflow] = JSON.stringify({ epoch });
+      control.status.conditions = [
+        { ...control.status.conditions[0], type: 'Stuck', reason: 'ClaimsMissing' },
+      ];
     };
     expect([await run(), epoch]).toMatchObject([{ kind: 'succeeded' }, 3]);
   });
