@@ -64,7 +64,7 @@ export function slowDownAt(placement: PlacementContext): number | undefined {
 
 const isLastWaitForTarget = (plan: RunningPlan): boolean =>
   plan.sequence === 'failover' &&
-  (plan.record.volSync ? ['S1'] : ['F5', 'F6']).includes(stepNameOf(plan) ?? '');
+  (plan.record.volSync ? ['S1'] : ['F5', 'F6', 'F7']).includes(stepNameOf(plan) ?? '');
 
 const fastForMs = ({ pollScale }: PlacementTimes): number => Math.max(3_600_000 * pollScale, 30_000);
 

@@ -189,3 +189,28 @@ it('loses no step or Event when status updates are batched [P10.1]', async () =>
   expect(summarize(backlog)).toEqual(summarize(updates));
   expect(backlog.length).toBeLessThan(updates.length);
 });
+
+it.each(CLUSTERS)(
+  'keeps a test copy while its primary is silent, and can then continue on %s [P8.3]',
+  async (to) => {
+    const driver = await PLACEMENT_SCENARIOS.revert.open();
+    const { beforeEffect, world } = driver;
+    world.clusters.east.alive = false;
+    driver.beforeEffect = (what) => {
+      beforeEffect(what);
+      world.clusters.east.available = true;
+    };
+    for (let reconciles = 0; reconciles < 10; reconciles += 1) await driver.reconcile();
+    expect([driver.step(), world.works.west?.replicationState]).toEqual(['T1', 'primary']);
+    expect(driver.updates.at(-1)?.conditions.Progressing?.message).toContain(
+      'keep the test copy with a Failover to west',
+    );
+    if (to === 'west') {
+      driver.setSpec(failoverSpec('west'));
+      await driver.until('F8', () => driver.step() === 'F8');
+    }
+    world.clusters.east.alive = true;
+    await runUntilStable(driver);
+    expect(summarizePlacement(world)).toEqual(healthyOn(to));
+  },
+);

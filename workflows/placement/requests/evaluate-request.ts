@@ -4,6 +4,7 @@ import { queuePlacementEvent, noteRefusal } from '../context.js';
 import { writePlacementObject } from '../writes.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { noteHeldRequest } from './held-request.js';
+import { findGuardedTest, passesRevertGate } from './revert-gate.js';
 import { currentCheckOf } from '../moves/plan.js';
 import { beginPlan, BEGIN_EVENT_REASONS, promoteOrRevertTest } from '../moves/planning.js';
 import { decidePlacementRequest, type PlacementRequestDecision } from './requests.js';
@@ -128,9 +129,12 @@ async function applyDecision(
     case 'back':
       await reverseFailover(placement);
       return;
-    case 'revert':
-      promoteOrRevertTest(placement, 'revert', Math.max(decision.generation, state.handled));
+    case 'revert': {
+      const test = findGuardedTest(placement);
+      if (test === undefined || (await passesRevertGate(placement, test)))
+        promoteOrRevertTest(placement, 'revert', Math.max(decision.generation, state.handled));
       return;
+    }
     case 'promote':
       promoteOrRevertTest(placement, 'promote', generation, decision.intent);
       return;

@@ -60,7 +60,10 @@ export async function sendPlacementRequest(
       (now) => describeWait(now) !== describeWait(control),
     );
     // An abandoned cluster matters only to the cleanup, which follows Available.
-    return watchLoadedDrpc(context, loaded, { until: verb === 'abandon' ? 'Completed' : undefined });
+    return watchLoadedDrpc(context, loaded, {
+      until: verb === 'abandon' ? 'Completed' : undefined,
+      endsWhenAbandoned: verb === 'abandon' && text !== 'plan',
+    });
   }
   context.terminal.note(
     response.kind === 'taken'

@@ -1,4 +1,6 @@
 import { findRamenCondition, primaryClusterOf } from '../../../../api/placement/control.js';
+import { cleanupProgressOf } from '../../../../api/placement/evacuation.js';
+import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 import { moveOf, moveStateOf } from '../../../../api/placement/move.js';
 import { DRPC } from '../../../../api/placement/names.js';
 import { REQUEST_GATES } from '../../../../api/placement/steps.js';
@@ -13,11 +15,15 @@ import { oneLine } from '../../core/render/text.js';
 import { formatDrpcPhase, type LoadedDrpc } from '../control.js';
 import { startPlacementProgressPrinter } from './lines.js';
 
+/** Such a plan never reaches the progression Completed. */
+const hasAbandonedCleanup = (control: DRPlacementControl): boolean =>
+  recordedPlanOf(control)?.done === 'Abandoned' && cleanupProgressOf(control).stage === 'available';
+
 /** Prints a line for each step and each wait, and returns the exit code. */
 export async function watchLoadedDrpc(
   context: CommandContext,
   { hub, key, control }: LoadedDrpc,
-  options: WatchFlags,
+  options: WatchFlags & { endsWhenAbandoned?: boolean },
 ): Promise<number> {
   const { output, untilEnd = false } = options;
   const {
@@ -62,7 +68,7 @@ export async function watchLoadedDrpc(
         out(`${style.sign('Failed')} ${state.reason}: ${oneLine(state.message)}`);
         return await end(object, state.reason === 'WaitForUser' ? EXIT.waits : EXIT.runFailed);
       }
-      if (state.kind === 'done') {
+      if (state.kind === 'done' || (options.endsWhenAbandoned && hasAbandonedCleanup(object))) {
         const where = move.dryRun
           ? `is being tested on ${move.cluster}`
           : `runs on ${primaryClusterOf(object) ?? ''}`;

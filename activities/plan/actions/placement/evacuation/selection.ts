@@ -89,16 +89,22 @@ const describePromotion = ({ from }: EvacuationSelection): string =>
   `the failover promotes its test copy, because ${from} is unavailable; what ${from} wrote since its last sync before the test is lost`;
 
 /** Without its primary cluster, a test cannot end, and its copy is the only usable one (P8.2). */
-function mustPromoteTest(
+function findTestToPromote(
   control: DRPlacementControl,
   { action, from }: EvacuationSelection,
   unavailable: readonly string[],
-): boolean {
-  if (action !== 'Failover' || !unavailable.includes(from)) return false;
-  if (control.metadata.deletionTimestamp !== undefined || isDrpcPaused(control)) return false;
-  const test = moveOf(control.spec);
-  const isOnPeer = recordedPlanOf(control)?.clusters.includes(test.cluster) === true;
-  return test.action === 'Failover' && test.dryRun && isOnPeer && !unavailable.includes(test.cluster);
+): PlacementMove | undefined {
+  if (action !== 'Failover' || !unavailable.includes(from)) return undefined;
+  if (control.metadata.deletionTimestamp !== undefined || isDrpcPaused(control)) return undefined;
+  const [requested, plan] = [moveOf(control.spec), recordedPlanOf(control)];
+  const cluster = plan?.clusters.find((each) => each !== from);
+  if (plan === undefined || cluster === undefined || unavailable.includes(cluster)) return undefined;
+  // A test also goes on if the spec has asked in vain to end it (P8.3).
+  const isTested =
+    requested.action === 'Failover' && requested.cluster === cluster
+      ? requested.dryRun
+      : plan.dryRun && plan.done === undefined && plan.target === cluster;
+  return isTested ? { action, cluster, dryRun: false } : undefined;
 }
 
 function evaluateMove(
@@ -107,11 +113,8 @@ function evaluateMove(
   unavailable: readonly string[],
 ): MoveProgress {
   const { control } = entry;
-  if (mustPromoteTest(control, selection, unavailable))
-    return {
-      ...queueMove(control, { ...moveOf(control.spec), dryRun: false }, selection),
-      promotesTest: true,
-    };
+  const promotion = findTestToPromote(control, selection, unavailable);
+  if (promotion !== undefined) return { ...queueMove(control, promotion, selection), promotesTest: true };
   // A drill that this run has preempted is about to end its tests.
   if (entry.kind === 'refused')
     return isInTest(control)
