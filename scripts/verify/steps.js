@@ -126,6 +126,7 @@ function planSoak(seed) {
       faults('long-replicas', 30, `--seed ${seed} --faults 120 --replicas 2`),
       faults('long-terraform', 30, `terraform --seed ${seed}`),
       faults('long-placement', 45, 'placement'),
+      faults('long-evacuation', 45, 'placement --evacuate --journeys 12 --faults 200'),
       faults('long-task-flow', 60, 'flow'),
       faults('long-migration', 45, 'migration'),
       faults('long-kafka', 30, 'migration --kafka'),

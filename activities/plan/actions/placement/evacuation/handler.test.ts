@@ -228,6 +228,21 @@ describe.concurrent('an evacuation in a plan', () => {
     expect(hub.controls.get('a').spec.dryRun).toBeUndefined();
   });
 
+  it('promotes a test whose end waits for the lost cluster [P28.5] [P8.3]', async ({ expect }) => {
+    const { hub, run } = await setUp(['a']);
+    const { annotations } = hub.controls.get('a').metadata;
+    const test = { sequence: 'test', dryRun: true, target: 'west', done: undefined };
+    annotations[PLACEMENT_ANNOTATIONS.plan] = JSON.stringify({
+      ...JSON.parse(annotations[PLACEMENT_ANNOTATIONS.plan]),
+      ...test,
+    });
+    hub.unavailable.add('east');
+    expect(await run()).toMatchObject({
+      kind: 'succeeded',
+      message: expect.stringContaining('promotes its test copy'),
+    });
+  });
+
   it.for([
     { reason: 'NotAllMoved', placement: {} },
     { reason: 'PeerNotReady', placement: { from: undefined, name: 'a', cluster: 'west' } },
