@@ -20,6 +20,7 @@ jobs:
           - test:soak -- --seed ${{ github.run_number }} long-plans long-replicas
           - test:soak -- --seed ${{ github.run_number }} long-terraform long-admission long-models
           - test:soak -- long-placement long-task-flow
+          - test:soak -- long-evacuation
           - test:soak -- long-migration long-kafka
           - test:soak -- long-load
           - bench -- flow flow-hour
