@@ -202,9 +202,7 @@ it.each(CLUSTERS)(
     };
     for (let reconciles = 0; reconciles < 10; reconciles += 1) await driver.reconcile();
     expect([driver.step(), world.works.west?.replicationState]).toEqual(['T1', 'primary']);
-    expect(driver.updates.at(-1)?.conditions.Progressing?.message).toContain(
-      'keep the test copy with a Failover to west',
-    );
+    expect(driver.updates.at(-1)?.conditions.Progressing?.message).toContain('keep the test copy on west');
     if (to === 'west') {
       driver.setSpec(failoverSpec('west'));
       await driver.until('F8', () => driver.step() === 'F8');

@@ -27,7 +27,7 @@ export async function passesRevertGate(
   // The user may have chosen to keep the copy in the meantime.
   if (effects.desired().generation !== generation) return false;
   if (isVrgPrimary(answer)) return true;
-  const seen = `${describeClusterAnswer(answer)}; if ${home} is lost, keep the test copy with a Failover to ${target}`;
+  const seen = `${describeClusterAnswer(answer)}; if ${home} is lost, keep the test copy on ${target} with "drover placement promote"`;
   const intent = { generation, action: 'Failover' as const, to: home, dryRun: false };
   noteHeldRequest(placement, intent, {
     ok: false,
