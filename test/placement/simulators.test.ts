@@ -241,6 +241,7 @@ describe('data is lost when', () => {
     await east.updateSettings({ timeScale: 10 });
     await waitForReplicationLag(image, 6);
     await manual.applyVrg(east, { replicationState: 'primary', prepareForFinalSync: true });
+    await manual.until(east, (vrg) => vrg?.status?.prepareForFinalSyncComplete === true);
     await manual.place();
     const watcher = watchVolumes(env, manual);
     await watcher.snapshot('remove the decision');

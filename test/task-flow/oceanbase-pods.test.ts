@@ -27,9 +27,7 @@ async function applyInput(input: string): Promise<OperatorTestNamespace> {
   return space;
 }
 
-async function startServer(
-  input: string,
-): Promise<{
+async function startServer(input: string): Promise<{
   space: OperatorTestNamespace;
   name: string;
   server: ObjectOf<typeof OBServer>;
