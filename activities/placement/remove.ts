@@ -20,7 +20,7 @@ export async function removePlacementTarget(
     case 'namespaceWork':
       return removeHubObject(hub, HUB_OBJECT_KEYS.work(target.cluster, names.namespaceWork), target.uid);
     case 'view':
-      hub.viewBudget.intervalFor({ cluster: target.cluster, name: names.view, isFast: false });
+      hub.viewBudget.forget(target.cluster, names.view);
       return removeHubObject(hub, HUB_OBJECT_KEYS.view(target.cluster, names.view), target.uid);
     case 'placement':
       return unmarkPlacement(hub, { namespace: names.drpc.namespace, name: where.placement }, target.uid);

@@ -72,7 +72,10 @@ it.each<[string, Parameters<typeof decide>[0]]>([
     { spec: { action: 'Relocate', preferredCluster: 'west' }, evacuation: { unavailable: [] } },
   ],
   ['request Failover to west', { spec: { action: 'Relocate', preferredCluster: 'west' } }],
-  ['it is in the middle of a test failover to west', { spec: failover('west', true) }],
+  [
+    'it is in the middle of a test failover; end the test, or keep its copy with "drover placement promote"',
+    { spec: failover('west', true) },
+  ],
   ['it is paused for your decision', { progressing: 'Paused' }],
   ['its peer west is not ready: Cleaning', { peer: 'False' }],
   ['its peer west is unavailable', { evacuation: { unavailable: ['west'] } }],

@@ -2,7 +2,7 @@
 import { findRamenCondition, isDrpcPaused, primaryClusterOf } from './control.js';
 import { describeMove, moveOf, moveStateOf, type MoveWaitCondition, type PlacementMove } from './move.js';
 import { priorityOf } from './priority.js';
-import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
+import { isRunningTest, recordedPlanOf, type PlacementAction } from './recorded-plan.js';
 import { outlineOf } from './steps.js';
 import type { DRPlacementControl } from './types.js';
 import { findPrimaryOutage, readPlacementWaits } from './waits.js';
@@ -60,8 +60,11 @@ function toEntry(control: DRPlacementControl, evacuation: Evacuation): Evacuatio
   // A relocation cannot finish without its source, and a failover continues from wherever it has stopped (P9.3).
   if (isLeaving && action === 'Failover' && unavailable.includes(from) && !unavailable.includes(peer))
     return { control, kind: 'move', move, isRequested: false };
-  if (isLeaving || requested.dryRun || primary !== from)
-    return refuse(`it is in the middle of ${describeMove(requested)}`);
+  if (requested.dryRun || (!isLeaving && isRunningTest(recordedPlanOf(control))))
+    return refuse(
+      'it is in the middle of a test failover; end the test, or keep its copy with "drover placement promote"',
+    );
+  if (isLeaving || primary !== from) return refuse(`it is in the middle of ${describeMove(requested)}`);
   const obstacle = findObstacle(control, peer, evacuation);
   if (obstacle !== undefined) return refuse(obstacle);
   return { control, kind: 'move', move, isRequested: false };

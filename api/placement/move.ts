@@ -18,7 +18,7 @@ export type MoveWaitCondition = 'Available' | 'Completed';
 export type MoveState =
   | { kind: 'done' }
   | { kind: 'moving'; message: string; isStuck: boolean }
-  | { kind: 'failed'; reason: 'Refused' | 'WaitForUser' | 'Superseded'; message: string };
+  | { kind: 'failed'; reason: 'Refused' | 'WaitForUser' | 'Superseded' | 'PeerNotReady'; message: string };
 
 export const moveOf = ({
   action,

@@ -94,3 +94,7 @@ export function parseRecordedPlan(text: string | undefined): RecordedPlan | unde
 export const recordedPlanOf = (
   object: { metadata: { annotations?: Record<string, string> } } | undefined,
 ): RecordedPlan | undefined => parseRecordedPlan(object?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.plan]);
+
+/** A test also goes on while its end waits for the primary cluster, so the spec does not show this (P8.3). */
+export const isRunningTest = (plan: RecordedPlan | undefined): boolean =>
+  plan?.sequence === 'test' && plan.done === undefined;

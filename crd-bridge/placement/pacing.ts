@@ -41,7 +41,7 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
   /** In order of arrival. */
   const queued = new Set<string>();
   const admitted = new Map<string, { generation: number | undefined; at: number; isLeader: boolean }>();
-  /** How many requests have started since the hub was last quiet. */
+  /** How many failovers have started since the hub was last quiet. */
   let starts = 0;
   let enqueue: ((key: string) => void) | undefined;
   let timer: NodeJS.Timeout | undefined;
@@ -59,15 +59,8 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
         admitted.delete(key);
         return [];
       }
-      return [
-        {
-          control,
-          share: shareOf(
-            Date.now() - at,
-            !(isLeader && priorityOf(control) > 0) && awaitsAgent(caches, control),
-          ),
-        },
-      ];
+      const keepsWholeSlot = isLeader && priorityOf(control) > 0;
+      return { control, share: shareOf(Date.now() - at, !keepsWholeSlot && awaitsAgent(caches, control)) };
     });
 
   /** The queue comes from the cache, so that a bridge that has just started also begins with the most urgent. */
@@ -91,9 +84,9 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
       admitted.set(key, {
         generation: control.metadata.generation,
         at: Date.now(),
-        isLeader: starts < WINDOW,
+        isLeader: isFailingOver(control) && starts < WINDOW,
       });
-      starts += 1;
+      if (isFailingOver(control)) starts += 1;
       enqueue?.(key);
     }
     timer = queued.size === 0 ? undefined : setTimeout(fillWindow, TICK_MS).unref();
@@ -120,7 +113,7 @@ const mustWaitFor = (request: DRPlacementControl, holder: DRPlacementControl): b
   (!isFailingOver(request) || isFailingOver(holder)) &&
   (isStarting(holder) || priorityOf(holder) > priorityOf(request));
 
-const progressOf = (control: DRPlacementControl): string | undefined =>
+export const progressOf = (control: DRPlacementControl): string | undefined =>
   findRamenCondition(control, 'Progressing')?.reason;
 
 /** Whether the workflow has yet to report on the latest spec of an idle placement. */

@@ -42,7 +42,7 @@ import type { PlacementControllerDeps } from './deps.js';
 import { placementDigestOf, enqueueWhenRamenStops } from './ramen-entity.js';
 import { isPlacementRule, type PlacementRule } from '../../api/placement/placement-rule.js';
 import { holdRefreshes } from './held-refreshes.js';
-import { hasNewRequest, mustYieldCleanup } from './pacing.js';
+import { hasNewRequest, mustYieldCleanup, progressOf } from './pacing.js';
 import { getCachedPlacement } from './cached-placement.js';
 import { claimKeyOf, volSyncClaimsOf } from '../../api/placement/volsync.js';
 
@@ -221,7 +221,7 @@ function isExternalRuleChange(change: Change<PlacementRule>): boolean {
 function lostSourceTrigger({ controls, managed }: PlacementCaches): WatchHandler {
   const awaitsLostSource = (control: DRPlacementControl | undefined): boolean =>
     control !== undefined &&
-    findRamenCondition(control, 'Progressing')?.reason === 'F8' &&
+    progressOf(control) === 'F8' &&
     !isManagedClusterAvailable(managed.get(undefined, recordedPlanOf(control)?.home ?? ''));
   return onLiveChange(controls, (change) =>
     change.kind === 'set' && awaitsLostSource(change.object) && !awaitsLostSource(change.previous)

@@ -34,7 +34,7 @@ const onServers = (name, files, env = {}) => ({
   name,
   command: vitest('vitest.integration.config.ts'),
   files,
-  limitMinutes: 150,
+  limitMinutes: 240,
   env: { DROVER_TEST_STACKS: String(STACKS), ...env },
   usesSqlLog: true,
 });

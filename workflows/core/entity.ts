@@ -193,7 +193,7 @@ export function createRepeatCheck(): (payload: unknown) => boolean {
   const seen = new Map<string, number>();
   return (payload) => {
     const text = JSON.stringify(payload);
-    // Time stands still within a workflow task. A later copy gets another chance.
+    // The clock does not advance within a workflow task. A later copy gets another chance.
     const isRepeat = seen.get(text) === Date.now();
     seen.set(text, Date.now());
     return isRepeat && patched('entity-verifies-signals-once');

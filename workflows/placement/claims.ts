@@ -190,8 +190,15 @@ export function checkStoredClaims(
 const skippedClaimsOf = ({ skippedClaims }: PlacementState, generation: number): string[] =>
   skippedClaims?.generation === generation ? skippedClaims.claims : [];
 
+/** A promotion waits for its test's restore, so its acceptance covers that restore too (P27.4). */
+export const isLossAccepted = (
+  { lossAcceptedFor, observed, running }: PlacementState,
+  generation: number,
+): boolean =>
+  lossAcceptedFor === generation || (running?.sequence === 'test' && lossAcceptedFor === observed);
+
 const withoutAccepted = (state: PlacementState, generation: number, claims: string[]): string[] =>
-  state.lossAcceptedFor === generation
+  isLossAccepted(state, generation)
     ? []
     : claims.filter((claim) => !skippedClaimsOf(state, generation).includes(claim));
 

@@ -72,7 +72,7 @@ export async function observeDrpc(
     pendingViews: Object.fromEntries(
       readings.flatMap(([cluster, { pendingView }]) => (pendingView ? [[cluster, pendingView]] : [])),
     ),
-    viewSeconds: hub.viewBudget.fastSeconds(scene.clusters),
+    isCrowded: hub.viewBudget.isCrowded(scene.clusters),
     at: new Date(hub.kube.now()).toISOString(),
     // Read after the views, so that no view is newer than the manifest it is compared with.
     hub: { liveStores, ...(await readHubFacts(hub, scene, task, { answers: clusters, live, claims })) },

@@ -103,7 +103,7 @@ export async function slowDownView(query: ClusterQuery): Promise<void> {
   if (found !== undefined) await reconcileView(hub, view, found);
 }
 
-const isCrowded = ({ hub, scene }: ClusterQuery): boolean => hub.viewBudget.fastSeconds(scene.clusters) > 1;
+const isCrowded = ({ hub, scene }: ClusterQuery): boolean => hub.viewBudget.isCrowded(scene.clusters);
 
 function buildPacedView(
   { hub, scene: { names }, cluster }: ClusterQuery,

@@ -8,7 +8,7 @@ it('stretches the interval with the number of awaited views of a cluster [P3.6]'
   const intervals = Array.from({ length: 100 }, (_, n) => ask(n));
   expect([0, 8, 9, 29, 99].map((n) => intervals[n])).toEqual([1, 1, 3, 10, 20]);
   expect([1, 10, 30].map((current) => ask(0, { current }))).toEqual([20, 10, 20]);
-  expect([budget.fastSeconds(['east']), budget.fastSeconds(['east', 'west'])]).toEqual([1, 20]);
+  expect([budget.isCrowded(['east']), budget.isCrowded(['east', 'west'])]).toEqual([false, true]);
   for (let n = 1; n < 100; n += 1) expect(ask(n, { isFast: false })).toBe(30);
   expect(ask(0, { current: 3 })).toBe(1);
 });

@@ -17,8 +17,9 @@ const TOLERANCE = 4;
 export interface ViewBudget {
   /** Notes whether a view is awaited, and returns the interval that it should have. */
   intervalFor(view: { cluster: string; name: string; isFast: boolean; current?: number }): number;
-  /** The interval of an awaited view on the busiest of these clusters. */
-  fastSeconds(clusters: readonly string[]): number;
+  forget(cluster: string, name: string): void;
+  /** Whether one of these clusters has so many awaited views that they are slowed down. */
+  isCrowded(clusters: readonly string[]): boolean;
 }
 
 export function createViewBudget(): ViewBudget {
@@ -39,6 +40,7 @@ export function createViewBudget(): ViewBudget {
       const isClose = Math.max(current / ideal, ideal / current) <= TOLERANCE;
       return ideal > 1 && current <= MAX_FAST_SECONDS && isClose ? current : ideal;
     },
-    fastSeconds: (clusters) => Math.max(1, ...clusters.map(secondsOn)),
+    forget: (cluster, name) => void awaited.delete(`${cluster}/${name}`),
+    isCrowded: (clusters) => clusters.some((cluster) => secondsOn(cluster) > 1),
   };
 }

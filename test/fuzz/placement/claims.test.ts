@@ -63,6 +63,16 @@ describe('a failover whose target lacks a claim', () => {
     expect(await untilHeld(await moveWithoutLogs(testFailoverSpec('west')))).toBe(HELD);
   });
 
+  it('promotes a held test if the promotion accepts the loss [P27.4]', async () => {
+    const driver = await moveWithoutLogs(testFailoverSpec('west'));
+    await untilHeld(driver);
+    driver.setSpec(failoverSpec('west'));
+    expect(await untilHeld(driver)).toBe(HELD);
+    sendRequest(driver, { verb: 'acceptLoss', generation: 3 });
+    expect(await finish(driver)).toEqual(healthyOn('west'));
+    expect(warningsOf(driver)).toContain(LOST);
+  });
+
   it.each([
     ['is restored by hand', 'west', ['app/data', 'app/logs']],
     ['was deleted on the source', 'east', ['app/data']],

@@ -34,7 +34,7 @@ export interface PlacementDriver {
   /** Replaces the response of a write that has also promoted, as the retry after a lost response does. */
   promotionResponse?: WriteResult;
   /** Above 1, other placements are moving too. */
-  viewSeconds?: number;
+  isCrowded?: boolean;
   /** Replaces the spec. */
   setSpec: (spec: Partial<PlacementDesired>) => void;
   /** Reconciles until `test` passes. */
@@ -111,7 +111,7 @@ export function createPlacementDriver(
       driver.beforeEffect('observe');
       driver.lastObserved = { ...task, at: world.now };
       world.now += 10;
-      return Promise.resolve({ ...observe(world, task), viewSeconds: driver.viewSeconds });
+      return Promise.resolve({ ...observe(world, task), isCrowded: driver.isCrowded });
     },
     write: (mutation, token, _summary, promotion) => {
       const { generation } = world;

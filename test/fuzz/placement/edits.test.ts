@@ -17,7 +17,7 @@ import {
   healthyOn,
   type PartialPlacementSpec,
 } from './scenarios.js';
-import { CLUSTERS, type ModelClusterName } from './world.js';
+import { CLUSTERS, type ModelClusterName, restoreHub } from './world.js';
 
 const EDITS = CLUSTERS.flatMap((to) =>
   [failoverSpec(to), relocateSpec(to)].map((spec) => [spec.action, to, spec] as const),
@@ -200,7 +200,7 @@ it.each(CLUSTERS)(
       beforeEffect(what);
       world.clusters.east.available = true;
     };
-    for (let reconciles = 0; reconciles < 10; reconciles += 1) await driver.reconcile();
+    await driver.until('Stuck', () => driver.updates.at(-1)?.conditions.Stuck?.status === 'True');
     expect([driver.step(), world.works.west?.replicationState]).toEqual(['T1', 'primary']);
     expect(driver.updates.at(-1)?.conditions.Progressing?.message).toContain('keep the test copy on west');
     if (to === 'west') {
@@ -212,3 +212,11 @@ it.each(CLUSTERS)(
     expect(summarizePlacement(world)).toEqual(healthyOn(to));
   },
 );
+
+it('ends a test whose end was waiting when the hub was backed up [P8.3]', async () => {
+  const driver = await PLACEMENT_SCENARIOS.revert.open();
+  restoreHub(driver.world);
+  driver.restart();
+  await runUntilStable(driver);
+  expect(summarizePlacement(driver.world)).toEqual(healthyOn('east'));
+});

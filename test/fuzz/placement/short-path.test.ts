@@ -11,7 +11,7 @@ import {
 const LEASE_HELD = { kind: 'LeaseHeld', message: 'held' } as const;
 
 it.each([
-  ['in a crowd', { viewSeconds: 10 }],
+  ['in a crowd', { isCrowded: true }],
   ['whose promotion lost its response', { promotionResponse: { kind: 'Unchanged' } }],
   ['whose retry is refused after the promotion', { promotionResponse: LEASE_HELD }],
 ])('a failover %s can be repeated or reversed before each effect [P6.2] [P11.6]', async (_, settings) => {
@@ -33,7 +33,7 @@ it('does not drop a plan whose promotion may have happened [P6.2]', async () => 
 });
 
 it('reports the cleanup with the decision in a crowd, and gives up the fast view of the target [P11.6]', async () => {
-  const driver = Object.assign(await PLACEMENT_SCENARIOS.failover.open(), { viewSeconds: 10 });
+  const driver = Object.assign(await PLACEMENT_SCENARIOS.failover.open(), { isCrowded: true });
   const { beforeEffect } = driver;
   const effects: string[] = [];
   driver.beforeEffect = (what) => {
@@ -50,7 +50,7 @@ it('reports the cleanup with the decision in a crowd, and gives up the fast view
 });
 
 it('finds out that a source which it did not ask is silent [P11.6]', async () => {
-  const driver = Object.assign(await PLACEMENT_SCENARIOS.failover.open(), { viewSeconds: 10 });
+  const driver = Object.assign(await PLACEMENT_SCENARIOS.failover.open(), { isCrowded: true });
   const { beforeEffect, world } = driver;
   world.clusters.east.alive = false;
   driver.beforeEffect = (what) => {

@@ -382,7 +382,10 @@ function findClaimListWait(
 ): PlacementWait | undefined {
   const { effects, state } = placement;
   const cluster = findUnlistedRestore(obs);
-  if (cluster === undefined) return undefined;
+  if (cluster === undefined) {
+    delete placement.unlistedSince;
+    return undefined;
+  }
   const since = (placement.unlistedSince ??= effects.now());
   if (effects.now() - since >= CLAIM_LIST_MS) return undefined;
   const awaited = `${cluster} lists the claims that it has restored`;

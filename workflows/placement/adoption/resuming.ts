@@ -3,14 +3,21 @@ import { outlineOf } from '../../../api/placement/steps.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import type { RecordedPlan } from '../contract.js';
 import { findLostDecision, findResumeStep } from './adoption.js';
-import { clusterAnswerOf, hasFinalSyncFlag, isSecondaryProven, otherClusterOf } from '../facts.js';
+import {
+  clusterAnswerOf,
+  foundVrgOf,
+  hasFinalSyncFlag,
+  isSecondaryProven,
+  otherClusterOf,
+} from '../facts.js';
 import { recordPlacementAnnotations, queuePlacementEvent } from '../context.js';
 import { writePlacementObject } from '../writes.js';
 import type { PlacementContext } from '../context-types.js';
 import { reportPaused } from './pause.js';
 import { RECORDED_ANNOTATIONS, atStep } from '../moves/plan.js';
 import { enterStep, stepIndexOf } from '../moves/planning.js';
-import { isSameIntent, placementIntentOf } from '../requests/requests.js';
+import { isRevertOf, isSameIntent, placementIntentOf } from '../requests/requests.js';
+import { REVERT_ASKS_HOME } from '../requests/revert-gate.js';
 import { beginPlanInPlace } from '../moves/reverse-plan.js';
 import type { PlacementPause, PlacementState, RunningPlan, PlacementIntent } from '../state.js';
 import { PLACEMENT_SEQUENCES } from '../moves/steps.js';
@@ -28,6 +35,17 @@ const intentOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): Pla
  */
 const isForeign = ({ name }: PlacementContext, { uid }: RecordedPlan): boolean => uid !== name.uid;
 
+/** The end of a test may have waited for hours before the backup (P8.3). A copy that was kept since then stays. */
+const isEndOfTestRequested = (
+  { effects }: PlacementContext,
+  plan: RecordedPlan,
+  obs: PlacementObservation,
+): boolean =>
+  plan.sequence === 'test' &&
+  isRevertOf(effects.desired().spec, plan) &&
+  foundVrgOf(obs, plan.target)?.vrg.dryRun === true &&
+  effects.isPatched(REVERT_ASKS_HOME);
+
 /** Resumes a recorded plan at the step that the state of the clusters confirms. */
 export async function adoptRunningPlan(placement: PlacementContext, plan: RecordedPlan): Promise<void> {
   const { state, effects, obs } = placement;
@@ -35,7 +53,9 @@ export async function adoptRunningPlan(placement: PlacementContext, plan: Record
   const now = effects.now();
   const name = findResumeStep(plan, obs);
   const { desired } = effects;
-  const generation = isForeign(placement, plan) ? desired().generation : plan.generation;
+  const isEnding = isForeign(placement, plan) && isEndOfTestRequested(placement, plan, obs);
+  // A restored spec counts as handled, unless it ends a test.
+  const generation = isForeign(placement, plan) ? desired().generation - Number(isEnding) : plan.generation;
   const volSync = state.volSync !== undefined && { volSync: true as const };
   const own = { ...plan, ...volSync, uid: placement.name.uid, fence: state.fence, generation };
   state.settled = intentOfPlan(own);
@@ -43,6 +63,7 @@ export async function adoptRunningPlan(placement: PlacementContext, plan: Record
   const intent = placementIntentOf(desired(), state);
   if (
     isForeign(placement, plan) &&
+    !isEnding &&
     intent !== undefined &&
     plan.sequence !== 'revert' &&
     !isSameIntent(state.settled, intent)

@@ -10,8 +10,8 @@ export interface PlacementObservation {
   clusters: Record<string, ClusterAnswer>;
   /** The UIDs of the views that did not answer a fresh read in time, by cluster. */
   pendingViews?: Record<string, string>;
-  /** The interval of awaited views. It exceeds 1 while many placements wait for one of the clusters (P3.6). */
-  viewSeconds?: number;
+  /** Whether many placements wait for views of these clusters (P11.6). */
+  isCrowded?: boolean;
   /** Set if it was requested. */
   stored?: StoredClaims;
 }

@@ -9,6 +9,7 @@ import {
   type PlacementCheckContext,
   type PlacementCheckResult,
 } from './checks.js';
+import { isLossAccepted } from '../claims.js';
 import type { PlacementMutation } from '../contract/activities.js';
 import type { VrgWant } from '../contract/observation.js';
 import type { RecordedPlan } from '../contract.js';
@@ -93,7 +94,7 @@ function dropClaimsWithoutSnapshot(
   name: PlacementStepName,
 ): PlanOperation | undefined {
   const { skipped, record } = context.plan;
-  const isAccepted = skipped.includes(name) || context.state.lossAcceptedFor === record.generation;
+  const isAccepted = skipped.includes(name) || isLossAccepted(context.state, record.generation);
   if (!outlineOf(name).restoresTarget || record.sequence === 'deploy' || !isAccepted) return undefined;
   const remove = findClaimsWithoutSnapshot(context);
   return remove.length === 0

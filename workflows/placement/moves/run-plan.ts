@@ -36,6 +36,7 @@ import {
   promotesWithDecision,
 } from './short-path.js';
 import { findUnrestoredClaims, noteProvenRestore } from '../claims.js';
+import { findHeldRevert } from '../requests/revert-gate.js';
 import { listClaims } from '../volsync.js';
 
 /** The position of a plan. An observation is valid only for the position at which it was made. */
@@ -101,10 +102,7 @@ export async function runPlanSteps(placement: PlacementContext): Promise<void> {
       case 'record':
         if (hasUnevaluatedSpec(placement)) return;
         if (step.record.done !== undefined) return finishPlan(placement, plan, step.annotations);
-        if (reportsCleanupEarly(placement, plan))
-          advanceToStep(placement, plan, atStep(plan, plan.index + 1, effects.now()));
-        await recordPlacementAnnotations(placement, step.annotations);
-        if (state.running?.index === plan.index) state.running = advancePastWrite(plan);
+        await recordStep(placement, plan, step.annotations);
         break;
       case 'write': {
         const name = stepNameOf(plan);
@@ -127,6 +125,18 @@ export async function runPlanSteps(placement: PlacementContext): Promise<void> {
       }
     }
   }
+}
+
+async function recordStep(
+  placement: PlacementContext,
+  plan: RunningPlan,
+  annotations: Record<string, string | null>,
+): Promise<void> {
+  const { state, effects } = placement;
+  if (reportsCleanupEarly(placement, plan))
+    advanceToStep(placement, plan, atStep(plan, plan.index + 1, effects.now()));
+  await recordPlacementAnnotations(placement, annotations);
+  if (state.running?.index === plan.index) state.running = advancePastWrite(plan);
 }
 
 function reportDroppedClaims(placement: PlacementContext, mutation: PlacementMutation): void {
@@ -289,6 +299,8 @@ async function waitStep(
   plan: RunningPlan,
   { verdict, awaited }: Extract<PlanOperation, { kind: 'wait' }>,
 ): Promise<void> {
+  const revert = findHeldRevert(placement, plan);
+  if (revert !== undefined) return reportAndWait(placement, revert);
   if (verdict.endless === true) delete placement.state.sourceQuery;
   if (mustAskSource(placement, plan)) {
     placement.state.sourceQuery = 'due';

@@ -3,7 +3,7 @@ import { outlineOf } from '../../../api/placement/steps.js';
 import { PLAN_CONFLICTS, conflictRowOf } from './conflicts.js';
 import type { ConflictResolution, ConflictColumn } from './conflicts.js';
 import type { Desired } from '../../core/contract-entity.js';
-import type { PlacementAction, PlacementDesired } from '../contract.js';
+import type { PlacementAction, PlacementDesired, RecordedPlan } from '../contract.js';
 import { otherClusterOf } from '../facts.js';
 import { stepNameOf } from '../moves/plan.js';
 import type { PlacementState, RunningPlan, PlacementIntent } from '../state.js';
@@ -168,7 +168,7 @@ function resolutionOf(
   cleared: boolean,
 ): ConflictResolution {
   const column =
-    isTestOf(plan) && isRevertOf(desired.spec, plan) && !isTestIntent(intent, plan)
+    isTestOf(plan) && isRevertOf(desired.spec, plan.record) && !isTestIntent(intent, plan)
       ? 'revert'
       : columnOf(intent, plan);
   const row = conflictRowOf(plan, cleared);
@@ -280,7 +280,7 @@ const isTestIntent = (intent: PlacementIntent, plan: RunningPlan): boolean =>
   intent.dryRun && intent.to === plan.record.target;
 
 /** Whether the spec is back to what it was before the test. */
-function isRevertOf(spec: PlacementDesired, { record: { before, home } }: RunningPlan): boolean {
+export function isRevertOf(spec: PlacementDesired, { before, home }: RecordedPlan): boolean {
   if (spec.dryRun === true) return false;
   const last: PlacementAction | undefined = before.lastAction;
   if (spec.action !== last) return false;
@@ -301,7 +301,7 @@ function decideDuringTest(
 ): PlacementRequestDecision | undefined {
   const { desired, state } = context;
   const row = conflictRowOf(plan, false);
-  if (isRevertOf(desired.spec, plan))
+  if (isRevertOf(desired.spec, plan.record))
     return PLAN_CONFLICTS[row].revert === 'dropped'
       ? { kind: 'drop' }
       : { kind: 'revert', generation: desired.generation };

@@ -35,7 +35,7 @@ export const slowPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pollSc
   pollAfter(Math.max(ageMs, 600_000 * times.pollScale), times);
 
 /** Whether many placements were waiting for the same cluster as of an observation (P11.6). */
-export const isCrowded = (obs: { viewSeconds?: number } | undefined): boolean => (obs?.viewSeconds ?? 1) > 1;
+export const isCrowded = (obs: { isCrowded?: boolean } | undefined): boolean => obs?.isCrowded === true;
 
 export const crowdedPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pollScale'>): number =>
   Math.max(pollAfter(ageMs, times), Math.round(30_000 * times.pollScale));

@@ -37,7 +37,7 @@ export interface PlacementControlHandle {
   requestMove(
     control: DRPlacementControl,
     move: PlacementMove,
-    options?: { dryRun?: boolean; annotations?: Record<string, string> },
+    options?: { dryRun?: boolean; annotations?: Record<string, string>; resourceVersion?: string },
   ): Promise<DRPlacementControl>;
   /** Watches from the given version until `evaluate` returns done or failed, or the attempt ends. */
   watch(
@@ -108,15 +108,15 @@ export function openPlacementControl(attempt: Attempt, watches: WatchPool): Plac
     read: () => kube.get<DRPlacementControl>(key, { signal }),
     hasRequested: ({ metadata }: DRPlacementControl): boolean =>
       metadata.annotations?.[ANNOTATIONS.key] === attempt.key,
-    // No resourceVersion precondition: status changes on every sync, and the latest request should win.
+    // No precondition by default: status changes on every sync, and the latest request should win.
     requestMove(
       { metadata: { uid } }: DRPlacementControl,
       move: PlacementMove,
-      { dryRun = false, annotations = {} } = {},
+      { dryRun = false, annotations = {}, resourceVersion } = {},
     ): Promise<DRPlacementControl> {
       if (!dryRun) attempt.beforeEffect();
       const patch = {
-        metadata: { uid, annotations: { ...annotations, [ANNOTATIONS.key]: attempt.key } },
+        metadata: { uid, resourceVersion, annotations: { ...annotations, [ANNOTATIONS.key]: attempt.key } },
         spec: buildMovePatch(move),
       };
       return kube.patch<DRPlacementControl>(key, patch, { kind: 'merge', dryRun, signal });

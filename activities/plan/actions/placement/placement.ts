@@ -9,6 +9,7 @@ import {
   requestsMove,
   lastMoveOf,
   moveOf,
+  moveStateOf,
   buildLossAcceptance,
   buildMovePatch,
   checkCanMoveBack,
@@ -16,10 +17,15 @@ import {
   findUnmetCondition,
   type PlacementMove,
 } from '../../../../api/placement/move.js';
-import { recordedPlanOf, type PlacementAction } from '../../../../api/placement/recorded-plan.js';
+import {
+  isRunningTest,
+  recordedPlanOf,
+  type PlacementAction,
+} from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
+import { isConflict } from '../../../../kube/error.js';
 import type { WatchPool } from '../../objects/watch-pool.js';
 import { problemFinding, untriedFinding, type PreflightFinding } from '../../../core/finding.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
@@ -250,8 +256,23 @@ async function undo({ attempt, object }: MoveAttempt): Promise<AttemptResult> {
   if (!object.hasRequested(control) && isAlreadyOnTarget(control, back)) return nothing;
   const moveBack = { attempt, object, move: back };
   return requestsMove(control.spec, back)
-    ? toAttemptResult(moveBack, await object.follow(control, back, 'Completed'))
+    ? followMoveBack(moveBack, control)
     : requestMoveBack(moveBack, control, forward);
+}
+
+/** Gives up on the end of a test once that is stuck, because the real failover needs the plan's lock (P15.3). */
+async function followMoveBack(moveBack: MoveAttempt, control: DRPlacementControl): Promise<AttemptResult> {
+  const { object, move } = moveBack;
+  const watched = await object.watch(control, (now) => {
+    const state = moveStateOf(now, move, 'Completed');
+    const isHeld =
+      state.kind === 'moving' &&
+      now.status?.observedGeneration === now.metadata.generation &&
+      state.isStuck &&
+      isRunningTest(recordedPlanOf(now));
+    return isHeld ? { kind: 'failed', reason: 'PeerNotReady', message: state.message } : state;
+  });
+  return toAttemptResult(moveBack, watched);
 }
 
 async function requestMoveBack(
@@ -260,7 +281,6 @@ async function requestMoveBack(
   forward: PlacementMove,
 ): Promise<AttemptResult> {
   const { attempt, object, move: back } = moveBack;
-  // Read first, so that a promotion has no more time to arrive between the check of the spec and the patch.
   const unavailable = forward.dryRun ? await findUnavailableClusters(attempt, [control], [back.cluster]) : [];
   const ready = await object.watch(control, (now) => checkCanMoveBack(now, forward));
   if (ready.kind === 'interrupted') return { kind: 'interrupted', effect: 'None' };
@@ -278,8 +298,15 @@ async function requestMoveBack(
       reason: 'PeerNotReady',
       message: `${object.name}: ${describeKeptTest(back.cluster)}`,
     });
-  const requested = await object.requestMove(ready.control, back);
-  return toAttemptResult(moveBack, await object.follow(requested, back, 'Completed'));
+  // The undo must not overwrite a move that was requested after the check.
+  const { resourceVersion } = ready.control.metadata;
+  return object.requestMove(ready.control, back, { resourceVersion }).then(
+    (requested) => followMoveBack(moveBack, requested),
+    (error: unknown) => {
+      if (!isConflict(error)) throw error;
+      return undo(moveBack);
+    },
+  );
 }
 
 async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding> {

@@ -5,6 +5,7 @@ import { PLACEMENT_ANNOTATIONS } from '../../../../../api/placement/names.js';
 import { idempotencyKey } from '../../../../../api/plan/naming.js';
 import { policyFor } from '../../../../../api/plan/policy.js';
 import type { DrillFence } from '../../../../../api/plan/types.js';
+import { SAMPLE_PLACEMENT_PLAN } from '../../../../../api/testing/sample-objects.js';
 import { KubeError } from '../../../../../kube/error.js';
 import { createRandomKeySealer } from '../../../../core/testing/random-key-sealer.js';
 import { withFencedPolicy } from '../../../attempt/fence.js';
@@ -16,6 +17,14 @@ import { FakeHub } from './testing/fake-hub.js';
 
 const TO_WEST = { spec: { action: 'Failover', failoverCluster: 'west' } };
 const TO_EAST = { spec: { action: 'Relocate', preferredCluster: 'east' } };
+const BY_NAME = { from: undefined, name: 'a', cluster: 'west' };
+const RUNNING_TEST = JSON.stringify({
+  ...SAMPLE_PLACEMENT_PLAN,
+  sequence: 'test',
+  dryRun: true,
+  target: 'west',
+  done: undefined,
+});
 const OTHER_KEY = { metadata: { annotations: { [ANNOTATIONS.key]: 'other/0' } } };
 const FORBIDDEN = new KubeError('cannot patch', { code: 403, reason: 'Forbidden' });
 const failOn = (names: string[], error: Error) => (name: string) => {
@@ -230,12 +239,7 @@ describe.concurrent('an evacuation in a plan', () => {
 
   it('promotes a test whose end waits for the lost cluster [P28.5] [P8.3]', async ({ expect }) => {
     const { hub, run } = await setUp(['a']);
-    const { annotations } = hub.controls.get('a').metadata;
-    const test = { sequence: 'test', dryRun: true, target: 'west', done: undefined };
-    annotations[PLACEMENT_ANNOTATIONS.plan] = JSON.stringify({
-      ...JSON.parse(annotations[PLACEMENT_ANNOTATIONS.plan]),
-      ...test,
-    });
+    hub.controls.get('a').metadata.annotations[PLACEMENT_ANNOTATIONS.plan] = RUNNING_TEST;
     hub.unavailable.add('east');
     expect(await run()).toMatchObject({
       kind: 'succeeded',
@@ -245,7 +249,7 @@ describe.concurrent('an evacuation in a plan', () => {
 
   it.for([
     { reason: 'NotAllMoved', placement: {} },
-    { reason: 'PeerNotReady', placement: { from: undefined, name: 'a', cluster: 'west' } },
+    { reason: 'PeerNotReady', placement: BY_NAME },
   ])(
     'keeps a test without its primary cluster, and fails with $reason [P15.3]',
     async ({ reason, placement }, { expect }) => {
@@ -258,6 +262,35 @@ describe.concurrent('an evacuation in a plan', () => {
       hub.edit('a', { spec: { dryRun: true } });
       hub.unavailable.clear();
       expect(await undo()).toMatchObject({ kind: 'succeeded' });
+    },
+  );
+
+  it.for([
+    { reason: 'NotAllMoved', placement: {} },
+    { reason: 'PeerNotReady', placement: BY_NAME },
+  ])(
+    'fails with $reason if the primary cluster is lost as the test ends [P15.3]',
+    async ({ reason, placement }, { expect }) => {
+      const { hub, run, undo } = await setUp(['a'], placement, { placements: ['shop/a'] });
+      await run();
+      hub.afterPatch = () => {
+        const { metadata, status } = hub.controls.get('a');
+        metadata.annotations[PLACEMENT_ANNOTATIONS.plan] = RUNNING_TEST;
+        status.progression = 'TestingFailover';
+        status.conditions = [{ type: 'Stuck', status: 'True', message: 'east is unavailable' }];
+        hub.unavailable.add('east');
+      };
+      expect(await undo()).toMatchObject({ reason, message: expect.stringContaining('east is unavailable') });
+    },
+  );
+
+  it.for([{}, BY_NAME])(
+    'keeps a promotion that arrives just before the undo of %j [P15.3]',
+    async (placement, { expect }) => {
+      const { hub, run, undo } = await setUp(['a'], placement, { placements: ['shop/a'] });
+      await run();
+      hub.beforePatch = () => hub.edit('a', { spec: { dryRun: null } });
+      expect([await undo(), hub.patched]).toMatchObject([{ reason: 'NothingToUndo' }, ['a']]);
     },
   );
 

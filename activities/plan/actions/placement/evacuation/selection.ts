@@ -9,7 +9,11 @@ import {
   type PlacementMove,
 } from '../../../../../api/placement/move.js';
 import { describeBadPriority } from '../../../../../api/placement/priority.js';
-import { recordedPlanOf, type PlacementAction } from '../../../../../api/placement/recorded-plan.js';
+import {
+  isRunningTest,
+  recordedPlanOf,
+  type PlacementAction,
+} from '../../../../../api/placement/recorded-plan.js';
 import { placementNameOf, type PlacementScope } from '../../../../../api/placement/selection.js';
 import type { DRPlacementControl } from '../../../../../api/placement/types.js';
 import { renderSelector } from '../../../../../api/plan/template/render-selector.js';
@@ -99,11 +103,10 @@ function findTestToPromote(
   const [requested, plan] = [moveOf(control.spec), recordedPlanOf(control)];
   const cluster = plan?.clusters.find((each) => each !== from);
   if (plan === undefined || cluster === undefined || unavailable.includes(cluster)) return undefined;
-  // A test also goes on if the spec has asked in vain to end it (P8.3).
   const isTested =
     requested.action === 'Failover' && requested.cluster === cluster
       ? requested.dryRun
-      : plan.dryRun && plan.done === undefined && plan.target === cluster;
+      : isRunningTest(plan) && plan.target === cluster;
   return isTested ? { action, cluster, dryRun: false } : undefined;
 }
 

@@ -84,7 +84,11 @@ export class FakeHub {
     this.secrets.set(secret.metadata.name, secret);
   }
 
-  patch({ name }: ObjectKey, patch: Patch, { dryRun }: { dryRun?: boolean }): unknown {
+  patch(key: ObjectKey, patch: Patch, options: { dryRun?: boolean }): Promise<unknown> {
+    return new Promise((resolve) => resolve(this.applyPatch(key, patch, options)));
+  }
+
+  private applyPatch({ name }: ObjectKey, patch: Patch, { dryRun }: { dryRun?: boolean }): unknown {
     const secret = this.secrets.get(name);
     if (secret !== undefined) {
       secret.data = merge(secret.data as object, patch.data);
