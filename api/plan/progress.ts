@@ -11,6 +11,8 @@ import type {
 
 /** The status of a stage that has not started. Empty fields are omitted to keep idle stages small. */
 export function pendingStage(stage: StageInput): StageStatus {
+  // Callers change the result, and the workflow sandbox has no structuredClone.
+  if (stage.carried !== undefined) return JSON.parse(JSON.stringify(stage.carried)) as StageStatus;
   return {
     name: stage.name,
     phase: 'Pending',
@@ -184,6 +186,7 @@ function closeItem<T extends ActionStatus | ClusterActionStatus | WorkflowExecut
   const { reason, message } = running ? closing.running : closing.pending;
   return {
     ...item,
+    ...(running && describeOpenAttempt(item)),
     phase: running ? 'Failed' : 'Skipped',
     reason,
     message,
@@ -194,6 +197,18 @@ function closeItem<T extends ActionStatus | ClusterActionStatus | WorkflowExecut
   };
 }
 
+/** Until a retried action ends, its status has the round and the effect of the attempt before. */
+const describeOpenAttempt = ({
+  round,
+  effect,
+}: Pick<ActionStatus, 'phase' | 'round' | 'effect'>): Pick<ActionStatus, 'round' | 'effect'> => ({
+  ...(round !== undefined && { round: round + 1 }),
+  ...(effect === 'None' && { effect: 'Unknown' }),
+});
+
 /** Formats the time between two timestamps as a human-readable duration. */
 export const formatElapsed = (start: string, end: string): string =>
   formatDuration(Date.parse(end) - Date.parse(start));
+
+export const lastOrderOf = (items: readonly { order?: number }[]): number =>
+  Math.max(0, ...items.map(({ order = 0 }) => order));

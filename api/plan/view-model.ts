@@ -53,6 +53,8 @@ export function buildExecutionView(execution: DRPlanExecution, options: ViewerOp
         'DRPlanExecution',
         readNesting(metadata.annotations?.[ANNOTATIONS.nestedIn])?.parent.name,
       ),
+      ...toLinks('Continues', 'DRPlanExecution', spec.continueExecutionRef),
+      ...toLinks('Continued by', 'DRPlanExecution', status.continuedBy?.name),
       ...toLinks('Reverts', 'DRPlanExecution', spec.revertExecutionRef),
       ...toLinks('Reverted by', 'DRPlanExecution', status.revertedBy?.name),
       ...toLinks('Preempted', 'DRPlanExecution', status.preempted?.name),

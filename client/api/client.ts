@@ -5,6 +5,7 @@ import {
   createExecution,
   getExecution,
   revertExecution,
+  continueExecution,
 } from './requests.js';
 import type { ClientOptions, DroverClient } from './types.js';
 import { waitForExecution, watchExecution } from './watch.js';
@@ -25,6 +26,7 @@ export function createClient(clientOptions: ClientOptions = {}): DroverClient {
     cancel: (ref, options) => cancelExecution(connection, ref, options),
     approve: (ref, options) => answerApproval(connection, ref, 'approve', options),
     reject: (ref, options) => answerApproval(connection, ref, 'reject', options),
+    continue: (ref, options) => continueExecution(connection, ref, options),
     revert: (ref, options) => revertExecution(connection, ref, options),
   };
 }

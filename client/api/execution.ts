@@ -17,6 +17,7 @@ export function toExecution({ metadata, spec, status = {} }: DRPlanExecution): E
     stages: stages.map(toStage),
     omitted: status.omitted,
     pendingApprovals: finished ? [] : pendingApprovals(stages).map(toApproval),
+    continuedBy: status?.continuedBy?.name,
     revertedBy: status.revertedBy?.name,
   };
 }

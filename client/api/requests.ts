@@ -6,6 +6,7 @@ import {
   MAX_COMMENT,
   type PendingApproval,
 } from '../../api/plan/actions/approval-answers.js';
+import { checkContinuable } from '../../api/plan/continuation.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import { generateExecutionName } from '../shared/execution-name.js';
 import {
@@ -15,6 +16,7 @@ import {
   selectApprovals,
   sendApprovalAnswer,
   submitExecution,
+  buildContinueSpec,
 } from '../shared/executions.js';
 import { runCall } from './call.js';
 import type { Connection } from './connect.js';
@@ -26,6 +28,7 @@ import type {
   AnswerOptions,
   CallOptions,
   CancelOptions,
+  ContinueOptions,
   CreateOptions,
   Execution,
   ExecutionRef,
@@ -128,6 +131,25 @@ export async function revertExecution(
     if (obstacle !== undefined) throw new DroverError('InvalidState', obstacle.message);
     const spec = buildRevertSpec(execution, options);
     const name = options.name ?? generateExecutionName(spec.planRef, 'Revert');
+    return toExecution(
+      await submitExecution(connection.kube, { namespace: target.namespace, name, spec }, call),
+    );
+  });
+}
+
+export async function continueExecution(
+  connection: Connection,
+  ref: ExecutionRef,
+  options: ContinueOptions = {},
+): Promise<Execution> {
+  const target = resolveRef(connection, ref);
+  const params = Object.entries(options.params ?? {}).map(([name, value]) => ({ name, value }));
+  return runCall(`the continuation of ${describeTarget(target)}`, options, async (call) => {
+    const execution = await readExecution(connection, target, call);
+    const obstacle = checkContinuable(execution, options);
+    if (obstacle !== undefined) throw new DroverError('InvalidState', obstacle.message);
+    const spec = buildContinueSpec(execution, options, params);
+    const name = options.name ?? generateExecutionName(spec.planRef, 'Execute');
     return toExecution(
       await submitExecution(connection.kube, { namespace: target.namespace, name, spec }, call),
     );

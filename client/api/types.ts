@@ -72,6 +72,26 @@ export interface CancelOptions extends CallOptions {
   force?: boolean | undefined;
 }
 
+/** Options of {@link DroverClient.continue}. Any but `name` and `runMode` needs a reason and the verb `override`. */
+export interface ContinueOptions extends CallOptions {
+  /** Name of the new execution. */
+  name?: string | undefined;
+  /** Default: that of the execution. A Planned run can become an Emergency. */
+  runMode?: 'Planned' | 'Emergency' | undefined;
+  /** Actions that run although they may have taken effect, by name or by position such as `0/1/2`. */
+  repeat?: readonly string[] | undefined;
+  /** Actions to leave out, by name or position. */
+  skip?: readonly string[] | undefined;
+  /** New values for the plan's `steering.changeableParams`. */
+  params?: Readonly<Record<string, string>> | undefined;
+  /** In an Emergency: stops the execution first if it is still running. */
+  preempt?: boolean | undefined;
+  /** Continues a lost run although it may have rolled back. */
+  force?: boolean | undefined;
+  /** Why the run is continued, for the audit trail. */
+  reason?: string | undefined;
+}
+
 /** Options of {@link DroverClient.revert}. */
 export interface RevertOptions extends CallOptions {
   /** Name of the new execution. */
@@ -122,6 +142,8 @@ export interface Execution extends Progress<ExecutionPhase> {
   readonly pendingApprovals: readonly Approval[];
   /** Name of the execution that has reverted this one. */
   readonly revertedBy: string | undefined;
+  /** Name of the execution that has continued this one. */
+  readonly continuedBy?: string | undefined;
 }
 
 /** A stage of a run. */
@@ -181,6 +203,8 @@ export interface DroverClient {
   approve(execution: ExecutionRef, options?: AnswerOptions): Promise<Answer>;
   /** Rejects a pending approval as the authenticated user. */
   reject(execution: ExecutionRef, options?: AnswerOptions): Promise<Answer>;
+  /** Starts an execution that keeps the finished actions of a failed or cancelled run, and returns it. */
+  continue(execution: ExecutionRef, options?: ContinueOptions): Promise<Execution>;
   /** Starts the revert of a finished run, and returns that new execution. */
   revert(execution: ExecutionRef, options?: RevertOptions): Promise<Execution>;
 }

@@ -24,6 +24,7 @@ import { addResolve, addRunRequests } from './plan/commands/resolve.js';
 import { addReady } from './plan/commands/ready.js';
 import { addReport } from './plan/commands/report.js';
 import { addRestore } from './plan/commands/restore.js';
+import { addContinue } from './plan/commands/continue.js';
 import { addRevert } from './plan/commands/revert.js';
 import { addRun } from './plan/commands/run.js';
 import type { CommandRunner } from './core/commands/shared.js';
@@ -73,7 +74,7 @@ const COMMAND_GROUPS: Record<string, readonly AddCommands[]> = {
   'Get started:': [addDemo, addInit, addUp, addDown, addStatus, addDoctor],
   'Inspect:': [addInspection, addLogs, addReport, addConsole],
   'Check a plan:': [addValidate, addPreflight, addReady],
-  'Run a plan:': [addRun, addDrill, addCancel, addRevert],
+  'Run a plan:': [addRun, addDrill, addCancel, addContinue, addRevert],
   'Steer a run:': [addApprovalCommands, addRunRequests, addResolve],
   'Other systems:': [addTf, addPlacementCommands, addMigrationCommands, addFlowCommand],
   'Administer:': [addUpgrade, addBackup, addRestore, addUninstall, addImport, addCheck, addVersion],

@@ -4,6 +4,7 @@ import { buildCancelAnnotations, type CancelKind } from '../../api/core/cancel.j
 import { ANNOTATIONS, API_VERSION, FIELD_MANAGER } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
 import { pendingApprovals, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
+import { buildContinuationSpec } from '../../api/plan/continuation.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import type { CallOptions, KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
@@ -39,9 +40,15 @@ export async function submitExecution(
     metadata: { name, namespace, ...(annotations && { annotations }) },
     spec,
   };
+  // An older CRD would drop the reference, which leaves a run from the first step.
+  const fieldValidation = spec.continueExecutionRef === undefined ? undefined : 'Strict';
   for (let attempt = 1; ; attempt++) {
     try {
-      return await kube.create<DRPlanExecution>(object, { ...call, fieldManager: FIELD_MANAGER });
+      return await kube.create<DRPlanExecution>(object, {
+        ...call,
+        fieldManager: FIELD_MANAGER,
+        fieldValidation,
+      });
     } catch (error) {
       if (isAlreadyExists(error) && attempt > 1) {
         // An earlier attempt created it, but its response was lost.
@@ -138,6 +145,31 @@ export const buildRevertSpec = (
   ...(skip.length > 0 && { skipActions: [...skip] }),
   ...(overwrite.length > 0 && { overwriteActions: [...overwrite] }),
   ...(reason !== undefined && { reason }),
+});
+
+/** How a continuation differs from the default. */
+export interface ContinueRequest {
+  runMode?: 'Planned' | 'Emergency' | undefined;
+  repeat?: readonly string[] | undefined;
+  skip?: readonly string[] | undefined;
+  preempt?: boolean | undefined;
+  force?: boolean | undefined;
+  reason?: string | undefined;
+}
+
+export const buildContinueSpec = (
+  predecessor: DRPlanExecution,
+  { runMode, repeat, skip = [], preempt, force, reason }: ContinueRequest,
+  params: DRPlanExecutionSpec['params'] = [],
+): DRPlanExecutionSpec => ({
+  ...buildContinuationSpec(predecessor),
+  runMode: runMode ?? predecessor.spec.runMode,
+  repeatActions: repeat && [...repeat],
+  skipActions: [...skip],
+  params: params.length === 0 ? undefined : params,
+  preempt,
+  force,
+  reason,
 });
 
 /** Sets annotations of an execution. `null` removes one. */

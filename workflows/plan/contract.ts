@@ -59,6 +59,17 @@ export interface SnapshotRef {
   parts: number;
 }
 
+/** The executions that a run continues (S9.4). */
+export interface RunChain {
+  /** The name and the original UID of the first. Keys, labels and object names derive from them. */
+  name: string;
+  uid: string;
+  /** The current UIDs of all, which owner references have. */
+  parts: string[];
+  /** Whether one of them was restored from a backup. */
+  restored?: boolean;
+}
+
 /** A run's identity, sent with every activity. */
 export interface RunIdentity {
   /** The first eight characters of the kube-system namespace's UID. */
@@ -77,6 +88,7 @@ export interface RunIdentity {
   requestedBy?: string;
   /** The ServiceAccount in the plan's namespace that actions run as. If absent, they use the controller's identity. */
   serviceAccountName?: string;
+  chain?: RunChain;
   /** For a Revert: the execution to undo. Its UID is part of the idempotency key of every undo. */
   target?: {
     name: string;
@@ -87,6 +99,7 @@ export interface RunIdentity {
     /** The key that sealed it. Absent if a release without seals started it. */
     sealKey?: string;
     undoUnknown?: true;
+    chain?: RunChain;
   } & RevertChoices;
   /** Set if the run uses fields that older workers would ignore. It selects the purpose of the run's seal (S8.21). */
   revision?: 2 | 3;
@@ -117,8 +130,23 @@ export interface RunIdentity {
  * Returns the UID that labels the effects this run undoes. That is the target's UID, or the original's if the target is
  * a restored copy (S5.60). For a rollback within a run, it is the run's own UID.
  */
-export const undoneUid = ({ uid, target }: Pick<RunIdentity, 'uid' | 'target'>): string =>
-  target?.origin ?? target?.uid ?? uid;
+export const undoneUid = ({ uid, chain, target }: Pick<RunIdentity, 'uid' | 'chain' | 'target'>): string =>
+  (target?.chain ?? chain)?.uid ?? target?.origin ?? target?.uid ?? uid;
+
+/** Whether the records of what this run undoes come from a backup, which may lack the newest. */
+export const undoesRestoredRun = ({ chain, target }: Pick<RunIdentity, 'chain' | 'target'>): boolean =>
+  target?.origin !== undefined || (target?.chain ?? chain)?.restored === true;
+
+/** A run, or the target of a revert. */
+export type ChainMember = Pick<RunIdentity, 'name' | 'uid' | 'chain'>;
+
+/** The execution after which effects are named: the first of the chain. */
+export const effectOwnerOf = (member: ChainMember): { name: string; uid: string } => member.chain ?? member;
+
+export const listChainUids = ({ uid, chain }: Omit<ChainMember, 'name'>): string[] => [
+  uid,
+  ...(chain?.parts ?? []),
+];
 
 /** How often a run's progress is mirrored, and in which format. */
 export interface RunMirrorOptions extends MirrorOptions {
@@ -170,6 +198,8 @@ export interface RunInput {
    * others have only a name.
    */
   undoStatuses?: StageStatus[];
+  /** Continuation: the bridge's seals over the effects that it carries over, by stage. */
+  vouchers?: Record<number, StageSeals | undefined>;
   /** Absent in runs started by an earlier release. */
   steering?: SteeringRules;
   /** Set for the Execute of a fenced drill. */
@@ -208,6 +238,8 @@ export interface StageRunInput {
    * number. Absent, meaning unlimited, in runs started by an earlier release.
    */
   clustersLeft?: number;
+  /** In a continuation: the seals over the effects in `stage.carried`. */
+  vouchers?: StageSeals;
   steering?: StageSteering;
   mirror: RunMirrorOptions;
   bounds: RunBounds;

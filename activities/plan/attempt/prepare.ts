@@ -12,7 +12,7 @@ import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
-import { undoneUid } from '../../../workflows/plan/contract.js';
+import { undoneUid, effectOwnerOf } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import type { Attempt, AttemptResult, Handler, Memo } from './handler.js';
 import { clientForRun, runIdentityName } from './run-identity.js';
@@ -138,7 +138,7 @@ export async function prepareAttempt(
     values,
     elapsedMs: inherited.elapsedMs,
     key: idempotencyKey({
-      uid: task.direction === 'undo' ? undoneUid(run) : run.uid,
+      uid: task.direction === 'undo' ? undoneUid(run) : effectOwnerOf(run).uid,
       at: task.at,
       direction: task.direction,
       round: inherited.round,

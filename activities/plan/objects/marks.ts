@@ -5,6 +5,7 @@
 import { ANNOTATIONS, LABELS } from '../../../api/core/group.js';
 import { labelValue, positionLabel } from '../../../api/plan/naming.js';
 import type { KubeObject } from '../../../kube/object.js';
+import { effectOwnerOf } from '../../../workflows/plan/contract.js';
 import type { Attempt } from '../attempt/handler.js';
 
 /** The parts of an attempt that determine its marks. */
@@ -20,7 +21,7 @@ export function withMarks(object: KubeObject, source: MarkSource): KubeObject {
       ...metadata,
       labels: {
         ...metadata.labels,
-        [LABELS.execution]: source.task.run.uid,
+        [LABELS.execution]: effectOwnerOf(source.task.run).uid,
         [LABELS.action]: positionLabel(source.task.at),
         ...(member !== undefined && { [LABELS.subscription]: labelValue(member.subscription) }),
       },

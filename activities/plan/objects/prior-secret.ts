@@ -11,6 +11,8 @@ import type { KubeObject } from '../../../kube/object.js';
 export interface PriorOwner {
   namespace: string;
   execution: { name: string; uid: string };
+  /** The execution that owns a new Secret. In a continuation, `execution` is the first of the chain. */
+  writer?: { name: string; uid: string };
   at: ActionAddress;
 }
 
@@ -61,7 +63,9 @@ export const buildPriorSecret = (
     name,
     namespace: owner.namespace,
     labels: { [LABELS.execution]: owner.execution.uid, [LABELS.action]: positionLabel(owner.at) },
-    ownerReferences: [{ apiVersion: API_VERSION, kind: 'DRPlanExecution', ...owner.execution }],
+    ownerReferences: [
+      { apiVersion: API_VERSION, kind: 'DRPlanExecution', ...(owner.writer ?? owner.execution) },
+    ],
   },
   data,
 });

@@ -34,7 +34,7 @@ interface StoreDeps {
 /** Creates a store in the execution's cluster. `kube` must use the controller's identity. */
 export function createPriorStore(deps: StoreDeps): PriorStore {
   return {
-    record: (owner, documents, { isRepeated }) => record(deps, owner, documents, isRepeated),
+    record: (owner, documents, options) => record(deps, owner, documents, options),
     find: (owner, ref, options) =>
       ref === undefined ? search(deps, owner, options.keyId) : find(deps, owner, ref, options.byDigest),
     addAfter: (owner, ref, after) => addAfter(deps, owner, ref, after),
@@ -148,18 +148,20 @@ async function record(
   deps: StoreDeps,
   owner: PriorOwner,
   documents: PriorDocument[],
-  isRepeated: boolean,
+  { isRepeated, renews }: Parameters<PriorStore['record']>[2],
 ): ReturnType<PriorStore['record']> {
   const { kube, sealer } = deps;
   const json = canonicalJson(documents);
   const packed = packPriorPart('prior', json);
   if (packed.bytes > MAX_PRIOR_BYTES) return tooLarge(packed.bytes);
   const [name, ...older] = candidateNames(deps, owner);
+  const data = sealedEntries(owner, 'prior', { ...packed, json }, sealer);
+  for (const earlier of renews === true ? [name, ...older] : []) await renew(deps, owner, earlier, data);
   for (const earlier of isRepeated ? older : []) {
     const known = await readRecorded(deps, owner, earlier);
     if (known !== undefined) return 'ok' in known ? known : { ok: true, prior: refTo(earlier, known) };
   }
-  const data = sealedEntries(owner, 'prior', { ...packed, json }, sealer);
+
   try {
     await kube.create(buildPriorSecret(owner, name, data));
     return { ok: true, prior: { name, key: packed.field, digest: priorStateDigest(json) } };
@@ -169,6 +171,26 @@ async function record(
   const known = await readRecorded(deps, owner, name);
   if (known === undefined) return missing(keyOf(owner, name), 'is already gone');
   return 'ok' in known ? known : { ok: true, prior: refTo(name, known) };
+}
+
+/** The new owner marks the record as renewed, so that a late attempt cannot replace it after the effect. */
+async function renew(
+  deps: StoreDeps,
+  owner: PriorOwner,
+  name: string,
+  entries: Record<string, string>,
+): Promise<void> {
+  const found = await read(deps, owner, name);
+  if (found === undefined || !isPriorSecretOwnedBy(found, owner)) return;
+  if (found.metadata.ownerReferences?.some(({ uid }) => uid === owner.writer?.uid) === true) return;
+  const cleared = Object.fromEntries(Object.keys(found.data ?? {}).map((field) => [field, null]));
+  const { ownerReferences } = buildPriorSecret(owner, name, entries).metadata;
+  const metadata = { ownerReferences, resourceVersion: found.metadata.resourceVersion };
+  await deps.kube.patch(
+    keyOf(owner, name),
+    { metadata, data: { ...cleared, ...entries } },
+    { kind: 'merge' },
+  );
 }
 
 /** Loads the state that a run reports having recorded. */

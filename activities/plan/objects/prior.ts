@@ -20,6 +20,8 @@ export interface PriorDocument {
   patchType?: 'strategic';
   /** The label selector that found the object. */
   selectedBy?: string;
+  /** Recorded when the action may already have run, so an undo must not restore it. */
+  isLate?: true;
   /** For a write to a subresource: its `status` or `spec.replicas`, as a part of an object. */
   part?: { subresource: Subresource; value: Record<string, unknown> };
 }
@@ -69,11 +71,12 @@ export interface PriorStore {
    * Records the state once. An existing record from a worker is authoritative and is not changed.
    *
    * @param options.isRepeated an earlier attempt may have recorded it, under a name derived from an older key
+   * @param options.renews replace the record of an earlier execution of the chain, whose attempt had no effect
    */
   record(
     owner: PriorOwner,
     documents: PriorDocument[],
-    options: { isRepeated: boolean },
+    options: { isRepeated: boolean; renews?: boolean },
   ): Promise<{ ok: true; prior: PriorRef } | PriorProblem>;
   /**
    * Loads the recorded state, which is undefined if nothing was recorded.

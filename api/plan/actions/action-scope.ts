@@ -14,7 +14,8 @@ export interface ActionView {
     operation: 'Execute' | 'Revert';
     mode?: string;
     runMode: string;
-    target?: { name: string; mode?: string };
+    chain?: { name: string };
+    target?: { name: string; mode?: string; chain?: { name: string } };
   };
   direction: 'forward' | 'undo';
   outputs: OutputViews;
@@ -37,13 +38,14 @@ export function resolveActionScope(view: ActionView, body: ActionBody): ActionIn
   const inverse = direction === 'undo' && rollback === undefined;
   const mode = modeOf(view, inverse);
   const { params, untyped } = withOverrides(body, view.overrides ?? []);
+  const owner = direction === 'undo' ? (run.target ?? run) : run;
   const scope: RenderScope = {
     // The execution's mode is also a parameter. A custom rollback sees it as Rollback.
     params: rollback !== undefined && isModeGiven(view) ? { ...params, mode: modeText('Rollback') } : params,
     ...(untyped !== undefined && { untyped }),
     planName: run.plan.name,
     // Objects being undone were named after the execution that created them, not the one that undoes them.
-    executionName: direction === 'undo' ? (run.target?.name ?? run.name) : run.name,
+    executionName: (owner.chain ?? owner).name,
     // The automatic inverse renders the action as it was executed.
     operation: inverse ? 'Execute' : run.operation,
     ...(mode !== undefined && { mode: modeText(mode) }),

@@ -32,7 +32,10 @@ export function measureObjectives(
   const { measured: known, recoveredAt: _, waitingForPeople: __, ...unmeasured } = objectives.rto;
   if (known !== undefined && recovery.kind !== 'rolledBack') return objectives;
   // A drill's preflight is not part of a real recovery.
-  const start = status.drillCoverage === undefined ? Date.parse(created ?? '') : findFirstStart(stages);
+  const start =
+    status.drillCoverage === undefined
+      ? Date.parse(status.continues?.startTime ?? created ?? '')
+      : findFirstStart(stages);
   const rto = { ...unmeasured, ...(Number.isFinite(start) && startClock(objectives.rto, start)) };
   if (recovery.kind !== 'recovered' || !Number.isFinite(start)) {
     const state = recovery.kind === 'nothingRan' ? 'NotMeasured' : findUnrecoveredState(status, rto, now);

@@ -15,6 +15,14 @@ export const NOT_STARTED: ReasonGroup = {
       'Check the plan, then create a new execution.',
     ],
     AlarmResolved: ['The alert stopped firing before the proposal was approved.'],
+    AlreadyContinued: [
+      'A later execution has continued this one.',
+      'Continue or revert the last execution of the chain.',
+    ],
+    DecisionNeeded: [
+      'A continuation has an action that has taken effect, or may have.',
+      'Check its target, then continue with `--repeat` or `--skip`.',
+    ],
     DrillNotFenced: [
       'A fenced drill is required, but the plan has no fence, a nested plan is not run as a drill, or the reverted run was real.',
       'Add `spec.drill` to the plan, and remove `runMode` from its Plan actions or the Revert.',
@@ -32,9 +40,21 @@ export const NOT_STARTED: ReasonGroup = {
       "Correct the plan's `serviceAccountName`.",
     ],
     InvalidSpec: ['The spec is not valid.', 'Correct the field that the message names.'],
+    MayHaveRolledBack: [
+      'A lost run may have undone actions that its status shows as done.',
+      'Check their targets, then continue with `--force`.',
+    ],
     MissingParameter: [
       'A required parameter has no value.',
       'Set it in the plan, or pass it with `-p NAME=VALUE`.',
+    ],
+    NotContinuable: [
+      'The execution succeeded, is no real run, or has been undone in part.',
+      'Revert it if necessary, then run the plan again.',
+    ],
+    OutputsLost: [
+      'An action reads an output that was too large to keep in status.',
+      'Continue with `--repeat` of its source, or `--skip` of the action.',
     ],
     NameReused: [
       'An execution with this name has run before, so a tool may have recreated it.',

@@ -80,6 +80,7 @@ function describeExecution({ execution, trustsStamps, origin }: ReportSource): R
     plan: spec.planRef,
     operation: spec.operationType,
     revertOf: spec.revertExecutionRef,
+    continues: status?.continues?.parts,
     mode: spec.mode,
     runMode: spec.runMode ?? 'Planned',
     requester: user === undefined ? undefined : { user, verified: trustsStamps },
@@ -133,6 +134,9 @@ function listOmissions({ execution: { status }, snapshot }: ReportSource, withMe
     ...(status?.omitted === undefined
       ? []
       : [`The execution's status was reduced to fit its size limit: ${status.omitted}.`]),
+    ...(status?.continues === undefined
+      ? []
+      : ['The requests that steered the earlier executions of this recovery are in their own reports.']),
     ...(unlisted > 0 ? [`${unlisted} further findings of the preflight are not listed.`] : []),
     ...(withMessages
       ? []

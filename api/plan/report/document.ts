@@ -3,6 +3,7 @@
  * meaning. Times are RFC 3339, and durations are in Go's format.
  */
 import type { AuditEntry, Tone, ViewProblem, ViewStep } from '../../core/view/model.js';
+import type { ChainStatus } from '../schema/continuation.js';
 import type { ObjectivesStatus } from '../schema/objectives.js';
 import type { PreflightReport } from '../schema/preflight.js';
 import type { DrillCoverage, DrillFence, Scalar } from '../types.js';
@@ -48,6 +49,8 @@ export interface ReportedExecution {
   plan: string;
   operation: 'Execute' | 'Revert';
   revertOf?: string | undefined;
+  /** The earlier executions of this recovery, oldest first. */
+  continues?: ChainStatus['parts'] | undefined;
   mode?: string | undefined;
   runMode: string;
   requester?: { user: string; verified: boolean } | undefined;

@@ -28,17 +28,18 @@ const listPlanActions = ({ status }: DRPlanExecution): ReturnType<typeof listPla
 /** Finds the executions below a run, including those of retries and of its own undo, parents first. */
 export async function findNestedRuns(kube: Lister, parent: DRPlanExecution, depth = 0): Promise<NestedRun[]> {
   if (depth > MAX_NESTING || listPlanActions(parent).length === 0) return [];
-  const { namespace, uid } = parent.metadata;
+  const { namespace } = parent.metadata;
+  const uids = [parent.metadata, ...(parent.status?.continues?.parts ?? [])].map(({ uid }) => uid);
   const { items } = await kube.list<DRPlanExecution>(
     { apiVersion: API_VERSION, kind: 'DRPlanExecution' },
-    { namespace, labelSelector: `${LABELS.execution}=${uid}` },
+    { namespace, labelSelector: `${LABELS.execution} in (${uids.join()})` },
   );
   const found: NestedRun[] = [];
   for (const execution of items.toSorted((a, b) =>
     (a.status?.startTime ?? '').localeCompare(b.status?.startTime ?? ''),
   )) {
     const nesting = readNesting(execution.metadata.annotations?.[ANNOTATIONS.nestedIn]);
-    if (nesting === undefined || nesting.parent.uid !== uid) continue;
+    if (nesting === undefined || !uids.includes(nesting.parent.uid)) continue;
     const below = await findNestedRuns(kube, execution, depth + 1);
     found.push(...[{ execution }, ...below].map((one) => ({ execution: one.execution, step: nesting.at })));
   }

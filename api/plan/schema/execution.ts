@@ -5,6 +5,7 @@ import type { ACTIONS, ActionType } from '../actions/table.js';
 import { MODES } from '../order/hooks.js';
 import { cel, conditionsSchema, objectReferenceSchema, PRESERVE, time } from '../../core/schema.js';
 import { parameterSchema } from './common.js';
+import { continuationStatusFields } from './continuation.js';
 import { proposalSpecSchema, proposalStatusSchema } from './proposal.js';
 import { objectivesStatusSchema } from './objectives.js';
 import { assumeDownSchema, outageStatusFields, unreachableSchema } from './outage.js';
@@ -19,9 +20,7 @@ const actionListField = (description: string) =>
     .array(z.string().min(1).max(253))
     .max(100)
     .optional()
-    .describe(
-      `Revert: ${description}. Each is an action's name, if unambiguous, or its position such as 0/1/2.`,
-    );
+    .describe(`${description}. Each is an action's name, if unambiguous, or its position such as 0/1/2.`);
 
 export const executionSpecSchema = z
   .object({
@@ -30,6 +29,12 @@ export const executionSpecSchema = z
       .enum(['Execute', 'Revert'])
       .describe('Execute runs the plan; Revert undoes an earlier execution.'),
     revertExecutionRef: z.string().max(253).optional().describe('Revert: name of the execution to undo.'),
+    continueExecutionRef: z
+      .string()
+      .min(1)
+      .max(253)
+      .optional()
+      .describe('Execute: name of the failed or cancelled execution to continue.'),
     params: z
       .array(parameterSchema)
       .max(1000)
@@ -91,14 +96,17 @@ export const executionSpecSchema = z
     force: z
       .boolean()
       .optional()
-      .describe('Revert: undo the execution even if it is not the newest unreverted one.'),
+      .describe(
+        'Revert: undo the execution even if it is not the newest unreverted one. Continuation: go on although the run may have rolled back.',
+      ),
     undoUnknown: z
       .boolean()
       .optional()
       .describe('Revert: also undo the actions that a restored or lost run may have taken.'),
-    skipActions: actionListField('actions that are not undone'),
+    skipActions: actionListField('Actions that a Revert does not undo, or that a continuation leaves out'),
+    repeatActions: actionListField('Continuation: actions that run although they may have taken effect'),
     overwriteActions: actionListField(
-      'actions whose prior values are restored even if they have changed since',
+      'Revert: actions whose prior values are restored even if they have changed since',
     ),
     reason: z.string().max(1024).optional().describe('Why the execution was requested, for the record.'),
   })
@@ -214,6 +222,7 @@ const earlierAttemptSchema = z
     message: attemptState.message,
     effect: clusterActionStatusSchema.shape.effect,
     answers: approvalStateSchema.shape.answers.optional().describe('Approval: the answers.'),
+    continued: z.boolean().optional().describe('Plan: the retry continued the nested execution.'),
   })
   .describe('A failed attempt.');
 
@@ -232,6 +241,7 @@ export const actionStatusSchema = z
       .int()
       .optional()
       .describe("How many of the workflow's paramOverrides applied to the action."),
+    carriedOver: z.string().optional().describe('The earlier execution of the chain that has this result.'),
     unobserved: z.boolean().optional().describe('It may have run after the last known status.'),
     earlierAttempts: z
       .array(earlierAttemptSchema)
@@ -375,6 +385,7 @@ export const executionStatusSchema = z
       .max(256)
       .optional()
       .describe('Revert: actions not undone, as stage/workflow/action.'),
+    ...continuationStatusFields,
     ...steeringStatusFields,
     ...drillStatusFields,
     ...outageStatusFields,

@@ -111,6 +111,16 @@ export interface Site {
   fallbackMs?: number;
 }
 
+/** How an action goes on from an effect that it has had, or may have had (S9.3). */
+export interface Resume {
+  /** The first attempt has the idempotency key of the last one. */
+  keepsKey: boolean;
+  /** A user has accepted that the effect may happen twice. */
+  repeats: boolean;
+  /** A missing prior state or nested execution does not prove that nothing happened. */
+  mayLackRecord: boolean;
+}
+
 /** The fields of an action that workflow code needs for ordering, timeouts and retries. */
 export interface ActionInput {
   name: string;
@@ -166,6 +176,7 @@ export interface ActionInput {
   harmless?: true;
   /** The whole response body is stored in status, because an undo reads it. */
   storesBody?: true;
+  resume?: Resume;
 }
 
 /** A use of a workflow. */
@@ -197,6 +208,8 @@ export interface StageInput {
   /** The stage's own policy, or else the plan's. */
   failurePolicy: 'Stop' | 'Continue' | 'FailFast';
   workflows: WorkflowInput[];
+  /** In a continuation: the status from which the stage starts. */
+  carried?: StageStatus;
 }
 
 /** One action to undo. */

@@ -6,7 +6,7 @@ import { workflowSpecOf } from '../snapshot/references.js';
 import { parametersAt } from '../snapshot/snapshot.js';
 import type { Snapshot } from '../snapshot/snapshot-types.js';
 import { collectActionReferences } from '../template/references.js';
-import type { Parameter, Scalar, StageStatus, WorkflowExecutionStatus } from '../types.js';
+import type { Action, Parameter, Scalar, StageStatus, WorkflowExecutionStatus } from '../types.js';
 
 const notChangeable = (message: string): Refusal => ({ reason: 'ParameterNotChangeable', message });
 
@@ -17,13 +17,8 @@ export function resolveParamChanges(
   changes: Readonly<Record<string, Scalar>>,
 ): { params: Record<string, Scalar> } | Refusal {
   const names = Object.keys(changes);
-  const allowed = snapshot.plan.spec.steering?.changeableParams ?? [];
-  const fixed = names.find((name) => !allowed.includes(name));
-  if (fixed !== undefined) {
-    return notChangeable(
-      `params: parameter ${JSON.stringify(fixed)} may not change; this run can change ${formatList(allowed)} (spec.steering.changeableParams of the plan at its start)`,
-    );
-  }
+  const refusal = checkChangeable(snapshot, names);
+  if (refusal !== undefined) return refusal;
   const unused = names.find((name) => !isUsedAt(snapshot, at, name));
   if (unused !== undefined)
     return notChangeable(
@@ -36,12 +31,54 @@ export function resolveParamChanges(
   return { params: Object.fromEntries(Object.entries(values).filter(([name]) => names.includes(name))) };
 }
 
+function checkChangeable(snapshot: Snapshot, names: readonly string[]): Refusal | undefined {
+  const allowed = snapshot.plan.spec.steering?.changeableParams ?? [];
+  const fixed = names.find((name) => !allowed.includes(name));
+  if (fixed !== undefined) {
+    return notChangeable(
+      `params: parameter ${JSON.stringify(fixed)} may not change; this run can change ${formatList(allowed)} (spec.steering.changeableParams of the plan at its start)`,
+    );
+  }
+  return undefined;
+}
+
 function isUsedAt(snapshot: Snapshot, at: { stage: number; workflow: number }, name: string): boolean {
   const reference = snapshot.plan.spec.stages[at.stage]?.workflows[at.workflow];
   const actions = (reference && workflowSpecOf(snapshot, reference)?.actions) ?? [];
-  return actions
-    .flatMap((action) => collectActionReferences(action, ''))
-    .some(({ params, dynamic }) => params.has(name) || dynamic.has('params'));
+  return actions.some((action) => usesParameter(action, name));
+}
+
+export const usesParameter = (action: Action, name: string): boolean =>
+  collectActionReferences(action, '').some(
+    ({ params, dynamic }) => params.has(name) || dynamic.has('params'),
+  );
+
+/** Resolves the changes of a continuation, by stage and workflow. A workflow that uses none of them has no entry. */
+export function resolveRunParamChanges(
+  snapshot: Snapshot,
+  changes: readonly Parameter[],
+): (Record<string, Scalar> | undefined)[][] | Refusal {
+  const unused = new Set(changes.map(({ name }) => name));
+  let refusal = checkChangeable(snapshot, [...unused]);
+  const values = snapshot.plan.spec.stages.map(({ workflows }, stage) =>
+    workflows.map((_, workflow) => {
+      const used = changes.filter(({ name }) => isUsedAt(snapshot, { stage, workflow }, name));
+      if (used.length === 0) return undefined;
+      for (const { name } of used) unused.delete(name);
+      const resolved = resolveParamChanges(
+        snapshot,
+        { stage, workflow },
+        Object.fromEntries(used.map(({ name, value = '' }) => [name, value])),
+      );
+      if ('params' in resolved) return resolved.params;
+      refusal ??= resolved;
+      return undefined;
+    }),
+  );
+  const [name] = unused;
+  return (
+    refusal ?? (name === undefined ? values : notChangeable(`params: no action uses parameter "${name}"`))
+  );
 }
 
 /** Removes a revert's own parameters from those that retries changed, because the revert's take precedence. */

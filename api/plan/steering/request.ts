@@ -30,6 +30,8 @@ export interface SteerArguments {
   params?: Record<string, Scalar>;
   /** A retry changes parameters although a failed action may have had an effect. A skip gives up a running action. */
   force?: boolean;
+  /** A retry continues the executions of nested plans instead of starting new ones. */
+  continue?: boolean;
 }
 
 /** A request as the bridge sends it to the run. */
@@ -81,6 +83,7 @@ const FIELDS: Record<Field, { expected: string; accepts: (value: unknown) => boo
     accepts: (value) =>
       isObject(value) && Object.keys(value).length > 0 && Object.values(value).every(isScalar),
   },
+  continue: { expected: 'true or false', accepts: (value) => typeof value === 'boolean' },
   force: { expected: 'true or false', accepts: (value) => typeof value === 'boolean' },
 };
 
@@ -88,7 +91,7 @@ const FIELDS_BY_VERB: Record<SteerVerb, readonly Field[]> = {
   pause: ['reason'],
   resume: ['reason'],
   'clean-up': ['reason'],
-  retry: ['reason', 'at', 'round', 'params', 'force'],
+  retry: ['reason', 'at', 'round', 'params', 'force', 'continue'],
   skip: ['reason', 'at', 'round', 'force'],
   abort: ['reason', 'at', 'round'],
 };
@@ -127,7 +130,9 @@ function findInvalidField(verb: SteerVerb, value: Record<string, unknown>): stri
     if (!FIELDS[field].accepts(given))
       return `${field} is ${quote(given)}; must be ${FIELDS[field].expected}`;
   }
-  return undefined;
+  return value.continue === true && value.params !== undefined
+    ? 'continue keeps the parameters of a nested execution, so it cannot be combined with params'
+    : undefined;
 }
 
 function findMissingField(verb: SteerVerb, args: SteerArguments): string | undefined {

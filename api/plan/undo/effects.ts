@@ -6,8 +6,11 @@ export const hasEffects = ({
   stageStatuses,
   undone,
   unfinishedHooks = [],
+  continuedBy,
 }: DRPlanExecutionStatus = {}): boolean =>
-  unfinishedHooks.length > 0 || listEffectPositions(stageStatuses, undone).length > 0;
+  // The last execution of a chain has the effects of all.
+  continuedBy === undefined &&
+  (unfinishedHooks.length > 0 || listEffectPositions(stageStatuses, undone).length > 0);
 
 /** The actions that may have an effect which has not been undone. */
 export function listEffectPositions(

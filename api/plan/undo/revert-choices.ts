@@ -76,11 +76,11 @@ function refuseOverwrite({ position, type }: PlacedAction, skip: readonly string
  * @param owner names the run in messages
  * @returns the action, or why the entry does not identify one
  */
-export function findPlacedAction(
+export function findPlacedAction<Action extends PlacedAction>(
   entry: string,
-  actions: readonly PlacedAction[],
+  actions: readonly Action[],
   owner: string,
-): PlacedAction | string {
+): Action | string {
   const placed = actions.find(({ position }) => position === entry);
   const matches =
     placed === undefined ? actions.filter(({ name, path }) => entry === name || entry === path) : [placed];
@@ -96,7 +96,7 @@ export function findPlacedAction(
   return `which is not an action of ${owner}; use a name or a position: ${formatActions(listed)}`;
 }
 
-export function formatActions(actions: readonly PlacedAction[]): string {
-  const shown = actions.slice(0, MAX_LISTED).map(({ position, path }) => `${position} (${path})`);
-  return `${shown.join(', ')}${actions.length > MAX_LISTED ? ` and ${actions.length - MAX_LISTED} more` : ''}`;
+export function formatActions(actions: readonly PlacedAction[], limit = MAX_LISTED): string {
+  const shown = actions.slice(0, limit).map(({ position, path }) => `${position} (${path})`);
+  return `${shown.join(', ')}${actions.length > limit ? ` and ${actions.length - limit} more` : ''}`;
 }

@@ -256,7 +256,7 @@ function hookSteps(
 
 /** Strips the fields that decide when an action runs, because undo steps are already ordered. */
 function forUndo(action: ActionInput): ActionInput {
-  const { uses: _u, reads: _r, undoReads: _d, skip: _s, emergency: _e, ...rest } = action;
+  const { uses: _u, reads: _r, undoReads: _d, skip: _s, emergency: _e, resume: _c, ...rest } = action;
   return { ...rest, dependsOn: [] };
 }
 

@@ -1,4 +1,5 @@
 import { isObject } from '../../core/json.js';
+import { needsOverride } from '../continuation.js';
 import { warnAboutLiteralPlaceholders, mergeParameters } from '../template/parameters.js';
 import type { Problem } from '../../core/problem.js';
 import { executionSpecSchema } from '../schema/execution.js';
@@ -48,7 +49,8 @@ function checkExecutionSpec(spec: DRPlanExecutionSpec): Problem[] {
     ...checkRequestedAt(spec),
     ...checkMode(spec),
     ...checkRunMode(spec),
-    ...checkPreemptReason(spec),
+    ...checkOverrideReason(spec),
+    ...checkContinuation(spec),
     ...checkProposalSpec(spec.approval),
     ...(spec.operationType === 'Revert' ? checkRevert(spec) : checkExecute(spec)),
   ];
@@ -117,10 +119,37 @@ function checkRunMode({
   ];
 }
 
-const checkPreemptReason = ({ preempt, reason = '' }: DRPlanExecutionSpec): Problem[] =>
-  preempt === true && reason.trim() === ''
-    ? [error('spec.reason', 'InvalidField', 'is missing; spec.preempt needs a reason for the audit trail')]
-    : [];
+function checkOverrideReason(spec: DRPlanExecutionSpec): Problem[] {
+  if (!needsOverride(spec) || (spec.reason ?? '').trim() !== '') return [];
+  const subject =
+    spec.preempt === true
+      ? 'spec.preempt'
+      : 'a continuation with repeatActions, skipActions, params or force';
+  return [error('spec.reason', 'InvalidField', `is missing; ${subject} needs a reason for the audit trail`)];
+}
+
+function checkContinuation(spec: DRPlanExecutionSpec): Problem[] {
+  const { continueExecutionRef: name, operationType, runMode = 'Planned', params = [] } = spec;
+  const path = 'spec.continueExecutionRef';
+  if (name === undefined)
+    return spec.repeatActions === undefined
+      ? []
+      : [error('spec.repeatActions', 'InvalidField', `applies only with ${path}`)];
+  if (operationType !== 'Execute' || runMode === 'Drill' || runMode === 'Preview')
+    return [error(path, 'InvalidField', 'applies only to an Execute with runMode Planned or Emergency')];
+  return [
+    ...checkName(name, path, 'subdomain'),
+    ...params.flatMap(({ value }, index) =>
+      value === undefined
+        ? error(
+            `spec.params[${index}].value`,
+            'InvalidField',
+            'is missing; a continuation takes only literal values',
+          )
+        : [],
+    ),
+  ];
+}
 
 function checkRevert(spec: DRPlanExecutionSpec): Problem[] {
   const path = 'spec.revertExecutionRef';
@@ -137,12 +166,14 @@ function checkRevert(spec: DRPlanExecutionSpec): Problem[] {
 function checkExecute(spec: DRPlanExecutionSpec): Problem[] {
   const problems: Problem[] = [];
   if ((spec.revertExecutionRef ?? '') !== '') problems.push(ignored('spec.revertExecutionRef', 'Revert'));
+  const isSet = (field: keyof DRPlanExecutionSpec): boolean =>
+    spec[field] !== undefined &&
+    !(spec.continueExecutionRef !== undefined && ['force', 'skipActions'].includes(field));
   for (const field of ['force', 'undoUnknown'] as const)
-    if (spec[field] !== undefined) problems.push(ignored(`spec.${field}`, 'Revert'));
+    if (isSet(field)) problems.push(ignored(`spec.${field}`, 'Revert'));
   for (const field of ['skipActions', 'overwriteActions'] as const) {
     // A warning would let the user believe that the run leaves these actions out.
-    if (spec[field] !== undefined)
-      problems.push({ ...ignored(`spec.${field}`, 'Revert'), severity: 'error' });
+    if (isSet(field)) problems.push({ ...ignored(`spec.${field}`, 'Revert'), severity: 'error' });
   }
   return problems;
 }

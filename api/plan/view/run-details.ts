@@ -23,6 +23,7 @@ export function buildRunDetails(
     facts: toFacts({
       Duration: status.duration,
       RTO: rto && `${rto.state}: ${describeRecoveryTime(rto)}`,
+      Repeats: spec.repeatActions?.join(', '),
       Skips: spec.skipActions?.join(', '),
       Overwrites: spec.overwriteActions?.join(', '),
       'Unknown effect': describeUnknownEffects(status),

@@ -109,6 +109,9 @@ function listWorkflowSteps(
       {
         ...toStep(action, { id, parent: place.id, level: 'action', name: action.name }),
         type: action.type,
+        ...(action.carriedOver !== undefined && {
+          message: [`carried over from ${action.carriedOver}`, action.message ?? []].flat().join(': '),
+        }),
         ...(isAsking && { tone: 'waiting' }),
         ...(undone.has(id) && { effect: 'Undone' }),
       },

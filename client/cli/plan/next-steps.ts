@@ -6,6 +6,7 @@ import {
   pendingApprovals,
   validateApprovalAnswer,
 } from '../../../api/plan/actions/approval-answers.js';
+import { checkContinuable } from '../../../api/plan/continuation.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { findCurrentUser, type CurrentUser } from '../core/current-user.js';
@@ -38,7 +39,7 @@ export function listNextSteps(
     id === 'revert'
       ? view.phase !== 'Succeeded'
       : ANSWERS.has(id) && (step === undefined || shownSteps.has(step));
-  const commands: string[] = [];
+  const commands = checkContinuable(execution) === undefined ? [`continue ${name}`] : [];
   const notes = new Set<string>();
   for (const operation of view.operations.filter(isSuggested)) {
     const needsReason = operation.inputs.some(({ type, isRequired }) => type === 'text' && isRequired);

@@ -7,6 +7,7 @@ import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { sealedAnswer } from '../../../workflows/plan/seals/sealed.js';
 import type { RunState, RunView } from '../../core/kind.js';
+import { findSuccessor } from '../continuation/chain.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
 import { isUndecidedProposal } from '../proposals/status.js';
 import { executionIdentityOf } from '../start/identity.js';
@@ -138,6 +139,14 @@ function findDeletionBlocker(
 ): Pick<RunView, 'needed'> {
   const { metadata, status } = execution;
   if (metadata.deletionTimestamp === undefined || !isTerminalExecution(status?.phase)) return {};
+  const successor = findSuccessor(execution, caches.executions.list())?.metadata.name;
+  if (successor !== undefined)
+    return {
+      needed: {
+        reason: 'ExecutionInUse',
+        message: `execution "${successor}" continues it and needs its saved data; delete that execution too`,
+      },
+    };
   const [revert] = listOpenReverts(execution, caches.executions.list());
   if (revert === undefined) return {};
   const { name } = revert.metadata;

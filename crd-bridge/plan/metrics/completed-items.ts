@@ -36,6 +36,8 @@ export function findCompletedItems(before: Status, after: Status): CompletedItem
       phase: after.temporal === undefined ? 'NotStarted' : normalizePhase(after),
     });
   }
+  // The first status of a continuation has only what its predecessor has counted.
+  if (after?.continues !== undefined && before?.continues === undefined) return ended;
   after?.stageStatuses?.forEach((stage, index) => {
     const previous = before?.stageStatuses?.[index];
     // A finished stage no longer changes, and most stages of a large run are finished.

@@ -1,4 +1,5 @@
 import type { Refusal } from '../../../api/core/refusal.js';
+import { buildContinuationSpec, decisionNeeded, hasUndoBegun } from '../../../api/plan/continuation.js';
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { MAX_NESTING } from '../../../api/plan/order/nesting.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
@@ -6,8 +7,9 @@ import { renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { Action, DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { checkName } from '../../../api/plan/validate/names.js';
-import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import { effectOwnerOf, type RunIdentity } from '../../../workflows/plan/contract.js';
 import type { NestedRef, NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
+import { findEarlierRun } from './earlier-run.js';
 import { isNestedExecutionOf, executionNameTaken, buildNesting, readStopOptions } from './objects.js';
 import type { NestedObjects, StopOptions } from './objects.js';
 import { nestedExecuteOutcome, nestedFailedState, nestedWaitingState } from './outcome.js';
@@ -26,12 +28,13 @@ export async function pollNestedExecute(
   const stopOptions = readStopOptions(request);
   const { stop } = stopOptions;
   const { run } = task;
-  const key = idempotencyKey({ uid: run.uid, at: task.at, direction: task.direction, round: task.round });
-  const name = nestedExecutionName({ executionName: run.name, actionName: task.name, key });
+  const owner = effectOwnerOf(run);
+  const key = idempotencyKey({ uid: owner.uid, at: task.at, direction: task.direction, round: task.round });
+  const name = nestedExecutionName({ executionName: owner.name, actionName: task.name, key });
   const found = await objects.find(run, name);
   if (found !== undefined && isNestedExecutionOf(found, run, key))
     return followExecution(objects, run, found, stopOptions);
-  if (known?.uid !== undefined)
+  if (known?.uid !== undefined && known.name === name)
     return handleDeletedExecution(objects, run, { ...known, uid: known.uid }, stopOptions);
   if (found !== undefined) return nestedFailedState(executionNameTaken(name));
 
@@ -45,25 +48,50 @@ export async function pollNestedExecute(
       { name, uid, plan: spec.planRef, phase: 'Unknown' },
       stopOptions,
     );
+  const earlier = await findEarlierRun(objects, task);
+  if (earlier.kind === 'lost')
+    return nestedFailedState(
+      decisionNeeded(
+        task,
+        `the execution of plan "${spec.planRef}" that it may have started no longer exists`,
+      ),
+    );
+  if (
+    earlier.kind === 'found' &&
+    !['Failed', 'Cancelled'].includes(earlier.execution.status?.phase ?? '') &&
+    !hasUndoBegun(earlier.execution)
+  )
+    return followExecution(objects, run, earlier.execution, stopOptions);
   if (stop) return nestedFailedState({ reason: 'Cancelled', message: 'no execution was created' });
   const refusal = checkPlanName(run, spec) ?? checkFenced(run, spec) ?? checkNesting(task, spec.planRef);
   if (refusal !== undefined) return nestedFailedState(refusal);
+  const wanted =
+    earlier.kind === 'found'
+      ? { spec: continueAs(earlier.execution, spec) }
+      : await prepareFirstRun(objects, task, action, spec);
+  const created = await objects.create(task, { name, key, ...wanted });
+  return 'reason' in created ? nestedFailedState(created) : nestedWaitingState(created);
+}
+
+async function prepareFirstRun(
+  objects: NestedObjects,
+  task: NestedTask['task'],
+  action: Action,
+  spec: DRPlanExecutionSpec,
+): ReturnType<NestedObjects['adaptToDrill']> {
+  const { run } = task;
   const parent = await objects.find(run, run.name);
   // A Revert's own rerun is ignored, but that of a rollback action counts.
   const requested = action.plan?.rerun ?? (run.operation === 'Execute' ? parent?.spec.rerun : undefined);
   const rerun =
     parent !== undefined && objects.wasExecutedByPreempted(parent, spec.planRef) ? 'Allowed' : requested;
-  const created = await objects.create(task, {
-    name,
-    key,
-    ...(await objects.adaptToDrill({
-      task,
-      action,
-      spec: { ...spec, ...(rerun !== undefined && { rerun }) },
-    })),
-  });
-  return 'reason' in created ? nestedFailedState(created) : nestedWaitingState(created);
+  return objects.adaptToDrill({ task, action, spec: { ...spec, ...(rerun !== undefined && { rerun }) } });
 }
+
+const continueAs = (earlier: DRPlanExecution, { runMode }: DRPlanExecutionSpec): DRPlanExecutionSpec => ({
+  ...buildContinuationSpec(earlier),
+  ...(runMode === 'Emergency' && { runMode }),
+});
 
 /** Cancels the execution if requested, and reports its state. */
 async function followExecution(

@@ -14,7 +14,7 @@ import { isAlreadyExists, isRetryable, KubeError } from '../../../kube/error.js'
 import type { KubeObject } from '../../../kube/object.js';
 import type { TraceContext } from '../../../api/core/trace-context.js';
 import type { CancelRequest } from '../../../workflows/core/contract.js';
-import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import { listChainUids, type ChainMember, type RunIdentity } from '../../../workflows/plan/contract.js';
 import type { NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { addAdmissionStamp } from '../start/admission-stamp.js';
@@ -65,10 +65,10 @@ export interface NestedObjects {
   findUidInHistory(run: RunIdentity, plan: string, name: string): Promise<string | undefined>;
 }
 
-/** Whether the execution was created by this run with this idempotency key. */
-export const isNestedExecutionOf = ({ metadata }: CachedExecution, run: RunIdentity, key: string): boolean =>
+/** Whether the execution was created by this run, or by one that it continues, with this idempotency key. */
+export const isNestedExecutionOf = ({ metadata }: CachedExecution, run: ChainMember, key: string): boolean =>
   metadata.annotations?.[ANNOTATIONS.key] === key &&
-  metadata.ownerReferences?.some(({ uid }) => uid === run.uid) === true;
+  metadata.ownerReferences?.some(({ uid }) => listChainUids(run).includes(uid)) === true;
 
 /** Implements {@link NestedObjects} with the API server and Temporal. */
 export function createNestedObjects(deps: NestedDeps): NestedObjects {

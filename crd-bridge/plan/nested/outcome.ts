@@ -1,4 +1,5 @@
 /** Maps the state of a nested execution to the state of the action that created it. */
+import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
@@ -72,12 +73,16 @@ export function nestedExecuteOutcome(execution: DRPlanExecution): NestedOutcome 
   const by = status?.cancelRequest?.requestedBy;
   // An execution that never ran passes on its own reason, such as PlanBusy or PlanInvalid.
   const neverRan = status?.temporal === undefined;
+  // The user can still continue the nested execution directly.
+  const asks =
+    status?.reason === DECISION_NEEDED || (neverRan && execution.spec.continueExecutionRef !== undefined);
+  const failure = neverRan ? (status?.reason ?? 'PlanFailed') : 'PlanFailed';
   return {
     phase: 'Failed',
-    reason: cancelled ? 'PlanCancelled' : neverRan ? (status?.reason ?? 'PlanFailed') : 'PlanFailed',
+    reason: cancelled ? 'PlanCancelled' : asks ? DECISION_NEEDED : failure,
     message: `${formatNestedExecution(execution)} ${cancelled ? `was cancelled${by === undefined ? '' : ` by ${by}`}` : 'failed'}: ${why}; ${describeCommandHint(metadata)}`,
     outputs,
-    effect: hasEffects(status) ? 'Done' : 'None',
+    effect: hasEffects(status) || status?.continuedBy !== undefined ? 'Done' : 'None',
   };
 }
 

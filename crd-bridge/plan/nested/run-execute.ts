@@ -6,7 +6,7 @@ import type { Action } from '../../../api/plan/types.js';
 import { checkName } from '../../../api/plan/validate/names.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
-import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import { effectOwnerOf, type RunIdentity } from '../../../workflows/plan/contract.js';
 import type { NestedRun, NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import {
   terraformFailedState,
@@ -28,8 +28,9 @@ export async function pollTerraformAction(
 ): Promise<NestedState> {
   const { task, knownRun, stop = false } = request;
   const { run } = task;
-  const key = idempotencyKey({ uid: run.uid, at: task.at, direction: task.direction, round: task.round });
-  const name = nestedExecutionName({ executionName: run.name, actionName: task.name, key });
+  const owner = effectOwnerOf(run);
+  const key = idempotencyKey({ uid: owner.uid, at: task.at, direction: task.direction, round: task.round });
+  const name = nestedExecutionName({ executionName: owner.name, actionName: task.name, key });
   const found = await objects.find(run.namespace, { name, key }, run);
   if (found.run !== undefined) return followTerraformRun(objects, run, found.run, stop);
   if (knownRun?.uid !== undefined)

@@ -7,7 +7,12 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { positionLabel, runWorkflowId } from '../../../api/plan/naming.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
-import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
+import {
+  rollbackWorkflowId,
+  stageWorkflowId,
+  listChainUids,
+  type ChainMember,
+} from '../../../workflows/plan/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { isRunForEffect } from '../../terraform/action-runs.js';
@@ -31,7 +36,7 @@ export interface NestedRunObjects {
   find(
     namespace: string,
     wanted: Pick<NestedRunRequest, 'name' | 'key'>,
-    owner: { uid: string },
+    owner: ChainMember,
   ): Promise<{ run?: TerraformRun; taken: boolean }>;
   /** Creates the run, owned by the plan's execution, or returns the reason why it cannot be created. */
   create(task: ActionTask, request: NestedRunRequest): Promise<TerraformRun | Refusal>;
@@ -47,7 +52,9 @@ export function createNestedRunObjects(deps: NestedDeps): NestedRunObjects {
     async find(namespace, { name, key }, owner) {
       const run = await actionRuns.find(namespace, name);
       if (run === undefined) return { taken: false };
-      return isRunForEffect(run, { key }, owner) ? { run, taken: false } : { taken: true };
+      return listChainUids(owner).some((uid) => isRunForEffect(run, { key }, { uid }))
+        ? { run, taken: false }
+        : { taken: true };
     },
     async create(task, { name, key, spec }) {
       const { run } = task;

@@ -2,8 +2,9 @@ import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js
 import type { Action } from '../../../api/plan/types.js';
 import { isTerminalRunPhase, isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
-import { undoneUid } from '../../../workflows/plan/contract.js';
+import { undoneUid, effectOwnerOf } from '../../../workflows/plan/contract.js';
 import type { NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
+import { mayBeLostWithSite } from './earlier-run.js';
 import { followTerraformRun, handleDeletedTerraformRun } from './run-execute.js';
 import {
   failedTerraformRunEffect,
@@ -66,16 +67,20 @@ async function findForwardRuns(
   { task }: NestedTask,
 ): Promise<{ runs: TerraformRun[]; gone?: string }> {
   const { run, at, forward } = task;
-  const undone = run.target ?? { name: run.name, uid: run.uid };
+  const undone = run.target ?? run;
   const runs: TerraformRun[] = [];
   let gone: string | undefined;
   // An action that was interrupted in a later round has not recorded that round.
   for (let round = (forward?.round ?? 0) + 1; round >= 0; round -= 1) {
     const key = idempotencyKey({ uid: undoneUid(run), at, direction: 'forward', round });
-    const name = nestedExecutionName({ executionName: undone.name, actionName: task.name, key });
+    const name = nestedExecutionName({
+      executionName: effectOwnerOf(undone).name,
+      actionName: task.name,
+      key,
+    });
     const found = await objects.find(run.namespace, { name, key }, undone);
     if (found.run !== undefined) runs.push(found.run);
-    else if (forward?.outputs?.run?.name === name) gone = name;
+    else if (forward?.outputs?.run?.name === name || mayBeLostWithSite(task, round)) gone = name;
   }
   return { runs, ...(gone !== undefined && { gone }) };
 }

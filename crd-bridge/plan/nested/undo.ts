@@ -2,10 +2,11 @@ import { hasEffects, mayHaveUnobserved } from '../../../api/plan/undo/effects.js
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
-import { undoneUid } from '../../../workflows/plan/contract.js';
+import { undoneUid, effectOwnerOf } from '../../../workflows/plan/contract.js';
 import type { NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/status/conditions.js';
 import type { CachedExecution } from '../types.js';
+import { findLastPart, mayBeLostWithSite } from './earlier-run.js';
 import { isNestedExecutionOf, executionNameTaken, readStopOptions } from './objects.js';
 import type { NestedObjects } from './objects.js';
 import {
@@ -51,23 +52,29 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
   const { task, stop = false } = request;
   const stopOptions = readStopOptions(request);
   const { run, at, forward } = task;
-  const undone = run.target ?? { name: run.name, uid: run.uid };
+  const undone = run.target ?? run;
   const key = idempotencyKey({ uid: undoneUid(run), at, direction: 'forward', round });
-  const name = nestedExecutionName({ executionName: undone.name, actionName: task.name, key });
+  const name = nestedExecutionName({ executionName: effectOwnerOf(undone).name, actionName: task.name, key });
   const found = await objects.find(run, name);
-  const nested =
-    found !== undefined && isNestedExecutionOf(found, { ...run, uid: undone.uid }, key) ? found : undefined;
-  if (nested === undefined) {
+  if (found === undefined || !isNestedExecutionOf(found, undone, key)) {
     // Earlier rounds that failed may never have created an execution.
     const recorded = forward?.outputs?.planExecutionRef?.name === name;
     const lost = round === lastRound(request) && forward?.effect === 'Done' && forward.outputs === undefined;
     // The action was running at the time of a backup that lacks its execution.
     const unobserved =
-      round === lastRound(request) && run.target?.origin !== undefined && forward?.effect === undefined;
-    if (!recorded && !lost && !unobserved) return { kind: 'nothing' };
+      round === lastRound(request) &&
+      run.target?.origin !== undefined &&
+      (forward?.effect ?? 'Unknown') === 'Unknown';
+    if (!recorded && !lost && !unobserved && !mayBeLostWithSite(task, round)) return { kind: 'nothing' };
     const message = `execution "${name}" no longer exists, so its changes cannot be undone automatically`;
     return { kind: 'gone', message };
   }
+  const nested = await findLastPart(objects, run, found);
+  if (nested === undefined)
+    return {
+      kind: 'gone',
+      message: `the execution that continued "${name}" no longer exists, so their changes cannot be undone automatically`,
+    };
   if (!isTerminalExecution(nested.status?.phase)) {
     await objects.cancel(run, nested, stopOptions);
     return { kind: 'state', state: nestedWaitingState(nested) };

@@ -11,6 +11,7 @@ export interface StartingRun {
   account: string | undefined;
   /** An earlier attempt started the run, which may have changed the replication since. */
   isResumed: boolean;
+  predecessor?: DRPlanExecution | undefined;
 }
 
 /**
@@ -19,10 +20,14 @@ export interface StartingRun {
  */
 export async function readObjectiveTargets(
   kube: KubeClient,
-  { execution: { metadata, spec }, snapshot, account, isResumed }: StartingRun,
+  { execution: { metadata, spec }, snapshot, account, isResumed, predecessor }: StartingRun,
 ): Promise<ObjectivesStatus | undefined> {
   const targets = findTimeTarget(spec, snapshot);
   if (targets === undefined) return undefined;
+  const earlier = predecessor?.status?.objectives?.rpo;
+  // The recovery may have stopped the replication. But a switchover that becomes a failover loses what is behind now.
+  const isEscalated = spec.runMode === 'Emergency' && predecessor?.spec.runMode !== 'Emergency';
+  if (earlier !== undefined && !(isEscalated && earlier.state === 'Met')) return { ...targets, rpo: earlier };
   const rpo = snapshot.plan.spec.objectives?.rpo;
   const context = buildAccountContext(kube, snapshot, { account, executionName: metadata.name });
   const lag =

@@ -98,7 +98,9 @@ export function listContinued(caches: DrDeps['caches'], execution: DRPlanExecuti
     ({ name, uid = '' }) => {
       const run = executions.get(namespace, name);
       if (!superseded.includes(uid) || run?.status?.revertedBy !== undefined) return [];
-      return (run === undefined ? [{ name }] : listLineage(executions, run)).some(wasPreempted) ? uid : [];
+      return (run === undefined ? [{ name }] : listLineage(executions, run)).some(wasPreempted)
+        ? (run?.status?.continues?.origin ?? uid)
+        : [];
     },
   );
 }

@@ -82,15 +82,22 @@ export function createPreemptionStopper(deps: DrDeps): PreemptionStopper {
 }
 
 /** @returns whether the run was open */
-async function signal({ cluster, runs }: DrDeps, run: Named, { namespace, to }: Handover): Promise<boolean> {
-  const sent = await runs.signalCancel(runWorkflowId({ cluster, namespace, ...run }), {
+async function signal(
+  { cluster, runs, caches }: DrDeps,
+  run: Named,
+  { namespace, to }: Handover,
+): Promise<boolean> {
+  const workflowId = runWorkflowId({ cluster, namespace, ...run });
+  const request = {
     via: 'Preemption',
     force: true,
-    preempt: true,
     reason: `execution "${to.name}" has taken over`,
     requestedBy: `DRPlanExecution ${namespace}/${to.name}`,
-  });
-  return sent === 'accepted';
+  } as const;
+  // A continuation waits for the run to end, and only a forced cancel gives up the targets that do not answer (O2.9).
+  if (caches.executions.get(namespace, to.name)?.spec.continueExecutionRef !== undefined)
+    await runs.signalCancel(workflowId, request);
+  return (await runs.signalCancel(workflowId, { ...request, preempt: true })) === 'accepted';
 }
 
 /** @returns the entry for the audit trails of both runs, unless the new execution has been deleted */

@@ -4,6 +4,7 @@
  */
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlan } from '../../../api/plan/types.js';
+import { findSuccessor } from '../continuation/chain.js';
 import { findHistoryEntry } from '../lock/history.js';
 import { findExecutionInEffect } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';
@@ -130,6 +131,7 @@ function createIsNeeded(view: RetentionView): (execution: CachedExecution) => bo
     const key = planKeyOf(execution);
     const facts = factsOf(key);
     if (facts.isBusy || facts.inEffectUids.has(uid) || isPartlyUndone(execution)) return true;
+    if (isNeededBySuccessor(execution, view.ofPlan(key))) return true;
     const plan = view.plan(key)?.status;
     const row = findHistoryEntry(plan?.executionHistory, uid);
     if (row !== undefined && !isTerminalExecution(row.phase)) return true;
@@ -142,6 +144,13 @@ function createIsNeeded(view: RetentionView): (execution: CachedExecution) => bo
     // Deleting an execution also deletes all of its nested executions.
     return view.nestedIn(uid).some((nested) => isNeeded(nested));
   };
+}
+
+/** Parts that are nested in the same execution are deleted together. */
+function isNeededBySuccessor(execution: CachedExecution, ofPlan: readonly CachedExecution[]): boolean {
+  const successor = execution.status?.continuedBy && findSuccessor(execution, ofPlan);
+  const [own, other] = [execution, successor].map((one) => one?.metadata.ownerReferences?.[0]?.uid);
+  return successor !== undefined && (own === undefined || own !== other);
 }
 
 /** Whether a revert of the execution stopped partway and can be run again. */

@@ -2,6 +2,7 @@
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/status/conditions.js';
+import { findSuccessor } from '../continuation/chain.js';
 import { inspectLockHolder } from '../lock/lock-holder.js';
 import { isOpenRevert, listOpenReverts } from '../start/revert-target.js';
 import type { DrDeps } from '../types.js';
@@ -67,7 +68,7 @@ export async function reviewPlanDeletion(
 }
 
 /**
- * Rejects deleting an execution that is being reverted, unless its namespace is terminating. The data that the revert
+ * Rejects deleting an execution that is continued or being reverted, unless its namespace is terminating. The data that the revert
  * restores from would be garbage-collected with it.
  */
 export async function reviewExecutionDeletion(
@@ -77,6 +78,13 @@ export async function reviewExecutionDeletion(
   const { name, namespace = '', annotations, deletionTimestamp } = object.metadata;
   if (deletionTimestamp !== undefined || annotations?.[ANNOTATIONS.forceDelete] === 'true')
     return allowedResponse();
+  const cached = findSuccessor(object as unknown as DRPlanExecution, deps.dr.caches.executions.list());
+  const successor = cached && (await deps.lookups.liveExecution(namespace, cached.metadata.name));
+  if (successor !== undefined && !(await deps.lookups.isTerminating(namespace)))
+    return forbiddenResponse({
+      reason: 'ExecutionInUse',
+      message: `DRPlanExecution "${namespace}/${name}" is continued by execution "${successor.metadata.name}", which needs its saved data; delete that execution first`,
+    });
   const candidates = listOpenReverts(object as unknown as DRPlanExecution, deps.dr.caches.executions.list());
   for (const { metadata } of candidates) {
     const revert = await deps.lookups.liveExecution(namespace, metadata.name);

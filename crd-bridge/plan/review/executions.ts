@@ -1,9 +1,9 @@
 /** Admission reviews for executions: the start checks that can already run at creation time. */
 import type { Refusal } from '../../../api/core/refusal.js';
-import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { accountUser } from '../../../api/core/service-account.js';
+import { needsOverride } from '../../../api/plan/continuation.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
 import { modeWarnings } from '../../../api/plan/order/mode-warnings.js';
 import { errorsOf } from '../../../api/core/problem.js';
@@ -11,19 +11,29 @@ import type { Problem } from '../../../api/core/problem.js';
 import { takeSnapshot, valuePlanOf } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateNewExecutionSpec } from '../../../api/plan/validate/index.js';
+import { explainMissingSnapshot } from '../continuation/predecessor.js';
+import { compileContinuation } from '../continuation/work.js';
 import { executionStamps } from '../start/admission-stamp.js';
 import { executionIdentityOf } from '../start/identity.js';
 import { checkRunFitsPayloadLimit } from '../start/fits.js';
 import { checkNameReused, checkRequestedAt, checkRestored } from '../start/checks.js';
 import { lockHolderLogFields } from '../log-fields.js';
 import { inspectLockHolder } from '../lock/lock-holder.js';
-import { checkPlanPhase, nothingToUndo, planBusy, planInvalid, planNotFound } from '../start/plan-checks.js';
+import {
+  checkPlanPhase,
+  nothingToUndo,
+  planBusy,
+  planInvalid,
+  planNotFound,
+  usesRecordedSnapshot,
+} from '../start/plan-checks.js';
 import { findBlockingHolder } from '../lock/plan-state.js';
 import {
   checkTargetIsNewest,
   checkTargetNotTerminating,
   checkRevertTarget,
   warnAboutUnobserved,
+  isWorthReverting,
 } from '../start/revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
@@ -42,14 +52,14 @@ import {
 } from '../../core/admission/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';
-import { problemsToRefusal } from '../start/start-rejected.js';
+import { problemsToRefusal, StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
 import { isFencedDrill } from '../drill/result.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 import { checkRunMode, warnAboutUnfencedDrill } from '../start/run-mode-checks.js';
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 import { decidePreemption } from '../preemption/decide.js';
 import { listForEachWarnings } from '../../../api/plan/snapshot/copies.js';
-import { findTarget } from '../start/work.js';
+import { findTarget, checkRunInputSize, findContinuedWork } from '../start/work.js';
 
 export interface ExecutionReviewDeps {
   dr: Pick<
@@ -98,12 +108,12 @@ export async function reviewExecution(
   const unauthorized = await checkAuthorization(deps, request, execution, known);
   if (unauthorized !== undefined && deps.authority.mode === 'Enforce') return forbiddenResponse(unauthorized);
   const response = await reviewStart(deps, execution, known, checked);
-  if (response.allowed && deps.authority.mode === 'Enforce' && execution.spec.operationType === 'Execute') {
+  if (response.allowed && deps.authority.mode === 'Enforce' && !usesRecordedSnapshot(execution)) {
     response.warnings.unshift(
       ...(await warnAboutUnauthorizedNestedPlans(deps, subjectOf(request), execution, known)),
     );
   }
-  if (response.allowed && unauthorized === undefined && execution.spec.operationType === 'Execute') {
+  if (response.allowed && unauthorized === undefined && !usesRecordedSnapshot(execution)) {
     response.warnings.push(...warningsOf(await findOverrideWarnings(deps.dr, known, execution)));
   }
   return applyAuthorization(deps.authority.mode, unauthorized, response);
@@ -150,7 +160,10 @@ async function reviewStart(
       ? { ...checked, warnings: [...warnAboutUnobserved(execution, target), ...warnings] }
       : forbiddenResponse(refused, warnings);
   }
-  const response = checkRun(deps, execution, plan);
+  const response =
+    execution.spec.continueExecutionRef === undefined
+      ? checkRun(deps, execution, plan)
+      : await checkContinuation(deps, execution, plan);
   return {
     ...response,
     warnings: [...warnAboutUnfencedDrill(execution, plan), ...response.warnings, ...warnings],
@@ -166,12 +179,16 @@ async function checkAuthorization(
 ): Promise<Refusal | undefined> {
   if (authority.mode === 'Off') return undefined;
   const acting = await resolveRequiredAccess(dr, execution, plan);
-  if (acting === undefined) return undefined;
+  // The predecessor could get its snapshot before the next check reads it.
+  if (acting === undefined)
+    return execution.spec.continueExecutionRef === undefined
+      ? undefined
+      : explainMissingSnapshot(dr, execution);
   const { name, namespace = request.namespace } = plan.metadata;
   const subject = subjectOf(request);
   const refusal =
     (await authority.onPlan(subject, acting.verbs, { namespace, name })) ??
-    (execution.spec.preempt === true
+    (needsOverride(execution.spec)
       ? await authority.onPlan(subject, ['override'], { namespace, name })
       : undefined);
   if (refusal !== undefined) return refusal;
@@ -222,7 +239,7 @@ async function awaitStatus(deps: ExecutionReviewDeps, first: DRPlan): Promise<DR
 
 function checkPlan(deps: ExecutionReviewDeps, execution: DRPlanExecution, plan: DRPlan): Refusal | undefined {
   if (isObserved(plan)) return checkPlanPhase(execution, plan, executionIdentityOf(execution));
-  if (execution.spec.operationType === 'Revert') return undefined;
+  if (usesRecordedSnapshot(execution)) return undefined;
   const [error] = errorsOf(deps.plans.problems(plan));
   return error && planInvalid(plan.metadata.name, error.reason, `${error.path}: ${error.message}`);
 }
@@ -281,9 +298,28 @@ function checkRevert(
   const { phase, stageStatuses } = target.status ?? {};
   const { problems } = resolveRevertChoices(revert.spec, stageStatuses ?? []);
   if (problems.length > 0) return problemsToRefusal(problems);
-  return phase === 'Succeeded' || hasEffects(target.status)
-    ? undefined
-    : nothingToUndo(target.metadata.name, phase);
+  return isWorthReverting(target) ? undefined : nothingToUndo(target.metadata.name, phase);
+}
+
+async function checkContinuation(
+  { dr }: ExecutionReviewDeps,
+  execution: DRPlanExecution,
+  plan: DRPlan,
+): Promise<ReviewResponse> {
+  const { spec, metadata } = execution;
+  try {
+    const source = await findContinuedWork(dr, execution, plan);
+    const work = compileContinuation({
+      ...source,
+      spec,
+      requester: metadata.annotations?.[ANNOTATIONS.requestedBy],
+    });
+    throwIfRejected(checkRunInputSize(work));
+    return allowedResponse(work.warnings);
+  } catch (error) {
+    if (error instanceof StartRejectedError) return forbiddenResponse(error.refusal);
+    throw error;
+  }
 }
 
 /** Compiles the run as the start will, so that missing or invalid parameters are reported at admission. */

@@ -15,7 +15,7 @@ export interface RequiredAccess {
 }
 
 /**
- * Determines the permissions that the requester of an execution needs. A revert runs as the service account of its
+ * Determines the permissions that the requester of an execution needs. A revert or a continuation runs as the service account of its
  * target.
  *
  * @returns undefined if the execution cannot run. The start reports the reason more precisely.
@@ -25,13 +25,14 @@ export async function resolveRequiredAccess(
   execution: DRPlanExecution,
   plan: DRPlan,
 ): Promise<RequiredAccess | undefined> {
-  const { operationType, revertExecutionRef = '' } = execution.spec;
+  const { operationType, revertExecutionRef = '', continueExecutionRef } = execution.spec;
+  const earlier = operationType === 'Revert' ? revertExecutionRef : continueExecutionRef;
   const { name, namespace = 'default' } = plan.metadata;
   let target: CachedExecution | undefined;
   let undone: DRPlan['spec'] | undefined;
-  if (operationType === 'Revert') {
-    if (revertExecutionRef === '') return undefined;
-    const key = { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name: revertExecutionRef };
+  if (earlier !== undefined) {
+    if (earlier === '') return undefined;
+    const key = { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name: earlier };
     target = await kube.get<CachedExecution>(key);
     const ref = target?.status?.snapshotRef;
     if (ref === undefined) return undefined;

@@ -6,14 +6,17 @@ import { findExecutionInEffect, holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 
-/** The plan's phase must allow the operation (S5.6). A Revert is allowed in every phase. */
+export const usesRecordedSnapshot = ({ spec }: DRPlanExecution): boolean =>
+  spec.operationType === 'Revert' || spec.continueExecutionRef !== undefined;
+
+/** The plan's phase must allow the operation (S5.6). A Revert or a continuation is allowed in every phase. */
 export function checkPlanPhase(
   execution: DRPlanExecution,
   plan: DRPlan,
   identity: ExecutionIdentity,
 ): Refusal | undefined {
   // If this execution already holds the lock, the phase may be out of date and the lock decides.
-  if (execution.spec.operationType === 'Revert' || holdsPlanLock(plan.status, identity)) return undefined;
+  if (usesRecordedSnapshot(execution) || holdsPlanLock(plan.status, identity)) return undefined;
   const { phase } = plan.status ?? {};
   const name = plan.metadata.name;
   if (phase === 'Invalid') {

@@ -8,7 +8,9 @@ import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.
 import type { PreparedRun } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
 import type { WriteResult } from '../../core/status/writer.js';
+import { markPredecessor } from '../continuation/work.js';
 import { withReportExpected } from '../report/condition.js';
+import { withInterventions } from '../steering/projection.js';
 import { startDeadline } from './checks.js';
 import { startedStatus } from '../status/projection.js';
 import { buildSealedMemo, readVerifiedMemo } from './run-memo.js';
@@ -106,7 +108,8 @@ async function recordRun(deps: DrDeps, toStart: RunToStart, runId: string): Prom
   const workflowId = runWorkflowId(run);
   const started = { ...run, snapshot: isLookedUp ? await findStartedSnapshot(deps, run) : run.snapshot };
   const objectives = await toStart.objectives;
-  const { changeableParams } = work;
+  const { changeableParams, continuation } = work;
+  await markPredecessor(deps, run, work);
   const plan = deps.caches.plans.get(run.plan.namespace, run.plan.name);
   const result = await deps.writer.status(deps.caches.executions, refOf(execution), ({ status, metadata }) =>
     // Another replica was faster, and its status is newer.
@@ -114,7 +117,12 @@ async function recordRun(deps: DrDeps, toStart: RunToStart, runId: string): Prom
       ? undefined
       : withReportExpected(
           startedStatus(
-            { ...status, ...(objectives && { objectives }), ...(changeableParams && { changeableParams }) },
+            {
+              ...withInterventions(status ?? {}, continuation && [continuation.audit]),
+              ...(continuation && { continues: continuation.chain }),
+              ...(objectives && { objectives }),
+              ...(changeableParams && { changeableParams }),
+            },
             {
               // Use the API server's clock, so that start times order runs correctly across replicas.
               startTime: new Date(deps.kube.now()).toISOString(),

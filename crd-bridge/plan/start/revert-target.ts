@@ -5,7 +5,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
-import { listUnobservedPositions, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
+import { listUnobservedPositions, mayHaveUnobserved, hasEffects } from '../../../api/plan/undo/effects.js';
 import { formatActions, listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
 
 /** Checks the rules that need only the two objects. The caller must determine what is left to undo. */
@@ -72,6 +72,10 @@ export function checkRevertTarget(
   return undefined;
 }
 
+/** An execution whose successor has been deleted has its own effects again. */
+export const isWorthReverting = ({ status }: DRPlanExecution): boolean =>
+  status?.phase === 'Succeeded' || hasEffects({ ...status, continuedBy: undefined });
+
 /** Undoing only the earlier actions can, for example, enable a second writer. */
 export function warnAboutUnobserved(
   { spec }: DRPlanExecution,
@@ -122,6 +126,15 @@ export function checkTargetIsNewest(
   executions: readonly CachedExecution[],
   history: readonly ExecutionRecord[] = [],
 ): Refusal | undefined {
+  const successor = target.status?.continuedBy;
+  if (
+    successor !== undefined &&
+    (revert.spec.force !== true || executions.some(({ metadata }) => metadata.uid === successor.uid))
+  )
+    return {
+      reason: 'AlreadyContinued',
+      message: `execution "${target.metadata.name}" was continued by "${successor.name}"; revert that execution, which undoes both, or if it has been deleted, set spec.force: true`,
+    };
   if (revert.spec.force === true || isFencedDrill(target.status)) return undefined;
   const since = startedAt(target);
   const known = new Set(executions.map(({ metadata }) => metadata.uid));

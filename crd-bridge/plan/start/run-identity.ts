@@ -2,6 +2,7 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import { readNesting } from '../../../api/plan/order/nesting.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
+import { toRunChain } from '../continuation/chain.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 import { listContinued } from '../preemption/family.js';
 import type { CachedExecution, DrDeps } from '../types.js';
@@ -29,9 +30,7 @@ export function buildRunIdentity(
 ): RunIdentity {
   const { annotations } = execution.metadata;
   const { namespace, name, uid, operation } = identity;
-  // Without admission, the annotation could be forged.
-  const requester =
-    settings.answers.verified && isAdmitted(namespace) ? annotations?.[ANNOTATIONS.requestedBy] : undefined;
+  const requester = findRequester({ settings, isAdmitted }, execution);
   const nesting = readNesting(annotations?.[ANNOTATIONS.nestedIn]);
   const supersedes = listContinued(caches, execution);
   const drills = work.fence === undefined ? listUncleanedDrills(plan) : [];
@@ -53,6 +52,7 @@ export function buildRunIdentity(
       : { runMode: 'Drill', fence: work.fence }),
     ...(requester !== undefined && { requestedBy: requester }),
     ...(account !== undefined && { serviceAccountName: account }),
+    ...(work.continuation !== undefined && { chain: toRunChain(work.continuation.chain) }),
     ...(work.target !== undefined && { target: work.target }),
     // An older worker would run the actions of a preview.
     ...((work.revision !== undefined || execution.spec.runMode === 'Preview') && {
@@ -64,6 +64,13 @@ export function buildRunIdentity(
     snapshot,
   };
 }
+
+/** Without admission, the annotation could be forged. */
+export const findRequester = (
+  { settings, isAdmitted }: Pick<DrDeps, 'isAdmitted' | 'settings'>,
+  { metadata: { namespace = 'default', annotations } }: DRPlanExecution,
+): string | undefined =>
+  settings.answers.verified && isAdmitted(namespace) ? annotations?.[ANNOTATIONS.requestedBy] : undefined;
 
 /** A Revert always uses mode Rollback, regardless of its spec. */
 function modeOf({ spec }: DRPlanExecution): Pick<RunIdentity, 'mode'> {

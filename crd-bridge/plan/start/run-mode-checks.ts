@@ -7,6 +7,7 @@ import { checkReadinessGate } from '../readiness/gate.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { MAX_NESTING, readNesting } from '../../../api/plan/order/nesting.js';
+import { usesRecordedSnapshot } from './plan-checks.js';
 
 export const MAX_CONCURRENT_PREVIEWS = 3;
 
@@ -17,8 +18,8 @@ export async function checkRunMode(
   execution: DRPlanExecution,
   plan: DRPlan,
 ): Promise<Refusal | undefined> {
-  const { operationType, runMode, requireFence } = execution.spec;
-  if (operationType !== 'Execute') return undefined;
+  const { runMode, requireFence } = execution.spec;
+  if (usesRecordedSnapshot(execution)) return undefined;
   if (runMode === 'Preview') return checkPreviewCount(execution, listSiblings(deps, execution, plan));
   if (runMode !== 'Drill') return checkReadinessGate(execution, plan);
   const { drill } = plan.spec;

@@ -12,6 +12,7 @@ import {
   sealedRun,
   sealedStep,
 } from '../../../workflows/plan/seals/sealed.js';
+import { sealCarriedStages } from '../continuation/seals.js';
 
 /**
  * Adds the bridge's seals to a run's input (docs/operate/security.md#seals): one for the run's identity and its whole
@@ -23,8 +24,12 @@ export function sealRunInput(input: RunInput, workflowId: string, sealer: Pick<S
   const { uid } = input.run;
   const sealed: RunInput = {
     ...input,
+    ...(input.run.chain !== undefined && { vouchers: sealCarriedStages(input.stages, uid, sealer) }),
     stages: input.stages.map((stage) => ({
       ...stage,
+      ...(stage.carried !== undefined && {
+        carried: withSealedOverrides({ index: stage.index, status: stage.carried }, uid, sealer),
+      }),
       workflows: stage.workflows.map((workflow, w) => ({
         ...workflow,
         actions: workflow.actions.map((action, a) => {
@@ -62,12 +67,15 @@ export function estimateSealBytes({ stages, undo }: Pick<RunInput, 'stages' | 'u
   const bodies = [...actions, ...steps.map((step) => step.input)].filter(({ body }) => body !== undefined);
   const parts = steps.flatMap(({ forward }) => (forward.clusterStatuses ?? []).map(({ cluster }) => cluster));
   const names = parts.reduce((sum, cluster) => sum + Buffer.byteLength(cluster), 0);
-  return (bodies.length + steps.length + parts.length) * SEAL_BYTES + names;
+  const carried = stages.some((stage) => stage.carried)
+    ? JSON.stringify(sealCarriedStages(stages, '', { seal: () => 'x'.repeat(SEAL_BYTES) })).length
+    : 0;
+  return (bodies.length + steps.length + parts.length) * SEAL_BYTES + names + carried;
 }
 
-/** The parameters that retries changed were sealed for the run that this one undoes. */
+/** The parameters that retries changed were sealed for the run that this one undoes or continues. */
 function withSealedOverrides(
-  { index: stage, status }: UndoStageInput,
+  { index: stage, status }: Pick<UndoStageInput, 'index' | 'status'>,
   uid: string,
   sealer: Pick<Sealer, 'seal'>,
 ): UndoStageInput['status'] {

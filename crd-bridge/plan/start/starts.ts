@@ -10,6 +10,7 @@ import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateExecutionSpec } from '../../../api/plan/validate/index.js';
 import type { RunMemo } from '../../../temporal/runs.js';
 import type { StartDecision } from '../../core/kind.js';
+import { compileContinuation } from '../continuation/work.js';
 import { createPlanLock } from '../lock/plan-lock.js';
 import type { PlanLock } from '../lock/plan-lock.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
@@ -32,16 +33,28 @@ import {
 } from './checks.js';
 import { holdExecution, claimExecution } from './hold.js';
 import { executionIdentityOf } from './identity.js';
-import { checkPlanPhase, planNotFound } from './plan-checks.js';
+import { checkPlanPhase, planNotFound, usesRecordedSnapshot } from './plan-checks.js';
 import { prepareRun } from './prepared-run.js';
 import { StartRejectedError, problemsToRefusal, throwIfRejected } from './start-rejected.js';
 import { relayReadinessRequest } from '../readiness/relay-request.js';
 import { resolveParameterValues } from './resolve-values.js';
-import { buildRunIdentity } from './run-identity.js';
+import { buildRunIdentity, findRequester } from './run-identity.js';
 import { readVerifiedMemo } from './run-memo.js';
-import { awaitAdmission, awaitHolderStart, awaitTemporal, createPlanWait } from './waits.js';
+import {
+  awaitAdmission,
+  awaitHolderStart,
+  awaitTemporal,
+  createPlanWait,
+  awaitPredecessorEnd,
+} from './waits.js';
 import type { PlanWait } from './waits.js';
-import { areWorkflowsOutdated, checkRunInputSize, findWorkSource, compileWork } from './work.js';
+import {
+  areWorkflowsOutdated,
+  checkRunInputSize,
+  findWorkSource,
+  compileWork,
+  type WorkSource,
+} from './work.js';
 import { checkRunMode } from './run-mode-checks.js';
 import { createPreemptionStopper, type PreemptionStopper } from '../preemption/stop.js';
 import { preemptDrill } from '../drill/preempt.js';
@@ -69,9 +82,7 @@ interface Candidate {
 }
 
 /** A candidate with everything that is resolved before the lock is acquired. */
-interface ResolvedCandidate extends Candidate {
-  snapshot: Snapshot;
-  target: DRPlanExecution | undefined;
+interface ResolvedCandidate extends Candidate, WorkSource {
   account: string | undefined;
 }
 
@@ -150,8 +161,14 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   if (isPreview(execution)) await relayReadinessRequest(deps.kube, execution, plan);
   throwIfRejected(checkPlanPhase(execution, plan, identity));
   throwIfRejected(await checkRunMode(deps, execution, plan));
-  const { snapshot: found, target } = await findWorkSource(deps, execution, plan, undefined);
-  const account = accountFor(deps, plan, { snapshot: found, target });
+  const source = await findWorkSource(deps, execution, plan, undefined);
+  const { snapshot: found, predecessor } = source;
+  const isHolder = holdsPlanLock(plan.status, identity);
+  if (isHolder && predecessor !== undefined && !isTerminalExecution(predecessor.status?.phase)) {
+    await context.preemptions.takeOver(execution);
+    return awaitPredecessorEnd(deps, execution, predecessor);
+  }
+  const account = accountFor(deps, candidate, found);
   const { namespace = identity.namespace } = plan.metadata;
   throwIfRejected(checkAuthorizedAs(execution, accountUser(namespace, account)));
   const held =
@@ -163,10 +180,12 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   );
   const prepared = await lockAndPrepare(
     context,
-    { ...candidate, snapshot, target, account },
-    target === undefined,
+    { ...candidate, ...source, snapshot, account },
+    !usesRecordedSnapshot(execution),
   );
   if (prepared.kind !== 'start') return prepared;
+  // Only under the lock is it certain that nothing else continues or reverts the predecessor, so the checks run again.
+  if (predecessor !== undefined && !isHolder) return { kind: 'wait', ms: 0 };
   if (!preempts) throwIfRejected(checkDeadline(execution, serverNow(deps)));
   await context.preemptions.takeOver(execution);
   const latest = deps.caches.executions.get(execution.metadata.namespace, identity.name);
@@ -187,14 +206,9 @@ async function resumeStart(
   existingMemo: RunMemo,
 ): Promise<StartDecision> {
   const { deps } = context;
-  const { snapshot, target } = await findWorkSource(
-    deps,
-    candidate.execution,
-    candidate.plan,
-    existingMemo.snapshot,
-  );
-  const account = accountFor(deps, candidate.plan, { snapshot, target });
-  return lockAndPrepare(context, { ...candidate, snapshot, target, account }, false, existingMemo);
+  const source = await findWorkSource(deps, candidate.execution, candidate.plan, existingMemo.snapshot);
+  const account = accountFor(deps, candidate, source.snapshot);
+  return lockAndPrepare(context, { ...candidate, ...source, account }, false, existingMemo);
 }
 
 /**
@@ -205,13 +219,21 @@ async function resumeStart(
  */
 async function lockAndPrepare(
   { deps, plans }: StartContext,
-  { execution, plan, identity, snapshot, target, account }: ResolvedCandidate,
+  { execution, plan, identity, snapshot, target, predecessor, account }: ResolvedCandidate,
   mayBeOutdated: boolean,
   existingMemo?: RunMemo,
 ): Promise<StartDecision> {
   const located = deps.snapshots.locate(snapshot);
   if (!located.ok) throw new StartRejectedError(located.refusal);
-  const compiled = compileWork(snapshot, target, execution.spec);
+  const compiled =
+    predecessor === undefined
+      ? compileWork(snapshot, target, execution.spec)
+      : compileContinuation({
+          snapshot,
+          predecessor,
+          spec: execution.spec,
+          requester: findRequester(deps, execution),
+        });
   const own = {
     name: (target ?? execution).metadata.name,
     snapshot,
@@ -230,14 +252,21 @@ async function lockAndPrepare(
   ]);
   if (stamped === undefined) return { kind: 'refused' };
   if (outdated) return { kind: 'wait', ms: 0 };
-  if (target !== undefined) throwIfRejected(await holdRevertTarget(deps, execution, target));
+  const needed = target ?? predecessor;
+  if (needed !== undefined) throwIfRejected(await holdRevertTarget(deps, execution, needed));
   const holder: ExecutionIdentity = {
     ...identity,
     ...(work.target !== undefined && { target: work.target }),
     ...(work.fence !== undefined && { isFenced: true }),
   };
   const isResumed = existingMemo !== undefined;
-  const objectives = readObjectiveTargets(deps.kube, { execution, snapshot, account, isResumed });
+  const objectives = readObjectiveTargets(deps.kube, {
+    execution,
+    snapshot,
+    account,
+    isResumed,
+    predecessor,
+  });
   const storing = located.write();
   // A preemption cannot be taken back, so nothing that can fail comes after it.
   if (execution.spec.preempt === true) await storing;
@@ -275,16 +304,16 @@ const isPreview = ({ spec }: DRPlanExecution): boolean => spec.runMode === 'Prev
 /** Uses the API server's clock, which also sets an execution's creation time. */
 const serverNow = ({ kube }: Pick<DrDeps, 'kube'>): Date => new Date(kube.now());
 
-/** A revert runs as the service account that the plan specified when its target ran. */
+/** A revert or a continuation runs as the service account that the plan specified when its target ran. */
 const accountFor = (
   { settings }: Pick<DrDeps, 'settings'>,
-  plan: DRPlan,
-  { snapshot, target }: { snapshot: Snapshot; target: DRPlanExecution | undefined },
+  { execution, plan }: Candidate,
+  snapshot: Snapshot,
 ): string | undefined =>
   resolvePlanServiceAccount(
     { name: plan.metadata.name, spec: plan.spec },
     settings,
-    target === undefined ? undefined : snapshot.plan.spec,
+    usesRecordedSnapshot(execution) ? snapshot.plan.spec : undefined,
   );
 
 /** Whether an execution was ended, cancelled or deleted while its start was being prepared. */

@@ -92,6 +92,17 @@ export async function awaitHolderStart(
   });
 }
 
+/** Both runs mark their effects alike, so the old one would stop the Jobs of the new one (S9.2). */
+export const awaitPredecessorEnd = (
+  deps: DrDeps,
+  execution: CachedExecution,
+  { metadata }: CachedExecution,
+): Promise<StartDecision> =>
+  holdExecutionAndRequeue(deps, HOLDER_POLL_MS, execution, {
+    reason: 'PlanBusy',
+    message: `execution "${metadata.name}" is stopping, and is continued as soon as it has ended; its status shows what it waits for`,
+  });
+
 /** Waits until a plan has been reconciled. */
 export interface PlanWait {
   /** @returns undefined once the plan's current generation has been reconciled */

@@ -1,6 +1,7 @@
 /** Determines the work of an execution, from the current plan or, for a revert, from what its target recorded. */
 import type { Refusal } from '../../../api/core/refusal.js';
-import { hasEffects } from '../../../api/plan/undo/effects.js';
+import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
+import type { Intervention } from '../../../api/plan/schema/steering.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
 import { API_VERSION } from '../../../api/core/group.js';
 import { closeStage, pendingStage } from '../../../api/plan/progress.js';
@@ -12,10 +13,17 @@ import { shareViews } from '../../../api/plan/undo/shared-views.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow, StageStatus } from '../../../api/plan/types.js';
 import { planUndo } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity, RunInput, SnapshotRef } from '../../../workflows/plan/contract.js';
+import { toRunChain } from '../continuation/chain.js';
+import { checkPredecessor, checkUnseenRollback, readPredecessor } from '../continuation/predecessor.js';
 import { findOriginalExecutionUid } from './checks.js';
 import { nothingToUndo } from './plan-checks.js';
 import { problemsToRefusal, rejectStart, StartRejectedError, throwIfRejected } from './start-rejected.js';
-import { checkTargetIsNewest, checkTargetNotTerminating, checkRevertTarget } from './revert-target.js';
+import {
+  checkTargetIsNewest,
+  checkTargetNotTerminating,
+  checkRevertTarget,
+  isWorthReverting,
+} from './revert-target.js';
 import { estimateSealBytes } from './seal-input.js';
 import { expandStages, hasLostOutputs } from '../status/size-guard.js';
 import type { CachedExecution, DrDeps } from '../types.js';
@@ -43,14 +51,16 @@ export interface RunWork {
   revision?: RunIdentity['revision'];
   fence?: RunIdentity['fence'];
   changeableParams?: string[] | undefined;
+  continuation?: { chain: ChainStatus; audit: Intervention };
   /** Size in bytes of a revert's input, if it has already been measured. The input can be large. */
   bytes?: number;
 }
 
-/** A snapshot and, for a Revert, the execution to undo. */
+/** A snapshot and the execution to undo or to continue, if any. */
 export interface WorkSource {
   snapshot: Snapshot;
   target?: DRPlanExecution;
+  predecessor?: DRPlanExecution;
 }
 
 /**
@@ -66,6 +76,8 @@ export async function findWorkSource(
   recorded: SnapshotRef | undefined,
 ): Promise<WorkSource> {
   if (execution.spec.operationType === 'Revert') return findRevertWork(deps, execution, plan, recorded);
+  if (execution.spec.continueExecutionRef !== undefined)
+    return findContinuedWork(deps, execution, plan, recorded);
   if (recorded !== undefined) return { snapshot: await readSnapshot(deps, recorded) };
   const { snapshot, missing } = takeSnapshot({
     plan,
@@ -135,6 +147,26 @@ async function findRevertWork(
   };
 }
 
+export async function findContinuedWork(
+  deps: Pick<DrDeps, 'kube' | 'caches' | 'snapshots'>,
+  execution: DRPlanExecution,
+  plan: DRPlan,
+  recorded?: SnapshotRef,
+): Promise<{ snapshot: Snapshot; predecessor: DRPlanExecution }> {
+  const predecessor = await readPredecessor(deps, execution);
+  if (recorded !== undefined) return { snapshot: await readSnapshot(deps, recorded), predecessor };
+  const succession = { execution, predecessor, plan };
+  throwIfRejected(checkPredecessor(deps, succession));
+  const { name = '', digest = '' } = predecessor.status?.snapshotRef ?? {};
+  const snapshot = await readSnapshot(deps, {
+    name,
+    digest,
+    namespace: execution.metadata.namespace ?? 'default',
+  });
+  throwIfRejected(checkUnseenRollback(succession, snapshot));
+  return { snapshot: { ...snapshot, runMode: execution.spec.runMode ?? 'Planned' }, predecessor };
+}
+
 async function readSnapshot(
   deps: Pick<DrDeps, 'snapshots'>,
   ref: Pick<SnapshotRef, 'name' | 'namespace' | 'digest'>,
@@ -196,7 +228,7 @@ export function compileWork(
       changeableParams,
     };
   }
-  const { undone = [], unfinishedHooks, phase, temporal } = target.status ?? {};
+  const { undone = [], unfinishedHooks, phase, temporal, continues } = target.status ?? {};
   const sealKey = temporal?.sealKey;
   const origin = findOriginalExecutionUid(target);
   const stageStatuses = withoutOverridesOf(request.params ?? [], expandStages(target));
@@ -211,7 +243,7 @@ export function compileWork(
     undoUnknown,
     skip: choices.skip,
   }).map((stage) => withSteps(stage, withLostOutputs));
-  if (phase !== 'Succeeded' && !hasEffects(target.status)) {
+  if (!isWorthReverting(target)) {
     throw new StartRejectedError(nothingToUndo(target.metadata.name, phase));
   }
   const steps = new Map(undo.map((stage) => [stage.index, stage.status]));
@@ -235,13 +267,14 @@ export function compileWork(
     statuses,
     actions,
     fence,
-    revision: choices.overwrite === undefined ? revision : (revision ?? 2),
+    revision: continues === undefined ? (revision ?? (choices.overwrite && 2)) : 3,
     target: {
       ...choices,
       ...(undoUnknown === true && { undoUnknown }),
       name: target.metadata.name,
       uid: target.metadata.uid ?? '',
       ...(origin !== undefined && { origin }),
+      ...(continues !== undefined && { chain: toRunChain(continues) }),
       ...(snapshot.mode !== undefined && { mode: snapshot.mode }),
       ...(sealKey !== undefined && { sealKey }),
     },

@@ -1,5 +1,5 @@
 /**
- * Manages the finalizer of executions. It is present while the run may be active and while a revert needs the
+ * Manages the finalizer of executions. It is present while the run may be active and while a revert or a continuation needs the
  * execution's saved data. It is removed from finished executions, so that deletions do not hang after the bridge is
  * uninstalled (S5.39).
  */
@@ -11,7 +11,8 @@ import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import type { MetadataFields } from '../../core/status/writer.js';
 import { refOf } from '../../core/object-ref.js';
-import { checkTargetNotTerminating, checkRevertTarget, listOpenReverts } from '../start/revert-target.js';
+import { findSuccessor } from '../continuation/chain.js';
+import { checkTargetNotTerminating, listOpenReverts } from '../start/revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { executionLogFields } from '../log-fields.js';
 
@@ -38,7 +39,9 @@ export async function releaseFinishedExecution(
       if (!isTerminalExecution(current.status?.phase)) return undefined;
       const heldFor = current.metadata.annotations?.[ANNOTATIONS.heldFor];
       if (heldFor !== undefined && heldFor !== after) return undefined;
-      if (listOpenReverts(current, caches.executions.list()).length > 0) return undefined;
+      const all = caches.executions.list();
+      if (listOpenReverts(current, all).length > 0 || findSuccessor(current, all) !== undefined)
+        return undefined;
       return buildReleasedMetadata(current, isForeign);
     },
     { known: execution },
@@ -88,7 +91,12 @@ export async function holdRevertTarget(
       const { finalizers = [], annotations } = current.metadata;
       if (refusal !== undefined) return undefined;
       return {
-        annotations: { ...annotations, [ANNOTATIONS.heldFor]: revert.metadata.uid ?? '' },
+        // A preempted predecessor is held before its own end could set the stamp.
+        annotations: {
+          [ANNOTATIONS.stamp]: current.metadata.uid ?? '',
+          ...annotations,
+          [ANNOTATIONS.heldFor]: revert.metadata.uid ?? '',
+        },
         ...(!finalizers.includes(FINALIZERS.execution) && {
           finalizers: [...finalizers, FINALIZERS.execution],
         }),
@@ -96,7 +104,12 @@ export async function holdRevertTarget(
     },
     { known: target },
   );
-  return result.kind === 'gone' ? checkRevertTarget(revert, undefined) : refusal;
+  return result.kind === 'gone'
+    ? {
+        reason: 'TargetNotFound',
+        message: `execution "${target.metadata.name}" has been deleted together with its saved undo data`,
+      }
+    : refusal;
 }
 
 /** Removes finalizers left behind by a crash or an earlier release. */
@@ -152,7 +165,7 @@ export function createFinalizerSweep(
     for (const execution of all.filter(hasLeftoverFinalizer)) {
       if (signal.aborted) return;
       const { namespace = '', name, uid = '', annotations } = execution.metadata;
-      if (needed.has(`${namespace}/${name}`)) continue;
+      if (needed.has(`${namespace}/${name}`) || findSuccessor(execution, all) !== undefined) continue;
       const after = annotations?.[ANNOTATIONS.heldFor];
       if (after !== undefined && !seen.has(uid)) {
         staleHolds.add(uid);

@@ -19,7 +19,8 @@ export function applyRunReset(
   const stageStatuses = status.stageStatuses?.map((known, index): StageStatus => {
     const seen = progress.stages[index];
     if (seen !== undefined && !isTerminalItem(seen.phase) && isTerminalItem(known.phase))
-      return resetStageStatus(known);
+      // The run of a continuation reports such a stage with what it carries over.
+      return status.continues === undefined ? resetStageStatus(known) : seen;
     const { sequence: _, ...rest } = known;
     return isTerminalItem(known.phase) ? known : rest;
   });

@@ -17,6 +17,7 @@ export const MAX_STATUS_BYTES = 800 * 1024;
 /** Above this size even outputs are dropped, and a revert has to rediscover them. */
 export const MAX_STATUS_BYTES_WITH_OUTPUTS = 1024 * 1024;
 const SHORT_MESSAGE_LENGTH = 120;
+const ALL_OUTPUTS = 'all outputs';
 
 /** A stage, a workflow, an action, or one of its clusters or earlier attempts. */
 type Item = Pick<ActionStatus, 'message' | 'reason'>;
@@ -54,7 +55,7 @@ const REDUCTIONS: readonly Reduction[] = [
     action: without('earlierAttempts'),
     needs: ({ earlierAttempts }) => earlierAttempts !== undefined,
   },
-  { note: 'all outputs', limit: MAX_STATUS_BYTES_WITH_OUTPUTS, action: withOnlyKeptValues },
+  { note: ALL_OUTPUTS, limit: MAX_STATUS_BYTES_WITH_OUTPUTS, action: withOnlyKeptValues },
   { note: 'all reasons', limit: MAX_STATUS_BYTES_WITH_OUTPUTS, item: without('reason') },
 ];
 
@@ -84,8 +85,8 @@ export function smallestStatus(status: DRPlanExecutionStatus): DRPlanExecutionSt
  */
 export function expandStages(execution: DRPlanExecution): StageStatus[] {
   const { metadata, status } = execution;
-  const { name: executionName } = metadata;
-  const uid = findOriginalExecutionUid(execution) ?? metadata.uid ?? '';
+  const { name: executionName } = status?.continues?.parts[0] ?? metadata;
+  const uid = status?.continues?.origin ?? findOriginalExecutionUid(execution) ?? metadata.uid ?? '';
   return mapActions(status?.stageStatuses ?? [], (action, at) => {
     if (action.outputs === undefined) return action;
     const { priorRef, created } = action.outputs;
@@ -113,6 +114,9 @@ export const hasLostOutputs = (action: ActionStatus): boolean =>
   (action.outputs === undefined ||
     (action.outputs.keptValues !== undefined &&
       Object.keys(action.outputs).every((field) => field === 'values' || field === 'keptValues')));
+
+export const hasOmittedOutcomes = ({ omitted = '' }: DRPlanExecutionStatus): boolean =>
+  omitted.includes(ALL_OUTPUTS);
 
 const sizeOf = (status: DRPlanExecutionStatus): number => Buffer.byteLength(JSON.stringify(status));
 

@@ -67,11 +67,13 @@ function stubMetadata(metadata: DRPlanExecution['metadata']): DRPlanExecution['m
 }
 
 function stubSpec(spec: DRPlanExecution['spec']): DRPlanExecution['spec'] {
-  const { planRef, operationType, revertExecutionRef, mode, ttlSecondsAfterFinished } = spec;
+  const { planRef, operationType, revertExecutionRef, continueExecutionRef, mode, ttlSecondsAfterFinished } =
+    spec;
   return {
     planRef,
     operationType,
     ...(revertExecutionRef !== undefined && { revertExecutionRef }),
+    ...(continueExecutionRef !== undefined && { continueExecutionRef }),
     ...(mode !== undefined && { mode }),
     ...(spec.runMode === 'Preview' && { runMode: spec.runMode }),
     ...(ttlSecondsAfterFinished !== undefined && { ttlSecondsAfterFinished }),
@@ -83,6 +85,8 @@ function stubStatus({
   startTime,
   completionTime,
   revertedBy,
+  continues,
+  continuedBy,
   drillCoverage,
 }: DRPlanExecutionStatus): DRPlanExecutionStatus {
   return {
@@ -90,6 +94,8 @@ function stubStatus({
     ...(startTime !== undefined && { startTime }),
     ...(completionTime !== undefined && { completionTime }),
     ...(revertedBy !== undefined && { revertedBy }),
+    ...(continues !== undefined && { continues }),
+    ...(continuedBy !== undefined && { continuedBy }),
     ...(drillCoverage !== undefined && { drillCoverage }),
   };
 }

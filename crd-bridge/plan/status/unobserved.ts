@@ -17,8 +17,6 @@ export const markUnobserved = (stage: StageStatus): StageStatus => ({
 
 function markAction(action: ActionStatus): ActionStatus {
   const { phase, reason, effect = 'None' } = action;
-  // The effect None of a running action is that of its previous attempt.
-  if (phase === 'Running' && action.effect === 'None') return { ...action, effect: 'Unknown' };
   const mayStart = phase === 'Pending' || phase === 'Failed' || BLOCKED_BY_FAILURE.has(reason);
   if (!mayStart || effect !== 'None') return action;
   const marked = { ...action, effect: 'Unknown', unobserved: true } as const;

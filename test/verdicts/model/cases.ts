@@ -53,6 +53,8 @@ export const cases = record({
   /** It happens when the real run first waits for a slow target or a user. */
   accident: fc.constantFrom('none', 'none', 'pause', 'cancel', 'preempt', 'stopWorker', 'restore'),
   undoUnknown: fc.boolean(),
+  /** Each continues the last real run if that is possible, with this choice for the actions in doubt. */
+  continuations: fc.array(fc.constantFrom('repeat', 'skip'), { maxLength: 2 }),
 });
 
 export type Case = typeof cases extends fc.Arbitrary<infer T> ? T : never;

@@ -142,5 +142,21 @@ export function createOperator(generated: Case, id: string, bench: Bench, target
     violations.push(`waits: ${root.metadata.name} accepts no answer`);
   }
 
-  return { attend, request, read, until, decisions, violations };
+  /** @returns the new execution, unless the run cannot be continued */
+  async function continueRun(run: DRPlanExecution, choice: 'repeat' | 'skip') {
+    const spec = { continueExecutionRef: run.metadata.name, runMode: run.spec.runMode };
+    const start = (more = {}) => bench.stack.execute(id, { ...spec, ...more }, `${run.metadata.name}-c`);
+    await targets.look();
+    note('continued', { thing: '' }, run);
+    return start().catch((error: Error) => {
+      if (/NotContinuable/.test(error.message)) return undefined;
+      const doubts = listActions(read(run)).filter(({ place }) =>
+        error.message.includes(`${place.join('/')} (`),
+      );
+      for (const action of doubts) note(choice === 'skip' ? 'skipped' : 'repeated', action, run);
+      return start({ [`${choice}Actions`]: doubts.map(({ place }) => place.join('/')), reason: 'checked' });
+    });
+  }
+
+  return { attend, continueRun, request, read, until, decisions, violations };
 }

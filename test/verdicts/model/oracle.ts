@@ -5,7 +5,7 @@ import { nameStages } from './cases.js';
 import type { Case, NamedStage, Step } from './cases.js';
 
 export interface Fact {
-  what: 'arrived' | 'applied' | 'succeeded' | 'failed' | 'skipped';
+  what: 'arrived' | 'applied' | 'succeeded' | 'failed' | 'skipped' | 'continued' | 'repeated';
   /** `zone-step-item`. */
   thing: string;
   /** The name or the UID of an execution. */
@@ -125,6 +125,22 @@ const RULES: Record<string, (context: Context) => string[]> = {
       return open.slice(0, 1).map(({ id }) => `ran ${thing} without ${id}`);
     }),
 
+  once: ({ generated, own, steps }) =>
+    own.flatMap(({ what }, index) => {
+      if (what !== 'continued') return [];
+      const [before, after] = [own.slice(0, index), own.slice(index)];
+      return (
+        steps
+          // A retry or a rollback starts a nested plan again.
+          .filter((step) => !isNested(step) || generated.onFailure === 'Stop')
+          .filter(
+            (step) =>
+              has(before, 'applied', step) && has(after, 'arrived', step) && !has(after, 'repeated', step),
+          )
+          .map(({ id }) => `repeated ${id} without asking`)
+      );
+    }),
+
   success(context) {
     if (context.family.executions[0].status.phase !== 'Succeeded' || context.family.runMode === 'Drill')
       return [];
@@ -171,15 +187,21 @@ const RULES: Record<string, (context: Context) => string[]> = {
   },
 
   effect: ({ family, copies, own }) =>
-    [...family.executions, ...copies.filter(({ spec }) => spec.operationType === 'Execute')].flatMap(
-      ({ metadata: { name, uid }, status }) =>
+    [...family.executions, ...copies.filter(({ spec }) => spec.operationType === 'Execute')]
+      .filter(({ status }) => status.continuedBy === undefined)
+      .flatMap(({ metadata: { name, uid }, status }) =>
         listActions(status)
           .filter(({ effect, phase }) => effect === 'None' || (effect === undefined && phase === 'Skipped'))
           .filter(({ id }) =>
-            own.some(({ what, thing, by }) => what === 'applied' && thing === id && [name, uid].includes(by)),
+            own.some(
+              ({ what, thing, by }) =>
+                what === 'applied' &&
+                thing === id &&
+                [name, uid, status.continues?.origin, status.continues?.parts[0].name].includes(by),
+            ),
           )
           .map(({ id }) => `claims that ${id} had no effect`),
-    ),
+      ),
 
   drill({ generated, family, families, steps, own, beforeReverts }) {
     const real = families.filter(({ runMode }) => runMode !== 'Drill');

@@ -68,6 +68,19 @@ async function playHistory(generated: Case, id: string, bench: Bench, targets: T
   await accident;
   await operator.attend(roots.at(-1));
   await allEnded();
+  /** By the last execution of a chain, which stands for it. */
+  const earlierParts = new Map<DRPlanExecution, DRPlanExecution[]>();
+  for (const choice of backup === undefined ? generated.continuations : []) {
+    const last = roots.at(-1);
+    const next = await operator.continueRun(last, choice);
+    if (next === undefined) break;
+    earlierParts.set(next, [last, ...(earlierParts.get(last) ?? [])]);
+    roots[roots.length - 1] = next;
+    await operator.attend(next);
+    await allEnded();
+  }
+  const listChain = (root: DRPlanExecution, all: DRPlanExecution[]) =>
+    [root, ...(earlierParts.get(root) ?? [])].flatMap(({ metadata }) => listFamily(metadata.name, all));
   if (generated.drill === 'after' && backup === undefined) {
     await drill();
     await operator.request(roots.at(-1), 'clean-up');
@@ -99,17 +112,21 @@ async function playHistory(generated: Case, id: string, bench: Bench, targets: T
   }
   const families = await Promise.all(
     roots.map(async (root, index) => {
-      const members = listFamily(root.metadata.name, [...ended, ...bench.executionsOf(id)]);
+      const members = listChain(root, [...ended, ...bench.executionsOf(id)]);
       const ids = members.flatMap(({ metadata }) => [metadata.name, metadata.uid]);
       return {
         ids,
         runMode: root.spec.runMode,
-        executions: listFamily(root.metadata.name, ended).filter(
-          ({ spec }) => spec.operationType === 'Execute',
-        ),
+        executions: listChain(root, ended).filter(({ spec }) => spec.operationType === 'Execute'),
         finalConditions: (await stack.get(root)).status.conditions,
         report: reports[index],
-        decisions: operator.decisions.filter(({ by }) => ids.includes(by)).map(({ text }) => text),
+        // An earlier part has its own report.
+        decisions: operator.decisions
+          .filter(
+            ({ by }) =>
+              ids.includes(by) && !earlierParts.get(root)?.some(({ metadata }) => metadata.name === by),
+          )
+          .map(({ text }) => text),
       };
     }),
   );

@@ -62,6 +62,8 @@ export function checkDependencies(
 
 export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void {
   writeOutcome(status, outcome);
+  if (outcome.phase === 'Succeeded' || (outcome.phase === 'Failed' && outcome.effect !== 'None'))
+    delete status.unobserved;
   // A cancel ends an action before it can report its target again.
   const isCancelled = outcome.phase === 'Failed' && outcome.reason === 'Cancelled';
   if (outcome.phase === 'Failed' && outcome.unreachable !== undefined)

@@ -169,7 +169,10 @@ function beginAction(
   const written = input.actions[index];
   const own = status.actionStatuses?.[index];
   if (written === undefined || own === undefined) throw new Error(`no action ${index}`);
-  const action = { ...written, ...written.emergency };
+  const action = { ...written, ...written.emergency, resume: resumeOf(written, own) };
+  // The status of a running action has the round before its own.
+  if (action.resume?.keepsKey === true) own.round = own.round ? own.round - 1 : undefined;
+
   if (status.paramOverrides !== undefined) own.overrides = status.paramOverrides.length;
   own.phase = 'Running';
   own.startTime = now();
@@ -179,6 +182,17 @@ function beginAction(
   status.currentAction = action.name;
   runner.changed(index);
   return { action, own, task: buildTask(runner, index, action, own) };
+}
+
+/** A retry repeats an action, unless it asks to continue a nested plan. */
+function resumeOf(
+  { resume }: ActionInput,
+  { startTime, earlierAttempts, effect }: ActionStatus,
+): ActionInput['resume'] {
+  if (startTime === undefined) return resume;
+  if (earlierAttempts?.at(-1)?.continued === true)
+    return { keepsKey: false, repeats: false, mayLackRecord: effect !== 'None' };
+  return resume && { ...resume, keepsKey: false, repeats: true };
 }
 
 function finishAction(
@@ -240,6 +254,7 @@ function buildTask(
     // A manual retry follows a definite failure, so it starts a new round (S3.8).
     round: own.round === undefined ? 0 : own.round + 1,
     ...actionTaskFields(action),
+    resume: action.resume,
     limitMs: action.emergency && timeLimitOf(action),
     ...(runner.status.paramOverrides !== undefined && { overrides: runner.status.paramOverrides }),
     ...buildForwardViews(action, withWholeBodies(runner), index),

@@ -6,6 +6,7 @@ import type {
   ActionBody,
   OutputViews,
   Poll,
+  Resume,
   Retry,
   Site,
 } from '../../../api/plan/snapshot/run.js';
@@ -57,6 +58,7 @@ export interface ActionTask {
    * read that format.
    */
   lean?: true;
+  resume?: Resume | undefined;
   /** What `capture` recorded. */
   prior?: PriorRef;
   /** For an undo: what the forward run recorded. */

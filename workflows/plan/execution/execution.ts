@@ -1,5 +1,6 @@
 import { CancellationScope, upsertSearchAttributes, workflowInfo } from '@temporalio/workflow';
 import { defineSearchAttributeKey } from '@temporalio/common';
+import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 import { buildRevertReport } from '../../../api/plan/undo/undo.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { now } from '../../core/outcome.js';
@@ -53,6 +54,8 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
   if (input.drill !== undefined) return runDrill(context, input.drill);
   await runStages(context);
   const conclusion = concludeStages(context);
+  // A question to the user is no reason to undo the recovery.
+  if (conclusion.reason === DECISION_NEEDED) return conclusion;
   if (conclusion.phase === 'Failed' && input.onFailure === 'Rollback' && stopsPlan(input, stages)) {
     const { gate } = context.steering;
     while (gate.isClosed()) await gate.opened();

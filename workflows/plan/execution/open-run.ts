@@ -1,6 +1,6 @@
 import { CancellationScope, defineQuery, setCurrentDetails, setHandler } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
-import { pendingStage } from '../../../api/plan/progress.js';
+import { pendingStage, lastOrderOf } from '../../../api/plan/progress.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import { listenForCancel } from '../../core/cancel.js';
 import type { CancelRecord } from '../../core/contract.js';
@@ -94,7 +94,7 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
     const { phase } = runStatus;
     return { phase, startTime, stages, ...runLevelFields(runStatus) };
   });
-  let order = 0;
+  let order = lastOrderOf(input.stages.flatMap(({ carried }) => carried ?? []));
   const settle = createStageRecorder({ stages, outbox, announce, touch: mirror.touch });
   const context: RunContext = {
     input,

@@ -1,4 +1,5 @@
 import { countOf } from '../../../api/core/text.js';
+import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import { isIntentionalSkip } from '../action/outcome.js';
 import type { RunConclusion } from './run-context.js';
@@ -24,16 +25,16 @@ export function concludeRun(
   const failed =
     stages.find((stage, index) => stage.phase === 'Failed' && stops(index)) ??
     stages.find((stage) => stage.phase === 'Failed');
-  if (failed !== undefined) {
-    return {
-      phase: 'Failed',
-      reason: 'StageFailed',
-      message: `stage "${failed.name}" failed: ${failed.message ?? failed.reason ?? ''}`,
-    };
-  }
   const actions = stages.flatMap((stage) =>
     (stage.workflowExecutions ?? []).flatMap((workflow) => workflow.actionStatuses ?? []),
   );
+  if (failed !== undefined) {
+    return {
+      phase: 'Failed',
+      reason: actions.some(({ reason }) => reason === DECISION_NEEDED) ? DECISION_NEEDED : 'StageFailed',
+      message: `stage "${failed.name}" failed: ${failed.message ?? failed.reason ?? ''}`,
+    };
+  }
   const hasIntentionalSkip = [...stages, ...actions].some((item) => isIntentionalSkip(item.reason));
   if (!hasIntentionalSkip && !actions.some((action) => action.phase === 'Succeeded')) {
     return {

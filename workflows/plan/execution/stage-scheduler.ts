@@ -58,6 +58,7 @@ async function runStage(context: RunContext, index: number): Promise<void> {
           clustersLeft: MAX_ACTIONS - countActions(input.stages) - countExtraClusterActions(stages),
         }),
         ...context.steering.inputFor(index),
+        vouchers: input.vouchers?.[index],
         mirror: context.mirrorOptions(),
         bounds: input.bounds,
       },

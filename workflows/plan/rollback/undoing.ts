@@ -36,7 +36,7 @@ async function undoStages(
     // Only a Revert can be paused.
     while (run.operation === 'Revert' && gate.isClosed()) await gate.opened();
     if (scope.consideredCancelled) return { left: plan.slice(position) };
-    const vouchers = context.vouchers.get(undo.index);
+    const vouchers = context.vouchers.get(undo.index) ?? context.input.vouchers?.[undo.index];
     const outcome = await scope.run(() =>
       context.runChild({
         type: WORKFLOW_TYPES.stageRollback,

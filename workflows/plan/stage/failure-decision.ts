@@ -1,6 +1,6 @@
 /** Applies a user's retry or skip to the actions of a workflow that waits after a failure (O2.4, O2.10). */
 import { patched } from '@temporalio/workflow';
-import { cutText } from '../../../api/core/text.js';
+import { recordAttempt } from '../../../api/plan/steering/attempts.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
 import type { SteerRequest } from '../../../api/plan/steering/request.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
@@ -10,10 +10,6 @@ export const UNKNOWN_USER = 'an unknown user';
 
 /** Without this patch, a skip also covers the actions that the failure interrupted, and a retry keeps no history. */
 export const repeatsInterrupted = (): boolean => patched('repeats-interrupted');
-
-/** Every status update repeats the list. Attempts with answers are always kept, and numbers show a gap. */
-const MAX_ATTEMPTS = 20;
-const MAX_MESSAGE_CHARACTERS = 500;
 
 /** The message of an action that a user skipped. */
 export function describeUserSkip({ user, verified, reason }: SteerRequest): string {
@@ -32,7 +28,8 @@ export function resolveFailures(workflow: WorkflowExecutionStatus, decision: Ste
       action.phase = 'Skipped';
       action.reason = 'SkippedByUser';
     } else if (hasFailed || (action.phase === 'Skipped' && !isIntentionalSkip(action.reason))) {
-      if (hasFailed && repeatsInterrupted()) recordAttempt(action);
+      if (hasFailed && repeatsInterrupted())
+        recordAttempt(action, action.type === 'Plan' ? decision.continue : undefined);
       action.phase = 'Pending';
       delete action.completionTime;
       delete action.reason;
@@ -45,26 +42,4 @@ function isSkippedBy({ verb, at }: SteerRequest, action: ActionStatus, index: nu
   if (verb !== 'skip') return false;
   const isNamed = parsePosition(at)?.action === index && action.type !== 'Approval';
   return !isInterrupted(action) || isNamed || !repeatsInterrupted();
-}
-
-function recordAttempt(action: ActionStatus): void {
-  const { earlierAttempts = [], startTime, completionTime, reason, message = '', effect, outputs } = action;
-  const answers = outputs?.approval?.answers ?? [];
-  const all = [
-    ...earlierAttempts,
-    {
-      number: (earlierAttempts.at(-1)?.number ?? 0) + 1,
-      startTime,
-      completionTime,
-      reason,
-      message: cutText(message, MAX_MESSAGE_CHARACTERS, '…'),
-      effect,
-      answers: answers.length === 0 ? undefined : answers,
-    },
-  ];
-  action.earlierAttempts = all.filter(
-    (attempt, index) => index === 0 || index > all.length - MAX_ATTEMPTS || attempt.answers !== undefined,
-  );
-  // The old question must not look open until the new one is asked.
-  if (outputs?.approval !== undefined) delete action.outputs;
 }

@@ -1,5 +1,5 @@
 import { CancellationScope } from '@temporalio/workflow';
-import { pendingStage } from '../../../api/plan/progress.js';
+import { pendingStage, lastOrderOf } from '../../../api/plan/progress.js';
 import { listenForCancel } from '../../core/cancel.js';
 import type { Cancellation } from '../../core/cancel.js';
 import { forEachConcurrently } from '../../core/concurrency.js';
@@ -87,8 +87,14 @@ function openStage(input: StageRunInput): StageContext {
     steering: createActionSteering({ input, status, scope: forward, pauses, trail }),
     approvals,
     refreshes,
-    vouchers: createSealStore(),
-    state: { cancelled: false, stopping: false, order: 0 },
+    vouchers: createSealStore(input.vouchers),
+    state: {
+      cancelled: false,
+      stopping: false,
+      order: lastOrderOf(
+        status.workflowExecutions?.flatMap(({ actionStatuses = [] }) => actionStatuses) ?? [],
+      ),
+    },
   };
 }
 
@@ -112,7 +118,8 @@ async function runStage(context: StageContext): Promise<void> {
   const { stage } = input;
   const workflows = status.workflowExecutions ?? [];
   status.phase = 'Running';
-  status.startTime = now();
+  // In a continuation, the stage began with the work that it carries over.
+  status.startTime = workflows[0]?.startTime ?? now();
   mirror.touch();
   const condition = await checkCondition(input, forward);
   if (condition === 'run') {
@@ -125,7 +132,7 @@ async function runStage(context: StageContext): Promise<void> {
     return;
   }
   workflows.forEach((workflow, index) => {
-    skipWorkflow(workflow, condition.cause);
+    if (workflow.phase === 'Pending') skipWorkflow(workflow, condition.cause);
     workflow.actionStatuses?.forEach((_, action) => changes.mark(index, action));
   });
   markSkipped(status, condition.cause);

@@ -1,4 +1,5 @@
 import type { CancellationScope } from '@temporalio/workflow';
+import { isTerminalItem } from '../../../api/core/phase.js';
 import { countExtraClusterActions } from '../../../api/plan/snapshot/parts.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import type { RefreshSignals } from '../../core/refresh-signals.js';
@@ -55,6 +56,8 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
   const workflow = status.workflowExecutions?.[index];
   const definition = workflows[index];
   if (workflow === undefined || definition === undefined) throw new Error(`no workflow ${index}`);
+  // A continuation has carried it over.
+  if (isTerminalItem(workflow.phase)) return;
   const markActions = (): void =>
     workflow.actionStatuses?.forEach((_, action) => changes.mark(index, action));
   const stopCause = (): Cause => (state.cancelled ? RUN_CANCELLED : SIBLING_FAILED);

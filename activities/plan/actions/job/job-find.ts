@@ -3,7 +3,7 @@ import { LABELS } from '../../../../api/core/group.js';
 import { positionLabel } from '../../../../api/plan/naming.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
-import { undoneUid } from '../../../../workflows/plan/contract.js';
+import { undoneUid, effectOwnerOf } from '../../../../workflows/plan/contract.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { isLivePod } from '../../../../api/core/pod-status.js';
 import { listJobPods } from './job-state.js';
@@ -42,7 +42,7 @@ export async function findDeletedJob(
 function actionMarks(attempt: Attempt, direction: Direction): { labelSelector: string; key: string } {
   const { run: identity, at } = attempt.task;
   // An undo uses the marks of the run that created the Job.
-  const uid = direction === attempt.task.direction ? identity.uid : undoneUid(identity);
+  const uid = direction === attempt.task.direction ? effectOwnerOf(identity).uid : undoneUid(identity);
   return {
     labelSelector: `${LABELS.execution}=${uid},${LABELS.action}=${positionLabel(at)}`,
     key: attempt.key.replace(/\/(forward|undo)\/(\d+)$/, `/${direction}/$2`),

@@ -4,6 +4,7 @@ import { jobName } from '../../../../api/plan/naming.js';
 import { renderString, renderValue } from '../../../../api/plan/template/render.js';
 import type { JobAction } from '../../../../api/plan/types.js';
 import type { KubeMeta, KubeObject } from '../../../../kube/object.js';
+import { effectOwnerOf } from '../../../../workflows/plan/contract.js';
 import { hookId } from '../../attempt/clean-up.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { withMarks } from '../../objects/marks.js';
@@ -67,7 +68,7 @@ export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
       metadata: {
         ...withHookLabel(metadata, attempt),
         name: jobName({
-          executionName: attempt.task.run.name,
+          executionName: effectOwnerOf(attempt.task.run).name,
           actionName: attempt.task.name,
           key: attempt.key,
         }),

@@ -1,4 +1,5 @@
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
+import { decisionNeeded } from '../../../../api/plan/continuation.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../../../kube/error.js';
 import { hookId } from '../../attempt/clean-up.js';
 import type {
@@ -148,6 +149,14 @@ async function createOrAdopt(
       ? { kind: 'succeeded', outputs: jobOutputs(former), message: `${shown} completed` }
       : handleDeletedJob(former, attempt, ttlSeconds);
   }
+  const { resume, round } = attempt.task;
+  if (resume?.repeats === false && attempt.round === round) {
+    const earlier = await kube.get<Job>(keyOfJob(wanted), { signal });
+    const cause = `${shown} does not exist, so it is unknown whether it has run`;
+    return earlier
+      ? adoptJob(earlier, attempt)
+      : { kind: 'failed', ...decisionNeeded(attempt.task, cause), effect: 'None' };
+  }
   attempt.beforeEffect();
   try {
     // Cancellation does not abort this request, because a Job that may or may not exist could not be stopped.
@@ -168,11 +177,15 @@ async function createOrAdopt(
       round: 'Unclear',
     };
   }
+  return adoptJob(found, attempt);
+}
+
+function adoptJob(found: Job, attempt: Attempt): { job: Job } | Ended {
   if (found.metadata.annotations?.[ANNOTATIONS.key] === attempt.key) return { job: found };
   return {
     kind: 'failed',
     reason: 'NotOurs',
-    message: `${shown} already exists and was not created by this action; delete or rename it`,
+    message: `${describeJob(found)} already exists and was not created by this action; delete or rename it`,
     effect: 'None',
   };
 }

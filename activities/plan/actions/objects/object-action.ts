@@ -2,7 +2,7 @@
 import type { Refusal } from '../../../../api/core/refusal.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
-import { undoneUid } from '../../../../workflows/plan/contract.js';
+import { undoneUid, effectOwnerOf } from '../../../../workflows/plan/contract.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import type { PriorOwner } from '../../objects/prior-secret.js';
@@ -44,15 +44,16 @@ export const isAutomaticUndo = ({ task, custom }: Attempt): boolean =>
 /** The owner of the prior state that a forward run records. */
 export function forwardOwner({ task }: Attempt): PriorOwner {
   const { namespace, name, uid } = task.run;
-  return { namespace, execution: { name, uid }, at: task.at };
+  const first = effectOwnerOf(task.run);
+  return { namespace, execution: { name: first.name, uid: first.uid }, writer: { name, uid }, at: task.at };
 }
 
 /** The owner of the prior state that an undo reads. */
 export function undoneOwner({ task }: Attempt): PriorOwner {
-  const { namespace, name, target } = task.run;
+  const { namespace, target } = task.run;
   return {
     namespace,
-    execution: { name: target?.name ?? name, uid: undoneUid(task.run) },
+    execution: { name: effectOwnerOf(target ?? task.run).name, uid: undoneUid(task.run) },
     at: task.at,
   };
 }

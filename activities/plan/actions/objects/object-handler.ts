@@ -8,7 +8,7 @@ import type { Attempt, AttemptResult, Handler } from '../../attempt/handler.js';
 import { isAutomaticUndo, refusalResult, interruptedUndoResult } from './object-action.js';
 import type { OutputsBuilder } from './object-action.js';
 import type { EffectBounds, ObjectEffect } from './object-effect.js';
-import { capturePriorState, performObjectTasks, recordPriorState } from './object-perform.js';
+import { capturePriorState, performObjectTasks } from './object-perform.js';
 import type { PerformedTasks } from './object-perform.js';
 import { settleObjectTasks } from './object-settle.js';
 import { restoreOwnersAfterRollback, undoObjectTasks } from './object-undo-all.js';
@@ -16,6 +16,7 @@ import { executeObjectTask } from './object-write.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import type { PriorDocument } from '../../objects/prior.js';
 import { withObjectSource } from './object-source.js';
+import { recordPriorState } from './prior-record.js';
 
 /** A rendered plan, or a validation error. */
 export type RenderedPlan<Plan extends ObjectPlan> = Plan | ({ ok: false } & Refusal);

@@ -6,12 +6,13 @@ import type { CaptureOutcome } from '../../../../workflows/plan/contract/tasks.j
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { isSameKey, keyFromReference, withoutServerFields } from '../../objects/objects.js';
-import type { AfterDocument, PriorDocument, PriorState } from '../../objects/prior.js';
+import type { AfterDocument, PriorState } from '../../objects/prior.js';
 import { describeForcedPods, forwardOwner, isUnsealedRun, refusalResult } from './object-action.js';
 import type { OutputsBuilder } from './object-action.js';
 import { readPriorDocuments } from './object-capture.js';
 import type { ObjectEffect } from './object-effect.js';
 import { objectErrorToResult } from './object-errors.js';
+import { recordPriorState } from './prior-record.js';
 
 /** The tasks executed so far, and how execution ended. */
 export interface PerformedTasks {
@@ -138,19 +139,6 @@ async function recordAfterState(
 /** Records the objects, or their absence, before the tasks are executed. */
 export async function capturePriorState(tasks: ObjectTask[], attempt: Attempt): Promise<CaptureOutcome> {
   return recordPriorState(await readPriorDocuments(tasks, attempt), attempt);
-}
-
-export async function recordPriorState(
-  documents: PriorDocument[],
-  attempt: Attempt,
-): Promise<CaptureOutcome> {
-  attempt.signal.throwIfAborted();
-  const recorded = await attempt.priors.record(forwardOwner(attempt), documents, {
-    isRepeated: attempt.isRepeated,
-  });
-  return recorded.ok
-    ? { kind: 'captured', prior: recorded.prior }
-    : { kind: 'failed', reason: recorded.reason, message: recorded.message };
 }
 
 /** Adds the tasks that were already done to a failure result. */

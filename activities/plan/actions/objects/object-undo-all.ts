@@ -1,8 +1,10 @@
 import { ANNOTATIONS, FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
+import { positionOf } from '../../../../api/plan/undo/undo.js';
 import { describeKey } from '../../../../kube/object.js';
 import { idempotencyKey } from '../../../../api/plan/naming.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
+import { undoesRestoredRun } from '../../../../workflows/plan/contract.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { isMarkedBy, isMarkedSince } from '../../objects/marks.js';
 import type { ObjectTask } from '../../objects/object-task.js';
@@ -49,7 +51,7 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
     ...(await buildDeleteSteps(recorded.state, context, options)),
   ];
   const isRecordMissing =
-    recorded.state === undefined && !forwardSucceeded(attempt) && task.run.target?.origin !== undefined;
+    recorded.state === undefined && !forwardSucceeded(attempt) && undoesRestoredRun(task.run);
   const doubt = isRecordMissing ? await findUnrecordedWrite(attempt, options) : undefined;
   if (doubt !== undefined) {
     const message = `not undone: ${doubt}, and the backup has no prior state of it; restore it by hand`;
@@ -124,7 +126,9 @@ export async function loadRecordedState(
   // The reference is authenticated: it comes from the run itself, or from the status that the bridge maintains.
   const keyId = task.run.target?.sealKey ?? task.run.seal?.split('.', 1)[0];
   const found = await priors.find(undoneOwner(attempt), ref, { byDigest: true, keyId });
-  return found.ok ? { ok: true, state: found.state } : found;
+  if (!found.ok || found.state?.documents.some(({ isLate }) => isLate) !== true) return found;
+  const message = `the action was repeated after its prior state had been lost; restore its objects by hand, then revert with --skip ${positionOf(task.at)}`;
+  return { ok: false, reason: 'PriorStateMissing', message };
 }
 
 /**

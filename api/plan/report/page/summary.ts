@@ -233,6 +233,9 @@ function renderFacts({ execution, result }: RunReport): Html {
     Ended: formatTime(result.completionTime),
     'State as of': formatTime(result.asOf),
     Reverts: revertOf,
+    Continues: execution.continues
+      ?.map(({ name, runMode, phase }) => `${name} (${runMode}, ${phase})`)
+      .join(', '),
     Reason: reason,
   };
   const shown = Object.entries(facts).flatMap(([label, value]) =>

@@ -27,7 +27,7 @@ export async function inspectRestoredExecution(
   const [, cluster] = /^dr\/([^/]+)\//.exec(status?.temporal?.workflowId ?? '') ?? [];
   if (cluster === undefined || stamp === undefined || stamp === metadata.uid) return undefined;
   const referenced = new Set(listPriorStateSecretRefs(status));
-  const existing = await listExecutionSecrets(kube, metadata.namespace, stamp);
+  const existing = await listExecutionSecrets(kube, metadata.namespace, status?.continues?.origin ?? stamp);
   const missing = existing === undefined ? [] : [...referenced].filter((name) => !existing.has(name));
   if (missing.length === 0) return { cluster };
   const named = formatTruncatedList(missing, MAX_NAMED);

@@ -87,6 +87,7 @@ export function addResolve(program: Command, perform: CommandRunner): void {
           "change one of the plan's changeableParams (repeatable; needs --reason)",
           collectRepeatedOption,
         )
+        .option('--continue', 'keep the finished actions of a nested plan instead of running all of it again')
         .option('--force', 'change parameters although a failed action may have taken effect');
     }
     addExamples(command, [

@@ -1,3 +1,4 @@
+import { checkContinuable } from '../../../../api/plan/continuation.js';
 import { hasEffects } from '../../../../api/plan/undo/effects.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { listRunItemEdges } from '../transitions.js';
@@ -44,6 +45,8 @@ export function outcomeLines(
   const canBeReverted = spec.operationType === 'Execute' && cleanedUp === undefined && hasEffects(status);
   const next = [`details: ${formatCommand(`describe ${metadata.name}`)}`];
   if (phase !== 'Succeeded') next.push(`timeline: ${formatCommand(`logs ${metadata.name}`)}`);
+  if (checkContinuable(execution) === undefined)
+    next.push(`to continue after fixing the cause: ${formatCommand(`continue ${metadata.name}`)}`);
   if (canBeReverted) next.push(`to revert: ${formatCommand(`revert ${metadata.name}`)}`);
   const mayBeIncomplete =
     phase !== 'Succeeded' && status?.conditions?.some(({ reason }) => reason === 'NothingToUndo') !== true;

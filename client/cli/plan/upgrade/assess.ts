@@ -145,7 +145,7 @@ function findFeaturesInUse({
     {
       ...EVIDENCE_CHANGE,
       uses: evidence,
-      harm: 'an older bridge does not know select: All, undoes steps that may never have run, and drops such a hook',
+      harm: 'an older bridge does not know select: All, undoes steps that may never have run, drops such a hook, and misses the effects of a continued run',
       advice: 'remove select: All, and revert or delete these executions',
     },
     {

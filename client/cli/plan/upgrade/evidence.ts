@@ -2,7 +2,7 @@
 import { isObject } from '../../../../api/core/json.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
-import { listUnobservedPositions } from '../../../../api/plan/undo/effects.js';
+import { hasEffects, listUnobservedPositions } from '../../../../api/plan/undo/effects.js';
 
 /** The ID of this change in the changelog, and the first release that includes it. */
 export const EVIDENCE_CHANGE = { id: 'evidence', since: '0.3.0' } as const;
@@ -18,6 +18,9 @@ export function listEvidenceInUse(
       .filter(({ spec }) => selectsAll(spec))
       .map((one) => `${nameOf(one)} has select: All`),
     ...executions
+      .filter(isOpenContinuation)
+      .map((one) => `execution ${nameOf(one)} continues another, and is not reverted`),
+    ...executions
       .filter(hasOpenUndo)
       .map((one) => `execution ${nameOf(one)} has steps that may have run, or an unfinished rollback hook`),
   ];
@@ -30,6 +33,10 @@ function selectsAll(value: unknown): boolean {
     ? value.manifestRef.select === 'All'
     : Object.values(value).some(selectsAll);
 }
+
+const isOpenContinuation = ({ spec, status }: DRPlanExecution): boolean =>
+  spec.continueExecutionRef !== undefined &&
+  (!isTerminalExecution(status?.phase) || (status?.revertedBy === undefined && hasEffects(status)));
 
 const hasOpenUndo = ({ spec, status }: DRPlanExecution): boolean =>
   spec.operationType === 'Execute' &&

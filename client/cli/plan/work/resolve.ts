@@ -22,6 +22,7 @@ export interface ResolveOptions extends RequestOptions {
   action?: string;
   param?: string[];
   force?: boolean;
+  continue?: boolean;
 }
 
 /** A workflow or an action that a request is for. */
@@ -59,6 +60,7 @@ export async function answerFailure(
     [
       ['actions', labels === '' ? 'those that have failed' : labels],
       ...params,
+      ...(answer === 'retry' && options.continue !== true ? describeRepeatedPlans(run, targets) : []),
       ...(answer === 'skip' && options.force === true ? [FORCED_SKIP] : []),
     ],
     options,
@@ -84,9 +86,22 @@ export async function answerFailure(
   return reportRequests(run, ids, options);
 }
 
+function describeRepeatedPlans(
+  { execution }: SteeredRun,
+  targets: readonly Target[],
+): (readonly [string, string])[] {
+  return listWaitingWorkflows(execution.status?.stageStatuses ?? [])
+    .filter(({ at }) => targets.some((target) => target.at?.startsWith(`${at}/`)))
+    .flatMap(({ failed }) => failed.filter(({ type, effect }) => type === 'Plan' && effect !== 'None'))
+    .map(({ name }) => [
+      'repeats',
+      `the whole nested plan of ${name}; --continue keeps its finished actions`,
+    ]);
+}
+
 function buildArguments(
   answer: FailureAnswer,
-  { reason, param, force, action }: ResolveOptions,
+  { reason, param, force, action, continue: continues }: ResolveOptions,
 ): SteerArguments {
   if (answer === 'skip') {
     if (force === true && action === undefined)
@@ -98,7 +113,9 @@ function buildArguments(
   }
   if (param === undefined && force === true)
     throw usageError('--force applies only with -p', 'remove --force');
-  if (param === undefined) return { reason };
+  if (param === undefined) return { reason, continue: continues };
+  if (continues === true)
+    throw usageError('--continue keeps the parameters of a nested execution', 'remove -p or --continue');
   if (reason === undefined)
     throw usageError('changing a parameter needs a reason for the audit trail', 'add --reason');
   const params = Object.fromEntries(parseParams(param).map(({ name, value = '' }) => [name, value]));
@@ -149,7 +166,12 @@ async function maySignal(
   { cluster, execution, key, verb }: SteeredRun,
   options: ResolveOptions,
 ): Promise<boolean> {
-  if (options.action !== undefined || options.param !== undefined || options.wait === true) return false;
+  if (
+    options.action !== undefined ||
+    options.param !== undefined ||
+    (options.wait ?? options.continue) === true
+  )
+    return false;
   if (verb === 'abort') return true;
   const plan = await cluster.kube
     .get<DRPlan>(keyFor('DRPlan', key.namespace, execution.spec.planRef))

@@ -14,7 +14,7 @@ import type { CaptureOutcome } from '../../../../../workflows/plan/contract/task
 import type { Attempt } from '../../../attempt/handler.js';
 import type { PriorProblem, PriorState, RecordedMove } from '../../../objects/prior.js';
 import { forwardOwner } from '../../objects/object-action.js';
-import { recordPriorState } from '../../objects/object-perform.js';
+import { recordPriorState } from '../../objects/prior-record.js';
 
 export type JournalEntry = RecordedMove & { key: ObjectKey };
 /** By `namespace/name`, because a restored hub has other UIDs. It has no refused requests. */

@@ -7,7 +7,7 @@ import { priorityOf } from '../../../../../api/placement/priority.js';
 import { isRunningTest, recordedPlanOf } from '../../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../../../api/placement/types.js';
 import { idempotencyKey } from '../../../../../api/plan/naming.js';
-import { undoneUid } from '../../../../../workflows/plan/contract.js';
+import { undoneUid, undoesRestoredRun } from '../../../../../workflows/plan/contract.js';
 import type { Attempt, AttemptResult } from '../../../attempt/handler.js';
 import { isMarkedBy } from '../../../objects/marks.js';
 import { interruptedUndoResult } from '../../objects/object-action.js';
@@ -57,7 +57,7 @@ export async function settleEvacuationUndo(attempt: Attempt): Promise<AttemptRes
 
 /** A backup lacks what an unfinished action has recorded after it. */
 const skipUndo = ({ task: { run, forward } }: Attempt): AttemptResult =>
-  run.target?.origin !== undefined && forward?.phase !== 'Succeeded'
+  undoesRestoredRun(run) && forward?.phase !== 'Succeeded'
     ? {
         kind: 'skipped',
         reason: 'MayHaveRun',

@@ -1,0 +1,80 @@
+/** The rules for continuing a run that clients and the bridge share (S9). Workflow code imports this file. */
+import { isTerminalExecution } from '../core/phase.js';
+import type { Refusal } from '../core/refusal.js';
+import type { ActionAddress } from './snapshot/run.js';
+import type { DRPlanExecution, DRPlanExecutionSpec } from './types.js';
+import { positionOf } from './undo/undo.js';
+
+/** The reason of a start or an action that needs `--repeat` or `--skip`. */
+export const DECISION_NEEDED = 'DecisionNeeded';
+
+/** The failure of an action whose earlier effect cannot be found. */
+export const decisionNeeded = (
+  { run, at }: { run: { name: string }; at: ActionAddress },
+  cause: string,
+): Refusal => ({
+  reason: DECISION_NEEDED,
+  message: `${cause}; check its target, then run "drover continue ${run.name} --reason TEXT" with --repeat ${positionOf(at)} or --skip ${positionOf(at)}`,
+});
+
+/** Admission returns the outline of a continuation as warnings that begin with these words and a colon. */
+export const OUTLINE_LABELS = ['kept', 'runs', 'unknown', 'repeats', 'skips'] as const;
+
+/** Whether an execution departs from what the plan's author wrote. It then needs a reason and the verb `override`. */
+export function needsOverride(spec: DRPlanExecutionSpec): boolean {
+  const { continueExecutionRef, repeatActions = [], skipActions = [], params = [], force, preempt } = spec;
+  const isChanged = force === true || [...repeatActions, ...skipActions, ...params].length > 0;
+  return preempt === true || (continueExecutionRef !== undefined && isChanged);
+}
+
+/** Even an undo that failed at its first step may have changed something. */
+export const hasUndoBegun = ({ status = {} }: DRPlanExecution): boolean =>
+  status.revertedBy !== undefined ||
+  (status.undone ?? []).length > 0 ||
+  (status.conditions ?? []).some(({ type }) => type === 'RolledBack' || type === 'FullyReverted');
+
+/** Returns why an execution cannot be continued, as far as the execution itself shows. */
+export function checkContinuable(execution: DRPlanExecution, { preempt = false } = {}): Refusal | undefined {
+  const { metadata, spec, status = {} } = execution;
+  const refuse = (why: string, reason = 'NotContinuable'): Refusal => ({
+    reason,
+    message: `execution "${metadata.name}" ${why}`,
+  });
+  if (spec.operationType === 'Revert')
+    return refuse(`is a Revert; to resume it, revert "${spec.revertExecutionRef ?? ''}" again`);
+  if (spec.runMode === 'Drill' || spec.runMode === 'Preview')
+    return refuse(`is a ${spec.runMode}, and only a real run can be continued; start a new one`);
+  if (status.continuedBy !== undefined)
+    return refuse(
+      `was already continued by "${status.continuedBy.name}"; continue that execution instead`,
+      'AlreadyContinued',
+    );
+  if (status.phase === 'Succeeded') return refuse('has succeeded, so nothing is left to continue');
+  if (!isTerminalExecution(status.phase) && !preempt)
+    return refuse(
+      `is ${status.phase ?? 'Pending'}; cancel it first, or in an Emergency take over with --preempt (spec.preempt)`,
+      'TargetNotFinished',
+    );
+  if (hasUndoBegun(execution))
+    return refuse(
+      'has been undone at least in part; finish its revert if necessary, then run the plan again',
+    );
+  if (status.snapshotRef !== undefined) return undefined;
+  const { continueExecutionRef: earlier } = spec;
+  return refuse(
+    `has no recorded run; ${earlier === undefined ? 'run the plan' : `continue "${earlier}"`} instead`,
+  );
+}
+
+/** The spec that continues an execution without a change. */
+export const buildContinuationSpec = ({ metadata, spec }: DRPlanExecution): DRPlanExecutionSpec => ({
+  planRef: spec.planRef,
+  operationType: 'Execute',
+  continueExecutionRef: metadata.name,
+  mode: spec.mode,
+  runMode: spec.runMode,
+  // Nested plans inherit it.
+  rerun: spec.rerun,
+  // A bridge of release 0.2.0 refuses an Execute with this field, instead of running the plan from its start.
+  skipActions: [],
+});

@@ -1,0 +1,35 @@
+/** The status fields that link the executions of one recovery (S9). */
+import { z } from 'zod';
+
+/** Every activity's input lists the parts of its chain. */
+export const MAX_EARLIER_PARTS = 20;
+
+const executionLink = {
+  name: z.string().describe('Name of the execution.'),
+  uid: z.string().describe('Its UID.'),
+};
+
+const partSchema = z
+  .object({
+    ...executionLink,
+    runMode: z.string().describe('Planned or Emergency.'),
+    phase: z.string().describe('Failed or Cancelled.'),
+    reason: z.string().optional().describe('Why it ended.'),
+  })
+  .describe('An earlier execution.');
+
+const chainSchema = z
+  .object({
+    parts: z.array(partSchema).max(MAX_EARLIER_PARTS).describe('The earlier executions, oldest first.'),
+    origin: z.string().describe('The UID in idempotency keys and labels. A restore does not change it.'),
+    startTime: z.string().describe('When the recovery began.'),
+    restored: z.boolean().optional().describe('Whether a part was restored from a backup.'),
+  })
+  .describe('The executions that this one continues.');
+
+export type ChainStatus = z.infer<typeof chainSchema>;
+
+export const continuationStatusFields = {
+  continues: chainSchema.optional(),
+  continuedBy: z.object(executionLink).optional().describe('The execution that continues this one.'),
+};

@@ -1,0 +1,59 @@
+import { Option, type Command } from 'commander';
+import {
+  addExamples,
+  collectRepeatedOption,
+  outputOption,
+  type CommandRunner,
+  yesOption,
+} from '../../core/commands/shared.js';
+import type { ContinueOptions } from '../work/continue.js';
+import { addWatchOptions } from '../../core/watch-options.js';
+
+export function addContinue(program: Command, perform: CommandRunner): void {
+  const command = program
+    .command('continue')
+    .summary('go on with a failed, cancelled or lost run')
+    .description(
+      'Create an execution that keeps the finished actions of a run and executes the others. Shows what is kept, what runs and what is unknown, and asks for confirmation first.',
+    )
+    .argument('<execution>', 'name of the execution to continue')
+    .addOption(
+      new Option('--run-mode <mode>', 'continue a Planned run as an Emergency').choices([
+        'Planned',
+        'Emergency',
+      ]),
+    )
+    .option(
+      '--repeat <action>',
+      'run this action although it may have taken effect, by name or position (repeatable)',
+      collectRepeatedOption,
+    )
+    .option('--skip <action>', 'leave this action out (repeatable)', collectRepeatedOption)
+    .option(
+      '-p, --param <name=value>',
+      "change one of the plan's changeableParams (repeatable)",
+      collectRepeatedOption,
+    )
+    .option('--preempt', 'in an Emergency: stop the execution first if it is still running')
+    .option('--force', 'continue a lost run although it may have rolled back')
+    .option(
+      '--reason <text>',
+      'why you continue the run; required with --repeat, --skip, -p, --preempt and --force',
+    )
+    .option('--name <name>', 'name of the new execution')
+    .addOption(yesOption())
+    .addOption(outputOption())
+    .action((execution: string, options: ContinueOptions, self: Command) =>
+      perform(self, async (context) =>
+        (await import('../work/continue.js')).runContinueCommand(context, execution, options),
+      ),
+    );
+  addWatchOptions(command);
+  addExamples(command, [
+    ['continue shop-switchover-x7k2p --watch', 'go on after fixing the cause of a failure'],
+    [
+      "continue shop-switchover-x7k2p --run-mode Emergency --skip drain --reason 'site A is lost'",
+      'finish a switchover as a failover',
+    ],
+  ]);
+}

@@ -1,0 +1,96 @@
+import { printable } from '../../../../api/core/text.js';
+import { checkContinuable, needsOverride, OUTLINE_LABELS } from '../../../../api/plan/continuation.js';
+import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { formatActions, listPlacedActions } from '../../../../api/plan/undo/revert-choices.js';
+import { generateExecutionName } from '../../../shared/execution-name.js';
+import { buildContinueSpec, type ContinueRequest } from '../../../shared/executions.js';
+import { CliError, usageError } from '../../core/cli-error.js';
+import { confirmAction, type ConfirmationPrompt } from '../../core/confirm.js';
+import type { CommandContext } from '../../core/context.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { parseExecutionArgument } from '../name-argument.js';
+import { parseParams } from '../params.js';
+import { getObject } from '../resources.js';
+import { createExecution, reportCreatedExecution } from '../start-execution.js';
+
+/** Options of `drover continue`. */
+export interface ContinueOptions extends ContinueRequest {
+  param?: string[];
+  watch?: boolean;
+  name?: string;
+  yes?: boolean;
+  output?: OutputFormat;
+}
+
+/** Creates the execution that continues another execution. */
+export async function runContinueCommand(
+  context: CommandContext,
+  text: string,
+  options: ContinueOptions,
+): Promise<number> {
+  const earlier = parseExecutionArgument(text);
+  const params = parseParams(options.param ?? []);
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const predecessor = await getObject(kube, 'DRPlanExecution', namespace, earlier, context.formatCommand);
+  const obstacle = checkContinuable(predecessor, options);
+  if (obstacle !== undefined) throw new CliError(obstacle.message);
+  const spec = buildContinueSpec(predecessor, options, params);
+  if (needsOverride(spec) && (spec.reason ?? '').trim() === '')
+    throw usageError(
+      '--repeat, --skip, -p, --preempt and --force need a reason for the audit trail',
+      'add --reason',
+    );
+  const wanted = { namespace, name: options.name ?? generateExecutionName(spec.planRef, 'Execute'), spec };
+  // Only the bridge may read the snapshot, which the outline depends on.
+  const answers: string[] = [];
+  await createExecution(kube, wanted, {
+    dryRun: true,
+    onWarning: (answer) => answers.push(printable(answer)),
+  });
+  const outline = readOutline(answers) ?? guessOutline(predecessor, answers);
+  const facts: ConfirmationPrompt['facts'] = [
+    ['context', `${cluster.context} (${kube.server})`],
+    ['namespace', namespace],
+    ['plan', spec.planRef],
+    ['continues', `${earlier} (${predecessor.status?.phase}) in run mode ${spec.runMode ?? 'Planned'}`],
+    ...(options.param ?? []).map((change) => ['changes', change] as const),
+    ...outline.facts,
+    ['execution', wanted.name],
+  ];
+  await confirmAction(
+    context.terminal,
+    { ...outline, facts, question: `Continue execution ${earlier}?` },
+    options.yes === true,
+  );
+  return reportCreatedExecution(context, cluster, await createExecution(kube, wanted), options);
+}
+
+type Outline = Pick<ConfirmationPrompt, 'facts' | 'warnings'>;
+
+function readOutline(answers: readonly string[]): Outline | undefined {
+  const labelOf = (answer: string): string | undefined =>
+    OUTLINE_LABELS.find((label) => answer.startsWith(`${label}: `));
+  const facts = answers.flatMap((answer) => {
+    const label = labelOf(answer);
+    return label === undefined ? [] : [[label, answer.slice(`${label}: `.length)] as const];
+  });
+  return facts.length === 0
+    ? undefined
+    : { facts, warnings: answers.filter((answer) => labelOf(answer) === undefined) };
+}
+
+function guessOutline({ status }: DRPlanExecution, answers: readonly string[]): Outline {
+  const actions = listPlacedActions(status?.stageStatuses ?? []);
+  const phases = [...new Set(actions.map((action) => action.status.phase))];
+  return {
+    facts: phases.map((phase) => [
+      phase.toLowerCase(),
+      printable(formatActions(actions.filter((action) => action.status.phase === phase))),
+    ]),
+    warnings: [
+      ...answers,
+      'admission is off, so these are the recorded phases; the start decides what is kept and what runs',
+    ],
+  };
+}

@@ -1,0 +1,182 @@
+/** Builds the stages of a continuation, each with the status from which it starts (S9.3). Pure. */
+import { resolveDependencies } from '../../../api/core/graph.js';
+import { topologicalOrder } from '../../../api/plan/order/hooks.js';
+import { lastOrderOf, progressOf } from '../../../api/plan/progress.js';
+import type { ActionInput, StageInput } from '../../../api/plan/snapshot/run.js';
+import { recordAttempt } from '../../../api/plan/steering/attempts.js';
+import { resolveRunParamChanges } from '../../../api/plan/steering/params.js';
+import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
+import { isUnobserved, positionOf } from '../../../api/plan/undo/undo.js';
+import { StartRejectedError } from '../start/start-rejected.js';
+import { buildChainStatus } from './chain.js';
+import { findAncestors } from './order.js';
+import { isReopened, type ContinuationRequest, type OutlinedAction } from './outline.js';
+import { effectOf, isFinished, isHarmless } from './treatment.js';
+
+/** @throws StartRejectedError if a parameter may not change */
+export function carryStages(
+  request: ContinuationRequest,
+  stages: readonly StageInput[],
+  outline: readonly OutlinedAction[],
+): StageInput[] {
+  const { predecessor, snapshot, spec } = request;
+  const changes = resolveRunParamChanges(snapshot, spec.params ?? []);
+  if ('reason' in changes) throw new StartRejectedError(changes);
+  const byPosition = new Map(outline.map((action) => [action.position, action]));
+  const carried = stages.map((input, stage) => {
+    const recorded = predecessor.status?.stageStatuses?.[stage];
+    const uses = input.workflows.map((use, workflow) => {
+      const actions = use.actions.flatMap(
+        (_, action) => byPosition.get(positionOf({ stage, workflow, action })) ?? [],
+      );
+      const known = recorded?.workflowExecutions?.[workflow];
+      if (known === undefined || actions.length < use.actions.length) throw incompleteStatus(request);
+      return {
+        input: { ...use, actions: actions.map((action) => withResume(request, action)) },
+        status: carryWorkflow(
+          known,
+          actions.map((action) => carryAction(request, action)),
+          changes[stage]?.[workflow],
+        ),
+      };
+    });
+    if (recorded === undefined) throw incompleteStatus(request);
+    const statuses = uses.flatMap(({ input: use, status }) =>
+      inRunOrder(use.actions, status.actionStatuses ?? []),
+    );
+    assignOrder(statuses, ({ effect }) => effect !== undefined);
+    return {
+      ...input,
+      workflows: uses.map((use) => use.input),
+      carried: carryStage(
+        recorded,
+        uses.map(({ status }) => status),
+      ),
+    };
+  });
+  assignOrder(
+    inRunOrder(
+      stages,
+      carried.map((stage) => stage.carried),
+    ),
+    hasOrderedAction,
+  );
+  return carried.map((stage) => ({ ...stage, dependsOn: listDependencies(stage, carried) }));
+}
+
+const incompleteStatus = ({ predecessor }: ContinuationRequest): StartRejectedError =>
+  new StartRejectedError({
+    reason: 'NotContinuable',
+    message: `the status of execution "${predecessor.metadata.name}" lacks actions of its snapshot; run the plan again`,
+  });
+
+function withResume({ predecessor }: ContinuationRequest, action: OutlinedAction): ActionInput {
+  const { input, status, treatment } = action;
+  const effect = effectOf(action);
+  if (!isReopened(action) || effect === 'None' || (isHarmless(action) && input.type !== 'Notify'))
+    return input;
+  const { beforeCreate: _, ...cleanup } = input.cleanup ?? {};
+  const mayLackRecord =
+    buildChainStatus(predecessor).restored === true || effect === 'Done' || status.outputs !== undefined;
+  return {
+    ...input,
+    ...(input.cleanup !== undefined && effect === 'Unknown' && { cleanup }),
+    resume: {
+      keepsKey: effect === 'Unknown' && input.step === undefined,
+      repeats: treatment === 'repeat',
+      mayLackRecord,
+    },
+  };
+}
+
+function carryAction(
+  { predecessor, requester, spec }: ContinuationRequest,
+  action: OutlinedAction,
+): ActionStatus {
+  const status = structuredClone(action.status);
+  if (action.treatment === 'keep') return { carriedOver: predecessor.metadata.name, ...status };
+  const effect = isHarmless(action) && action.input.rollback === undefined ? 'None' : effectOf(action);
+  if (status.phase === 'Failed') recordAttempt(status);
+  const { name, type, hookType, round, order, overrides, outputs, earlierAttempts, clusterStatuses } = status;
+  const reopened: ActionStatus = {
+    name,
+    type,
+    hookType,
+    phase: 'Pending',
+    round,
+    earlierAttempts,
+    // If the new run ends before this action, a revert must still find its effect.
+    ...(effect !== 'None' && { effect, round: round ?? 0, order, overrides, outputs, clusterStatuses }),
+    ...(effect !== 'None' && isUnobserved(action.status) && { unobserved: true }),
+  };
+  if (action.treatment !== 'skip') return reopened;
+  const why =
+    (spec.skipActions ?? []).length === 0
+      ? 'in advance'
+      : `by ${requester ?? 'a user'}: ${spec.reason ?? ''}`;
+  return {
+    ...reopened,
+    phase: 'Skipped',
+    reason: 'SkippedByUser',
+    message: `skipped ${why}`,
+    completionTime: status.completionTime,
+  };
+}
+
+function carryWorkflow(
+  recorded: WorkflowExecutionStatus,
+  actionStatuses: ActionStatus[],
+  params: Record<string, unknown> | undefined,
+): WorkflowExecutionStatus {
+  if (isFinished(recorded) && actionStatuses.every(isFinished)) return { ...recorded, actionStatuses };
+  const { workflowRef, item, startTime, paramOverrides } = recorded;
+  return {
+    workflowRef,
+    item,
+    startTime,
+    phase: 'Pending',
+    progress: progressOf(actionStatuses),
+    actionStatuses,
+    // The seals are made together with those of the run.
+    paramOverrides: params === undefined ? paramOverrides : [...(paramOverrides ?? []), { params, seal: '' }],
+  };
+}
+
+function carryStage(
+  { sequence: _, ...recorded }: StageStatus,
+  workflowExecutions: WorkflowExecutionStatus[],
+): StageStatus {
+  if (isFinished(recorded) && workflowExecutions.every(isFinished))
+    return { ...recorded, workflowExecutions };
+  const { name, parallel, dependsOn, order } = recorded;
+  return { name, parallel, dependsOn, order, phase: 'Pending', workflowExecutions };
+}
+
+const inRunOrder = <Status>(
+  inputs: Parameters<typeof topologicalOrder>[0],
+  statuses: readonly Status[],
+): Status[] => topologicalOrder(inputs).flatMap((index) => statuses[index] ?? []);
+
+const hasOrderedAction = ({ workflowExecutions = [] }: StageStatus): boolean =>
+  workflowExecutions.some(({ actionStatuses = [] }) =>
+    actionStatuses.some(({ order }) => order !== undefined),
+  );
+
+/** A revert undoes the items without an order first. They were the last of their run, but are not the last of the chain. */
+function assignOrder<Item extends { order?: number }>(
+  items: readonly Item[],
+  needsOrder: (item: Item) => boolean,
+): void {
+  let last = lastOrderOf(items);
+  for (const item of items.filter(needsOrder)) item.order ??= last += 1;
+}
+
+/** A finished stage must not release its dependents while an earlier one asks for its approval again. */
+function listDependencies({ index, dependsOn }: StageInput, stages: readonly StageInput[]): string[] {
+  const needs = resolveDependencies(stages);
+  const isOpen = (stage: number): boolean => stages[stage]?.carried?.phase === 'Pending';
+  const hidden = [...findAncestors(needs, needs[index]?.filter((stage) => !isOpen(stage)) ?? [])].filter(
+    isOpen,
+  );
+  return [...dependsOn, ...hidden.flatMap((stage) => stages[stage]?.name ?? [])];
+}

@@ -1,0 +1,240 @@
+/** Decides what a continuation does with every action, and checks that this is safe (S9.2, S9.3). Pure. */
+import { error, formatFieldValue } from '../../../api/core/schemas/fields.js';
+import { DECISION_NEEDED, OUTLINE_LABELS } from '../../../api/plan/continuation.js';
+import { hasTruncatedBody } from '../../../api/plan/snapshot/body-excerpt.js';
+import type { ActionAddress, StageInput } from '../../../api/plan/snapshot/run.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
+import { usesParameter } from '../../../api/plan/steering/params.js';
+import { parsePosition } from '../../../api/plan/steering/request.js';
+import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
+import {
+  findPlacedAction,
+  formatActions,
+  listPlacedActions,
+  type PlacedAction,
+} from '../../../api/plan/undo/revert-choices.js';
+import { problemsToRefusal, rejectStart, StartRejectedError } from '../start/start-rejected.js';
+import { expandStages } from '../status/size-guard.js';
+import { findPositionsBefore } from './order.js';
+import {
+  decideTreatment,
+  effectOf,
+  isFinished,
+  isHarmless,
+  refuseChoice,
+  type Choice,
+  type RecordedAction,
+  type Treatment,
+} from './treatment.js';
+
+export interface ContinuationRequest {
+  spec: DRPlanExecutionSpec;
+  /** Undefined unless admission has verified the user. */
+  requester: string | undefined;
+  predecessor: DRPlanExecution;
+  snapshot: Snapshot;
+}
+
+interface LocatedAction extends PlacedAction, RecordedAction {
+  at: ActionAddress;
+}
+
+export interface OutlinedAction extends LocatedAction {
+  treatment: Treatment;
+}
+
+/** The limit of `spec.repeatActions`. */
+const MAX_DECISIONS = 100;
+
+/** @throws StartRejectedError */
+export function outlineContinuation(
+  request: ContinuationRequest,
+  stages: readonly StageInput[],
+): OutlinedAction[] {
+  const actions = locateActions(request.predecessor, stages);
+  const choices = new Map([
+    ...listSkipsInAdvance(request, actions),
+    ...resolveChoices(request.spec, actions),
+  ]);
+  const passed = findPositionsBefore(
+    stages,
+    actions.filter(hasMovedRunOn).map(({ at }) => at),
+  );
+  const common = { isChanged: isChanged(request), requester: request.requester };
+  const outline = actions.map((action) => ({
+    ...action,
+    treatment: decideTreatment(action, {
+      ...common,
+      choice: choices.get(action.position),
+      isPassed: passed.has(action.position),
+    }),
+  }));
+  assertDecided(request, outline);
+  for (const action of outline.filter(isReopened)) {
+    assertSameTarget(request, action);
+    assertOutputsKnown(request, action, outline);
+  }
+  return outline;
+}
+
+export const isReopened = ({ treatment }: OutlinedAction): boolean =>
+  treatment !== 'keep' && treatment !== 'skip';
+
+const isChanged = ({ spec, predecessor, snapshot }: ContinuationRequest): boolean =>
+  (spec.params ?? []).length > 0 || snapshot.runMode !== (predecessor.spec.runMode ?? 'Planned');
+
+const hasMovedRunOn = (action: RecordedAction): boolean =>
+  isHarmless(action)
+    ? action.status.phase === 'Succeeded' && action.input.type !== 'Approval'
+    : effectOf(action) !== 'None';
+
+const locateActions = (predecessor: DRPlanExecution, stages: readonly StageInput[]): LocatedAction[] =>
+  listPlacedActions(expandStages(predecessor)).map((placed) => {
+    const { stage = -1, workflow = -1, action = -1 } = parsePosition(placed.position) ?? {};
+    const input = stages[stage]?.workflows[workflow]?.actions[action];
+    return input?.name === placed.name
+      ? { ...placed, input, at: { stage, workflow, action } }
+      : rejectStart(
+          'NotContinuable',
+          `the status of execution "${predecessor.metadata.name}" lists ${formatActions([placed])}, which is not in its snapshot; run the plan again`,
+        );
+  });
+
+/** A skip of a pending action takes effect in that action's turn, which the predecessor may not have reached. */
+function listSkipsInAdvance(
+  { predecessor }: ContinuationRequest,
+  actions: readonly LocatedAction[],
+): [string, Choice][] {
+  const { interventions = [] } = predecessor.status ?? {};
+  return actions
+    .filter(({ status, type }) => !isFinished(status) && type !== 'Approval')
+    .filter(({ position }) =>
+      interventions.some(
+        ({ verb, at, result }) => verb === 'skip' && result === 'Applied' && at === position,
+      ),
+    )
+    .map(({ position }) => [position, 'skip']);
+}
+
+function resolveChoices(spec: DRPlanExecutionSpec, actions: readonly LocatedAction[]): Map<string, Choice> {
+  const choices = new Map<string, Choice>();
+  const choose = (action: LocatedAction, choice: Choice): string | undefined => {
+    const refusal = refuseChoice(action, choice);
+    // The action may have finished between the user's decision and the preemption.
+    if (refusal !== undefined)
+      return spec.preempt === true && action.type !== 'Approval' ? undefined : refusal;
+    if ((choices.get(action.position) ?? choice) !== choice) return 'which is also repeated; choose one';
+    choices.set(action.position, choice);
+    return undefined;
+  };
+  const problems = (['repeat', 'skip'] as const).flatMap((choice) =>
+    (spec[`${choice}Actions`] ?? []).flatMap((entry, index) => {
+      const found = findPlacedAction(entry, actions, 'the execution to continue');
+      const why = typeof found === 'string' ? found : choose(found, choice);
+      return why === undefined
+        ? []
+        : error(`spec.${choice}Actions[${index}]`, 'InvalidAction', `is ${formatFieldValue(entry)}, ${why}`);
+    }),
+  );
+  if (problems.length > 0) throw new StartRejectedError(problemsToRefusal(problems));
+  return choices;
+}
+
+function assertDecided({ predecessor }: ContinuationRequest, outline: readonly OutlinedAction[]): void {
+  const doubts = Object.entries({
+    Done: 'failed after taking effect',
+    Unknown: 'may have taken effect',
+  }).flatMap(([effect, what]) => {
+    const some = outline.filter((one) => one.treatment === 'undecided' && effectOf(one) === effect);
+    return some.length === 0 ? [] : `${formatActions(some, MAX_DECISIONS)} ${what}`;
+  });
+  if (doubts.length > 0)
+    rejectStart(
+      DECISION_NEEDED,
+      `${doubts.join(', and ')}; check the targets, then run "drover continue ${predecessor.metadata.name} --reason TEXT" with --repeat ACTION or --skip ACTION for each (spec.repeatActions, spec.skipActions)`,
+    );
+}
+
+/** An action has one record of prior state, and its undo one set of parameters. */
+function assertSameTarget({ spec, snapshot }: ContinuationRequest, action: OutlinedAction): void {
+  if (effectOf(action) === 'None' || (isHarmless(action) && action.input.rollback === undefined)) return;
+  const changed = spec.params?.find(({ name }) =>
+    usesParameter(resolveBody(snapshot, action.at).action, name),
+  );
+  if (changed !== undefined)
+    rejectStart(
+      'EffectInDoubt',
+      `parameter "${changed.name}" cannot change, because ${formatActions([action])} may have taken effect with the old value; keep the value, skip that action, or revert the execution`,
+    );
+}
+
+function assertOutputsKnown(
+  request: ContinuationRequest,
+  reader: OutlinedAction,
+  outline: readonly OutlinedAction[],
+): void {
+  const { reads, skip } = reader.input;
+  if (reads === undefined || skip !== undefined) return;
+  const named = new Map(Object.entries(reads.outputs ?? {}));
+  for (const source of outline) {
+    if (
+      source.treatment !== 'keep' ||
+      source.at.stage !== reader.at.stage ||
+      source.at.workflow !== reader.at.workflow
+    )
+      continue;
+    const paths = [...(reads.every ?? []), ...(named.get(source.name) ?? [])];
+    const lost =
+      paths.length === 0
+        ? undefined
+        : listLostOutputs(request, source).find((path) => paths.some((read) => overlaps(read, path)));
+    if (lost !== undefined)
+      rejectStart(
+        'OutputsLost',
+        `${formatActions([reader])} reads ${lost} of action "${source.name}", which was too large to keep in status; ${isHarmless(source) ? `repeat "${source.name}"` : `do the step by hand and skip "${reader.name}"`}, or revert the execution`,
+      );
+  }
+}
+
+const overlaps = (a: string, b: string): boolean =>
+  a === '' || `${a}.`.startsWith(`${b}.`) || b.startsWith(`${a}.`);
+
+function listLostOutputs(
+  { snapshot }: ContinuationRequest,
+  { at, status: { phase, outputs } }: LocatedAction,
+): string[] {
+  const declared = phase === 'Succeeded' ? Object.keys(resolveBody(snapshot, at).action.outputs ?? {}) : [];
+  return [
+    ...(hasTruncatedBody(outputs) ? ['httpResponse.body'] : []),
+    ...declared.filter((name) => !Object.hasOwn(outputs?.values ?? {}, name)).map((name) => `values.${name}`),
+  ];
+}
+
+const LABELS = {
+  keep: 'kept',
+  run: 'runs',
+  resume: 'unknown',
+  undecided: 'unknown',
+  repeat: 'repeats',
+  skip: 'skips',
+} as const;
+
+/** What admission reports to the user before the run starts (S9.7). */
+export function describeOutline(request: ContinuationRequest, outline: readonly OutlinedAction[]): string[] {
+  const labelOf = (one: OutlinedAction): string =>
+    LABELS[one.treatment === 'resume' && effectOf(one) === 'Done' ? 'run' : one.treatment];
+  const lines = OUTLINE_LABELS.flatMap((label) => {
+    const some = outline.filter((one) => one.input.skip === undefined && labelOf(one) === label);
+    return some.length === 0 ? [] : `${label}: ${formatActions(some)}`;
+  });
+  const stale = outline.filter(
+    ({ treatment, status }) => treatment === 'keep' && status.reason === 'WhenFalse',
+  );
+  return stale.length === 0 || !isChanged(request)
+    ? lines
+    : [
+        `the run mode or a parameter changes, but later steps have run, so these actions stay skipped by their conditions unless you --repeat them: ${formatActions(stale)}`,
+        ...lines,
+      ];
+}

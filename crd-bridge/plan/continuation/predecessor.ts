@@ -1,0 +1,159 @@
+/** Finds the execution to continue, and checks that it may be continued (S9.1). Admission and the start share this. */
+import { API_VERSION } from '../../../api/core/group.js';
+import type { Refusal } from '../../../api/core/refusal.js';
+import { checkContinuable } from '../../../api/plan/continuation.js';
+import { MAX_EARLIER_PARTS } from '../../../api/plan/schema/continuation.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
+import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { isFencedDrill } from '../drill/result.js';
+import { checkTargetNotTerminating } from '../start/revert-target.js';
+import { rejectStart, StartRejectedError } from '../start/start-rejected.js';
+import { hasOmittedOutcomes } from '../status/size-guard.js';
+import { hasUnknownEnd } from '../status/unobserved.js';
+import type { CachedExecution, DrDeps } from '../types.js';
+
+/**
+ * Reads from the API server, because the cache drops the stages of finished executions.
+ *
+ * @throws StartRejectedError
+ */
+export async function readPredecessor(
+  { kube }: Pick<DrDeps, 'kube'>,
+  { metadata: { namespace }, spec }: DRPlanExecution,
+): Promise<CachedExecution> {
+  const name = spec.continueExecutionRef ?? '';
+  const found = await kube.get<CachedExecution>({
+    apiVersion: API_VERSION,
+    kind: 'DRPlanExecution',
+    namespace,
+    name,
+  });
+  if (found === undefined)
+    return rejectStart(
+      'TargetNotFound',
+      `there is no DRPlanExecution "${name}" in namespace "${namespace}"; set spec.continueExecutionRef to one that exists`,
+    );
+  return found.spec.planRef === spec.planRef
+    ? found
+    : rejectStart(
+        'TargetOfAnotherPlan',
+        `execution "${name}" ran plan "${found.spec.planRef}", not "${spec.planRef}"; set spec.planRef to its plan`,
+      );
+}
+
+/** Why the account of a continuation is unknown, so that it cannot be authorized. */
+export const explainMissingSnapshot = (
+  deps: Pick<DrDeps, 'kube'>,
+  execution: DRPlanExecution,
+): Promise<Refusal> =>
+  readPredecessor(deps, execution).then(
+    (found) =>
+      checkContinuable(found, execution.spec) ?? {
+        reason: 'SnapshotUnreadable',
+        message: `the snapshot of execution "${found.metadata.name}" is lost or names no usable service account; run the plan again`,
+      },
+    (error: unknown) => {
+      if (error instanceof StartRejectedError) return error.refusal;
+      throw error;
+    },
+  );
+
+export interface Succession {
+  execution: DRPlanExecution;
+  predecessor: DRPlanExecution;
+  plan: DRPlan;
+}
+
+export const checkPredecessor = (
+  { caches }: Pick<DrDeps, 'caches'>,
+  succession: Succession,
+): Refusal | undefined =>
+  checkContinuable(succession.predecessor, succession.execution.spec) ??
+  checkTargetNotTerminating(succession.predecessor) ??
+  checkModes(succession) ??
+  checkIsNewest(succession, caches.executions.list()) ??
+  checkRecord(succession.predecessor) ??
+  checkNestedRuns(succession.predecessor, caches.executions);
+
+function checkModes({ execution: { spec }, predecessor }: Succession): Refusal | undefined {
+  const refuse = (field: string, value: string, recorded: string): Refusal => ({
+    reason: 'InvalidSpec',
+    message: `spec.${field} is ${value}; it must be ${recorded}, as in execution "${predecessor.metadata.name}"`,
+  });
+  if (spec.mode !== predecessor.spec.mode)
+    return refuse('mode', spec.mode ?? 'unset', predecessor.spec.mode ?? 'unset');
+  const isCalmer = predecessor.spec.runMode === 'Emergency' && spec.runMode !== 'Emergency';
+  return isCalmer ? refuse('runMode', 'Planned', 'Emergency') : undefined;
+}
+
+/** A later run or revert may have changed what the predecessor did. */
+function checkIsNewest(
+  { execution, predecessor, plan }: Succession,
+  executions: readonly CachedExecution[],
+): Refusal | undefined {
+  const { name, namespace, uid } = predecessor.metadata;
+  const history = plan.status?.executionHistory ?? [];
+  const place = history.findIndex((entry) => entry.uid === uid);
+  const present = executions
+    .filter(({ metadata, spec }) => metadata.namespace === namespace && spec.planRef === plan.metadata.name)
+    .filter(({ spec, status }) => spec.runMode !== 'Preview' && !isFencedDrill(status))
+    .map(({ metadata, status }) => ({ ...metadata, startTime: status?.startTime }));
+  // A plan that was created again has lost its history.
+  const since = Date.parse(predecessor.status?.startTime ?? '');
+  const later =
+    place >= 0
+      ? history.slice(0, place)
+      : [...history, ...present].filter(({ startTime = '' }) => Date.parse(startTime) > since);
+  const newest = later.find((entry) => entry.uid !== execution.metadata.uid);
+  return (
+    newest && {
+      reason: 'NotNewest',
+      message: `execution "${newest.name}" of the same plan started after "${name}", and only the newest can be continued; go on with "${newest.name}", or run the plan again`,
+    }
+  );
+}
+
+const notContinuable = ({ metadata }: DRPlanExecution, why: string): Refusal => ({
+  reason: 'NotContinuable',
+  message: `execution "${metadata.name}" ${why}; revert it, then run the plan again`,
+});
+
+function checkRecord(predecessor: DRPlanExecution): Refusal | undefined {
+  const { status = {} } = predecessor;
+  if (hasOmittedOutcomes(status))
+    return notContinuable(predecessor, 'was too large to keep its outputs in status');
+  return (status.continues?.parts.length ?? 0) < MAX_EARLIER_PARTS
+    ? undefined
+    : notContinuable(predecessor, `ends a chain of ${MAX_EARLIER_PARTS} continuations, which is the limit`);
+}
+
+function checkNestedRuns(
+  predecessor: DRPlanExecution,
+  executions: DrDeps['caches']['executions'],
+): Refusal | undefined {
+  for (const { status } of listPlacedActions(predecessor.status?.stageStatuses ?? [])) {
+    const name = status.phase === 'Succeeded' ? status.outputs?.planExecutionRef?.name : undefined;
+    const nested = name === undefined ? undefined : executions.get(predecessor.metadata.namespace, name);
+    if (nested?.stub?.isTouched === true || nested?.status?.revertedBy !== undefined)
+      return notContinuable(
+        predecessor,
+        `has a nested execution "${name}" that has been undone at least in part`,
+      );
+  }
+  return undefined;
+}
+
+/** Status shows a rollback only once it has ended. */
+export function checkUnseenRollback(
+  { execution, predecessor }: Succession,
+  { plan }: Snapshot,
+): Refusal | undefined {
+  const { reason = '' } = predecessor.status ?? {};
+  const isUnseen = hasUnknownEnd(reason) || reason === 'RunTerminated';
+  if (!isUnseen || plan.spec.onFailure !== 'Rollback' || execution.spec.force === true) return undefined;
+  return {
+    reason: 'MayHaveRolledBack',
+    message: `execution "${predecessor.metadata.name}" has onFailure: Rollback and ended with ${reason}, so it may have undone actions that its status shows as done; check their targets, then continue with --force (spec.force)`,
+  };
+}

@@ -1,0 +1,71 @@
+/** Decides what a continuation does with one action, by its recorded outcome (S9.3). Pure. */
+import type { ActionInput } from '../../../api/plan/snapshot/run.js';
+import type { ActionStatus } from '../../../api/plan/types.js';
+import { isPassive } from '../../../api/plan/undo/effects.js';
+import { isUnobserved } from '../../../api/plan/undo/undo.js';
+import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
+import type { Effect } from '../../../workflows/core/outcome.js';
+import { isIntentionalSkip } from '../../../workflows/plan/action/outcome.js';
+
+export type Choice = 'repeat' | 'skip';
+
+/** `resume` looks for the earlier effect first. `undecided` needs a {@link Choice}. */
+export type Treatment = Choice | 'keep' | 'run' | 'resume' | 'undecided';
+
+export interface RecordedAction {
+  input: ActionInput;
+  status: ActionStatus;
+}
+
+export interface Circumstances {
+  choice: Choice | undefined;
+  /** Whether a step after the action has taken effect, or may have. */
+  isPassed: boolean;
+  /** Whether the run mode or a parameter changes. */
+  isChanged: boolean;
+  requester: string | undefined;
+}
+
+/** An action that ended with its run has no recorded effect. */
+export function effectOf({ input, status }: RecordedAction): Effect {
+  if (input.skip !== undefined) return 'None';
+  if (status.phase === 'Succeeded' || status.effect === 'Done') return 'Done';
+  if (status.phase === 'Running' || isUnobserved(status)) return 'Unknown';
+  return status.effect ?? (status.phase === 'Failed' ? 'Unknown' : 'None');
+}
+
+export const isHarmless = ({ input }: RecordedAction): boolean => input.harmless === true || isPassive(input);
+
+export const isFinished = ({ phase, reason }: Pick<ActionStatus, 'phase' | 'reason'>): boolean =>
+  phase === 'Succeeded' || (phase === 'Skipped' && isIntentionalSkip(reason));
+
+export function decideTreatment(action: RecordedAction, circumstances: Circumstances): Treatment {
+  const { input, status } = action;
+  if (circumstances.choice !== undefined) return circumstances.choice;
+  if (isFinished(status) && staysValid(action, circumstances)) return 'keep';
+  const effect = effectOf(action);
+  if (effect === 'None' || isHarmless(action)) return 'run';
+  if (input.type === 'Plan') return 'resume';
+  const canFindEffect = input.type !== 'HTTP' && input.type !== 'Terraform';
+  const hasSearched = status.reason === DECISION_NEEDED || status.reason === 'JobDisappeared';
+  return effect === 'Unknown' && canFindEffect && !hasSearched ? 'resume' : 'undecided';
+}
+
+function staysValid(
+  { input, status }: RecordedAction,
+  { isPassed, isChanged, requester }: Circumstances,
+): boolean {
+  // The new run mode may be the one that needs this approval.
+  if (input.type === 'Approval' && isChanged) return false;
+  if (status.reason === 'WhenFalse') return isPassed;
+  const { excludeRequester = false, answers = [] } = status.outputs?.approval ?? {};
+  return !excludeRequester || !answers.some(({ user, verified }) => verified && user === (requester ?? user));
+}
+
+/** Completes the sentence `is "promote", …` if the user may not make this choice. */
+export function refuseChoice(action: RecordedAction, choice: Choice): string | undefined {
+  if (action.input.type === 'Approval') return 'an Approval, which only its approvers can pass';
+  if (action.status.phase === 'Succeeded' && (choice === 'skip' || !isHarmless(action)))
+    return 'which has succeeded and is kept; leave it out';
+  return undefined;
+}

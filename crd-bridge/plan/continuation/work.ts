@@ -1,0 +1,68 @@
+/** Compiles a continuation, and records it on both executions. */
+import { UNVERIFIED_USER } from '../../../api/core/request-records.js';
+import { pendingStage } from '../../../api/plan/progress.js';
+import type { Intervention } from '../../../api/plan/schema/steering.js';
+import { formatActions } from '../../../api/plan/undo/revert-choices.js';
+import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import { compileWork, type RunWork } from '../start/work.js';
+import type { DrDeps } from '../types.js';
+import { carryStages } from './carry.js';
+import { buildChainStatus } from './chain.js';
+import {
+  describeOutline,
+  outlineContinuation,
+  type ContinuationRequest,
+  type OutlinedAction,
+} from './outline.js';
+
+/** @throws StartRejectedError */
+export function compileContinuation(request: ContinuationRequest): RunWork & { warnings: string[] } {
+  const fresh = compileWork(request.snapshot, undefined);
+  const outline = outlineContinuation(request, fresh.input.stages);
+  const stages = carryStages(request, fresh.input.stages, outline);
+  return {
+    ...fresh,
+    input: { ...fresh.input, stages },
+    statuses: stages.map(pendingStage),
+    // An older worker would run every action again.
+    revision: 3,
+    continuation: { chain: buildChainStatus(request.predecessor), audit: buildAuditEntry(request, outline) },
+    warnings: describeOutline(request, outline),
+  };
+}
+
+function buildAuditEntry(
+  { spec, requester, predecessor }: ContinuationRequest,
+  outline: readonly OutlinedAction[],
+): Intervention {
+  const choices = (['repeat', 'skip'] as const).flatMap((choice) => {
+    const chosen = outline.filter(({ treatment }) => treatment === choice);
+    return chosen.length === 0 ? [] : `${choice}s ${formatActions(chosen)}`;
+  });
+  return {
+    id: 'continue',
+    verb: 'continue',
+    user: requester ?? UNVERIFIED_USER,
+    verified: requester !== undefined,
+    time: new Date().toISOString(),
+    reason: spec.reason,
+    params: spec.params && Object.fromEntries(spec.params.map(({ name, value }) => [name, value])),
+    result: 'Applied',
+    message: [`continues execution "${predecessor.metadata.name}"`, ...choices].join('; '),
+  };
+}
+
+/** A run cannot end before its start is recorded, so the plan's next holder sees this mark. */
+export async function markPredecessor(
+  { writer, caches }: Pick<DrDeps, 'writer' | 'caches'>,
+  { namespace, name, uid }: RunIdentity,
+  { continuation }: RunWork,
+): Promise<void> {
+  const predecessor = continuation?.chain.parts.at(-1);
+  if (predecessor === undefined) return;
+  await writer.status(
+    caches.executions,
+    { namespace, name: predecessor.name, uid: predecessor.uid },
+    ({ status }) => ({ ...status, continuedBy: { name, uid } }),
+  );
+}

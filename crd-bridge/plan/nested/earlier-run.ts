@@ -1,0 +1,60 @@
+/** Finds the nested execution that a Plan action continues instead of repeating it (S9.6). */
+import { isTerminalExecution } from '../../../api/core/phase.js';
+import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
+import { effectOwnerOf, type RunIdentity } from '../../../workflows/plan/contract.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
+import { findCondition } from '../../core/status/conditions.js';
+import type { CachedExecution } from '../types.js';
+import { isNestedExecutionOf, type NestedObjects } from './objects.js';
+
+export type EarlierRun =
+  | { kind: 'found'; execution: CachedExecution }
+  /** With `none`, the plan starts from its first step. */
+  | { kind: 'none' | 'lost' };
+
+export async function findEarlierRun(
+  objects: NestedObjects,
+  { run, at, name, round, resume }: ActionTask,
+): Promise<EarlierRun> {
+  if (resume === undefined || resume.repeats) return { kind: 'none' };
+  const owner = effectOwnerOf(run);
+  for (let earlier = round - 1; earlier >= 0; earlier -= 1) {
+    const key = idempotencyKey({ uid: owner.uid, at, direction: 'forward', round: earlier });
+    const found = await objects.find(
+      run,
+      nestedExecutionName({ executionName: owner.name, actionName: name, key }),
+    );
+    if (found === undefined || !isNestedExecutionOf(found, run, key) || wasRefused(found)) continue;
+    const execution = await findLastPart(objects, run, found);
+    if (execution === undefined) return { kind: 'lost' };
+    return isUndone(execution) ? { kind: 'none' } : { kind: 'found', execution };
+  }
+  return { kind: resume.mayLackRecord ? 'lost' : 'none' };
+}
+
+const wasRefused = ({ status }: CachedExecution): boolean =>
+  isTerminalExecution(status?.phase) && status?.snapshotRef === undefined;
+
+const isUndone = ({ status }: CachedExecution): boolean =>
+  ['RolledBack', 'FullyReverted'].some((type) => findCondition(status?.conditions, type)?.status === 'True');
+
+/** A user may have continued a nested execution directly. Undefined if a later part has been deleted. */
+export async function findLastPart(
+  objects: NestedObjects,
+  run: RunIdentity,
+  execution: CachedExecution,
+): Promise<CachedExecution | undefined> {
+  const link = execution.status?.continuedBy;
+  if (link === undefined) return execution;
+  const next = await objects.find(run, link.name);
+  return next?.metadata.uid === link.uid ? findLastPart(objects, run, next) : undefined;
+}
+
+/** Whether a backup may lack what an action created in this round, although a continuation has since repeated it. */
+export function mayBeLostWithSite({ run, forward }: ActionTask, round: number): boolean {
+  const { round: last = 0, phase } = forward ?? {};
+  return (
+    (run.target ?? run).chain?.restored === true &&
+    (round < last || (round === last && phase !== 'Succeeded'))
+  );
+}
