@@ -126,6 +126,11 @@ spec:
                   description: "Revert: name of the execution to undo."
                   maxLength: 253
                   type: string
+                continueExecutionRef:
+                  description: "Execute: name of the failed or cancelled execution to continue."
+                  minLength: 1
+                  maxLength: 253
+                  type: string
                 params:
                   description: Parameters of this run; they override all others.
                   maxItems: 1000
@@ -311,13 +316,21 @@ spec:
                   format: int64
                   minimum: 0
                 force:
-                  description: "Revert: undo the execution even if it is not the newest unreverted one."
+                  description: "Revert: undo the execution even if it is not the newest unreverted one. Continuation: go on although the run may have rolled back."
                   type: boolean
                 undoUnknown:
                   description: "Revert: also undo the actions that a restored or lost run may have taken."
                   type: boolean
                 skipActions:
-                  description: "Revert: actions that are not undone. Each is an action's name, if unambiguous, or its position such as 0/1/2."
+                  description: Actions that a Revert does not undo, or that a continuation leaves out. Each is an action's name, if unambiguous, or its position such as 0/1/2.
+                  maxItems: 100
+                  type: array
+                  items:
+                    minLength: 1
+                    maxLength: 253
+                    type: string
+                repeatActions:
+                  description: "Continuation: actions that run although they may have taken effect. Each is an action's name, if unambiguous, or its position such as 0/1/2."
                   maxItems: 100
                   type: array
                   items:
@@ -511,6 +524,9 @@ spec:
                                     description: How many of the workflow's paramOverrides applied to the action.
                                     type: integer
                                     format: int64
+                                  carriedOver:
+                                    description: The earlier execution of the chain that has this result.
+                                    type: string
                                   unobserved:
                                     description: It may have run after the last known status.
                                     type: boolean
@@ -578,6 +594,9 @@ spec:
                                               - user
                                               - decision
                                               - verified
+                                        continued:
+                                          description: "Plan: the retry continued the nested execution."
+                                          type: boolean
                                       required:
                                         - number
                                   unreachable:
@@ -1784,6 +1803,64 @@ spec:
                   type: array
                   items:
                     type: string
+                continues:
+                  description: The executions that this one continues.
+                  type: object
+                  properties:
+                    parts:
+                      description: The earlier executions, oldest first.
+                      maxItems: 20
+                      type: array
+                      items:
+                        description: An earlier execution.
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the execution.
+                            type: string
+                          uid:
+                            description: Its UID.
+                            type: string
+                          runMode:
+                            description: Planned or Emergency.
+                            type: string
+                          phase:
+                            description: Failed or Cancelled.
+                            type: string
+                          reason:
+                            description: Why it ended.
+                            type: string
+                        required:
+                          - name
+                          - uid
+                          - runMode
+                          - phase
+                    origin:
+                      description: The UID in idempotency keys and labels. A restore does not change it.
+                      type: string
+                    startTime:
+                      description: When the recovery began.
+                      type: string
+                    restored:
+                      description: Whether a part was restored from a backup.
+                      type: boolean
+                  required:
+                    - parts
+                    - origin
+                    - startTime
+                continuedBy:
+                  description: The execution that continues this one.
+                  type: object
+                  properties:
+                    name:
+                      description: Name of the execution.
+                      type: string
+                    uid:
+                      description: Its UID.
+                      type: string
+                  required:
+                    - name
+                    - uid
                 waitingFor:
                   description: "What the run waits for: Proposal, Failure, Approval, Pause, Hold or Nested."
                   type: string
@@ -1846,7 +1923,7 @@ spec:
                         description: ID of the request.
                         type: string
                       verb:
-                        description: pause, resume, retry, skip, abort, clean-up, force-cancel, preempt, or a late approve or reject.
+                        description: pause, resume, retry, skip, abort, clean-up, force-cancel, preempt, continue, or a late approve or reject.
                         type: string
                       at:
                         description: Position of the workflow or action, such as 1/0/2.
