@@ -24,6 +24,7 @@ import {
   pathOrEmpty,
   text,
   valueType,
+  proxyUrl,
 } from '../runtime/options/types.js';
 import { DEFAULT_REPOSITORY_MIB, MAX_REPOSITORY_MIB } from '../api/terraform/bounds.js';
 
@@ -39,9 +40,6 @@ const endpoint = valueType(
   (value) => parseEndpoint(value.trim()),
 );
 const hosts = listOf({ ...text, placeholder: 'host' });
-const proxyUrl = valueType('url', 'an http:// URL such as http://proxy.example:3128', (value) =>
-  URL.canParse(value) && value.startsWith('http://') ? new URL(value) : undefined,
-);
 /** Without a login, because the URL is sent to other services. */
 const origin = valueType(
   'url',

@@ -85,3 +85,9 @@ export const listOf = <T>(item: ValueType<T>): ValueType<T[]> => ({
     return { value: values };
   },
 });
+
+export const proxyUrl: ValueType<URL> = valueType(
+  'url',
+  'an http:// URL such as http://proxy.example:3128',
+  (value) => (URL.canParse(value) && value.startsWith('http://') ? new URL(value) : undefined),
+);

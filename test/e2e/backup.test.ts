@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import { KINDS } from '../../api/kinds.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
+import { ensureReportKeys } from '../../crd-bridge/plan/report/keys.js';
 import type { KubeObject } from '../../kube/object.js';
 import { drover } from '../support/drover.js';
 import { startRecorder } from '../support/recorder.js';
@@ -208,6 +209,29 @@ describe('a backup', () => {
     expect(ended?.status).toMatchObject({ phase: 'Failed', reason: 'UndoFailed' });
     expect(JSON.stringify(ended?.status)).toContain('PriorStateMissing');
     expect(await readActiveSite()).toBe('b');
+  });
+
+  it('brings back the keys that sign and verify reports [O7.3]', async () => {
+    const { kube, namespace } = stack;
+    const own = [`${file}.keys`, '--system-namespace', namespace];
+    const lose = () =>
+      Promise.all([
+        remove('Secret', 'drover-report-key', 'v1'),
+        remove('ConfigMap', 'drover-report-keys', 'v1'),
+      ]);
+    const restore = () =>
+      drover('restore', ...own, '--merge', '--yes').then(() => ensureReportKeys(kube, namespace));
+    const old = await ensureReportKeys(kube, namespace);
+    await drover('backup', ...own, '--with-secrets');
+    await lose();
+    expect((await restore()).keyId).toBe(old.keyId);
+    await lose();
+    const { keyId } = await ensureReportKeys(kube, namespace);
+    const merged = await restore();
+    expect([merged.keyId, new Set(merged.published.map(({ id }) => id))]).toEqual([
+      keyId,
+      new Set([keyId, old.keyId]),
+    ]);
   });
 
   it('restores a trigger suspended [O11.5]', async () => {

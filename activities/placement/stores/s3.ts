@@ -10,7 +10,7 @@ import type { Readable } from 'node:stream';
 import { parseJson } from '../../../api/core/json.js';
 import type { S3Profile } from '../../../api/placement/settings.js';
 import type { VolumeReplicationGroup } from '../../../api/placement/types.js';
-import { describeS3Error, openS3Bucket, type S3Credentials } from '../../../runtime/s3.js';
+import { describeS3Error, openS3Bucket, type S3Credentials } from '../../../runtime/s3/bucket.js';
 
 /** Size limit of a stored (compressed) object (P3.7). */
 export const MAX_STORED_BYTES = 1 << 20;

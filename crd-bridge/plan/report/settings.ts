@@ -1,7 +1,8 @@
 /** The bridge's settings for uploading reports. */
 import { group, optional, setting } from '../../../runtime/options/option.js';
 import type { OptionValues } from '../../../runtime/options/option.js';
-import { matching, path, valueType } from '../../../runtime/options/types.js';
+import { matching, oneOf, path, proxyUrl, valueType } from '../../../runtime/options/types.js';
+import { findPodIdentity } from '../../../runtime/s3/credentials.js';
 
 /** Where reports are uploaded to. */
 export interface ReportBucketUrl {
@@ -34,7 +35,15 @@ export const REPORT_OPTIONS = group('Reports', {
   }),
   'report-s3-credentials': optional(path, {
     description:
-      'directory with the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, such as a mounted Secret',
+      'directory with the files AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN, such as a mounted Secret',
+    otherwise: "the pod's AWS identity",
+  }),
+  'report-s3-addressing': setting(oneOf('path', 'virtual'), 'path', {
+    description: "whether requests have the bucket's name in the path or in the host",
+  }),
+  'report-s3-proxy': optional(proxyUrl, {
+    description: 'HTTP proxy for the bucket and for AWS STS',
+    otherwise: 'direct connections',
   }),
   'report-s3-region': setting(
     matching('name', 'a region such as eu-central-1', /^[A-Za-z0-9-]+$/),
@@ -47,7 +56,15 @@ export const REPORT_OPTIONS = group('Reports', {
 
 export type ReportSettings = OptionValues<typeof REPORT_OPTIONS>;
 
-export const checkReportSettings = (values: ReportSettings): string[] =>
-  (values['report-s3-url'] === undefined) === (values['report-s3-credentials'] === undefined)
-    ? []
-    : ['--report-s3-url and --report-s3-credentials must be set together'];
+export function checkReportSettings({
+  'report-s3-url': url,
+  'report-s3-credentials': directory,
+}: ReportSettings): string[] {
+  if (url === undefined)
+    return directory === undefined ? [] : ['--report-s3-credentials needs --report-s3-url'];
+  return (directory ?? findPodIdentity()) === undefined
+    ? [
+        '--report-s3-url needs --report-s3-credentials, or a pod with an AWS identity (IRSA or EKS Pod Identity)',
+      ]
+    : [];
+}

@@ -1,10 +1,10 @@
 /** Uploads the files of a report to the installation's S3 bucket (O7.5). */
-import { readFile } from 'node:fs/promises';
-import { extname, join } from 'node:path';
+import { extname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { errorMessage } from '../../../api/core/errors.js';
-import { describeS3Error, openS3Bucket } from '../../../runtime/s3.js';
-import type { S3Bucket, S3Credentials } from '../../../runtime/s3.js';
+import { describeS3Error, openS3Bucket } from '../../../runtime/s3/bucket.js';
+import type { S3Bucket, S3BucketAddress, S3Credentials } from '../../../runtime/s3/bucket.js';
+import { readCredentialFiles, requestPodCredentials } from '../../../runtime/s3/credentials.js';
 import type { ReportSettings } from './settings.js';
 
 export type UploadResult =
@@ -29,11 +29,17 @@ const CONTENT_TYPES: Record<string, string> = {
 /** Returns undefined if no bucket is configured. */
 export function createReportUploader(settings: ReportSettings): ReportUploader | undefined {
   const { 'report-s3-url': url, 'report-s3-credentials': directory, 'report-s3-region': region } = settings;
-  if (url === undefined || directory === undefined) return undefined;
+  if (url === undefined) return undefined;
   const locationOf = (key: string): string => `s3://${url.bucket}/${url.prefix}${key}`;
   return async (folder, files) => {
-    const address = { endpoint: url.endpoint, name: url.bucket, region };
-    const bucket = await openS3Bucket(address, await readCredentials(directory));
+    const address = {
+      endpoint: url.endpoint,
+      name: url.bucket,
+      region,
+      isVirtualHosted: settings['report-s3-addressing'] === 'virtual',
+      proxy: settings['report-s3-proxy'],
+    };
+    const bucket = await openS3Bucket(address, await findCredentials(directory, address));
     const signal = AbortSignal.timeout(UPLOAD_TIMEOUT_MS);
     try {
       for (const [name, content] of files) {
@@ -66,16 +72,13 @@ async function ensureObject(
   return false;
 }
 
-/** The files are read for each upload, so that rotated credentials need no restart. */
-async function readCredentials(directory: string): Promise<S3Credentials> {
-  const read = async (name: string): Promise<string> =>
-    (await readFile(join(directory, name), 'utf8')).trim();
-  try {
-    return {
-      accessKeyId: await read('AWS_ACCESS_KEY_ID'),
-      secretAccessKey: await read('AWS_SECRET_ACCESS_KEY'),
-    };
-  } catch (error) {
-    throw new Error(`cannot read --report-s3-credentials: ${errorMessage(error)}`, { cause: error });
-  }
-}
+const findCredentials = (directory: string | undefined, address: S3BucketAddress): Promise<S3Credentials> =>
+  (directory === undefined ? requestPodCredentials(address) : readCredentialFiles(directory)).catch(
+    (error: unknown) => {
+      const what =
+        directory === undefined
+          ? "get credentials for the pod's AWS identity"
+          : 'read --report-s3-credentials';
+      throw new Error(`cannot ${what}: ${errorMessage(error)}`, { cause: error });
+    },
+  );

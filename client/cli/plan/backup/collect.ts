@@ -10,6 +10,7 @@ import { listPages } from '../../../../kube/pages.js';
 import { withoutManagedFields } from '../../core/output.js';
 import { BACKUP_CATEGORIES } from './manifest.js';
 import type { BackupManifest } from './manifest.js';
+import { readReportKeys } from './report-keys.js';
 
 /** The objects of one archive entry. */
 export interface BackupChunk {
@@ -23,7 +24,7 @@ export interface BackupChunk {
  * refer to are read last.
  *
  * @param options.namespace the installation namespace, from which the claim ConfigMap is read
- * @param options.withSecrets whether to read prior state; the keyring is read elsewhere
+ * @param options.withSecrets whether to read prior state and the report keys; the keyring is read elsewhere
  * @throws KubeError, with code 403 if a read permission is missing
  */
 export async function* collectBackupObjects(
@@ -42,6 +43,8 @@ export async function* collectBackupObjects(
   });
   if (claim !== undefined) yield { sort: BACKUP_CATEGORIES.claim, objects: [withoutManagedFields(claim)] };
   if (!options.withSecrets) return;
+  const reportKeys = await readReportKeys(kube, options.namespace);
+  if (reportKeys.length > 0) yield { sort: BACKUP_CATEGORIES.reportKeys, objects: reportKeys };
   const secrets = { apiVersion: 'v1', kind: 'Secret' };
   yield* listChunks(kube, BACKUP_CATEGORIES.priorState, secrets, {
     fieldSelector: `type=${PRIOR_STATE_TYPE}`,

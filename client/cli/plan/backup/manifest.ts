@@ -11,6 +11,7 @@ export const BACKUP_CATEGORIES = {
   priorState: 'prior-state',
   claim: 'claim',
   ring: 'seal-ring',
+  reportKeys: 'report-keys',
 } as const;
 
 const entrySchema = z.object({

@@ -7,13 +7,13 @@ export function addBackup(program: Command, perform: CommandRunner): void {
     .command('backup')
     .summary('back up all Drover objects and run state to an archive')
     .description(
-      "Write the plans, workflows, executions and policies of all namespaces, and the run snapshots, to a tar file (mode 0600). With --with-secrets, the archive also includes the prior state that reverts restore and the seal keys. The cluster is not modified. Temporal's database is not included; back it up at the same time.",
+      "Write the plans, workflows, executions and policies of all namespaces, and the run snapshots, to a tar file (mode 0600). With --with-secrets, the archive also includes the prior state that reverts restore, and the seal and report keys. The cluster is not modified. Temporal's database is not included; back it up at the same time.",
     )
     .argument('<file>', 'archive to write, or - for standard output')
     .addOption(
       new Option(
         '--with-secrets',
-        'include the prior-state Secrets and the seal keys; anyone who can read the archive can forge runs',
+        'include the prior-state Secrets, and the seal and report keys; anyone who can read the archive can forge runs',
       ).conflicts('withoutSecrets'),
     )
     .option('--without-secrets', 'omit the Secrets; after a restore, active runs stall and some reverts fail')

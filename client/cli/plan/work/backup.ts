@@ -48,7 +48,7 @@ function shouldIncludeSecrets({ withSecrets = false, withoutSecrets = false }: B
   if (withSecrets || withoutSecrets) return withSecrets;
   throw usageError(
     'specify whether to include Secrets in the archive',
-    '--with-secrets: include the prior state that reverts restore, and the seal keys; protect the archive like a Secret',
+    '--with-secrets: include the prior state that reverts restore, and the seal and report keys; protect the archive like a Secret',
     '--without-secrets: after a restore, active runs stall (NotSealed) and some reverts fail (PriorStateMissing)',
   );
 }

@@ -9,6 +9,7 @@ import { InvalidArchiveError, openArchive } from '../backup/archive.js';
 import type { Archive } from '../backup/archive.js';
 import { BACKUP_CATEGORIES } from '../backup/manifest.js';
 import { createThrottledProgress } from '../backup/progress.js';
+import { restoreReportKeys } from '../backup/report-keys.js';
 import { stripServerFields } from '../backup/restorable.js';
 import { restoreObjects } from '../backup/restore-objects.js';
 import type { RestoreCounts } from '../backup/restore-objects.js';
@@ -155,11 +156,12 @@ async function missingNamespaces({
   found,
   namespace,
 }: Pick<RestoreSession, 'cluster' | 'archive' | 'found' | 'namespace'>): Promise<string[]> {
-  const location = locateKeyring(cluster, namespace);
-  if (archive.count(BACKUP_CATEGORIES.ring) === 0 || location.kind === 'file') return found.missingNamespaces;
-  const key = { apiVersion: 'v1', kind: 'Namespace', name: location.namespace };
+  const hasSealSecret =
+    archive.count(BACKUP_CATEGORIES.ring) > 0 && locateKeyring(cluster, namespace).kind === 'secret';
+  if (!hasSealSecret && archive.count(BACKUP_CATEGORIES.reportKeys) === 0) return found.missingNamespaces;
+  const key = { apiVersion: 'v1', kind: 'Namespace', name: namespace };
   if ((await cluster.kube.get(key)) !== undefined) return found.missingNamespaces;
-  return [...new Set([...found.missingNamespaces, location.namespace])];
+  return [...new Set([...found.missingNamespaces, namespace])];
 }
 
 /** Prevents accidentally mixing a backup with the objects of a live system. */
@@ -267,6 +269,7 @@ async function executeRestore(session: RestoreSession, options: RestoreOptions):
   // own.
   const keyring = await restoreKeyring(session);
   if (keyring !== undefined) terminal.note(keyring);
+  for (const line of await restoreReportKeys(kube, archive, namespace)) terminal.note(line);
   const kinds = restorableKinds();
   const done = await restoreObjects({
     kube,

@@ -1,21 +1,21 @@
 /** A client for one S3 bucket. The installation configures the endpoint, not a user, so no egress policy applies. */
 import { createHash } from 'node:crypto';
-import { Agent as HttpAgent } from 'node:http';
-import { Agent as HttpsAgent } from 'node:https';
 import type { Readable } from 'node:stream';
+import { createAgents, type AwsConnection } from './connection.js';
 
 export interface S3Credentials {
   accessKeyId: string;
   secretAccessKey: string;
+  sessionToken?: string | undefined;
 }
 
-export interface S3BucketAddress {
+export interface S3BucketAddress extends AwsConnection {
   endpoint: string;
   name: string;
   /** Empty means `us-east-1`, which S3-compatible stores accept. */
   region: string;
-  /** PEM certificates to trust instead of the system's. */
-  ca?: string | undefined;
+  /** Whether the bucket's name goes into the host instead of the path. */
+  isVirtualHosted?: boolean;
 }
 
 /** Each method makes one attempt, and throws what {@link describeS3Error} describes. */
@@ -39,22 +39,19 @@ export interface S3Bucket {
 export async function openS3Bucket(address: S3BucketAddress, credentials: S3Credentials): Promise<S3Bucket> {
   const { S3Client, GetObjectCommand, ListObjectsV2Command, PutObjectCommand, paginateListObjectsV2 } =
     await import('@aws-sdk/client-s3');
-  const { endpoint, name: Bucket, region, ca } = address;
+  const { endpoint, name: Bucket, region, isVirtualHosted = false } = address;
   const client = new S3Client({
     endpoint,
     credentials,
-    forcePathStyle: true,
+    forcePathStyle: !isVirtualHosted,
     maxAttempts: 1,
     region: region || 'us-east-1',
     // Many S3-compatible stores do not support the newer checksums.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    requestHandler: {
-      httpAgent: new HttpAgent({ keepAlive: false }),
-      httpsAgent: new HttpsAgent({ keepAlive: false, ...(ca !== undefined && { ca }) }),
-    },
+    requestHandler: createAgents(address),
   });
-  return {
+  const bucket: S3Bucket = {
     async get(Key, abortSignal) {
       try {
         const { Body, ContentLength } = await client.send(new GetObjectCommand({ Bucket, Key }), {
@@ -69,14 +66,22 @@ export async function openS3Bucket(address: S3BucketAddress, credentials: S3Cred
     async put(Key, { body: Body, contentType: ContentType }, abortSignal) {
       // A bucket with Object Lock rejects an upload that has no checksum.
       const ContentMD5 = createHash('md5').update(Body).digest('base64');
-      const command = new PutObjectCommand({ Bucket, Key, Body, ContentType, ContentMD5, IfNoneMatch: '*' });
-      try {
-        await client.send(command, { abortSignal });
+      const send = async (IfNoneMatch?: string): Promise<'created'> => {
+        await client.send(new PutObjectCommand({ Bucket, Key, Body, ContentType, ContentMD5, IfNoneMatch }), {
+          abortSignal,
+        });
         return 'created';
+      };
+      try {
+        return await send('*');
       } catch (error) {
         if (hasName(error, 'PreconditionFailed')) return 'exists';
-        throw error;
+        if (!hasName(error, 'NotImplemented')) throw error;
       }
+      // Alibaba Cloud OSS rejects the condition.
+      const existing = await bucket.get(Key, abortSignal);
+      existing?.body.destroy();
+      return existing === undefined ? send() : 'exists';
     },
     async list(abortSignal) {
       await client.send(new ListObjectsV2Command({ Bucket, MaxKeys: 1 }), { abortSignal });
@@ -93,6 +98,7 @@ export async function openS3Bucket(address: S3BucketAddress, credentials: S3Cred
     },
     close: () => client.destroy(),
   };
+  return bucket;
 }
 
 const hasName = (error: unknown, name: string): boolean => error instanceof Error && error.name === name;
