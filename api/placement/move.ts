@@ -1,7 +1,7 @@
 /** Requests a move of a DRPlacementControl and reads its progress. Shared by the CLI and plan actions. Pure. */
 import { findRamenCondition, primaryClusterOf, isDrpcIdle } from './control.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from './names.js';
-import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
+import { recordedPlanOf, type PlacementAction, isRunningTest } from './recorded-plan.js';
 import type { DRPlacementControl, DrpcSpec, RamenCondition } from './types.js';
 import { findSpecRefusal } from './waits.js';
 
@@ -156,3 +156,9 @@ export const findUnmetCondition = (control: DRPlacementControl): RamenCondition 
   ['PeerReady', 'Protected']
     .map((type) => findRamenCondition(control, type))
     .find((condition) => condition?.status !== 'True');
+
+/** Whether the requested end of a test needs a user, because its primary cluster is lost (P8.3). */
+export const isEndOfTestStuck = (control: DRPlacementControl): boolean =>
+  control.status?.observedGeneration === control.metadata.generation &&
+  findRamenCondition(control, 'Stuck')?.status === 'True' &&
+  isRunningTest(recordedPlanOf(control));

@@ -55,6 +55,8 @@ export interface PlanBefore {
   lastAction?: PlacementAction;
   lastCluster?: string;
   lastGroupSyncTime?: string;
+  /** The primary's VolumeReplicationGroup. */
+  vrgUid?: string;
 }
 
 const MAX_PLAN_TEXT = 2048;

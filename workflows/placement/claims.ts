@@ -192,10 +192,11 @@ const skippedClaimsOf = ({ skippedClaims }: PlacementState, generation: number):
 
 /** A promotion waits for its test's restore, so its acceptance covers that restore too (P27.4). */
 export const isLossAccepted = (
-  { lossAcceptedFor, observed, running }: PlacementState,
+  { lossAcceptedFor, observed, refused, running }: PlacementState,
   generation: number,
 ): boolean =>
-  lossAcceptedFor === generation || (running?.sequence === 'test' && lossAcceptedFor === observed);
+  lossAcceptedFor === generation ||
+  (running?.sequence === 'test' && lossAcceptedFor === observed && refused === undefined);
 
 const withoutAccepted = (state: PlacementState, generation: number, claims: string[]): string[] =>
   isLossAccepted(state, generation)

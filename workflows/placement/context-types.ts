@@ -78,6 +78,7 @@ export interface PlacementContext {
     since: number;
     told?: string;
     claims?: string[];
+    isFinal?: boolean;
     /** How the user can end the wait. */
     advice?: string;
   };

@@ -1,7 +1,7 @@
 /** The reconcile loop of a placement (P4.2, P9, P11). */
 import { parseRecordedPlan } from '../../api/placement/recorded-plan.js';
 import { outlineOf, REQUEST_GATES } from '../../api/placement/steps.js';
-import { adoptPlacement, yieldToRamen } from './adoption/adopting.js';
+import { adoptPlacement, yieldToRamen, adoptOrphans, findUnadoptedHome } from './adoption/adopting.js';
 import type { PlacementObservation } from './contract/observation.js';
 import { awaitedClaimsOf } from './claims.js';
 import { evaluateRequest } from './requests/evaluate-request.js';
@@ -70,6 +70,8 @@ export async function reconcilePlacement(placement: PlacementContext): Promise<b
   else if (isHubRolledBack(placement, obs)) placement.mustAdopt = true;
   else {
     await recordLostEnd(placement, obs);
+    const clusters = findUnadoptedHome(placement);
+    if (clusters.length > 0) await adoptOrphans(placement, { obs, clusters, uid: placement.name.uid });
     if (await evaluateRequest(placement, obs)) await repairAndContinue(placement, obs);
   }
   return false;
@@ -101,7 +103,8 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
   const planned = running === undefined || isHeld ? undefined : readsForCheck(state, running);
   const freshReads = freshReadsForRequest(state, desired);
   const isPending = desired.generation > state.handled;
-  const both = running === undefined || followsSource(state, running) ? [...clusters] : [];
+  const both =
+    running === undefined || followsSource(state, running) ? [...clusters] : findUnadoptedHome(placement);
   const listsStoredClaims = findStoreListing(placement, freshReads.length > 0);
   const all = [...new Set([...(planned?.clusters ?? []), ...freshReads, ...both])];
   const isBrief =

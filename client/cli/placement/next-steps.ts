@@ -21,7 +21,7 @@ export function suggestNextSteps({ formatCommand }: CommandContext, control: DRP
     readPlacementWaits(control).some(
       ({ reason }) => reason !== 'WaitingForOldHome' && reason !== 'SpecRefused',
     );
-  if (isAdvised && control.status?.progression !== 'TestingFailover')
+  if (isAdvised && (control.status?.progression !== 'TestingFailover' || control.spec.dryRun !== true))
     return [rewriteCommands(oneLine(progressing?.message ?? ''), formatCommand)];
   const down = findPrimaryOutage(control)?.cluster;
   if (control.status?.phase === 'Deleting')

@@ -33,7 +33,7 @@ export interface PlacementDriver {
   idle: boolean;
   /** Replaces the response of a write that has also promoted, as the retry after a lost response does. */
   promotionResponse?: WriteResult;
-  /** Above 1, other placements are moving too. */
+  /** Whether other placements are moving too. */
   isCrowded?: boolean;
   /** Replaces the spec. */
   setSpec: (spec: Partial<PlacementDesired>) => void;

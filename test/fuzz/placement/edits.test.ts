@@ -16,6 +16,7 @@ import {
   testFailoverSpec,
   healthyOn,
   type PartialPlacementSpec,
+  sendRequest,
 } from './scenarios.js';
 import { CLUSTERS, type ModelClusterName, restoreHub } from './world.js';
 
@@ -219,4 +220,64 @@ it('ends a test whose end was waiting when the hub was backed up [P8.3]', async 
   driver.restart();
   await runUntilStable(driver);
   expect(summarizePlacement(driver.world)).toEqual(healthyOn('east'));
+});
+
+describe('the end of a test that waits for its primary [P8.3] [P13.3]', () => {
+  const reconcile = async (driver: PlacementDriver) => {
+    for (let count = 0; count < 30; count += 1) await driver.reconcile();
+  };
+  async function hold() {
+    const driver = await PLACEMENT_SCENARIOS.revert.open();
+    driver.world.clusters.east.alive = false;
+    await reconcile(driver);
+    return { driver, world: driver.world, ...driver.world.clusters };
+  }
+
+  it('is Stuck as soon as the hub reports the outage', async () => {
+    const driver = await PLACEMENT_SCENARIOS.revert.open();
+    Object.assign(driver.world.clusters.east, { alive: false, available: false });
+    await driver.reconcile();
+    expect(driver.updates.at(-1)?.conditions.Stuck?.message).toContain('To fix: restore east, or run');
+  });
+
+  it('keeps the copy from a rebuilt cluster until the user skips', async () => {
+    const { driver, world, east } = await hold();
+    east.vrg!.uid = 'rebuilt';
+    east.alive = true;
+    await reconcile(driver);
+    expect(world.works.west?.replicationState).toBe('primary');
+    expect(driver.updates.at(-1)?.waits).toMatchObject([{ requests: ['2/V1/skip'] }]);
+    sendRequest(driver, { verb: 'skip', plan: 2, step: 'V1' });
+    await runUntilStable(driver);
+    expect(summarizePlacement(world)).toEqual(healthyOn('east'));
+  });
+
+  it.each([DEPLOY_SPEC, testFailoverSpec('west')])(
+    'adopts a primary that returns to a restored hub, with %j',
+    async (spec) => {
+      const { driver, world, east } = await hold();
+      driver.setSpec(spec);
+      restoreHub(world);
+      driver.restart();
+      await reconcile(driver);
+      east.alive = true;
+      await reconcile(driver);
+      expect(world.works.east?.replicationState).toBe('primary');
+    },
+  );
+
+  it('pauses a restored hub while the copy, which may have been kept, is silent', async () => {
+    const { driver, world, east, west } = await hold();
+    const backup = structuredClone(world);
+    driver.setSpec(failoverSpec('west'));
+    await reconcile(driver);
+    restoreHub(world, backup);
+    driver.restart();
+    [east.alive, west.alive] = [true, false];
+    await reconcile(driver);
+    expect(driver.placement.state.paused?.message).toContain('a move to west was recorded');
+    west.alive = true;
+    await reconcile(driver);
+    expect([west.vrg?.replicationState, world.violations]).toEqual(['primary', []]);
+  });
 });

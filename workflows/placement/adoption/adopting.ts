@@ -1,7 +1,7 @@
 /** Adopts the existing state of a placement (P13.3). */
 import { parseRecordedPlan } from '../../../api/placement/recorded-plan.js';
 import { formatFencingToken } from '../../../api/placement/token.js';
-import type { Adoption, AdoptionContext } from './rules.js';
+import { allowFailover, type Adoption, type AdoptionContext } from './rules.js';
 import type { PlacementObservation, VrgFacts, VrgWant } from '../contract/observation.js';
 import type { RecordedPlan } from '../contract.js';
 import { decideAdoption, highestFence, inferRamenPlan, findOrphanedVrgs } from './adoption.js';
@@ -72,7 +72,7 @@ export async function adoptPlacement(placement: PlacementContext): Promise<boole
     }),
     ...(placement.store !== undefined && { store: placement.store }),
   };
-  const adoption = decideAdoption(context);
+  const adoption = pauseForSilentTarget(placement, context, decideAdoption(context));
   if (adoption.kind === 'store') {
     placement.store = await effects.store('query the S3 stores');
     return adoptPlacement(placement);
@@ -94,6 +94,35 @@ export async function adoptPlacement(placement: PlacementContext): Promise<boole
   state.observed = Math.max(state.observed, state.handled);
   placement.mustAdopt = false;
   return true;
+}
+
+/** A move may have finished after the backup. Continuing on its source would then demote the newer copy (P13.3). */
+function pauseForSilentTarget(
+  { effects }: PlacementContext,
+  { plan, obs }: AdoptionContext,
+  adoption: Adoption,
+): Adoption {
+  if (adoption.kind !== 'Continue' || plan === undefined || plan.done !== undefined) return adoption;
+  const isUnseen =
+    plan.sequence !== 'deploy' &&
+    plan.target !== adoption.home &&
+    clusterAnswerOf(obs, plan.target).kind === 'Unknown';
+  return isUnseen && effects.isPatched('placement-pauses-for-silent-target')
+    ? allowFailover(
+        adoption.row,
+        `a move to ${plan.target} was recorded and may have finished, but ${plan.target} does not respond`,
+      )
+    : adoption;
+}
+
+/** The primary cluster, if it was silent at the adoption and no step will give it a ManifestWork. */
+export function findUnadoptedHome({
+  state: { home, running, written },
+  effects,
+}: PlacementContext): string[] {
+  if (home === undefined || written[home] !== undefined) return [];
+  const isLeftAlone = running === undefined || running.sequence === 'test' || running.sequence === 'revert';
+  return isLeftAlone && effects.isPatched('placement-adopts-late') ? [home] : [];
 }
 
 /** Returns the workflow's own plan, unless the recorded plan is newer, which means that the own plan was abandoned. */
@@ -212,7 +241,10 @@ async function refuseAdoption(placement: PlacementContext): Promise<boolean> {
 }
 
 /** Adopts VRGs that lack one of our ManifestWorks, because the agent would delete them after an hour (P13.3). */
-async function adoptOrphans(placement: PlacementContext, context: AdoptionContext): Promise<void> {
+export async function adoptOrphans(
+  placement: PlacementContext,
+  context: Parameters<typeof findOrphanedVrgs>[0],
+): Promise<void> {
   for (const cluster of findOrphanedVrgs(context)) {
     const result = await writePlacementObject(
       placement,

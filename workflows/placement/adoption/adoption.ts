@@ -46,7 +46,7 @@ export const findOrphanedVrgs = ({
   obs,
   clusters,
   uid,
-}: Pick<AdoptionContext, 'obs' | 'clusters' | 'uid'>): string[] =>
+}: Pick<AdoptionContext, 'obs' | 'uid'> & { clusters: readonly string[] }): string[] =>
   clusters.filter((cluster) => {
     const vrg = foundVrgOf(obs, cluster)?.vrg;
     if (vrg === undefined || vrg.deleting || vrg.unsupported !== undefined) return false;

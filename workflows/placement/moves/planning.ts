@@ -104,13 +104,17 @@ function recordOf(
   };
 }
 
-function beforeOf({ obs }: PlacementContext, shown: PlacementStatusFields): RecordedPlan['before'] {
+function beforeOf(
+  { obs, state: { home = '' } }: PlacementContext,
+  shown: PlacementStatusFields,
+): RecordedPlan['before'] {
   const { lastAction, lastCluster, lastGroupSyncTime } = obs?.hub.drpc ?? {};
   return {
     phase: shown.phase ?? '',
     ...(isAction(lastAction) && { lastAction }),
     ...(lastCluster !== undefined && { lastCluster }),
     ...(lastGroupSyncTime !== undefined && { lastGroupSyncTime }),
+    vrgUid: obs && foundVrgOf(obs, home)?.vrg.uid,
   };
 }
 

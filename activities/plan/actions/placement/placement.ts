@@ -2,6 +2,7 @@
  * Failover and Relocate actions request a move from a DRPlacementControl once and then watch it (P15). The
  * DRPlacementControl's own workflow performs the move.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseDuration } from '../../../../api/core/duration.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
 import { findRamenCondition, primaryClusterOf, isDrpcIdle } from '../../../../api/placement/control.js';
@@ -16,12 +17,9 @@ import {
   describeMove,
   findUnmetCondition,
   type PlacementMove,
+  isEndOfTestStuck,
 } from '../../../../api/placement/move.js';
-import {
-  isRunningTest,
-  recordedPlanOf,
-  type PlacementAction,
-} from '../../../../api/placement/recorded-plan.js';
+import { recordedPlanOf, type PlacementAction } from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
@@ -42,6 +40,9 @@ import {
   waitConditionOf,
   type PlacementHandler,
 } from './settings.js';
+
+/** A shared watch may need a moment to show the version that caused a conflict. */
+const CONFLICT_PAUSE_MS = 200;
 
 /** An attempt and the move that it requests. */
 interface MoveAttempt {
@@ -265,11 +266,7 @@ async function followMoveBack(moveBack: MoveAttempt, control: DRPlacementControl
   const { object, move } = moveBack;
   const watched = await object.watch(control, (now) => {
     const state = moveStateOf(now, move, 'Completed');
-    const isHeld =
-      state.kind === 'moving' &&
-      now.status?.observedGeneration === now.metadata.generation &&
-      state.isStuck &&
-      isRunningTest(recordedPlanOf(now));
+    const isHeld = state.kind === 'moving' && isEndOfTestStuck(now);
     return isHeld ? { kind: 'failed', reason: 'PeerNotReady', message: state.message } : state;
   });
   return toAttemptResult(moveBack, watched);
@@ -304,7 +301,7 @@ async function requestMoveBack(
     (requested) => followMoveBack(moveBack, requested),
     (error: unknown) => {
       if (!isConflict(error)) throw error;
-      return undo(moveBack);
+      return sleep(CONFLICT_PAUSE_MS).then(() => undo(moveBack));
     },
   );
 }

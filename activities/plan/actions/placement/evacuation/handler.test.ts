@@ -278,7 +278,6 @@ describe.concurrent('an evacuation in a plan', () => {
         metadata.annotations[PLACEMENT_ANNOTATIONS.plan] = RUNNING_TEST;
         status.progression = 'TestingFailover';
         status.conditions = [{ type: 'Stuck', status: 'True', message: 'east is unavailable' }];
-        hub.unavailable.add('east');
       };
       expect(await undo()).toMatchObject({ reason, message: expect.stringContaining('east is unavailable') });
     },

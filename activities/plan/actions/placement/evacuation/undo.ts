@@ -1,10 +1,14 @@
 /** Brings back the applications that an evacuation has moved, and no others (P28.7). */
 import { ANNOTATIONS } from '../../../../../api/core/group.js';
 import type { Refusal } from '../../../../../api/core/refusal.js';
-import { isDrpcIdle, isDrpcPaused, primaryClusterOf } from '../../../../../api/placement/control.js';
-import { checkCanMoveBack, requestsMove } from '../../../../../api/placement/move.js';
+import {
+  isDrpcIdle,
+  isDrpcPaused,
+  primaryClusterOf,
+  findRamenCondition,
+} from '../../../../../api/placement/control.js';
+import { checkCanMoveBack, requestsMove, isEndOfTestStuck } from '../../../../../api/placement/move.js';
 import { priorityOf } from '../../../../../api/placement/priority.js';
-import { isRunningTest, recordedPlanOf } from '../../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../../../api/placement/types.js';
 import { idempotencyKey } from '../../../../../api/plan/naming.js';
 import { undoneUid } from '../../../../../workflows/plan/contract.js';
@@ -104,20 +108,19 @@ function evaluateEntry(
       ? leaveOut('it is unknown whether this action or a later one moved it; move it back by hand')
       : undefined;
   if (isDrpcIdle(control) && primaryClusterOf(control) === back.cluster) return { stage: 'available' };
-  // Waiting for the cluster could hold the plan's lock, which the real failover needs.
-  const kept =
-    forward.dryRun && unavailable.includes(back.cluster)
-      ? leaveOut(describeKeptTest(back.cluster))
-      : undefined;
+
   if (requestsMove(control.spec, back) || isHeadedFor(control, back))
-    return kept && isRunningTest(recordedPlanOf(control)) ? kept : followMove(control, back, 'Completed');
+    return isEndOfTestStuck(control)
+      ? leaveOut(findRamenCondition(control, 'Stuck')?.message ?? '')
+      : followMove(control, back, 'Completed');
   const ready = checkCanMoveBack(control, forward);
   // A real move has replaced the test of a fenced drill, so nothing is left to end.
   if (ready.kind === 'failed')
     return attempt.task.run.fence === undefined ? leaveOut(ready.message) : undefined;
   if (isMarkedBy(control, attempt.key)) return leaveOut('it was moved again after its undo');
   if (isDrpcPaused(control)) return leaveOut('it is paused for your decision');
-  if (kept) return kept;
+  // Waiting for the cluster could hold the plan's lock, which the real failover needs.
+  if (forward.dryRun && unavailable.includes(back.cluster)) return leaveOut(describeKeptTest(back.cluster));
   return ready.kind === 'done'
     ? { stage: 'queued', request: { control, move: back } }
     : { stage: 'stuck', message: ready.message };
