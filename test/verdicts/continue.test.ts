@@ -202,17 +202,15 @@ describe.concurrent('a continuation', () => {
     );
     const { apiVersion, kind, metadata } = named('e-second');
     const asEve = (more) =>
-      stack.kube
-        .as({ user: 'eve' })
-        .create(
-          {
-            apiVersion,
-            kind,
-            metadata,
-            spec: { ...first.spec, continueExecutionRef: first.metadata.name, reason: 'r', ...more },
-          },
-          { dryRun: true },
-        );
+      stack.kube.as({ user: 'eve' }).create(
+        {
+          apiVersion,
+          kind,
+          metadata,
+          spec: { ...first.spec, continueExecutionRef: first.metadata.name, reason: 'r', ...more },
+        },
+        { dryRun: true },
+      );
     await poll(() => asEve({}).catch(() => undefined));
     await expect(asEve({ skipActions: ['e-gate'] })).rejects.toThrow('override');
   });
@@ -255,6 +253,65 @@ describe.concurrent('a continuation', () => {
     expect(
       ['g-one', 'g-two', 'undo-g-one', 'undo-g-two'].flatMap((name) => sent(name).map(({ query }) => query)),
     ).toEqual(['?to=a', '?to=b', '?to=a', '?to=b']);
+  });
+
+  it('undoes a stage that asked for its approval again after the later ones [S9.5]', async ({ expect }) => {
+    const workflows = {
+      'l-one': [ask(), post('l-fence')],
+      'l-two': [post('l-promote')],
+      'l-three': [write('l-missing', 'Replace')],
+    };
+    for (const [name, actions] of Object.entries(workflows)) await stack.workflow(name, { actions });
+    await stack.plan('l', {
+      stages: Object.keys(workflows).map((name) => ({ name, workflows: [{ workflowRef: { name } }] })),
+    });
+    const first = await stack.ended(await approve(await stack.execute('l')));
+    await revert(await stack.ended(await approve(await next(first, { runMode: 'Emergency' }))));
+    expect(recorder.requests.map(({ path }) => path).filter((path) => path.startsWith('/undo-l-'))).toEqual([
+      '/undo-l-promote',
+      '/undo-l-fence',
+    ]);
+  });
+
+  it('evaluates a condition on a failed action again [S9.3]', async ({ expect }) => {
+    const actions = [
+      write('m-promote', 'Replace'),
+      post('m-dns', '', { when: 'phases["m-promote"] == "Succeeded"' }),
+      post('m-page'),
+    ];
+    await stack.simplePlan('m', actions, { workflow: { failurePolicy: 'Continue' } });
+    const first = await stack.ended(await stack.execute('m'));
+    await putMap('m-promote');
+    expect([sent('m-page').length, (await finish(first)).status.phase, sent('m-dns').length]).toEqual([
+      1,
+      'Succeeded',
+      1,
+    ]);
+  });
+
+  it('selects the objects of a write without effect again [S9.4]', async ({ expect }) => {
+    const put = (name, immutable) =>
+      stack.create({
+        ...MAP,
+        metadata: { name, namespace: stack.namespace, labels: { tier: 'n' } },
+        data: { by: 'before' },
+        immutable,
+      });
+    await put('n-one', true);
+    const resource = {
+      operation: 'Patch',
+      selector: { matchLabels: { tier: 'n' } },
+      manifest: JSON.stringify({ ...MAP, data: { by: 'plan' } }),
+    };
+    const first = await fail([{ ...write('n'), resource }]);
+    await stack.kube.delete(mapKey('n-one'));
+    await put('n-two', false);
+    const second = await finish(first);
+    expect([await writerOf('n-two'), await isFull(second), await writerOf('n-two')]).toEqual([
+      'plan',
+      'True',
+      'before',
+    ]);
   });
 
   it('rolls back the whole chain [S9.5]', async ({ expect }) => {
@@ -334,14 +391,17 @@ describe.concurrent('a continuation', () => {
   it('never takes the result of a write for its lost prior state [S9.1] [S9.4]', async ({ expect }) => {
     await putMap('k-old');
     const copy = await loseSite(
-      await start([post('k-one'), gate('k-gate'), write('k-old')], { onFailure: 'Rollback' }),
+      await start(
+        [post('k-one'), gate('k-gate'), { ...write('k-old'), emergency: { tolerateFailure: true } }],
+        { onFailure: 'Rollback' },
+      ),
       1,
       'k-gate',
     );
     await expect(next(copy)).rejects.toThrow('MayHaveRolledBack');
-    const second = await finish(copy, { force: true });
+    const second = await finish(copy, { force: true, runMode: 'Emergency' });
     expect([second.status.reason, sent('undo-k-one')]).toEqual(['DecisionNeeded', []]);
-    const third = await finish(second, { repeatActions: ['k-old'] });
+    const third = await finish(second, { repeatActions: ['k-old'], runMode: 'Emergency' });
     expect([third.status.phase, actionAt(await revert(third), 0, 0, 2).reason]).toEqual([
       'Succeeded',
       'PriorStateMissing',

@@ -3,11 +3,12 @@ import type { ObjectReference } from '../../../api/core/schema.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { describeKey } from '../../../kube/object.js';
 import type { CleanupOutcome, CleanupTask } from '../../../workflows/plan/contract/tasks.js';
+import { isMarkedBy } from '../objects/marks.js';
 import { runHelper } from './attempt.js';
 import { PODS_REMAIN } from './handler.js';
 import type { Attempt, AttemptResult, Handler, Leftover } from './handler.js';
 import { deleteObject } from '../objects/object-delete.js';
-import { keyFromReference } from '../objects/objects.js';
+import { keyFromReference, getObjectIfServed } from '../objects/objects.js';
 import type { AttemptDeps } from './prepare.js';
 
 /** Maximum wait for a hook's object to be deleted (S1.22). */
@@ -34,7 +35,8 @@ export async function cleanUpAction(
 }
 
 async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): Promise<AttemptResult | Done> {
-  const found = task.moment === 'before' ? await handler.leftovers?.(attempt) : listCreatedObjects(task.made);
+  const found =
+    task.moment === 'before' ? await findLeftovers(attempt, handler) : listCreatedObjects(task.made);
   if (found === undefined) return { kind: 'done' };
   if ('kind' in found) return found;
   const removed: string[] = [];
@@ -75,6 +77,18 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
     ...(removed.length > 0 && { message: `removed ${removed.join(', ')}` }),
     ...(stopUnconfirmed.length > 0 && { stopUnconfirmed }),
   };
+}
+
+/** A continuation adopts what the same action has created. */
+async function findLeftovers(
+  attempt: Attempt,
+  handler: Handler,
+): Promise<Leftover[] | AttemptResult | undefined> {
+  const { kube, signal, task } = attempt;
+  const found = await handler.leftovers?.(attempt);
+  if (!Array.isArray(found) || task.resume?.keepsKey !== true) return found;
+  const live = await Promise.all(found.map(({ key }) => getObjectIfServed(kube, key, signal)));
+  return found.filter((_, index) => live[index] === undefined || !isMarkedBy(live[index], attempt.key));
 }
 
 /** The objects that an action created, in reverse order. */

@@ -11,7 +11,7 @@ export const steeringSchema = z
       .array(z.string().min(1).max(253))
       .max(50)
       .optional()
-      .describe('Parameters that a user may change when retrying a failed action.'),
+      .describe('Parameters that a user may change when retrying a failed action or continuing a run.'),
     requireAuthorization: z
       .boolean()
       .optional()

@@ -119,6 +119,8 @@ export interface Resume {
   repeats: boolean;
   /** A missing prior state or nested execution does not prove that nothing happened. */
   mayLackRecord: boolean;
+  /** PerCluster: the clusters in which it is known to have had no effect. */
+  untouched?: string[];
 }
 
 /** The fields of an action that workflow code needs for ordering, timeouts and retries. */

@@ -30,6 +30,8 @@ export interface UndoRequest {
   unfinishedHooks?: readonly string[] | undefined;
   /** Whether to undo the actions that may have run unobserved. */
   undoUnknown?: boolean | undefined;
+  /** A continuation has given even the unobserved actions their order. */
+  isChain?: boolean;
 }
 
 /** Earlier releases recorded such an action of a restored run only by its reason. */
@@ -39,6 +41,7 @@ export const isUnobserved = ({ unobserved, phase, reason }: ActionStatus): boole
 /** How a revert differs from undoing every recorded effect. */
 interface Exempt {
   unfinishedHooks: ReadonlySet<string>;
+  isChain: boolean;
   undoUnknown: boolean;
   undone: ReadonlySet<string>;
   skip: ReadonlySet<string>;
@@ -61,6 +64,7 @@ export function planUndo(request: UndoRequest): UndoStageInput[] {
         skip: new Set(request.skip),
         unfinishedHooks: new Set(request.unfinishedHooks),
         undoUnknown: request.undoUnknown === true,
+        isChain: request.isChain === true,
       });
       return plan.steps.length > 0 || leavesEffects(plan.status) ? [plan] : [];
     });
@@ -133,9 +137,10 @@ function planWorkflow(
   const actionStatuses = done.map((forward, a): ActionStatus => {
     const { name, type } = forward;
     // If an unobserved action ran, it did so after all others.
-    const order = isUnobserved(forward)
-      ? INTERRUPTED_ORDER + (place.workflow + 1) * WORKFLOW_ORDER_SPAN + sequence.indexOf(a)
-      : forward.order;
+    const order =
+      isUnobserved(forward) && !(exempt.isChain && forward.order !== undefined)
+        ? INTERRUPTED_ORDER + (place.workflow + 1) * WORKFLOW_ORDER_SPAN + sequence.indexOf(a)
+        : forward.order;
     const initial = { name, ...(type !== undefined && { type }) };
     const action = input?.actions[a];
     const at = { ...place, action: a };

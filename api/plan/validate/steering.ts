@@ -1,5 +1,5 @@
 /** Validates the parameters that a plan lets users change during a run (O2.3). */
-import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
+import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { rollbackOf } from '../actions/action-defaults.js';
 import { collectActionReferences, collectWhenReferences } from '../template/references.js';
@@ -13,16 +13,13 @@ const reads = ({ params, dynamic }: FieldReferences, name: string): boolean =>
 /** @param actions the actions of the plan's workflows */
 export function checkChangeableParams(spec: DRPlanSpec, actions: readonly Action[]): Problem[] {
   const names = spec.steering?.changeableParams ?? [];
-  const problems = names.flatMap((name, index) => {
+  return names.flatMap((name, index) => {
     const why = findReasonToStayFixed(name, spec, actions);
     const path = `spec.steering.changeableParams[${index}]`;
     return why === undefined
       ? []
       : [error(path, 'InvalidField', `is ${formatFieldValue(name)}, ${why}; remove it`)];
   });
-  if (names.length === 0 || spec.onFailure === 'Pause') return problems;
-  const message = 'applies only with onFailure: Pause, because only a retry changes parameters';
-  return [...problems, warning('spec.steering.changeableParams', 'IgnoredField', message)];
 }
 
 function findReasonToStayFixed(

@@ -1,15 +1,16 @@
 /** Builds the stages of a continuation, each with the status from which it starts (S9.3). Pure. */
 import { resolveDependencies } from '../../../api/core/graph.js';
-import { topologicalOrder } from '../../../api/plan/order/hooks.js';
-import { lastOrderOf, progressOf } from '../../../api/plan/progress.js';
+import { progressOf } from '../../../api/plan/progress.js';
 import type { ActionInput, StageInput } from '../../../api/plan/snapshot/run.js';
 import { recordAttempt } from '../../../api/plan/steering/attempts.js';
 import { resolveRunParamChanges } from '../../../api/plan/steering/params.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import { isUnobserved, positionOf } from '../../../api/plan/undo/undo.js';
+import { mayHaveEffect } from '../../../workflows/plan/action/cluster-outcome.js';
 import { StartRejectedError } from '../start/start-rejected.js';
+import { hasUnknownEnd } from '../status/unobserved.js';
 import { buildChainStatus } from './chain.js';
-import { findAncestors } from './order.js';
+import { assignUndoOrder, findAncestors } from './order.js';
 import { isReopened, type ContinuationRequest, type OutlinedAction } from './outline.js';
 import { effectOf, isFinished, isHarmless } from './treatment.js';
 
@@ -41,10 +42,6 @@ export function carryStages(
       };
     });
     if (recorded === undefined) throw incompleteStatus(request);
-    const statuses = uses.flatMap(({ input: use, status }) =>
-      inRunOrder(use.actions, status.actionStatuses ?? []),
-    );
-    assignOrder(statuses, ({ effect }) => effect !== undefined);
     return {
       ...input,
       workflows: uses.map((use) => use.input),
@@ -54,13 +51,7 @@ export function carryStages(
       ),
     };
   });
-  assignOrder(
-    inRunOrder(
-      stages,
-      carried.map((stage) => stage.carried),
-    ),
-    hasOrderedAction,
-  );
+  assignUndoOrder(carried);
   return carried.map((stage) => ({ ...stage, dependsOn: listDependencies(stage, carried) }));
 }
 
@@ -75,18 +66,19 @@ function withResume({ predecessor }: ContinuationRequest, action: OutlinedAction
   const effect = effectOf(action);
   if (!isReopened(action) || effect === 'None' || (isHarmless(action) && input.type !== 'Notify'))
     return input;
-  const { beforeCreate: _, ...cleanup } = input.cleanup ?? {};
-  const mayLackRecord =
-    buildChainStatus(predecessor).restored === true || effect === 'Done' || status.outputs !== undefined;
-  return {
-    ...input,
-    ...(input.cleanup !== undefined && effect === 'Unknown' && { cleanup }),
-    resume: {
-      keepsKey: effect === 'Unknown' && input.step === undefined,
-      repeats: treatment === 'repeat',
-      mayLackRecord,
-    },
+  const { restored = false, parts } = buildChainStatus(predecessor);
+  const isObserved = !parts.some(({ reason = '' }) => hasUnknownEnd(reason));
+  const untouched = status.clusterStatuses?.filter(
+    (part) => isObserved && !mayHaveEffect(part) && part.reason !== 'Interrupted',
+  );
+  const resume = {
+    keepsKey: effect === 'Unknown' && input.step === undefined,
+    repeats: treatment === 'repeat',
+    mayLackRecord:
+      restored || (input.perCluster === undefined && (effect === 'Done' || status.outputs !== undefined)),
+    untouched: untouched?.map(({ cluster }) => cluster),
   };
+  return { ...input, resume };
 }
 
 function carryAction(
@@ -150,25 +142,6 @@ function carryStage(
     return { ...recorded, workflowExecutions };
   const { name, parallel, dependsOn, order } = recorded;
   return { name, parallel, dependsOn, order, phase: 'Pending', workflowExecutions };
-}
-
-const inRunOrder = <Status>(
-  inputs: Parameters<typeof topologicalOrder>[0],
-  statuses: readonly Status[],
-): Status[] => topologicalOrder(inputs).flatMap((index) => statuses[index] ?? []);
-
-const hasOrderedAction = ({ workflowExecutions = [] }: StageStatus): boolean =>
-  workflowExecutions.some(({ actionStatuses = [] }) =>
-    actionStatuses.some(({ order }) => order !== undefined),
-  );
-
-/** A revert undoes the items without an order first. They were the last of their run, but are not the last of the chain. */
-function assignOrder<Item extends { order?: number }>(
-  items: readonly Item[],
-  needsOrder: (item: Item) => boolean,
-): void {
-  let last = lastOrderOf(items);
-  for (const item of items.filter(needsOrder)) item.order ??= last += 1;
 }
 
 /** A finished stage must not release its dependents while an earlier one asks for its approval again. */

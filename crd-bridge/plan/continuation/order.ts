@@ -1,7 +1,8 @@
 /** Which steps of a run come after which. Pure. */
 import { isGraph, resolveDependencies } from '../../../api/core/graph.js';
-import { hookRankOf, resolveActionDependencies } from '../../../api/plan/order/hooks.js';
+import { hookRankOf, resolveActionDependencies, topologicalOrder } from '../../../api/plan/order/hooks.js';
 import type { ActionAddress, StageInput, WorkflowInput } from '../../../api/plan/snapshot/run.js';
+import type { StageStatus } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 
 /** Everything that the given items depend on, directly or not. */
@@ -43,4 +44,57 @@ function listActionsBefore({ actions }: WorkflowInput, later: readonly number[])
   return actions.flatMap((action, index) =>
     ancestors.has(index) || hookRankOf(action) < lastRank ? index : [],
   );
+}
+
+/**
+ * Fixes the `order` of every step that may have an effect, and of the steps before it. A step that runs late or again
+ * keeps this place, so that a revert never lifts a fence before it has undone the promotion that followed (S9.5).
+ */
+export function assignUndoOrder(stages: readonly (StageInput & { carried: StageStatus })[]): void {
+  const needs = listStageNeeds(stages);
+  const steps = topologicalOrder(stages).flatMap((index) => {
+    const stage = stages[index];
+    if (stage === undefined) return [];
+    const actions = listOrderedActions(stage);
+    numberSteps(actions);
+    return {
+      id: index,
+      status: stage.carried,
+      hasEffect: actions.some(({ hasEffect }) => hasEffect),
+      findEarlier: () => findAncestors(needs, [index]),
+    };
+  });
+  numberSteps(steps);
+}
+
+interface OrderedStep<Id> {
+  id: Id;
+  status: { order?: number };
+  hasEffect: boolean;
+  findEarlier: () => ReadonlySet<Id>;
+}
+
+const listOrderedActions = (stage: StageInput): OrderedStep<string>[] =>
+  stage.workflows.flatMap(({ actions }, workflow) =>
+    topologicalOrder(actions).flatMap((action) => {
+      const status = stage.carried?.workflowExecutions?.[workflow]?.actionStatuses?.[action];
+      const at = { stage: 0, workflow, action };
+      const findEarlier = (): Set<string> => findPositionsBefore([stage], [at]);
+      return status === undefined
+        ? []
+        : { id: positionOf(at), status, hasEffect: status.effect !== undefined, findEarlier };
+    }),
+  );
+
+/** @param steps in an order that their dependencies allow */
+function numberSteps<Id>(steps: readonly OrderedStep<Id>[]): void {
+  const rankOf = ({ status }: OrderedStep<Id>): number => status.order ?? Number.MAX_SAFE_INTEGER;
+  const fixed = steps.filter(({ hasEffect }) => hasEffect).sort((a, b) => rankOf(a) - rankOf(b));
+  for (const { status } of steps) delete status.order;
+  let last = 0;
+  for (const step of fixed) {
+    const open = steps.slice(0, steps.indexOf(step)).filter(({ status }) => status.order === undefined);
+    const earlier = open.length === 0 ? undefined : step.findEarlier();
+    for (const { status } of [...open.filter(({ id }) => earlier?.has(id)), step]) status.order ??= last += 1;
+  }
 }

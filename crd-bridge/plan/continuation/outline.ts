@@ -5,6 +5,7 @@ import { hasTruncatedBody } from '../../../api/plan/snapshot/body-excerpt.js';
 import type { ActionAddress, StageInput } from '../../../api/plan/snapshot/run.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
+import { readsAnyAction } from '../../../api/plan/snapshot/views.js';
 import { usesParameter } from '../../../api/plan/steering/params.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
@@ -26,6 +27,7 @@ import {
   type Choice,
   type RecordedAction,
   type Treatment,
+  type Circumstances,
 } from './treatment.js';
 
 export interface ContinuationRequest {
@@ -70,9 +72,10 @@ export function outlineContinuation(
       isPassed: passed.has(action.position),
     }),
   }));
+  reopenStaleConditions(outline, stages, common);
   assertDecided(request, outline);
   for (const action of outline.filter(isReopened)) {
-    assertSameTarget(request, action);
+    assertSameTarget(request, action, outline);
     assertOutputsKnown(request, action, outline);
   }
   return outline;
@@ -100,6 +103,41 @@ const locateActions = (predecessor: DRPlanExecution, stages: readonly StageInput
           `the status of execution "${predecessor.metadata.name}" lists ${formatActions([placed])}, which is not in its snapshot; run the plan again`,
         );
   });
+
+const listReopenedSources = (
+  { input, at }: OutlinedAction,
+  outline: readonly OutlinedAction[],
+): OutlinedAction[] =>
+  outline.filter(
+    (one) =>
+      one.at.stage === at.stage &&
+      one.at.workflow === at.workflow &&
+      isReopened(one) &&
+      readsAnyAction(input, new Set([one.name])),
+  );
+
+/** A condition that was false because of a failure may be true once that step has run again. */
+function reopenStaleConditions(
+  outline: OutlinedAction[],
+  stages: readonly StageInput[],
+  common: Pick<Circumstances, 'isChanged' | 'requester'>,
+): void {
+  const openStages = new Set(
+    outline.filter(({ treatment }) => treatment !== 'keep').map(({ at }) => stages[at.stage]?.name),
+  );
+  const stale = outline.filter((action) => {
+    if (action.treatment !== 'keep' || action.status.reason !== 'WhenFalse') return false;
+    const { every, phases = [] } = stages[action.at.stage]?.whenReads ?? {};
+    return (
+      every !== undefined ||
+      phases.some((name) => openStages.has(name)) ||
+      listReopenedSources(action, outline).length > 0
+    );
+  });
+  for (const action of stale)
+    action.treatment = decideTreatment(action, { ...common, choice: undefined, isPassed: false });
+  if (stale.length > 0) reopenStaleConditions(outline, stages, common);
+}
 
 /** A skip of a pending action takes effect in that action's turn, which the predecessor may not have reached. */
 function listSkipsInAdvance(
@@ -157,15 +195,31 @@ function assertDecided({ predecessor }: ContinuationRequest, outline: readonly O
 }
 
 /** An action has one record of prior state, and its undo one set of parameters. */
-function assertSameTarget({ spec, snapshot }: ContinuationRequest, action: OutlinedAction): void {
+function assertSameTarget(
+  { spec, snapshot, predecessor }: ContinuationRequest,
+  action: OutlinedAction,
+  outline: readonly OutlinedAction[],
+): void {
   if (effectOf(action) === 'None' || (isHarmless(action) && action.input.rollback === undefined)) return;
-  const changed = spec.params?.find(({ name }) =>
-    usesParameter(resolveBody(snapshot, action.at).action, name),
+  const { at, status } = action;
+  const { paramOverrides = [] } =
+    predecessor.status?.stageStatuses?.[at.stage]?.workflowExecutions?.[at.workflow] ?? {};
+  // An action that was skipped has not seen the changes since then.
+  const missed = status.reason === 'SkippedByUser' ? paramOverrides.slice(status.overrides ?? 0) : [];
+  const names = [
+    ...(spec.params ?? []).map(({ name }) => name),
+    ...missed.flatMap(({ params }) => Object.keys(params)),
+  ];
+  if (names.length === 0) return;
+  const inputs = new Set([action]);
+  for (const reader of inputs) for (const source of listReopenedSources(reader, outline)) inputs.add(source);
+  const changed = names.find((name) =>
+    [...inputs].some((one) => usesParameter(resolveBody(snapshot, one.at).action, name)),
   );
   if (changed !== undefined)
     rejectStart(
       'EffectInDoubt',
-      `parameter "${changed.name}" cannot change, because ${formatActions([action])} may have taken effect with the old value; keep the value, skip that action, or revert the execution`,
+      `parameter "${changed}" cannot change, because ${formatActions([action])} may have taken effect with the old value; keep the value, skip that action, or revert the execution`,
     );
 }
 

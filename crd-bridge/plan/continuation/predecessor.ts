@@ -7,7 +7,8 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
 import { isFencedDrill } from '../drill/result.js';
-import { checkTargetNotTerminating } from '../start/revert-target.js';
+import { isPartOf } from '../preemption/family.js';
+import { checkTargetNotTerminating, listOpenReverts } from '../start/revert-target.js';
 import { rejectStart, StartRejectedError } from '../start/start-rejected.js';
 import { hasOmittedOutcomes } from '../status/size-guard.js';
 import { hasUnknownEnd } from '../status/unobserved.js';
@@ -132,16 +133,26 @@ function checkNestedRuns(
   predecessor: DRPlanExecution,
   executions: DrDeps['caches']['executions'],
 ): Refusal | undefined {
-  for (const { status } of listPlacedActions(predecessor.status?.stageStatuses ?? [])) {
-    const name = status.phase === 'Succeeded' ? status.outputs?.planExecutionRef?.name : undefined;
-    const nested = name === undefined ? undefined : executions.get(predecessor.metadata.namespace, name);
-    if (nested?.stub?.isTouched === true || nested?.status?.revertedBy !== undefined)
-      return notContinuable(
-        predecessor,
-        `has a nested execution "${name}" that has been undone at least in part`,
-      );
-  }
-  return undefined;
+  const kept = listPlacedActions(predecessor.status?.stageStatuses ?? []).flatMap(({ status }) =>
+    status.phase === 'Succeeded' ? (status.outputs?.planExecutionRef?.uid ?? []) : [],
+  );
+  if (kept.length === 0) return undefined;
+  const all = executions.list();
+  const undone = all
+    .filter((one) => one.status?.phase === 'Succeeded' && kept.some((uid) => isPartOf(executions, one, uid)))
+    .find(
+      (one) =>
+        one.stub?.isTouched === true ||
+        one.status?.revertedBy !== undefined ||
+        listOpenReverts(one, all).length > 0,
+    );
+  return (
+    undone &&
+    notContinuable(
+      predecessor,
+      `has a nested execution "${undone.metadata.name}" that has been undone at least in part`,
+    )
+  );
 }
 
 /** Status shows a rollback only once it has ended. */
@@ -149,9 +160,21 @@ export function checkUnseenRollback(
   { execution, predecessor }: Succession,
   { plan }: Snapshot,
 ): Refusal | undefined {
-  const { reason = '' } = predecessor.status ?? {};
+  const { phase, reason = '', stageStatuses = [] } = predecessor.status ?? {};
+  if (plan.spec.onFailure !== 'Rollback') return undefined;
+  const hasStopped = stageStatuses.some(
+    (stage, index) =>
+      stage.phase === 'Failed' &&
+      stage.reason !== 'Cancelled' &&
+      (plan.spec.stages[index]?.failurePolicy ?? plan.spec.failurePolicy) !== 'Continue',
+  );
+  if (phase === 'Running' && hasStopped)
+    return {
+      reason: 'NotContinuable',
+      message: `execution "${predecessor.metadata.name}" is rolling back; wait for its end, or run the plan with --preempt`,
+    };
   const isUnseen = hasUnknownEnd(reason) || reason === 'RunTerminated';
-  if (!isUnseen || plan.spec.onFailure !== 'Rollback' || execution.spec.force === true) return undefined;
+  if (!isUnseen || execution.spec.force === true) return undefined;
   return {
     reason: 'MayHaveRolledBack',
     message: `execution "${predecessor.metadata.name}" has onFailure: Rollback and ended with ${reason}, so it may have undone actions that its status shows as done; check their targets, then continue with --force (spec.force)`,

@@ -1,4 +1,5 @@
 /** Decides what a continuation does with one action, by its recorded outcome (S9.3). Pure. */
+import { traitsOf } from '../../../api/plan/actions/traits.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../../api/plan/types.js';
 import { isPassive } from '../../../api/plan/undo/effects.js';
@@ -48,6 +49,9 @@ export function decideTreatment(action: RecordedAction, circumstances: Circumsta
   if (input.type === 'Plan') return 'resume';
   const canFindEffect = input.type !== 'HTTP' && input.type !== 'Terraform';
   const hasSearched = status.reason === DECISION_NEEDED || status.reason === 'JobDisappeared';
+  // A preemption deletes a running Job, and leaves a placement's request behind as an effect.
+  const { lingers, asksFirst } = traitsOf(input.type);
+  if (status.phase === 'Running' && (lingers ?? asksFirst) === true) return 'undecided';
   return effect === 'Unknown' && canFindEffect && !hasSearched ? 'resume' : 'undecided';
 }
 
@@ -55,8 +59,8 @@ function staysValid(
   { input, status }: RecordedAction,
   { isPassed, isChanged, requester }: Circumstances,
 ): boolean {
-  // The new run mode may be the one that needs this approval.
-  if (input.type === 'Approval' && isChanged) return false;
+  // Later actions may need this approval only now.
+  if (input.type === 'Approval' && (isChanged || status.reason === 'WhenFalse')) return false;
   if (status.reason === 'WhenFalse') return isPassed;
   const { excludeRequester = false, answers = [] } = status.outputs?.approval ?? {};
   return !excludeRequester || !answers.some(({ user, verified }) => verified && user === (requester ?? user));

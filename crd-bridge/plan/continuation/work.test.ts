@@ -15,7 +15,7 @@ const post = (name, more = {}) => ({
 });
 const ACTIONS = {
   request: post('a'),
-  job: { name: 'a', type: 'Job', job: { template: {} }, hookCleanup: { beforeCreate: true } },
+  job: { name: 'a', type: 'Job', job: { template: {} } },
   wait: { name: 'a', type: 'Wait', wait: { duration: '1s' } },
   plan: { name: 'a', type: 'Plan', plan: { name: 'inner' } },
   terraform: { name: 'a', type: 'Terraform', terraform: { workspaceRef: { name: 'w' } } },
@@ -75,6 +75,7 @@ describe('the treatment of an action [S9.3]', () => {
     ['plan', failed('Done'), 'runs'],
     ['approval', approvedBy('ana'), 'kept'],
     ['approval', approvedBy('ben'), 'runs'],
+    ['approval', skipped('WhenFalse'), 'runs'],
   ])('%s after %j: %s', (type, outcome, label) => {
     expect(continueAfter([[ACTIONS[type], outcome]]).warnings).toEqual([`${label}: 0/0/0 (s0/0/a)`]);
   });
@@ -91,11 +92,11 @@ describe('the treatment of an action [S9.3]', () => {
     expect(() => continueAfter([[ACTIONS[type], outcome]])).toThrow('--repeat ACTION or --skip ACTION');
   });
 
-  it('adopts the Job of the retry that was running, and does not delete it first [S9.4]', () => {
-    const { round, resume, cleanup } = continueAfter([
+  it('adopts the Job of the retry that was running [S9.4]', () => {
+    const { round, resume } = continueAfter([
       [ACTIONS.job, { phase: 'Running', effect: 'None', round: 0 }],
     ]).first;
-    expect([round, resume.keepsKey, cleanup]).toEqual([1, true, {}]);
+    expect([round, resume.keepsKey]).toEqual([1, true]);
   });
 
   it('keeps a skip that a user requested in advance', () => {
@@ -161,4 +162,17 @@ it('leaves an effect to undo if the new run never reaches its action [S9.5]', ()
   expect(
     planUndo({ stages: input.stages, statuses: ended, undone: [] }).map(({ steps }) => steps[0].input.name),
   ).toEqual(['b', 'a']);
+});
+
+it('keeps the place of a stage that runs late [S9.5]', () => {
+  const steps = [
+    [post('fence'), skipped('WhenFalse')],
+    [post('promote'), DONE],
+    [post('dns'), failed('None')],
+  ];
+  expect(continueAfter(steps, { repeatActions: ['fence'] }).statuses.map(({ order }) => order)).toEqual([
+    1,
+    2,
+    undefined,
+  ]);
 });

@@ -23,7 +23,7 @@ function listLineage(
 }
 
 /** Whether an execution has this UID, or is nested in the one that has it. */
-const isPartOf = (executions: Executions, execution: DRPlanExecution, uid: string): boolean =>
+export const isPartOf = (executions: Executions, execution: DRPlanExecution, uid: string): boolean =>
   listLineage(executions, execution).some((one) => one.uid === uid);
 
 /** Lists an execution and those nested in it, as far as they have not finished. */
@@ -68,11 +68,28 @@ export function listSuperseded(
   const { namespace } = execution.metadata;
   const historyOf = (plan: string): ExecutionRecord[] =>
     plans.get(namespace, plan)?.status?.executionHistory ?? [];
-  const preempted = listLineage(executions, execution).flatMap(({ name, uid: own = '' }) => {
-    const { spec } = executions.get(namespace, name) ?? {};
-    const newestFirst = spec?.preempt === true ? historyOf(spec.planRef).map(({ uid = '' }) => uid) : [];
-    return newestFirst.slice(newestFirst.indexOf(own) + 1);
-  });
+  // A continuation replaces what its predecessors have replaced.
+  const withEarlierParts = (link: { name: string; uid?: string }): { name: string; uid?: string }[] => {
+    const earlier = executions.get(
+      namespace,
+      executions.get(namespace, link.name)?.spec.continueExecutionRef ?? '',
+    );
+    if (earlier === undefined) return [link];
+    const known = historyOf(earlier.spec.planRef).map(({ uid }) => uid);
+    return [
+      link,
+      ...[earlier.metadata, ...(earlier.status?.continues?.parts ?? [])].filter(({ uid }) =>
+        known.includes(uid),
+      ),
+    ];
+  };
+  const preempted = listLineage(executions, execution)
+    .flatMap(withEarlierParts)
+    .flatMap(({ name, uid: own = '' }) => {
+      const { spec } = executions.get(namespace, name) ?? {};
+      const newestFirst = spec?.preempt === true ? historyOf(spec.planRef).map(({ uid = '' }) => uid) : [];
+      return newestFirst.slice(newestFirst.indexOf(own) + 1);
+    });
   return historyOf(planName).flatMap(({ name, uid = '' }) => {
     const run = executions.get(namespace, name);
     return preempted.some(

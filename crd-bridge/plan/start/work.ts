@@ -156,7 +156,10 @@ export async function findContinuedWork(
   const predecessor = await readPredecessor(deps, execution);
   if (recorded !== undefined) return { snapshot: await readSnapshot(deps, recorded), predecessor };
   const succession = { execution, predecessor, plan };
-  throwIfRejected(checkPredecessor(deps, succession));
+  // Another replica may have just started this very execution.
+  const successor = predecessor.status?.continuedBy;
+  if (successor === undefined || successor.uid !== execution.metadata.uid)
+    throwIfRejected(checkPredecessor(deps, succession));
   const { name = '', digest = '' } = predecessor.status?.snapshotRef ?? {};
   const snapshot = await readSnapshot(deps, {
     name,
@@ -242,6 +245,7 @@ export function compileWork(
     unfinishedHooks,
     undoUnknown,
     skip: choices.skip,
+    isChain: continues !== undefined,
   }).map((stage) => withSteps(stage, withLostOutputs));
   if (!isWorthReverting(target)) {
     throw new StartRejectedError(nothingToUndo(target.metadata.name, phase));

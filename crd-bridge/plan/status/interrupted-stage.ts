@@ -100,6 +100,7 @@ function closeAction(action: ActionStatus, outcome: ActionOutcome, at: string): 
         ...action,
         ...end,
         effect: 'Done',
+        unobserved: undefined,
         ...(outcome.message !== undefined && { message: outcome.message }),
       };
     case 'Skipped':

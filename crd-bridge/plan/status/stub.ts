@@ -75,6 +75,7 @@ function stubSpec(spec: DRPlanExecution['spec']): DRPlanExecution['spec'] {
     ...(revertExecutionRef !== undefined && { revertExecutionRef }),
     ...(continueExecutionRef !== undefined && { continueExecutionRef }),
     ...(mode !== undefined && { mode }),
+    ...(spec.preempt === true && { preempt: true }),
     ...(spec.runMode === 'Preview' && { runMode: spec.runMode }),
     ...(ttlSecondsAfterFinished !== undefined && { ttlSecondsAfterFinished }),
   };

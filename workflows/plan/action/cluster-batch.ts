@@ -185,7 +185,8 @@ async function runInCluster(
   beginInCluster(status);
   action.changed();
   const round = status.round === undefined ? 0 : status.round + 1;
-  const part = taskInCluster(task, status, round);
+  const resume = task.resume?.untouched?.includes(status.cluster) === true ? undefined : task.resume;
+  const part = taskInCluster({ ...task, resume }, status, round);
   const seal = batch.vouchers.clusterSeal(part.at);
   const outcome = await executeAction({
     input: inputInCluster(input, status),

@@ -1,5 +1,6 @@
 /** Writes outcomes to the status of actions and workflows, and determines their effect on dependents. */
 import { isTerminalItem } from '../../../api/core/phase.js';
+import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 import { formatElapsed, progressOf } from '../../../api/plan/progress.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import type { ScheduleDecision } from '../../core/concurrency.js';
@@ -74,7 +75,7 @@ export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void
 
 /** Turns an action's own failure into a skip. The action keeps its effect and outputs, so that a revert undoes it. */
 export function tolerateFailure(status: ActionStatus): void {
-  if (!failedOnItsOwn(status)) return;
+  if (!failedOnItsOwn(status) || status.reason === DECISION_NEEDED) return;
   const message = `the failure is tolerated in an emergency: ${status.reason ?? ''}: ${status.message ?? ''}`;
   markSkipped(status, { reason: 'ToleratedInEmergency', message });
 }

@@ -169,7 +169,7 @@ function beginAction(
   const written = input.actions[index];
   const own = status.actionStatuses?.[index];
   if (written === undefined || own === undefined) throw new Error(`no action ${index}`);
-  const action = { ...written, ...written.emergency, resume: resumeOf(written, own) };
+  const action = { ...written, ...written.emergency, resume: resumeOf(runner.run, written, own) };
   // The status of a running action has the round before its own.
   if (action.resume?.keepsKey === true) own.round = own.round ? own.round - 1 : undefined;
 
@@ -186,13 +186,16 @@ function beginAction(
 
 /** A retry repeats an action, unless it asks to continue a nested plan. */
 function resumeOf(
+  { chain }: RunIdentity,
   { resume }: ActionInput,
   { startTime, earlierAttempts, effect }: ActionStatus,
 ): ActionInput['resume'] {
   if (startTime === undefined) return resume;
   if (earlierAttempts?.at(-1)?.continued === true)
     return { keepsKey: false, repeats: false, mayLackRecord: effect !== 'None' };
-  return resume && { ...resume, keepsKey: false, repeats: true };
+  return chain === undefined || (effect ?? 'None') === 'None'
+    ? undefined
+    : { mayLackRecord: false, ...resume, keepsKey: false, repeats: true };
 }
 
 function finishAction(
@@ -217,7 +220,8 @@ function finishAction(
   else if (userSkip !== undefined) markSkipped(own, userSkip);
   if (own.effect === 'None' && isGivenUp) own.effect = 'Unknown';
   if (runner.input.actions[index]?.emergency?.tolerateFailure === true) tolerateFailure(own);
-  if (outcome.phase !== 'Skipped') own.order = runner.nextOrder();
+  const keepsOrder = runner.run.chain !== undefined && own.order !== undefined;
+  if (outcome.phase !== 'Skipped' && !keepsOrder) own.order = runner.nextOrder();
   status.progress = progressOf(status.actionStatuses ?? []);
   status.currentAction = status.actionStatuses?.find((other) => other.phase === 'Running')?.name;
   runner.changed(index);

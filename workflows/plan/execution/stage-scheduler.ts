@@ -82,7 +82,7 @@ async function runStage(context: RunContext, index: number): Promise<void> {
   if (outcome.vouchers !== undefined) context.vouchers.set(index, outcome.vouchers);
   context.settle(
     index,
-    ended.phase === 'Skipped' ? ended : { ...ended, order: context.nextOrder() },
+    ended.phase === 'Skipped' ? ended : { ...ended, order: stage.carried?.order ?? context.nextOrder() },
     outcome.told === true ? 'told' : undefined,
   );
 }

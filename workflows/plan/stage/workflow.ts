@@ -1,5 +1,6 @@
 import type { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
+import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 import { countExtraClusterActions } from '../../../api/plan/snapshot/parts.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import type { RefreshSignals } from '../../core/refresh-signals.js';
@@ -114,6 +115,8 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
 const shouldPause = ({ input, forward, state }: StageContext, workflow: WorkflowExecutionStatus): boolean =>
   workflow.phase === 'Failed' &&
   input.pauseOnFailure &&
+  // A retry would repeat the action without the verb `override`.
+  workflow.actionStatuses?.some(({ reason }) => reason === DECISION_NEEDED) !== true &&
   input.stage.failurePolicy !== 'Continue' &&
   !forward.consideredCancelled &&
   !state.stopping;

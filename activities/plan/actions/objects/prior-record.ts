@@ -1,17 +1,37 @@
 /** Records an action's prior state, and keeps the record of an earlier execution of its chain (S9.4). */
 import { LABELS } from '../../../../api/core/group.js';
-import type { CaptureOutcome } from '../../../../workflows/plan/contract/tasks.js';
+import { describeKey } from '../../../../kube/object.js';
+import type { ActionTask, CaptureOutcome } from '../../../../workflows/plan/contract/tasks.js';
 import { decisionNeeded } from '../../../../api/plan/continuation.js';
 import type { Attempt } from '../../attempt/handler.js';
+import { isSameKey } from '../../objects/objects.js';
 import type { PriorDocument } from '../../objects/prior.js';
 import { forwardOwner } from './object-action.js';
+
+/** In a continuation, the record of an attempt that had no effect is out of date. */
+export const renewsPriorState = ({ run, resume, prior }: ActionTask): boolean =>
+  run.chain !== undefined && resume === undefined && prior === undefined;
 
 export async function recordPriorState(
   documents: PriorDocument[],
   attempt: Attempt,
 ): Promise<CaptureOutcome> {
-  const { priors, task, signal } = attempt;
-  const isLost = await isPriorStateLost(documents, attempt);
+  const { action, priors, task, signal } = attempt;
+  const earlier = task.resume && (await priors.find(forwardOwner(attempt), undefined, { byDigest: false }));
+  if (earlier?.ok === false) return { kind: 'failed', reason: earlier.reason, message: earlier.message };
+  const other = documents.find(
+    ({ key }) => earlier?.state?.documents.some((known) => isSameKey(known.key, key)) === false,
+  );
+  if (other !== undefined)
+    return {
+      kind: 'failed',
+      reason: 'EffectInDoubt',
+      message: `it would now change ${describeKey(other.key)}, but an earlier attempt may have changed another object; skip the action, or revert the execution`,
+    };
+  const isLost =
+    task.resume?.mayLackRecord === true &&
+    earlier?.state === undefined &&
+    (action.placement !== undefined || !documents.every(isUntouched));
   if (isLost && task.resume?.repeats !== true)
     return {
       kind: 'failed',
@@ -21,23 +41,15 @@ export async function recordPriorState(
       ),
     };
   signal.throwIfAborted();
-  const isContinuation = task.run.chain !== undefined;
+
   const recorded = await priors.record(
     forwardOwner(attempt),
     isLost ? documents.map((document) => ({ ...document, isLate: true })) : documents,
-    { isRepeated: attempt.isRepeated || isContinuation, renews: isContinuation && task.resume === undefined },
+    { isRepeated: attempt.isRepeated || task.run.chain !== undefined, renews: renewsPriorState(task) },
   );
   return recorded.ok
     ? { kind: 'captured', prior: recorded.prior }
     : { kind: 'failed', reason: recorded.reason, message: recorded.message };
-}
-
-async function isPriorStateLost(documents: readonly PriorDocument[], attempt: Attempt): Promise<boolean> {
-  const { task, action, priors } = attempt;
-  if (task.resume?.mayLackRecord !== true) return false;
-  if (action.placement === undefined && documents.every(isUntouched)) return false;
-  const found = await priors.find(forwardOwner(attempt), undefined, { byDigest: false });
-  return !found.ok || found.state === undefined;
 }
 
 /** Only a write that leaves a mark can be ruled out. */

@@ -13,6 +13,7 @@ import { MAX_OBJECTS } from './documents.js';
 import { forwardOwner, isUnsealedRun } from './object-action.js';
 import { readPriorDocuments } from './object-capture.js';
 import { loadRecordedState } from './object-undo-all.js';
+import { renewsPriorState } from './prior-record.js';
 import { beginningEntry, findDeletedByOthers, hasBegunDeleting } from './selected-deletions.js';
 
 /** A selector, and the write for each object that it matches. */
@@ -37,6 +38,7 @@ export async function selectObjects(
 ): Promise<Selected> {
   const { task, priors } = attempt;
   if (task.direction === 'undo') return selectForRollback(selection, attempt);
+  if (renewsPriorState(task)) return listSelected(selection, attempt);
   const owner = forwardOwner(attempt);
   const found = await priors.find(owner, task.prior, { byDigest: isUnsealedRun(attempt) });
   if (!found.ok) return found;
