@@ -115,3 +115,6 @@ export const hasFinalSyncFlag = (obs: PlacementObservation, cluster: string): bo
 /** Whether a manifest is primary without a final sync flag. Removing its decision then deletes its volumes (P4.4a). */
 export const isUnflaggedPrimary = (vrg: VrgWant | undefined): boolean =>
   vrg?.replicationState === 'primary' && !vrg.prepareForFinalSync && !vrg.runFinalSync;
+
+export const findPrimaryVrg = (obs: PlacementObservation): VrgFacts | undefined =>
+  Object.values(obs.clusters).find((answer): answer is FoundVrg => isVrgPrimary(answer))?.vrg;

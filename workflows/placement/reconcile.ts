@@ -1,7 +1,8 @@
 /** The reconcile loop of a placement (P4.2, P9, P11). */
 import { parseRecordedPlan } from '../../api/placement/recorded-plan.js';
 import { outlineOf, REQUEST_GATES } from '../../api/placement/steps.js';
-import { adoptPlacement, yieldToRamen, adoptOrphans, findUnadoptedHome } from './adoption/adopting.js';
+import { adoptPlacement, yieldToRamen } from './adoption/adopting.js';
+import { adoptLate, findUnadoptedHome } from './adoption/late-adoption.js';
 import type { PlacementObservation } from './contract/observation.js';
 import { awaitedClaimsOf } from './claims.js';
 import { evaluateRequest } from './requests/evaluate-request.js';
@@ -70,8 +71,7 @@ export async function reconcilePlacement(placement: PlacementContext): Promise<b
   else if (isHubRolledBack(placement, obs)) placement.mustAdopt = true;
   else {
     await recordLostEnd(placement, obs);
-    const clusters = findUnadoptedHome(placement);
-    if (clusters.length > 0) await adoptOrphans(placement, { obs, clusters, uid: placement.name.uid });
+    for (const home of findUnadoptedHome(placement)) await adoptLate(placement, obs, home);
     if (await evaluateRequest(placement, obs)) await repairAndContinue(placement, obs);
   }
   return false;
@@ -229,6 +229,7 @@ async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservat
       : undefined;
   const due = [
     placement.repairAt,
+    ...findUnadoptedHome(placement).map(() => effects.now() + placementTimesFor(placement).repair),
     slowDownAt(placement),
     problemChangesAt,
     revalidateAt,

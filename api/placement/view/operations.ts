@@ -68,7 +68,9 @@ function listResolutions(control: DRPlacementControl): PlacementRequest[] {
   const { plan, step } = findPlanPosition(control) ?? {};
   const [again, usualSkip] = plan && step ? listStepRequests(plan, step) : [];
   const requests = again === undefined ? [] : [retry(again)];
-  const effect = ADVISED_SKIPS[stuck.reason];
+  const effect = offered.some((request) => request.endsWith('/V1/skip'))
+    ? 'The test copy is discarded, although it may have data that the primary cluster has lost.'
+    : ADVISED_SKIPS[stuck.reason];
   const advisedSkip = offered.find((request) => request.endsWith('/skip') && request !== usualSkip);
   if (effect !== undefined && advisedSkip !== undefined) requests.push(skip(advisedSkip, effect));
   else if (usualSkip !== undefined)

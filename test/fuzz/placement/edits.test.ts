@@ -240,17 +240,20 @@ describe('the end of a test that waits for its primary [P8.3] [P13.3]', () => {
     expect(driver.updates.at(-1)?.conditions.Stuck?.message).toContain('To fix: restore east, or run');
   });
 
-  it('keeps the copy from a rebuilt cluster until the user skips', async () => {
-    const { driver, world, east } = await hold();
-    east.vrg!.uid = 'rebuilt';
-    east.alive = true;
-    await reconcile(driver);
-    expect(world.works.west?.replicationState).toBe('primary');
-    expect(driver.updates.at(-1)?.waits).toMatchObject([{ requests: ['2/V1/skip'] }]);
-    sendRequest(driver, { verb: 'skip', plan: 2, step: 'V1' });
-    await runUntilStable(driver);
-    expect(summarizePlacement(world)).toEqual(healthyOn('east'));
-  });
+  it.each([{ uid: 'rebuilt' }, { claims: [] }])(
+    'keeps the copy from a primary with %j until the user skips',
+    async (loss) => {
+      const { driver, world, east } = await hold();
+      Object.assign(east.vrg!, loss);
+      east.alive = true;
+      await reconcile(driver);
+      expect(world.works.west?.replicationState).toBe('primary');
+      expect(driver.updates.at(-1)?.waits).toMatchObject([{ requests: ['2/V1/skip'] }]);
+      sendRequest(driver, { verb: 'skip', plan: 2, step: 'V1' });
+      await runUntilStable(driver);
+      expect(summarizePlacement(world)).toEqual(healthyOn('east'));
+    },
+  );
 
   it.each([DEPLOY_SPEC, testFailoverSpec('west')])(
     'adopts a primary that returns to a restored hub, with %j',

@@ -104,25 +104,15 @@ function pauseForSilentTarget(
 ): Adoption {
   if (adoption.kind !== 'Continue' || plan === undefined || plan.done !== undefined) return adoption;
   const isUnseen =
-    plan.sequence !== 'deploy' &&
+    !['deploy', 'revert'].includes(plan.sequence) &&
     plan.target !== adoption.home &&
     clusterAnswerOf(obs, plan.target).kind === 'Unknown';
   return isUnseen && effects.isPatched('placement-pauses-for-silent-target')
     ? allowFailover(
         adoption.row,
-        `a move to ${plan.target} was recorded and may have finished, but ${plan.target} does not respond`,
+        `a move to ${plan.target} was recorded and may have finished, but ${plan.target} does not respond; wait for it, because a Failover to ${adoption.home ?? 'the other cluster'} discards what it has written`,
       )
     : adoption;
-}
-
-/** The primary cluster, if it was silent at the adoption and no step will give it a ManifestWork. */
-export function findUnadoptedHome({
-  state: { home, running, written },
-  effects,
-}: PlacementContext): string[] {
-  if (home === undefined || written[home] !== undefined) return [];
-  const isLeftAlone = running === undefined || running.sequence === 'test' || running.sequence === 'revert';
-  return isLeftAlone && effects.isPatched('placement-adopts-late') ? [home] : [];
 }
 
 /** Returns the workflow's own plan, unless the recorded plan is newer, which means that the own plan was abandoned. */

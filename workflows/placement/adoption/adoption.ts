@@ -11,6 +11,7 @@ import {
   isVrgPrimary,
   otherClusterOf,
   vrgWorkOf,
+  findPrimaryVrg,
 } from '../facts.js';
 import {
   MAX_TOKEN_NUMBER,
@@ -96,6 +97,7 @@ function buildPlanFromSpec(
     before: {
       phase: '',
       lastCluster,
+      vrgUid: findPrimaryVrg(obs)?.uid,
       ...((lastAction === 'Failover' || lastAction === 'Relocate') && { lastAction }),
     },
     startedAt: obs.at,

@@ -5,7 +5,7 @@ import { writePlacementObject } from '../writes.js';
 import type { PlacementContext } from '../context-types.js';
 import { conflictRowOf } from '../requests/conflicts.js';
 import { observeProtectedClaims } from '../claims.js';
-import { foundVrgOf } from '../facts.js';
+import { foundVrgOf, findPrimaryVrg } from '../facts.js';
 import { atStep, knownDecision, stepNameOf } from './plan.js';
 import type { RunningPlan, PlacementStatusFields, PlacementIntent } from '../state.js';
 import { planStepsOf, outlineOf } from '../../../api/placement/steps.js';
@@ -104,17 +104,14 @@ function recordOf(
   };
 }
 
-function beforeOf(
-  { obs, state: { home = '' } }: PlacementContext,
-  shown: PlacementStatusFields,
-): RecordedPlan['before'] {
+function beforeOf({ obs }: PlacementContext, shown: PlacementStatusFields): RecordedPlan['before'] {
   const { lastAction, lastCluster, lastGroupSyncTime } = obs?.hub.drpc ?? {};
   return {
     phase: shown.phase ?? '',
     ...(isAction(lastAction) && { lastAction }),
     ...(lastCluster !== undefined && { lastCluster }),
     ...(lastGroupSyncTime !== undefined && { lastGroupSyncTime }),
-    vrgUid: obs && foundVrgOf(obs, home)?.vrg.uid,
+    vrgUid: obs && findPrimaryVrg(obs)?.uid,
   };
 }
 

@@ -1,6 +1,8 @@
 /** Keeps a test copy until its primary cluster has responded (P8.3). */
 import type { PlacementContext, PlacementWait } from '../context-types.js';
-import { clusterAnswerOf, describeClusterAnswer, isVrgPrimary } from '../facts.js';
+import { placementTimesFor } from '../context.js';
+import type { VrgFacts } from '../contract/observation.js';
+import { clusterAnswerOf, describeClusterAnswer, isVrgPrimary, foundVrgOf } from '../facts.js';
 import type { RunningPlan } from '../state.js';
 
 export const REVERT_ASKS_HOME = 'placement-revert-asks-home';
@@ -11,7 +13,8 @@ const STEP = 'V1';
 /** The test whose end would discard a promoted copy. A deletion gives up the protection anyway. */
 export function findGuardedTest({ state, effects }: PlacementContext): RunningPlan | undefined {
   const { running, written } = state;
-  const isPromoted = running !== undefined && written[running.record.target]?.replicationState === 'primary';
+  const isPromoted =
+    running !== undefined && written[running.record.target]?.replicationState !== 'secondary';
   return isPromoted && effects.retiring() === undefined && effects.isPatched(REVERT_ASKS_HOME)
     ? running
     : undefined;
@@ -23,33 +26,49 @@ export function findGuardedTest({ state, effects }: PlacementContext): RunningPl
  */
 export async function passesRevertGate(
   placement: PlacementContext,
-  { record: { home, target, before }, skipped }: RunningPlan,
+  { record, skipped }: RunningPlan,
 ): Promise<boolean> {
   const { effects, request } = placement;
+  const { home, target } = record;
   const { generation } = effects.desired();
-  const task = { clusters: [home], fresh: [home], awaited: {}, pace: 'slow' as const };
-  const answer = clusterAnswerOf(await effects.observe(task, `ask ${home} before the test ends`), home);
+  const task = { clusters: [home, target], fresh: [home], awaited: {}, pace: 'slow' as const };
+  const obs = await effects.observe(task, `ask ${home} before the test ends`);
   // The user may have chosen to keep the copy in the meantime.
   if (effects.desired().generation !== generation) return false;
-  const vrg = answer.kind === 'Found' && isVrgPrimary(answer) ? answer.vrg : undefined;
-  // A cluster that was rebuilt under its name gets the same manifest, but has no data.
-  const isRecreated = vrg !== undefined && vrg.uid !== (before.vrgUid ?? vrg.uid);
-  if (vrg?.deleting === false && (skipped.includes(STEP) || (vrg.state === 'Primary' && !isRecreated)))
+  const answer = clusterAnswerOf(obs, home);
+  const vrg =
+    answer.kind === 'Found' && isVrgPrimary(answer) && !answer.vrg.deleting ? answer.vrg : undefined;
+  const loss = vrg && findSignOfLoss(vrg, foundVrgOf(obs, target)?.vrg, record);
+  if (vrg !== undefined && (skipped.includes(STEP) || (vrg.state === 'Primary' && loss === undefined)))
     return true;
-  const seen = isRecreated
-    ? 'its VolumeReplicationGroup was created again during the test'
-    : describeClusterAnswer(answer);
+  const since = request?.generation === generation ? request.since : effects.now();
+  // A VRG also leaves the state Primary for a moment when it protects a new claim.
+  const needsUser =
+    vrg !== undefined && (loss !== undefined || effects.now() - since >= placementTimesFor(placement).answer);
   placement.request = {
     generation,
     action: RETURN,
     target: home,
-    reason: vrg === undefined ? 'ClusterUnreachable' : 'ClaimsMissing',
+    reason: needsUser ? 'ClaimsMissing' : 'ClusterUnreachable',
     isFinal: answer.kind === 'Unknown' && ['NotAvailable', 'NoManagedCluster'].includes(answer.reason),
     cluster: home,
-    until: `${seen}; if ${home} is lost, keep the test copy on ${target} with "drover placement promote"`,
-    since: request?.generation === generation ? request.since : effects.now(),
+    until: `${loss ?? describeClusterAnswer(answer)}; if ${home} is lost, keep the test copy on ${target} with "drover placement promote"`,
+    since,
   };
   return false;
+}
+
+/** A cluster that was rebuilt under its name gets the same manifest, but has no data. */
+function findSignOfLoss(
+  primary: VrgFacts,
+  copy: VrgFacts | undefined,
+  { before }: RunningPlan['record'],
+): string | undefined {
+  if (primary.uid !== (before.vrgUid ?? primary.uid))
+    return 'its VolumeReplicationGroup was created again during the test';
+  return primary.claims?.length === 0 && (copy?.claims ?? []).length > 0
+    ? 'it has none of its claims'
+    : undefined;
 }
 
 /** A test waits without a time limit, but its end does not. */
@@ -59,10 +78,11 @@ export function findHeldRevert(
 ): PlacementWait | undefined {
   if (request?.action !== RETURN || plan.sequence !== 'test') return undefined;
   const { reason, cluster, since, until: seen, isFinal } = request;
+  const promote = `\`drover placement promote ${name.name} -n ${name.namespace}\``;
   const advice =
     reason === 'ClusterUnreachable'
-      ? `restore ${cluster}, or run \`drover placement promote ${name.name} -n ${name.namespace}\``
-      : `if ${cluster} has all its data, \`drover placement resolve ${name.name} ${plan.record.plan}/${STEP}/skip -n ${name.namespace}\` discards the test copy`;
+      ? `restore ${cluster}, or run ${promote}`
+      : `${promote} keeps the test copy; if ${cluster} has all its data, \`drover placement resolve ${name.name} ${plan.record.plan}/${STEP}/skip -n ${name.namespace}\` discards it`;
   const awaited = `${cluster} responds as primary, so that the test can end`;
   return {
     reason,

@@ -90,6 +90,8 @@ export function listRequestWarnings(
         ? ['if the spec requests a Failover, it starts now: writes since the last sync are lost']
         : [];
     case 'skip':
+      if (parsed.step === 'V1')
+        return ['the test copy is discarded, although it may have data that the primary cluster has lost'];
       return [`if ${parsed.step} can be skipped, the plan continues without what that step is waiting for`];
     case 'acceptLoss':
       return [LOSS_WARNING];
