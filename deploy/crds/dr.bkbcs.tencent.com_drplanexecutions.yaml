@@ -1904,7 +1904,7 @@ spec:
                     required:
                       - reason
                 changeableParams:
-                  description: Parameters that a user may change when retrying a failed action.
+                  description: Parameters that a user may change when retrying a failed action or continuing a run.
                   maxItems: 50
                   type: array
                   items:

@@ -2,7 +2,8 @@
 import { REPORT_KEY_SECRET, REPORT_KEYS_CONFIG_MAP } from '../../../../api/plan/report/names.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isAlreadyExists } from '../../../../kube/error.js';
-import { keyOf, type KubeObject } from '../../../../kube/object.js';
+import { keyOf } from '../../../../kube/client.js';
+import type { KubeObject } from '../../../../kube/object.js';
 import type { Archive } from './archive.js';
 import { BACKUP_CATEGORIES } from './manifest.js';
 import { stripServerFields } from './restorable.js';

@@ -367,7 +367,7 @@ spec:
                   type: object
                   properties:
                     changeableParams:
-                      description: Parameters that a user may change when retrying a failed action.
+                      description: Parameters that a user may change when retrying a failed action or continuing a run.
                       maxItems: 50
                       type: array
                       items:
