@@ -70,7 +70,9 @@ export function describeClusterAnswer(answer: ClusterAnswer): string {
       const behind = observedGeneration === generation ? '' : ', its status is of an older generation';
       const held =
         holdingPvcs.length === 0 ? '' : `, held by PersistentVolumeClaims ${holdingPvcs.join(', ')}`;
-      return `spec ${replicationState}, state ${state === '' ? 'none' : state}${behind}${held}`;
+      const failed =
+        answer.vrg.restoreError === undefined ? '' : `, the restore failed: ${answer.vrg.restoreError}`;
+      return `spec ${replicationState}, state ${state === '' ? 'none' : state}${behind}${held}${failed}`;
     }
     case 'Absent':
       return 'no VolumeReplicationGroup';

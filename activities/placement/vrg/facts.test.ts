@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { VolumeReplicationGroup } from '../../../api/placement/types.js';
-import { claimFactsOf } from './facts.js';
+import { claimFactsOf, restoreFactsOf } from './facts.js';
 
 const claim = (name: string, ready: object = {}) => ({
   namespace: 'shop',
@@ -27,4 +27,13 @@ it('lists the bound claims that a store restores, and marks entries of an earlie
     staleClaims: ['shop/stale'],
   });
   expect(factsWith('NoS3')).toEqual({});
+});
+
+it('keeps the cause of a failed restore, unless it is from an earlier generation', () => {
+  const message = `${'failed to restore: '.repeat(20)}conflicting claimKey shop/data`;
+  const conditions = [{ type: 'ClusterDataReady', reason: 'Error', observedGeneration: 3, message }];
+  const at = (generation: number) =>
+    restoreFactsOf({ metadata: { generation }, status: { conditions } } as VolumeReplicationGroup);
+  expect(at(3).restoreError).toMatch(/^….*conflicting claimKey shop\/data$/);
+  expect(at(4)).toEqual({});
 });

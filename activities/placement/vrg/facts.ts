@@ -66,6 +66,7 @@ export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFact
     protected: evaluateVrgProtection(vrg, { isAsync }),
     failoverIds: failoverIdsOf(vrg),
     ...(pvcsOf(vrg).length === 0 && { hasNoClaims: true }),
+    ...restoreFactsOf(vrg),
     ...deletionFactsOf(vrg),
     ...claimFactsOf(vrg),
     holdingPvcs: holdingPvcsOf(vrg),
@@ -176,3 +177,11 @@ export const peerClassesOf = ({ async: regional, sync }: VrgSpec): PeerClass[] =
 
 const digestOf = (classes: PeerClass[]): string | undefined =>
   classes.length === 0 ? undefined : createHash('sha256').update(canonicalJson(classes)).digest('hex');
+
+export function restoreFactsOf({ metadata, status }: VolumeReplicationGroup): Pick<VrgFacts, 'restoreError'> {
+  const ready = objectsInList(status?.conditions).find(({ type }) => type === 'ClusterDataReady');
+  if (ready?.reason !== 'Error' || ready.observedGeneration !== metadata.generation) return {};
+  const { message = '' } = ready;
+  // The operator wraps its errors, so the cause comes last.
+  return { restoreError: message.length > MAX_MESSAGE ? `…${message.slice(-MAX_MESSAGE)}` : message };
+}

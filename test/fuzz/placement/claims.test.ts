@@ -42,7 +42,8 @@ async function finish(driver: PlacementDriver) {
 }
 
 const HELD = 'F6 ClaimsMissing app/logs';
-const LOST = 'ClaimsNotRestored: the application starts on west without the data of app/logs';
+const LOST =
+  'ClaimsNotRestored: the application starts on west without the data of app/logs; delete their old PersistentVolumes from every S3 store, or the next restore from that store fails';
 
 describe('a failover whose target lacks a claim', () => {
   it('is neither placed nor Available until the user accepts the loss [P27.2] [P27.4]', async () => {

@@ -84,6 +84,8 @@ export interface VrgFacts extends DeletionFacts {
   failoverIds: ReplicationId[];
   /** It protects no PVC (P18.2). */
   hasNoClaims?: true;
+  /** Why the operator cannot restore the claims from the S3 stores. */
+  restoreError?: string;
   /** The claims that its storage replicates, as `namespace/name`. Absent if it has no S3 store (P27.1). */
   claims?: string[];
   /** Those of them that are not ready, or are left over from an earlier generation. */

@@ -265,7 +265,7 @@ function reportRestoredClaims(
   if (missing !== undefined && missing.length > 0)
     warn(
       'ClaimsNotRestored',
-      `the application starts on ${target} without the data of ${listClaims(missing)}`,
+      `the application starts on ${target} without the data of ${listClaims(missing)}; delete their old PersistentVolumes from every S3 store, or the next restore from that store fails`,
     );
   else if (missing === undefined && home !== target)
     warn(

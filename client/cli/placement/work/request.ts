@@ -3,6 +3,7 @@ import { findRamenCondition } from '../../../../api/placement/control.js';
 import { PLACEMENT_ANNOTATIONS } from '../../../../api/placement/names.js';
 import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 import { parsePlacementRequest, type ParsedPlacementRequest } from '../../../../api/placement/requests.js';
+import { readPlacementWaits } from '../../../../api/placement/waits.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
@@ -40,9 +41,13 @@ export async function sendPlacementRequest(
   if ('step' in parsed && findRamenCondition(control, 'Progressing')?.reason === 'Idle')
     throw new CliError(`${name} is not waiting for anything`, { hints });
   const facts = [...drpcConfirmationFacts(loaded), [verb, text] as const];
+  const lacksClaims = readPlacementWaits(control).some(
+    ({ reason }) => reason === 'ClaimsMissing' || reason === 'ClaimsNotStored',
+  );
+  const warnings = parsed.verb === 'skip' && lacksClaims ? [LOSS_WARNING] : listRequestWarnings(parsed);
   await confirmAction(
     context.terminal,
-    { question: `Send this request to ${name}?`, facts, warnings: listRequestWarnings(parsed) },
+    { question: `Send this request to ${name}?`, facts, warnings },
     options.yes === true,
   );
   // Only the bridge handles `adopt`, because the workflow that could respond is lost.

@@ -23,15 +23,22 @@ export async function expectPlacementResponse(loaded: LoadedDrpc): Promise<() =>
   const earlier = (await listResponseEvents(loaded))?.map(({ metadata }) => metadata.name);
   return async () => {
     if (earlier === undefined) return { kind: 'unknown' };
-    const event = await pollUntil(
-      async () =>
-        (await listResponseEvents(loaded))?.find(({ metadata }) => !earlier.includes(metadata.name)),
-      Boolean,
-      { timeoutMs: TIMEOUT_MS, everyMs: POLL_MS },
-    );
-    if (event === undefined) return { kind: 'unknown' };
-    return { kind: event.reason === 'DRPCResolved' ? 'taken' : 'refused', message: event.message ?? '' };
+    const polling = { timeoutMs: TIMEOUT_MS, everyMs: POLL_MS };
+    return (await pollUntil(() => findResponse(loaded, earlier), Boolean, polling)) ?? { kind: 'unknown' };
   };
+}
+
+async function findResponse(
+  loaded: LoadedDrpc,
+  earlier: readonly string[],
+): Promise<PlacementResponse | undefined> {
+  const event = (await listResponseEvents(loaded))?.find(({ metadata }) => !earlier.includes(metadata.name));
+  if (event !== undefined)
+    return { kind: event.reason === 'DRPCResolved' ? 'taken' : 'refused', message: event.message ?? '' };
+  // A deletion can end before its workflow has responded.
+  const { hub, key, control } = loaded;
+  const isGone = control.metadata.deletionTimestamp !== undefined && (await hub.kube.get(key)) === undefined;
+  return isGone ? { kind: 'taken', message: 'the DRPlacementControl is deleted' } : undefined;
 }
 
 async function listResponseEvents({ hub, key, control }: LoadedDrpc): Promise<ResponseEvent[] | undefined> {

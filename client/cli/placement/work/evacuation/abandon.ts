@@ -49,7 +49,7 @@ export async function abandonCluster(
   return code === EXIT.ok && (taken.length < waiting.length || left.length > 0) ? EXIT.runFailed : code;
 }
 
-/** @throws CliError unless an Event confirms the request */
+/** @throws CliError unless an Event confirms the request, or the deletion that it was to release has ended */
 async function requestAbandon(
   loaded: LoadedDrpc,
   cluster: string,
