@@ -140,7 +140,7 @@ describe.concurrent('a continuation', () => {
     });
     expect((await readReport(stack, second)).execution.continues).toMatchObject([{ name, phase: 'Failed' }]);
 
-    await expect(next(first)).rejects.toThrow('AlreadyContinued');
+    await expect(next(first)).rejects.toThrow('was already continued');
     await expect(next(second)).rejects.toThrow('has succeeded');
     await expect(stack.revert(first, { force: true })).rejects.toThrow('was continued by "a-second"');
     await expect(stack.kube.delete(named(name))).rejects.toThrow('delete that execution first');
@@ -169,14 +169,14 @@ describe.concurrent('a continuation', () => {
   it('is refused after a later run or a revert [S9.1]', async ({ expect }) => {
     const first = await fail([post('c-one'), write('c-missing', 'Replace')]);
     const later = await stack.ended(await stack.execute(first.spec.planRef));
-    await expect(next(first)).rejects.toThrow('NotNewest');
+    await expect(next(first)).rejects.toThrow('only the newest can be continued');
     await revert(later);
     await expect(next(later)).rejects.toThrow('undone at least in part');
   });
 
   it('repeats an unanswered request only on demand, and with its key [S9.3]', async ({ expect }) => {
     const first = await fail([post('d-promote', 'held', { timeout: '5s' }), post('d-dns')]);
-    await expect(next(first)).rejects.toThrow(/DecisionNeeded.*d-promote\) may have taken effect/);
+    await expect(next(first)).rejects.toThrow(/d-promote\) may have taken effect/);
     const second = await finish(first, { repeatActions: ['d-promote'] });
     expect(keysOf('d-promote')).toEqual(Array(2).fill(`${first.metadata.uid}/s0/w0/a0/forward/0`));
     const client = createClient({ kubeconfig: servers.kubeconfig, namespace: stack.namespace });
@@ -226,7 +226,7 @@ describe.concurrent('a continuation', () => {
       post('f-promote'),
     ]);
     await approve(first);
-    await expect(next(await reach(first, 3))).rejects.toThrow('PlanBusy');
+    await expect(next(await reach(first, 3))).rejects.toThrow('is in use');
     const second = await next(first, { runMode: 'Emergency', preempt: true });
     await untilWaiting(stack, second, 'Approval');
     expect(sent('f-fence')).toEqual([]);
@@ -247,7 +247,7 @@ describe.concurrent('a continuation', () => {
     );
     await putMap('g-gate');
     await expect(next(first, { params: [{ name: 'other', value: 'b' }] })).rejects.toThrow(
-      'ParameterNotChangeable',
+      '"other" may not change',
     );
     await revert(await finish(first, { params: [{ name: 'to', value: 'b' }] }));
     expect(
@@ -335,7 +335,7 @@ describe.concurrent('a continuation', () => {
       1,
     );
     await putMap('i-gate');
-    await expect(next(first)).rejects.toThrow('OutputsLost');
+    await expect(next(first)).rejects.toThrow('too large to keep in status');
     expect([(await finish(first, { repeatActions: ['big'] })).status.phase, sent('i-use').length]).toEqual([
       'Succeeded',
       1,
@@ -398,7 +398,7 @@ describe.concurrent('a continuation', () => {
       1,
       'k-gate',
     );
-    await expect(next(copy)).rejects.toThrow('MayHaveRolledBack');
+    await expect(next(copy)).rejects.toThrow('may have undone actions');
     const second = await finish(copy, { force: true, runMode: 'Emergency' });
     expect([second.status.reason, sent('undo-k-one')]).toEqual(['DecisionNeeded', []]);
     const third = await finish(second, { repeatActions: ['k-old'], runMode: 'Emergency' });
