@@ -2,7 +2,7 @@
 import { parseRecordedPlan } from '../../api/placement/recorded-plan.js';
 import { outlineOf, REQUEST_GATES } from '../../api/placement/steps.js';
 import { adoptPlacement, yieldToRamen } from './adoption/adopting.js';
-import { adoptLate, findUnadoptedHome } from './adoption/late-adoption.js';
+import { adoptLate, listUnadoptedClusters } from './adoption/late-adoption.js';
 import type { PlacementObservation } from './contract/observation.js';
 import { awaitedClaimsOf } from './claims.js';
 import { evaluateRequest } from './requests/evaluate-request.js';
@@ -71,7 +71,7 @@ export async function reconcilePlacement(placement: PlacementContext): Promise<b
   else if (isHubRolledBack(placement, obs)) placement.mustAdopt = true;
   else {
     await recordLostEnd(placement, obs);
-    for (const home of findUnadoptedHome(placement)) await adoptLate(placement, obs, home);
+    for (const cluster of listUnadoptedClusters(placement)) await adoptLate(placement, obs, cluster);
     if (await evaluateRequest(placement, obs)) await repairAndContinue(placement, obs);
   }
   return false;
@@ -104,7 +104,7 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
   const freshReads = freshReadsForRequest(state, desired);
   const isPending = desired.generation > state.handled;
   const both =
-    running === undefined || followsSource(state, running) ? [...clusters] : findUnadoptedHome(placement);
+    running === undefined || followsSource(state, running) ? [...clusters] : listUnadoptedClusters(placement);
   const listsStoredClaims = findStoreListing(placement, freshReads.length > 0);
   const all = [...new Set([...(planned?.clusters ?? []), ...freshReads, ...both])];
   const isBrief =
@@ -229,7 +229,7 @@ async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservat
       : undefined;
   const due = [
     placement.repairAt,
-    ...findUnadoptedHome(placement).map(() => effects.now() + placementTimesFor(placement).repair),
+    ...listUnadoptedClusters(placement).map(() => effects.now() + placementTimesFor(placement).repair),
     slowDownAt(placement),
     problemChangesAt,
     revalidateAt,

@@ -269,6 +269,31 @@ describe('the end of a test that waits for its primary [P8.3] [P13.3]', () => {
     },
   );
 
+  it('keeps a silent copy from a primary without claims', async () => {
+    const { driver, world, east, west } = await hold();
+    east.vrg!.claims = [];
+    [east.alive, west.alive, west.available] = [true, false, false];
+    await reconcile(driver);
+    expect(world.works.west?.replicationState).toBe('primary');
+  });
+
+  it('promotes a copy that joined a restored hub after its primary', async () => {
+    const { driver, world, east, west } = await hold();
+    driver.setSpec(testFailoverSpec('west'));
+    restoreHub(world);
+    driver.restart();
+    [east.alive, west.alive] = [true, false];
+    await reconcile(driver);
+    [east.alive, west.alive] = [false, true];
+    await reconcile(driver);
+    driver.setSpec(failoverSpec('west'));
+    await reconcile(driver);
+    expect(west.vrg).toMatchObject({ replicationState: 'primary', dryRun: false });
+    east.alive = true;
+    await runUntilStable(driver);
+    expect(summarizePlacement(world)).toEqual(healthyOn('west'));
+  });
+
   it('pauses a restored hub while the copy, which may have been kept, is silent', async () => {
     const { driver, world, east, west } = await hold();
     const backup = structuredClone(world);
@@ -284,3 +309,20 @@ describe('the end of a test that waits for its primary [P8.3] [P13.3]', () => {
     expect([west.vrg?.replicationState, world.violations]).toEqual(['primary', []]);
   });
 });
+
+it.each(['failover', 'relocate'] as const)(
+  'adopts the target of a finished %s that joins a restored hub late and alone [P13.3]',
+  async (move) => {
+    const driver = await PLACEMENT_SCENARIOS[move].open();
+    await runUntilStable(driver);
+    const { world } = driver;
+    const { east, west } = world.clusters;
+    restoreHub(world);
+    driver.restart();
+    for (const alive of [false, true]) {
+      [east.alive, west.alive] = [false, alive];
+      for (let count = 0; count < 30; count += 1) await driver.reconcile();
+    }
+    expect(world.works.west?.replicationState).toBe('primary');
+  },
+);

@@ -5,32 +5,33 @@ import type { PlacementObservation } from '../contract/observation.js';
 import { adoptOrphans } from './adopting.js';
 import { findOrphanedVrgs } from './adoption.js';
 
-/** The primary cluster, if it was silent at the adoption and no step will give it a ManifestWork. */
-export function findUnadoptedHome({
+/** The clusters that may have a primary, and have had no ManifestWork since the adoption. A step can come too late. */
+export function listUnadoptedClusters({
   state: { home, running, written },
   effects,
 }: PlacementContext): string[] {
-  if (home === undefined || written[home] !== undefined) return [];
-  const isLeftAlone = running === undefined || running.sequence === 'test' || running.sequence === 'revert';
-  return isLeftAlone && effects.isPatched('placement-adopts-late') ? [home] : [];
+  if (home === undefined || running?.sequence === 'deploy') return [];
+  const moving = running === undefined ? [] : [running.record.home, running.record.target];
+  const clusters = [...new Set([home, ...moving])].filter((cluster) => written[cluster] === undefined);
+  return clusters.length > 0 && effects.isPatched('placement-adopts-late') ? clusters : [];
 }
 
 export async function adoptLate(
   placement: PlacementContext,
   obs: PlacementObservation,
-  home: string,
+  cluster: string,
 ): Promise<void> {
   const { state, effects, name } = placement;
-  const context = { obs, clusters: [home], uid: name.uid };
-  const failedAt = state.mendedAt?.[`vrg/${home}`] ?? -Infinity;
+  const context = { obs, clusters: [cluster], uid: name.uid };
+  const failedAt = state.mendedAt?.[`vrg/${cluster}`] ?? -Infinity;
   if (
     findOrphanedVrgs(context).length === 0 ||
     effects.now() < failedAt + placementTimesFor(placement).repair
   )
     return;
   await adoptOrphans(placement, context);
-  if (state.written[home] !== undefined) return;
-  state.mendedAt = { ...state.mendedAt, [`vrg/${home}`]: effects.now() };
-  const message = `the hub refuses a ManifestWork for the VolumeReplicationGroup on ${home}, which its agent deletes after an hour without one`;
+  if (state.written[cluster] !== undefined) return;
+  state.mendedAt = { ...state.mendedAt, [`vrg/${cluster}`]: effects.now() };
+  const message = `the hub refuses a ManifestWork for the VolumeReplicationGroup on ${cluster}, which its agent deletes after an hour without one`;
   queuePlacementEvent(placement, 'Warning', 'DRPCAdopted', message);
 }

@@ -1,6 +1,6 @@
 /** The behavior of a placement whose adoption is paused (P13.4). */
 import { lastVrgOf, type PlacementObservation } from '../contract/observation.js';
-import { clusterAnswerOf, hasFinalSyncFlag, isSecondaryProven } from '../facts.js';
+import { clusterAnswerOf, hasFinalSyncFlag, isSecondaryProven, foundVrgOf } from '../facts.js';
 import {
   clearWait,
   applyObservation,
@@ -101,15 +101,18 @@ async function failoverAfterPause(placement: PlacementContext, intent: Placement
   }
   if (!isAccepted || hasFinalSyncFlag(obs, intent.to)) return false;
   await recallClaims(placement, obs, home);
+  const target = foundVrgOf(obs, intent.to);
+  const isTestCopy = target?.fresh === true && target.vrg.replicationState === 'primary' && target.vrg.dryRun;
+  const promotes = isTestCopy && !intent.dryRun && effects.isPatched('placement-promotes-after-pause');
   const gate = checkRequestGate(context, intent, home);
-  if (!gate.ok) {
+  if (!gate.ok && !promotes) {
     if (gate.isSkippable === true) noteHeldRequest(placement, intent, gate);
     return false;
   }
   delete state.paused;
   clearWait(placement);
   const sequence = intent.dryRun ? 'test' : 'failover';
-  await beginPlan(placement, { sequence, intent, home });
+  await beginPlan(placement, { sequence: promotes ? 'promote' : sequence, intent, home });
   return true;
 }
 

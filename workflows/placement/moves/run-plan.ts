@@ -262,10 +262,15 @@ function reportRestoredClaims(
   const missing = findUnrestoredClaims({ state: placement.state, obs }, target);
   const warn = (reason: string, message: string): void =>
     queuePlacementEvent(placement, 'Warning', reason, message);
+  // In a test, the stored volumes belong to the live primary.
+  const advice =
+    plan.sequence === 'test'
+      ? ''
+      : '; delete their old PersistentVolumes from every S3 store, or the next restore from that store fails';
   if (missing !== undefined && missing.length > 0)
     warn(
       'ClaimsNotRestored',
-      `the application starts on ${target} without the data of ${listClaims(missing)}; delete their old PersistentVolumes from every S3 store, or the next restore from that store fails`,
+      `the application starts on ${target} without the data of ${listClaims(missing)}${advice}`,
     );
   else if (missing === undefined && home !== target)
     warn(

@@ -2,7 +2,8 @@
 import type { PlacementContext, PlacementWait } from '../context-types.js';
 import { placementTimesFor } from '../context.js';
 import type { VrgFacts } from '../contract/observation.js';
-import { clusterAnswerOf, describeClusterAnswer, isVrgPrimary, foundVrgOf } from '../facts.js';
+import { lastVrgOf } from '../contract/observation.js';
+import { clusterAnswerOf, describeClusterAnswer, isVrgPrimary } from '../facts.js';
 import type { RunningPlan } from '../state.js';
 
 export const REVERT_ASKS_HOME = 'placement-revert-asks-home';
@@ -38,7 +39,7 @@ export async function passesRevertGate(
   const answer = clusterAnswerOf(obs, home);
   const vrg =
     answer.kind === 'Found' && isVrgPrimary(answer) && !answer.vrg.deleting ? answer.vrg : undefined;
-  const loss = vrg && findSignOfLoss(vrg, foundVrgOf(obs, target)?.vrg, record);
+  const loss = vrg && findSignOfLoss(vrg, lastVrgOf(clusterAnswerOf(obs, target)), record);
   if (vrg !== undefined && (skipped.includes(STEP) || (vrg.state === 'Primary' && loss === undefined)))
     return true;
   const since = request?.generation === generation ? request.since : effects.now();
@@ -66,9 +67,9 @@ function findSignOfLoss(
 ): string | undefined {
   if (primary.uid !== (before.vrgUid ?? primary.uid))
     return 'its VolumeReplicationGroup was created again during the test';
-  return primary.claims?.length === 0 && (copy?.claims ?? []).length > 0
-    ? 'it has none of its claims'
-    : undefined;
+  const lacksAll = primary.hasNoClaims === true && copy?.hasNoClaims !== true;
+  const lacksReplicated = primary.claims?.length === 0 && (copy?.claims ?? []).length > 0;
+  return lacksAll || lacksReplicated ? 'it has none of its claims' : undefined;
 }
 
 /** A test waits without a time limit, but its end does not. */

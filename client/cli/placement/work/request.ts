@@ -44,7 +44,10 @@ export async function sendPlacementRequest(
   const lacksClaims = readPlacementWaits(control).some(
     ({ reason }) => reason === 'ClaimsMissing' || reason === 'ClaimsNotStored',
   );
-  const warnings = parsed.verb === 'skip' && lacksClaims ? [LOSS_WARNING] : listRequestWarnings(parsed);
+  const warnings =
+    parsed.verb === 'skip' && parsed.step !== 'V1' && lacksClaims
+      ? [LOSS_WARNING]
+      : listRequestWarnings(parsed);
   await confirmAction(
     context.terminal,
     { question: `Send this request to ${name}?`, facts, warnings },
