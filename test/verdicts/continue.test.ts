@@ -388,6 +388,22 @@ describe.concurrent('a continuation', () => {
     ]);
   });
 
+  it('keeps the key of an unanswered request after a rejection [S9.4]', async ({ expect }) => {
+    const retryPolicy = { limit: 1, interval: '1s' };
+    const first = await fail([post('m-promote', 'held&fail=3', { timeout: '5s', retryPolicy })]);
+    recorder.release('/m-promote');
+    await finish(first, { repeatActions: ['m-promote'] });
+    expect(keysOf('m-promote')).toEqual(Array(4).fill(`${first.metadata.uid}/s0/w0/a0/forward/0`));
+  });
+
+  it('does not roll back around an action that may have run [S9.5]', async ({ expect }) => {
+    const actions = [post('l-fence'), gate('l-gate', '20s'), post('l-promote')];
+    const copy = await loseSite(await start(actions, { onFailure: 'Rollback' }), 1, 'l-gate');
+    await stack.kube.delete(mapKey('l-gate'));
+    const { status } = await finish(copy, { force: true, skipActions: ['l-promote'] });
+    expect([status.message, sent('undo-l-fence')]).toEqual([expect.stringContaining('not rolled back'), []]);
+  });
+
   it('never takes the result of a write for its lost prior state [S9.1] [S9.4]', async ({ expect }) => {
     await putMap('k-old');
     const copy = await loseSite(

@@ -282,11 +282,13 @@ function reportRetryDelay({ progress, retry, notes, task }: State, message: stri
  * Whether the round can no longer take effect, so that the next attempt may start a new one. A rejection may come from
  * a proxy in front of the receiver, so it proves this only if no earlier attempt was lost, abandoned or Unclear.
  */
-function isClearAfter({ progress, attempt }: State, { round }: Result<'retry'>): boolean {
+function isClearAfter({ progress, attempt, task }: State, { round }: Result<'retry'>): boolean {
   switch (round) {
     case 'Unclear':
       return false;
     case 'Refused':
+      // A continuation inherits the round of an attempt whose result is unknown.
+      if (task.resume?.keepsKey === true && progress.round === task.round) return false;
       return (progress.clearTo ?? 0) >= attempt - 1;
     case 'Settled':
       return true;

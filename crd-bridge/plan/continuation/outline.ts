@@ -17,6 +17,7 @@ import {
 } from '../../../api/plan/undo/revert-choices.js';
 import { problemsToRefusal, rejectStart, StartRejectedError } from '../start/start-rejected.js';
 import { expandStages } from '../status/size-guard.js';
+import { hasUnknownEnd } from '../status/unobserved.js';
 import { findPositionsBefore } from './order.js';
 import {
   decideTreatment,
@@ -96,8 +97,12 @@ const locateActions = (predecessor: DRPlanExecution, stages: readonly StageInput
   listPlacedActions(expandStages(predecessor)).map((placed) => {
     const { stage = -1, workflow = -1, action = -1 } = parsePosition(placed.position) ?? {};
     const input = stages[stage]?.workflows[workflow]?.actions[action];
+    const { phase, reason } = placed.status;
+    const use = predecessor.status?.stageStatuses?.[stage]?.workflowExecutions?.[workflow];
+    const wasLostOpen = hasUnknownEnd(predecessor.status?.reason ?? '') && use?.reason === 'Interrupted';
+    const mayBeRetried = wasLostOpen && phase === 'Failed' && reason !== 'Interrupted';
     return input?.name === placed.name
-      ? { ...placed, input, at: { stage, workflow, action } }
+      ? { ...placed, input, mayBeRetried, at: { stage, workflow, action } }
       : rejectStart(
           'NotContinuable',
           `the status of execution "${predecessor.metadata.name}" lists ${formatActions([placed])}, which is not in its snapshot; run the plan again`,

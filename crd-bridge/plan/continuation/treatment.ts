@@ -16,6 +16,8 @@ export type Treatment = Choice | 'keep' | 'run' | 'resume' | 'undecided';
 export interface RecordedAction {
   input: ActionInput;
   status: ActionStatus;
+  /** It had failed, and its run was lost while a user could still retry it. */
+  mayBeRetried?: boolean;
 }
 
 export interface Circumstances {
@@ -46,7 +48,7 @@ export function decideTreatment(action: RecordedAction, circumstances: Circumsta
   if (isFinished(status) && staysValid(action, circumstances)) return 'keep';
   const effect = effectOf(action);
   if (effect === 'None' || isHarmless(action)) return 'run';
-  if (input.type === 'Plan') return 'resume';
+  if (input.type === 'Plan') return action.mayBeRetried === true ? 'undecided' : 'resume';
   const canFindEffect = input.type !== 'HTTP' && input.type !== 'Terraform';
   const hasSearched = status.reason === DECISION_NEEDED || status.reason === 'JobDisappeared';
   // A preemption deletes a running Job, and leaves a placement's request behind as an effect.

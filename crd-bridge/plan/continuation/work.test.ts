@@ -50,7 +50,7 @@ function continueAfter(steps, spec = {}, status = {}) {
     const { phase, reason } = Object.assign(workflow.actionStatuses[0], steps[n][1]);
     const lost = { reason: 'Interrupted', message: '' };
     return closeStage(
-      { ...stage, phase, reason, workflowExecutions: [{ ...workflow, phase, reason }] },
+      { ...stage, phase, reason, workflowExecutions: [{ ...workflow, phase: steps[n][2] ?? phase, reason }] },
       { at: '2026-01-01T00:00:00Z', running: lost, pending: lost },
     );
   });
@@ -90,6 +90,14 @@ describe('the treatment of an action [S9.3]', () => {
     ['job', failed('Unknown', 'DecisionNeeded')],
   ])('%s after %j needs a decision', (type, outcome) => {
     expect(() => continueAfter([[ACTIONS[type], outcome]])).toThrow('--repeat ACTION or --skip ACTION');
+  });
+
+  it('asks about a nested plan that its lost run may have retried [S9.6]', () => {
+    const after = (outcome, workflow) => () =>
+      continueAfter([[ACTIONS.plan, outcome, workflow]], {}, { reason: 'RestoredCopy' });
+    expect(after(failed('Done'), 'Running')).toThrow('--repeat ACTION');
+    expect(after(failed('Done'), 'Failed')).not.toThrow();
+    expect(after({ phase: 'Running' }, 'Running')).not.toThrow();
   });
 
   it('adopts the Job of the retry that was running [S9.4]', () => {

@@ -35,6 +35,14 @@ export function startDeadline({ metadata, spec, status }: DRPlanExecution): Date
   return new Date(Math.min(created, requested, MAX_DATE_MS));
 }
 
+/** A continuation that has stopped its predecessor may have waited long for its end, and must not fail for that. */
+export function workerDeadline(execution: DRPlanExecution, nowMs: number): Date {
+  const { preempt, continueExecutionRef, startDeadlineSeconds = START_DEADLINE_SECONDS } = execution.spec;
+  return preempt === true && continueExecutionRef !== undefined
+    ? new Date(nowMs + startDeadlineSeconds * 1000)
+    : startDeadline(execution);
+}
+
 /** Rejects a copy of an execution that has already run, in another cluster or earlier in this one. */
 export function checkRestored({ metadata, status }: DRPlanExecution): Refusal | undefined {
   const restored = (why: string): Refusal => restoredCopy(why, status);

@@ -11,7 +11,7 @@ import type { WriteResult } from '../../core/status/writer.js';
 import { markPredecessor } from '../continuation/work.js';
 import { withReportExpected } from '../report/condition.js';
 import { withInterventions } from '../steering/projection.js';
-import { startDeadline } from './checks.js';
+import { workerDeadline } from './checks.js';
 import { startedStatus } from '../status/projection.js';
 import { buildSealedMemo, readVerifiedMemo } from './run-memo.js';
 import { sealRunInput } from './seal-input.js';
@@ -72,7 +72,7 @@ function startRun(
     input: sealRunInput(
       {
         run,
-        startDeadline: startDeadline(execution).toISOString(),
+        startDeadline: workerDeadline(execution, deps.kube.now()).toISOString(),
         ...work.input,
         // A nested drill does not hold, because its parent would wait for it (O4.5).
         ...(work.input.drill && run.nesting && { drill: { ...work.input.drill, holdMs: 0 } }),

@@ -2,6 +2,7 @@
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import { truncateWithEllipsis, countOf } from '../../../api/core/text.js';
+import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../../../api/plan/types.js';
 import { now, combineEffects, writeOutcome } from '../../core/outcome.js';
 import type { ActionOutcome } from '../contract/tasks.js';
@@ -80,7 +81,7 @@ export function concludeClusters(
   const succeeded = clusters.filter((one) => one.phase === 'Succeeded').length;
   const effect = combineEffects(clusters.map((one) => one.effect ?? 'None'));
   const progress = `${succeeded} of ${countOf(clusters.length, 'cluster')} done`;
-  const [first] = failed;
+  const first = failed.find(({ reason }) => reason === DECISION_NEEDED) ?? failed[0];
   if (first !== undefined) {
     const named = failed
       .slice(0, MAX_NAMED_CLUSTERS)

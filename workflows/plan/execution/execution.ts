@@ -1,6 +1,7 @@
 import { CancellationScope, upsertSearchAttributes, workflowInfo } from '@temporalio/workflow';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
+
 import { buildRevertReport } from '../../../api/plan/undo/undo.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { now } from '../../core/outcome.js';
@@ -40,13 +41,18 @@ export async function drPlanExecution(input: RunInput): Promise<RunResult> {
 async function executeRun(context: RunContext, startTime: string): Promise<RunConclusion> {
   const { input, stages } = context;
   if (Date.now() > Date.parse(input.startDeadline)) {
-    stages.forEach((_, index) => {
-      context.skip(index, { reason: 'StartDeadlineExceeded', message: 'the run started too late' });
+    const advice =
+      input.run.chain === undefined
+        ? 'create a new execution to run the plan now'
+        : 'continue this execution';
+    stages.forEach(({ phase }, index) => {
+      if (phase === 'Pending' || input.run.chain === undefined)
+        context.skip(index, { reason: 'StartDeadlineExceeded', message: 'the run started too late' });
     });
     return {
       phase: 'Failed',
       reason: 'StartDeadlineExceeded',
-      message: `the run would have started at ${startTime}, after its deadline ${input.startDeadline}, so nothing was done; create a new execution to run the plan now`,
+      message: `the run would have started at ${startTime}, after its deadline ${input.startDeadline}, so nothing was done; ${advice}`,
     };
   }
   if (input.run.operation === 'Revert') return revert(context);
@@ -57,12 +63,23 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
   // A question to the user is no reason to undo the recovery.
   if (conclusion.reason === DECISION_NEEDED) return conclusion;
   if (conclusion.phase === 'Failed' && input.onFailure === 'Rollback' && stopsPlan(input, stages)) {
+    // Undoing the steps around such an action could lift a fence while a promotion stays (S9.5).
+    if (hasUnobservedAction(context))
+      return {
+        ...conclusion,
+        message: `${conclusion.message}; not rolled back, because an action of the lost run may have taken effect; continue or revert this execution`,
+      };
     const { gate } = context.steering;
     while (gate.isClosed()) await gate.opened();
     return { ...conclusion, ...(await rollBack(context)) };
   }
   return conclusion;
 }
+
+const hasUnobservedAction = ({ stages }: RunContext): boolean =>
+  stages
+    .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
+    .some(({ actionStatuses = [] }) => actionStatuses.some(({ unobserved }) => unobserved === true));
 
 /** After a reset, cancels the stages that started before it and that this run never reached. */
 function endUnreachedStages({ context, begun }: OpenRun): Promise<void> {

@@ -41,11 +41,21 @@ async function setUp(names: string[], placement = {}, fence?: DrillFence) {
   const [at, policy] = [{ stage: 0, workflow: 0, action: 0 }, policyFor('shop', [])];
   const run = { namespace: 'shop', name: 'run', uid: 'u', fence, runMode: fence ? 'Drill' : 'Planned' };
   const [captured, reports] = [{}, [] as string[]];
-  const attempt = (direction: 'forward' | 'undo', { round = 0, timeoutMs = 60_000 } = {}) => {
+  const attempt = (
+    direction: 'forward' | 'undo',
+    { round = 0, timeoutMs = 60_000, restored = false } = {},
+  ) => {
     const abort = new AbortController();
     setTimeout(() => abort.abort('timeout'), timeoutMs).unref();
     return {
-      task: { run, at, direction, timeoutMs, ...captured },
+      task: {
+        run,
+        at,
+        direction,
+        timeoutMs,
+        ...captured,
+        ...(restored && { run: { ...run, chain: { ...run, restored, parts: [] } }, resume: {} }),
+      },
       action: { placement: { from: 'east', ...placement } },
       scope: { params: {}, outputs: {} },
       key: idempotencyKey({ uid: 'u', at, direction, round }),
@@ -349,5 +359,31 @@ describe.concurrent('an evacuation in a plan', () => {
     });
     expect(JSON.stringify(result).length).toBeLessThan(2000);
     expect(hub.reads).toBeLessThan(20);
+  });
+});
+
+describe.concurrent('an evacuation that went on after its backup', () => {
+  async function restore() {
+    const evacuation = await setUp(['a']);
+    const { hub, run } = evacuation;
+    await run();
+    const backup = structuredClone(hub.secrets);
+    hub.deploy('b');
+    await run();
+    for (const [name, secret] of backup) hub.secrets.set(name, secret);
+    return evacuation;
+  }
+
+  it('does not claim a full undo [P28.7]', async ({ expect }) => {
+    const { hub, undo } = await restore();
+    expect(await undo({ restored: true })).toMatchObject({ reason: 'MayHaveRun' });
+    expect(hub.patched).toEqual(['a', 'b', 'a']);
+  });
+
+  it('records the later moves when it is continued [S9.4]', async ({ expect }) => {
+    const { hub, run, undo } = await restore();
+    await run({ restored: true });
+    expect(await undo()).toMatchObject({ kind: 'succeeded' });
+    expect(hub.patched).toEqual(['a', 'b', 'a', 'b']);
   });
 });

@@ -2,7 +2,7 @@
 import { ANNOTATIONS } from '../../../../../api/core/group.js';
 import type { Refusal } from '../../../../../api/core/refusal.js';
 import { countOf } from '../../../../../api/core/text.js';
-import { lastMoveOf } from '../../../../../api/placement/move.js';
+import { lastMoveOf, moveOf } from '../../../../../api/placement/move.js';
 import type { PlacementAction } from '../../../../../api/placement/recorded-plan.js';
 import { describePlacementScope, explainEmptySelection } from '../../../../../api/placement/selection.js';
 import { sleepUnlessAborted } from '../../../../../runtime/poll.js';
@@ -63,7 +63,8 @@ async function reconcile(run: Run): Promise<ApplicationProgress[] | Refusal> {
   const listed = [...controls.values()];
   const message = explainEmptySelection(listed, selection.scope, selection.from);
   if (message !== undefined) return { reason: 'NothingSelected', message };
-  const problem = await confirmMarkedRequests(run, controls);
+  const problem =
+    (await confirmMarkedRequests(run, controls)) ?? (await journal.write(listUnrecordedMoves(run, controls)));
   if (problem !== undefined) return problem;
   const { unavailable } = await readClusterHealth(attempt, listed, selection.from);
   const all = evaluateSelection(selection, { controls, recorded: journal.entries(), unavailable });
@@ -81,6 +82,19 @@ function confirmMarkedRequests(
     return state === 'sending' && control !== undefined && isMarkedBy(control, attempt.key);
   });
   return journal.write(marked.map(([, entry]) => ({ ...entry, state: 'sent' })));
+}
+
+/** A restored journal lacks what the continued run has requested after the backup (S9.4). */
+function listUnrecordedMoves(
+  { attempt, journal, selection }: Run,
+  controls: PlacementsByName,
+): JournalEntry[] {
+  if (attempt.task.resume === undefined) return [];
+  return [...controls].flatMap(([name, control]) =>
+    journal.entries().has(name) || !isMarkedBy(control, attempt.key)
+      ? []
+      : toEntry({ request: { control, move: moveOf(control.spec) } }, selection, 'sent'),
+  );
 }
 
 /** As for other actions, one object outside a drill's fence keeps all from being written (O4.3). */
@@ -110,7 +124,7 @@ async function recordAndSend(
 }
 
 const toEntry = (
-  { request: { control, move }, promotesTest }: DueRequest,
+  { request: { control, move }, promotesTest }: Pick<DueRequest, 'request' | 'promotesTest'>,
   { from, scope }: EvacuationSelection,
   state: JournalEntry['state'],
 ): JournalEntry => ({

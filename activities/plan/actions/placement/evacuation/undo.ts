@@ -43,11 +43,15 @@ export async function undoEvacuation(attempt: Attempt): Promise<AttemptResult> {
   if (polled.all?.length === 0) return skipUndo(attempt);
   const isRefused = polled.all === undefined && typeof polled.ending === 'object';
   if (isRefused) return concludeMoves(attempt, polled, 'None');
-  return concludeMoves(
+  const result = concludeMoves(
     attempt,
     polled,
     polled.all?.some(({ stage }) => stage === 'available') ? 'Done' : 'Unknown',
   );
+  if (result.kind !== 'succeeded' || !mayLackMoves(attempt)) return result;
+  const message =
+    'undone in part: the applications in the backup are back, but the action may have moved more; relocate those by hand';
+  return { kind: 'skipped', reason: 'MayHaveRun', message };
 }
 
 /** Temporal discards the result of an undo that exceeds `--undo-step`, so this reads what is left. */
@@ -60,8 +64,11 @@ export async function settleEvacuationUndo(attempt: Attempt): Promise<AttemptRes
 }
 
 /** A backup lacks what an unfinished action has recorded after it. */
-const skipUndo = ({ task: { run, forward } }: Attempt): AttemptResult =>
-  undoesRestoredRun(run) && forward?.phase !== 'Succeeded'
+const mayLackMoves = ({ task: { run, forward } }: Attempt): boolean =>
+  undoesRestoredRun(run) && forward?.phase !== 'Succeeded';
+
+const skipUndo = (attempt: Attempt): AttemptResult =>
+  mayLackMoves(attempt)
     ? {
         kind: 'skipped',
         reason: 'MayHaveRun',
