@@ -1,6 +1,7 @@
 /** Continuations on a real stack, checked against what their targets have received. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { API_VERSION, GROUP, LABELS } from '../../api/core/group.js';
+import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { createClient } from '../../client/api/index.js';
 import { grant } from '../support/accounts.js';
 import { drover } from '../support/drover.js';
@@ -37,7 +38,7 @@ const MAP = { apiVersion: 'v1', kind: 'ConfigMap' };
 const mapKey = (name) => ({ ...MAP, namespace: stack.namespace, name });
 const putMap = (name, by = 'before') =>
   stack.create({ ...MAP, metadata: { name, namespace: stack.namespace }, data: { by } });
-const writerOf = async (name) => (await stack.kube.get(mapKey(name)))?.data.by;
+const writerOf = async (name) => (await stack.kube.get<{ data: { by: string } }>(mapKey(name)))?.data.by;
 const write = (name, operation = 'Apply') => ({
   name,
   type: 'KubernetesResource',
@@ -74,21 +75,21 @@ const ask = (more = {}) => ({
   type: 'Approval',
   approval: { message: 'Go on?', approvers: { users: ['ana'] }, ...more },
 });
-const approve = async (run) =>
+const approve = async (run: DRPlanExecution) =>
   annotate(stack.kube.as({ user: 'ana' }), await untilWaiting(stack, run, 'Approval'), 'approve', 'true');
 
-const plan = async (actions, spec = {}, name = unique('plan')) =>
+const plan = async (actions: Action[], spec = {}, name = unique('plan')) =>
   (await stack.simplePlan(name, actions, { plan: spec })).metadata.name;
-const start = async (actions, spec = {}) => stack.execute(await plan(actions, spec));
-const fail = async (actions, spec = {}) => stack.ended(await start(actions, spec));
-const next = (run, spec = {}) =>
+const start = async (actions: Action[], spec = {}) => stack.execute(await plan(actions, spec));
+const fail = async (actions: Action[], spec = {}) => stack.ended(await start(actions, spec));
+const next = (run: DRPlanExecution, spec = {}) =>
   stack.execute(run.spec.planRef, { continueExecutionRef: run.metadata.name, reason: 'checked', ...spec });
-const finish = async (run, spec = {}) => stack.ended(await next(run, spec));
-const revert = async (run, spec = {}) => stack.ended(await stack.revert(run, spec));
-const isFull = async (run) => condition(await revert(run), 'FullyReverted').status;
-const reach = (run, action) =>
+const finish = async (run: DRPlanExecution, spec = {}) => stack.ended(await next(run, spec));
+const revert = async (run: DRPlanExecution, spec = {}) => stack.ended(await stack.revert(run, spec));
+const isFull = async (run: DRPlanExecution) => condition(await revert(run), 'FullyReverted').status;
+const reach = (run: DRPlanExecution, action: number) =>
   stack.until(run, (now) => now.status?.stageStatuses && actionAt(now, 0, 0, action).phase === 'Running');
-const cancelAt = async (run, action) =>
+const cancelAt = async (run: DRPlanExecution, action: number) =>
   stack.ended(await annotate(stack.kube, await reach(run, action), 'cancel', 'true'));
 const named = (name) => ({
   apiVersion: API_VERSION,
@@ -99,7 +100,7 @@ const named = (name) => ({
 });
 
 /** Backs a run up while it waits at a gate, lets it finish, and restores the backup. */
-async function loseSite(run, index: number, gateName: string) {
+async function loseSite(run: DRPlanExecution, index: number, gateName: string) {
   const id = run.spec.planRef;
   await poll(() =>
     bench
@@ -161,7 +162,7 @@ describe.concurrent('a continuation', () => {
     await putMap('b-gate');
     const results = await Promise.allSettled([1, 2, 3].map(() => finish(first)));
     expect([
-      results.filter(({ value }) => value?.status.phase === 'Succeeded').length,
+      results.filter((one) => one.status === 'fulfilled' && one.value.status.phase === 'Succeeded').length,
       sent('b-dns').length,
     ]).toEqual([1, 1]);
   });
@@ -375,7 +376,7 @@ describe.concurrent('a continuation', () => {
           { labelSelector: `${LABELS.execution}=${first.metadata.uid}` },
         )
       ).items;
-    const [{ metadata }] = await listJobs();
+    const { metadata } = (await listJobs())[0]!;
     const second = await finish(copy);
     expect([second.status.phase, actionAt(second, 0, 0, 2).outputs.jobRef.uid]).toEqual([
       'Succeeded',

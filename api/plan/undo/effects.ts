@@ -48,7 +48,9 @@ export const isPassive = ({ type }: Pick<ActionStatus, 'type'>): boolean =>
   type === 'Wait' || type === 'Approval' || type === 'Notify';
 
 /** A skipped action can also have an effect, because a user can skip an action that failed. */
-function mayHaveEffect(action: ActionStatus): boolean {
+export function mayHaveEffect(
+  action: Pick<ActionStatus, 'phase' | 'effect' | 'reason' | 'unobserved'>,
+): boolean {
   const { phase, effect } = action;
   return (
     phase === 'Succeeded' ||

@@ -35,7 +35,11 @@ export interface UndoRequest {
 }
 
 /** Earlier releases recorded such an action of a restored run only by its reason. */
-export const isUnobserved = ({ unobserved, phase, reason }: ActionStatus): boolean =>
+export const isUnobserved = ({
+  unobserved,
+  phase,
+  reason,
+}: Pick<ActionStatus, 'unobserved' | 'phase' | 'reason'>): boolean =>
   unobserved ?? (phase === 'Skipped' && reason === 'RestoredCopy');
 
 /** How a revert differs from undoing every recorded effect. */

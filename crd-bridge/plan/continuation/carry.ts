@@ -6,7 +6,7 @@ import { recordAttempt } from '../../../api/plan/steering/attempts.js';
 import { resolveRunParamChanges } from '../../../api/plan/steering/params.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import { isUnobserved, positionOf } from '../../../api/plan/undo/undo.js';
-import { mayHaveEffect } from '../../../workflows/plan/action/cluster-outcome.js';
+import { mayHaveEffect } from '../../../api/plan/undo/effects.js';
 import { StartRejectedError } from '../start/start-rejected.js';
 import { hasUnknownEnd } from '../status/unobserved.js';
 import { buildChainStatus } from './chain.js';

@@ -1,12 +1,11 @@
 /** Decides what a continuation does with one action, by its recorded outcome (S9.3). Pure. */
 import { traitsOf } from '../../../api/plan/actions/traits.js';
+import { isIntentionalSkip } from '../../../api/plan/progress.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../../api/plan/types.js';
 import { isPassive } from '../../../api/plan/undo/effects.js';
 import { isUnobserved } from '../../../api/plan/undo/undo.js';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
-import type { Effect } from '../../../workflows/core/outcome.js';
-import { isIntentionalSkip } from '../../../workflows/plan/action/outcome.js';
 
 export type Choice = 'repeat' | 'skip';
 
@@ -30,7 +29,7 @@ export interface Circumstances {
 }
 
 /** An action that ended with its run has no recorded effect. */
-export function effectOf({ input, status }: RecordedAction): Effect {
+export function effectOf({ input, status }: RecordedAction): NonNullable<ActionStatus['effect']> {
   if (input.skip !== undefined) return 'None';
   if (status.phase === 'Succeeded' || status.effect === 'Done') return 'Done';
   if (status.phase === 'Running' || isUnobserved(status)) return 'Unknown';

@@ -30,7 +30,11 @@ const approvedBy = (user) => ({
 });
 
 /** Each step is an action and its outcome, in a stage of its own that depends on the one before. */
-function continueAfter(steps, spec = {}, status = {}) {
+function continueAfter(
+  steps: [action: object, outcome: object, workflowPhase?: string][],
+  spec = {},
+  status = {},
+) {
   const metadata = { name: 'p', namespace: 'n', uid: 'u', generation: 1 };
   const stages = steps.map((_, n) => ({
     name: `s${n}`,
@@ -43,10 +47,10 @@ function continueAfter(steps, spec = {}, status = {}) {
       spec: { stages, globalParams: [{ name: 'to', value: 'a' }], steering: { changeableParams: ['to'] } },
     },
     execution: { metadata, spec: { operationType: 'Execute', runMode: spec.runMode } },
-    lookup: (_, name) => ({ metadata, spec: { actions: [steps[name][0]] } }),
+    lookup: (_, name) => ({ metadata, spec: { actions: [steps[Number(name)][0]] } }),
   });
   const stageStatuses = compileWork(snapshot, undefined).statuses.map((stage, n) => {
-    const [workflow] = stage.workflowExecutions;
+    const [workflow] = stage.workflowExecutions!;
     const { phase, reason } = Object.assign(workflow.actionStatuses[0], steps[n][1]);
     const lost = { reason: 'Interrupted', message: '' };
     return closeStage(
@@ -93,7 +97,7 @@ describe('the treatment of an action [S9.3]', () => {
   });
 
   it('asks about a nested plan that its lost run may have retried [S9.6]', () => {
-    const after = (outcome, workflow) => () =>
+    const after = (outcome: object, workflow: string) => () =>
       continueAfter([[ACTIONS.plan, outcome, workflow]], {}, { reason: 'RestoredCopy' });
     expect(after(failed('Done'), 'Running')).toThrow('--repeat ACTION');
     expect(after(failed('Done'), 'Failed')).not.toThrow();

@@ -9,7 +9,7 @@ import { checkReportSettings, type ReportSettings } from './settings.js';
 import { createReportUploader } from './upload.js';
 
 const objects = new Map<string, Buffer>();
-const received = [];
+const received: Record<string, unknown>[] = [];
 const EXPIRES = '2100-01-01T00:00:00Z';
 /** A store that honors `If-None-Match`, as AWS S3 does, or rejects it, as OSS does. It also issues credentials. */
 const server = createServer((request, response) => {
@@ -102,7 +102,7 @@ it('reaches a virtual-hosted bucket through a proxy, although it rejects conditi
 });
 
 it.each(['file', 'sts', 'agent'])('sends the session token from the %s [O7.5]', async (source) => {
-  const { endpoint } = settings['report-s3-url'];
+  const { endpoint } = settings['report-s3-url']!;
   const token = join(dir, 'token');
   await writeFile(token, 'pod-token');
   await writeFile(join(dir, 'AWS_SESSION_TOKEN'), 'file\n');

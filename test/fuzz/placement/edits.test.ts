@@ -310,19 +310,22 @@ describe('the end of a test that waits for its primary [P8.3] [P13.3]', () => {
   });
 });
 
-it.each(['failover', 'relocate'] as const)(
-  'adopts the target of a finished %s that joins a restored hub late and alone [P13.3]',
-  async (move) => {
-    const driver = await PLACEMENT_SCENARIOS[move].open();
-    await runUntilStable(driver);
-    const { world } = driver;
-    const { east, west } = world.clusters;
-    restoreHub(world);
-    driver.restart();
-    for (const alive of [false, true]) {
-      [east.alive, west.alive] = [false, alive];
-      for (let count = 0; count < 30; count += 1) await driver.reconcile();
-    }
-    expect(world.works.west?.replicationState).toBe('primary');
-  },
-);
+it.each([
+  ['failover', 'west'],
+  ['relocate', 'west'],
+  ['failover', 'east'],
+  ['deploy', 'west'],
+] as const)('after a %s, adopts %s if it joins a restored hub late and alone [P13.3]', async (move, late) => {
+  const driver = await PLACEMENT_SCENARIOS[move].open();
+  await runUntilStable(driver);
+  const { world } = driver;
+  const before = world.works[late]!.replicationState;
+  for (const cluster of Object.values(world.clusters)) cluster.alive = false;
+  restoreHub(world);
+  driver.restart();
+  for (const alive of [false, true]) {
+    world.clusters[late].alive = alive;
+    for (let count = 0; count < 30; count += 1) await driver.reconcile();
+  }
+  expect(world.works[late]?.replicationState).toBe(before);
+});

@@ -1,18 +1,18 @@
-/** Adopts a primary that was silent when its hub was restored, before its agent deletes the VRG (P13.3). */
+/** Adopts a cluster that was silent when its hub was restored, before its agent deletes the VRG (P13.3). */
 import type { PlacementContext } from '../context-types.js';
 import { placementTimesFor, queuePlacementEvent } from '../context.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { adoptOrphans } from './adopting.js';
 import { findOrphanedVrgs } from './adoption.js';
 
-/** The clusters that may have a primary, and have had no ManifestWork since the adoption. A step can come too late. */
+/** The clusters that have had no ManifestWork since the adoption. A step can come too late. */
 export function listUnadoptedClusters({
-  state: { home, running, written },
+  state: { home, running, written, fence },
   effects,
 }: PlacementContext): string[] {
-  if (home === undefined || running?.sequence === 'deploy') return [];
-  const moving = running === undefined ? [] : [running.record.home, running.record.target];
-  const clusters = [...new Set([home, ...moving])].filter((cluster) => written[cluster] === undefined);
+  const isFirstDeploy = running?.sequence === 'deploy' && fence <= 1;
+  if (home === undefined || isFirstDeploy) return [];
+  const clusters = (running?.record.clusters ?? [home]).filter((cluster) => written[cluster] === undefined);
   return clusters.length > 0 && effects.isPatched('placement-adopts-late') ? clusters : [];
 }
 

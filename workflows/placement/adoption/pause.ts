@@ -7,6 +7,7 @@ import {
   recordWait,
   mirrorPlacementStatus,
   placementTimesFor,
+  queuePlacementEvent,
 } from '../context.js';
 import type { PlacementContext } from '../context-types.js';
 import { expectedTokensOf } from '../moves/plan.js';
@@ -111,6 +112,13 @@ async function failoverAfterPause(placement: PlacementContext, intent: Placement
   }
   delete state.paused;
   clearWait(placement);
+  if (promotes)
+    queuePlacementEvent(
+      placement,
+      'Warning',
+      'DRPCFailingOver',
+      `data written on ${home} since the test began will be lost`,
+    );
   const sequence = intent.dryRun ? 'test' : 'failover';
   await beginPlan(placement, { sequence: promotes ? 'promote' : sequence, intent, home });
   return true;

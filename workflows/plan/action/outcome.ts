@@ -1,7 +1,7 @@
 /** Writes outcomes to the status of actions and workflows, and determines their effect on dependents. */
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
-import { formatElapsed, progressOf } from '../../../api/plan/progress.js';
+import { formatElapsed, progressOf, isIntentionalSkip } from '../../../api/plan/progress.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import type { ScheduleDecision } from '../../core/concurrency.js';
 import { now, markSkipped, writeOutcome } from '../../core/outcome.js';
@@ -17,23 +17,6 @@ export const isInterrupted = ({ reason }: Pick<ItemStatus, 'reason'>): boolean =
 
 /** Whether an item failed on its own, not because it was interrupted. */
 export const failedOnItsOwn = (item: ItemStatus): boolean => item.phase === 'Failed' && !isInterrupted(item);
-
-/** Reasons for intentional skips, which satisfy dependents. */
-const INTENTIONAL_SKIPS = new Set([
-  'WhenFalse',
-  'SkippedByUser',
-  'NotDelivered',
-  'OtherMode',
-  'NoDelete',
-  'NoItems',
-  'DryRun',
-  'SkippedInDrill',
-  'ToleratedInEmergency',
-]);
-
-/** Whether a skip was intentional, so that the item's dependents still run (S4.10). */
-export const isIntentionalSkip = (reason: string | undefined): boolean =>
-  reason !== undefined && INTENTIONAL_SKIPS.has(reason);
 
 /**
  * Returns `wait` or a cause to skip if an item's dependencies block it, and undefined if it can start.

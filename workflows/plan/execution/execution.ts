@@ -2,6 +2,7 @@ import { CancellationScope, upsertSearchAttributes, workflowInfo } from '@tempor
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 
+import { listUnobservedPositions, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
 import { buildRevertReport } from '../../../api/plan/undo/undo.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { now } from '../../core/outcome.js';
@@ -76,10 +77,10 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
   return conclusion;
 }
 
-const hasUnobservedAction = ({ stages }: RunContext): boolean =>
-  stages
-    .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
-    .some(({ actionStatuses = [] }) => actionStatuses.some(({ unobserved }) => unobserved === true));
+const hasUnobservedAction = ({ input, stages: stageStatuses }: RunContext): boolean =>
+  input.run.chain?.restored === true
+    ? mayHaveUnobserved({ stageStatuses })
+    : listUnobservedPositions({ stageStatuses }).length > 0;
 
 /** After a reset, cancels the stages that started before it and that this run never reached. */
 function endUnreachedStages({ context, begun }: OpenRun): Promise<void> {

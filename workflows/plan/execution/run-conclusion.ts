@@ -1,7 +1,7 @@
 import { countOf } from '../../../api/core/text.js';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
+import { isIntentionalSkip } from '../../../api/plan/progress.js';
 import type { StageStatus } from '../../../api/plan/types.js';
-import { isIntentionalSkip } from '../action/outcome.js';
 import type { RunConclusion } from './run-context.js';
 
 /**

@@ -1,10 +1,11 @@
 /** Applies a user's retry or skip to the actions of a workflow that waits after a failure (O2.4, O2.10). */
 import { patched } from '@temporalio/workflow';
+import { isIntentionalSkip } from '../../../api/plan/progress.js';
 import { recordAttempt } from '../../../api/plan/steering/attempts.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
 import type { SteerRequest } from '../../../api/plan/steering/request.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
-import { isIntentionalSkip, isInterrupted } from '../action/outcome.js';
+import { isInterrupted } from '../action/outcome.js';
 
 export const UNKNOWN_USER = 'an unknown user';
 

@@ -1,9 +1,9 @@
 /** Derives a stage's status from the statuses of its workflows. */
-import { formatElapsed, workflowLabel } from '../../../api/plan/progress.js';
+import { formatElapsed, workflowLabel, isIntentionalSkip } from '../../../api/plan/progress.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import { now } from '../../core/outcome.js';
 import type { Cause } from '../../core/outcome.js';
-import { failedOnItsOwn, isIntentionalSkip } from '../action/outcome.js';
+import { failedOnItsOwn } from '../action/outcome.js';
 
 /** The cause for items that are skipped because the run was cancelled. */
 export const RUN_CANCELLED: Cause = {

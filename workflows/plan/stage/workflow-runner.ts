@@ -1,6 +1,7 @@
 import { CancellationScope, patched } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { hookRankOf, resolveActionDependencies, topologicalOrder } from '../../../api/plan/order/hooks.js';
+import { isIntentionalSkip } from '../../../api/plan/progress.js';
 import { readsAnyAction } from '../../../api/plan/snapshot/views.js';
 import { runWhenReady } from '../../core/concurrency.js';
 import { now, markSkipped } from '../../core/outcome.js';
@@ -8,7 +9,7 @@ import type { Cause } from '../../core/outcome.js';
 import { createDependencyCheck } from './action-order.js';
 import { findUserSkip, startWork } from '../action/work.js';
 import type { WorkflowRunner } from '../action/work.js';
-import { failedOnItsOwn, isIntentionalSkip } from '../action/outcome.js';
+import { failedOnItsOwn } from '../action/outcome.js';
 
 const FAIL_FAST: Cause = { reason: 'FailFast', message: 'an action of the workflow failed before it' };
 

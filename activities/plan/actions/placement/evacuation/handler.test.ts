@@ -284,7 +284,7 @@ describe.concurrent('an evacuation in a plan', () => {
       const { hub, run, undo } = await setUp(['a'], placement, { placements: ['shop/a'] });
       await run();
       hub.afterPatch = () => {
-        const { metadata, status } = hub.controls.get('a');
+        const { metadata, status } = hub.controls.get('a')!;
         metadata.annotations[PLACEMENT_ANNOTATIONS.plan] = RUNNING_TEST;
         status.progression = 'TestingFailover';
         status.conditions = [{ type: 'Stuck', status: 'True', message: 'east is unavailable' }];
@@ -378,6 +378,13 @@ describe.concurrent('an evacuation that went on after its backup', () => {
     const { hub, undo } = await restore();
     expect(await undo({ restored: true })).toMatchObject({ reason: 'MayHaveRun' });
     expect(hub.patched).toEqual(['a', 'b', 'a']);
+  });
+
+  it('moves an application again that was brought back by hand [S9.4]', async ({ expect }) => {
+    const { hub, run } = await restore();
+    hub.edit('b', TO_EAST);
+    await run({ restored: true });
+    expect(hub.controls.get('b')).toMatchObject(TO_WEST);
   });
 
   it('records the later moves when it is continued [S9.4]', async ({ expect }) => {

@@ -90,11 +90,18 @@ function listUnrecordedMoves(
   controls: PlacementsByName,
 ): JournalEntry[] {
   if (attempt.task.resume === undefined) return [];
-  return [...controls].flatMap(([name, control]) =>
-    journal.entries().has(name) || !isMarkedBy(control, attempt.key)
-      ? []
-      : toEntry({ request: { control, move: moveOf(control.spec) } }, selection, 'sent'),
-  );
+  return [...controls].flatMap(([name, control]) => {
+    const move = moveOf(control.spec);
+    // The mark outlasts a later move by hand.
+    const isOwn =
+      isMarkedBy(control, attempt.key) &&
+      move.action !== undefined &&
+      move.cluster !== selection.from &&
+      move.dryRun === selection.isTest;
+    return isOwn && !journal.entries().has(name)
+      ? toEntry({ request: { control, move } }, selection, 'sent')
+      : [];
+  });
 }
 
 /** As for other actions, one object outside a drill's fence keeps all from being written (O4.3). */
