@@ -398,11 +398,11 @@ describe.concurrent('a continuation', () => {
   });
 
   it('does not roll back around an action that may have run [S9.5]', async ({ expect }) => {
-    const actions = [post('l-fence'), gate('l-gate', '20s'), post('l-promote')];
-    const copy = await loseSite(await start(actions, { onFailure: 'Rollback' }), 1, 'l-gate');
-    await stack.kube.delete(mapKey('l-gate'));
-    const { status } = await finish(copy, { force: true, skipActions: ['l-promote'] });
-    expect([status.message, sent('undo-l-fence')]).toEqual([expect.stringContaining('not rolled back'), []]);
+    const actions = [post('u-fence'), gate('u-gate', '20s'), post('u-promote')];
+    const copy = await loseSite(await start(actions, { onFailure: 'Rollback' }), 1, 'u-gate');
+    await stack.kube.delete(mapKey('u-gate'));
+    const { status } = await finish(copy, { force: true, skipActions: ['u-promote'] });
+    expect([status.message, sent('undo-u-fence')]).toEqual([expect.stringContaining('not rolled back'), []]);
   });
 
   it('never takes the result of a write for its lost prior state [S9.1] [S9.4]', async ({ expect }) => {

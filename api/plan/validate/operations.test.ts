@@ -88,9 +88,8 @@ describe('changeable parameters', () => {
     expect(changing('endpoint', stage({}, { forEach: { param: 'endpoint', items: ['a'] } }))).toEqual([
       expect.stringContaining('forEach'),
     ]);
-    expect(changing('endpoint', { onFailure: 'Stop' })).toEqual([
-      expect.stringMatching(/^warning .*only with onFailure: Pause/),
-    ]);
+    // A continuation can change it.
+    expect(changing('endpoint', { onFailure: 'Stop' })).toEqual([]);
   });
 });
 

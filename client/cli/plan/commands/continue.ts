@@ -18,7 +18,7 @@ export function addContinue(program: Command, perform: CommandRunner): void {
     )
     .argument('<execution>', 'name of the execution to continue')
     .addOption(
-      new Option('--run-mode <mode>', 'continue a Planned run as an Emergency').choices([
+      new Option('--run-mode <mode>', 'run mode; a Planned run can continue as an Emergency').choices([
         'Planned',
         'Emergency',
       ]),
@@ -28,13 +28,13 @@ export function addContinue(program: Command, perform: CommandRunner): void {
       'run this action although it may have taken effect, by name or position (repeatable)',
       collectRepeatedOption,
     )
-    .option('--skip <action>', 'leave this action out (repeatable)', collectRepeatedOption)
+    .option('--skip <action>', 'do not run this action (repeatable)', collectRepeatedOption)
     .option(
       '-p, --param <name=value>',
       "change one of the plan's changeableParams (repeatable)",
       collectRepeatedOption,
     )
-    .option('--preempt', 'in an Emergency: stop the execution first if it is still running')
+    .option('--preempt', 'in an Emergency: take the plan from the execution if it is still running')
     .option('--force', 'continue a lost run although it may have rolled back')
     .option(
       '--reason <text>',
