@@ -68,6 +68,8 @@ export interface RunChain {
   parts: string[];
   /** Whether one of them was restored from a backup. */
   restored?: boolean;
+  /** Whether one of them may have gone on after its last known status. */
+  lost?: boolean;
 }
 
 /** A run's identity, sent with every activity. */

@@ -5,6 +5,7 @@ import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunChain } from '../../../workflows/plan/contract.js';
 import { findOriginalExecutionUid } from '../start/checks.js';
+import { hasUnknownEnd } from '../status/unobserved.js';
 
 /** Builds `status.continues` of an execution's successor. */
 export function buildChainStatus(predecessor: DRPlanExecution): ChainStatus {
@@ -25,6 +26,7 @@ export const toRunChain = ({ parts, origin, restored }: ChainStatus): RunChain =
   name: parts[0]?.name ?? '',
   uid: origin,
   restored,
+  ...(parts.some(({ reason = '' }) => hasUnknownEnd(reason)) && { lost: true }),
   parts: parts.map(({ uid }) => uid),
 });
 

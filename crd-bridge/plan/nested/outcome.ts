@@ -1,6 +1,6 @@
 /** Maps the state of a nested execution to the state of the action that created it. */
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
-import { hasEffects, listUnobservedPositions } from '../../../api/plan/undo/effects.js';
+import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -75,9 +75,7 @@ export function nestedExecuteOutcome(execution: DRPlanExecution): NestedOutcome 
   const neverRan = status?.temporal === undefined;
   // The user can still continue the nested execution directly.
   const asks =
-    status?.reason === DECISION_NEEDED ||
-    (execution.spec.continueExecutionRef !== undefined &&
-      (neverRan || listUnobservedPositions(status).length > 0));
+    status?.reason === DECISION_NEEDED || (neverRan && execution.spec.continueExecutionRef !== undefined);
   const failure = neverRan ? (status?.reason ?? 'PlanFailed') : 'PlanFailed';
   return {
     phase: 'Failed',

@@ -1,4 +1,4 @@
-import { hasEffects, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
+import { hasEffects, listUnobservedPositions, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
@@ -81,7 +81,7 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
   }
   const own = await findRevert(objects, request, round);
   if (own.revert === undefined) {
-    const settled = findEarlierUndo(nested, request);
+    const settled = findEarlierUndo(nested, request) ?? refuseBlindRollback(nested, request);
     if (settled !== undefined) return settled;
     if (stop) {
       return {
@@ -120,6 +120,18 @@ function findEarlierUndo(nested: DRPlanExecution, { task }: NestedTask): UndoRes
   return (isFencedDrill(status) && !hasDrillLeftovers(status)) || !hasEffects(status)
     ? { kind: 'nothing' }
     : undefined;
+}
+
+/** Stops an automatic rollback, which would leave such an action in effect and undo those before it (S9.5). */
+function refuseBlindRollback(nested: DRPlanExecution, { task: { run } }: NestedTask): UndoResult | undefined {
+  if (
+    run.operation === 'Revert' ||
+    run.runMode === 'Drill' ||
+    listUnobservedPositions(nested.status).length === 0
+  )
+    return undefined;
+  const message = `${formatNestedExecution(nested)} has actions that may have run after its last known status; check them, then revert "${run.name}"`;
+  return { kind: 'state', state: nestedFailedState({ reason: 'UndoFailed', message }) };
 }
 
 async function findRevert(

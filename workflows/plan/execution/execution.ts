@@ -2,7 +2,7 @@ import { CancellationScope, upsertSearchAttributes, workflowInfo } from '@tempor
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 
-import { listUnobservedPositions, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
+import { mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
 import { buildRevertReport } from '../../../api/plan/undo/undo.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { now } from '../../core/outcome.js';
@@ -65,7 +65,7 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
   if (conclusion.reason === DECISION_NEEDED) return conclusion;
   if (conclusion.phase === 'Failed' && input.onFailure === 'Rollback' && stopsPlan(input, stages)) {
     // Undoing the steps around such an action could lift a fence while a promotion stays (S9.5).
-    if (hasUnobservedAction(context))
+    if (input.run.chain?.lost === true && mayHaveUnobserved({ stageStatuses: stages }))
       return {
         ...conclusion,
         message: `${conclusion.message}; not rolled back, because an action of the lost run may have taken effect; continue or revert this execution`,
@@ -76,11 +76,6 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
   }
   return conclusion;
 }
-
-const hasUnobservedAction = ({ input, stages: stageStatuses }: RunContext): boolean =>
-  input.run.chain?.restored === true
-    ? mayHaveUnobserved({ stageStatuses })
-    : listUnobservedPositions({ stageStatuses }).length > 0;
 
 /** After a reset, cancels the stages that started before it and that this run never reached. */
 function endUnreachedStages({ context, begun }: OpenRun): Promise<void> {
