@@ -8,8 +8,7 @@ import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../.
 import { isUnobserved, positionOf } from '../../../api/plan/undo/undo.js';
 import { mayHaveEffect } from '../../../api/plan/undo/effects.js';
 import { StartRejectedError } from '../start/start-rejected.js';
-import { hasUnknownEnd } from '../status/unobserved.js';
-import { buildChainStatus } from './chain.js';
+import { buildChainStatus, toRunChain } from './chain.js';
 import { assignUndoOrder, findAncestors } from './order.js';
 import { isReopened, type ContinuationRequest, type OutlinedAction } from './outline.js';
 import { effectOf, isFinished, isHarmless } from './treatment.js';
@@ -66,10 +65,9 @@ function withResume({ predecessor }: ContinuationRequest, action: OutlinedAction
   const effect = effectOf(action);
   if (!isReopened(action) || effect === 'None' || (isHarmless(action) && input.type !== 'Notify'))
     return input;
-  const { restored = false, parts } = buildChainStatus(predecessor);
-  const isObserved = !parts.some(({ reason = '' }) => hasUnknownEnd(reason));
+  const { restored = false, lost = false } = toRunChain(buildChainStatus(predecessor));
   const untouched = status.clusterStatuses?.filter(
-    (part) => isObserved && !mayHaveEffect(part) && part.reason !== 'Interrupted',
+    (part) => !lost && !mayHaveEffect(part) && part.reason !== 'Interrupted',
   );
   const resume = {
     keepsKey: effect === 'Unknown' && input.step === undefined,

@@ -1,10 +1,10 @@
 /** Finds the nested execution that a Plan action continues instead of repeating it (S9.6). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
-import { effectOwnerOf, type RunIdentity } from '../../../workflows/plan/contract.js';
+import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { findCondition } from '../../core/status/conditions.js';
 import type { CachedExecution } from '../types.js';
+import { identifyNestedRun } from './identity.js';
 import { isNestedExecutionOf, type NestedObjects } from './objects.js';
 
 export type EarlierRun =
@@ -12,18 +12,12 @@ export type EarlierRun =
   /** With `none`, the plan starts from its first step. */
   | { kind: 'none' | 'lost' };
 
-export async function findEarlierRun(
-  objects: NestedObjects,
-  { run, at, name, round, resume }: ActionTask,
-): Promise<EarlierRun> {
+export async function findEarlierRun(objects: NestedObjects, task: ActionTask): Promise<EarlierRun> {
+  const { run, round, resume } = task;
   if (resume === undefined || resume.repeats) return { kind: 'none' };
-  const owner = effectOwnerOf(run);
   for (let earlier = round - 1; earlier >= 0; earlier -= 1) {
-    const key = idempotencyKey({ uid: owner.uid, at, direction: 'forward', round: earlier });
-    const found = await objects.find(
-      run,
-      nestedExecutionName({ executionName: owner.name, actionName: name, key }),
-    );
+    const { name, key } = identifyNestedRun({ ...task, direction: 'forward', round: earlier });
+    const found = await objects.find(run, name);
     if (found === undefined || !isNestedExecutionOf(found, run, key) || wasRefused(found)) continue;
     const execution = await findLastPart(objects, run, found);
     if (execution === undefined) return { kind: 'lost' };

@@ -1,15 +1,15 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import { buildContinuationSpec, decisionNeeded, hasUndoBegun } from '../../../api/plan/continuation.js';
-import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { MAX_NESTING } from '../../../api/plan/order/nesting.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { Action, DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { checkName } from '../../../api/plan/validate/names.js';
-import { effectOwnerOf, type RunIdentity } from '../../../workflows/plan/contract.js';
+import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { NestedRef, NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import { findEarlierRun } from './earlier-run.js';
+import { identifyNestedRun } from './identity.js';
 import { isNestedExecutionOf, executionNameTaken, buildNesting, readStopOptions } from './objects.js';
 import type { NestedObjects, StopOptions } from './objects.js';
 import { nestedExecuteOutcome, nestedFailedState, nestedWaitingState } from './outcome.js';
@@ -28,9 +28,7 @@ export async function pollNestedExecute(
   const stopOptions = readStopOptions(request);
   const { stop } = stopOptions;
   const { run } = task;
-  const owner = effectOwnerOf(run);
-  const key = idempotencyKey({ uid: owner.uid, at: task.at, direction: task.direction, round: task.round });
-  const name = nestedExecutionName({ executionName: owner.name, actionName: task.name, key });
+  const { name, key } = identifyNestedRun(task);
   const found = await objects.find(run, name);
   if (found !== undefined && isNestedExecutionOf(found, run, key))
     return followExecution(objects, run, found, stopOptions);

@@ -1,13 +1,13 @@
 import type { Refusal } from '../../../api/core/refusal.js';
-import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { Action } from '../../../api/plan/types.js';
 import { checkName } from '../../../api/plan/validate/names.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
-import { effectOwnerOf, type RunIdentity } from '../../../workflows/plan/contract.js';
+import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { NestedRun, NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
+import { identifyNestedRun } from './identity.js';
 import {
   terraformFailedState,
   terraformRunNameTaken,
@@ -28,9 +28,7 @@ export async function pollTerraformAction(
 ): Promise<NestedState> {
   const { task, knownRun, stop = false } = request;
   const { run } = task;
-  const owner = effectOwnerOf(run);
-  const key = idempotencyKey({ uid: owner.uid, at: task.at, direction: task.direction, round: task.round });
-  const name = nestedExecutionName({ executionName: owner.name, actionName: task.name, key });
+  const { name, key } = identifyNestedRun(task);
   const found = await objects.find(run.namespace, { name, key }, run);
   if (found.run !== undefined) return followTerraformRun(objects, run, found.run, stop);
   if (knownRun?.uid !== undefined)
