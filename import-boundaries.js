@@ -59,6 +59,10 @@ export const ALLOWED_IMPORTS = {
     ...SEALS,
     'workflows/plan/seals/run-digest.ts',
     'workflows/plan/seals/seal-store.ts',
+    // A takeover applies recorded outcomes by the rules of the workflow.
+    'workflows/core/outcome.ts',
+    'workflows/plan/action/outcome.ts',
+    'workflows/plan/action/cluster-outcome.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
     'temporal',
     MIGRATION_SHARED,
@@ -79,6 +83,7 @@ export const ALLOWED_IMPORTS = {
     'activities/plan/preflight',
     'activities/plan/actions/clusternet/child-cluster.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
+    'crd-bridge/plan/journal/recovery',
     'components/console/server/local.ts',
     'components/console/server/options.ts',
     'components/task-flow/kit/generate',

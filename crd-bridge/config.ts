@@ -29,6 +29,7 @@ import {
   valueType,
 } from '../runtime/options/types.js';
 import { ALARMS, checkAlarmOptions } from './plan/alarms/options.js';
+import { checkSiteSettings, SITE_OPTIONS } from './plan/journal/settings.js';
 import { checkVcsWebhookOptions, VCS_WEBHOOKS } from './terraform/vcs/options.js';
 import { checkReportSettings, REPORT_OPTIONS } from './plan/report/settings.js';
 
@@ -348,6 +349,7 @@ const OPTIONS = {
   ...TIMEOUTS,
   ...RETENTION,
   ...REPORT_OPTIONS,
+  ...SITE_OPTIONS,
   ...MIGRATIONS,
   ...RATE_LIMITS,
   ...PREVIOUS_CONTROLLER,
@@ -377,6 +379,7 @@ export const BRIDGE: ComponentDefinition<typeof OPTIONS> = {
       ...checkAlarmOptions(values),
       ...checkVcsWebhookOptions(values),
       ...checkReportSettings(values),
+      ...checkSiteSettings(values),
       ...findPortConflicts({
         ...probePortsByFlag(values),
         '--webhook-port': values['webhook-port'],

@@ -16,12 +16,14 @@ import { createClaimNote } from '../runtime/claim/note.js';
 import { createDataConverter } from '../runtime/encryption/data-converter.js';
 import { holdClaim } from '../runtime/claim/hold-claim.js';
 import type { HeldClaim } from '../runtime/claim/hold-claim.js';
+import { openJournal } from '../runtime/journal/journal.js';
 import type { ComponentMetrics } from '../runtime/metrics/program-metrics.js';
 import { openSealKeyring } from '../runtime/keys/seal-keyring.js';
 import { traceRequests } from '../runtime/tracing/requests.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import { serveCodec } from './codec.js';
 import type { BridgeConfig } from './config.js';
+import { openSite, type Site } from './plan/journal/site.js';
 import { checkTemporalVersion, createVersionSource } from './temporal-version.js';
 import { connectTemporal } from './temporal.js';
 import type { TemporalLink } from './temporal.js';
@@ -33,6 +35,8 @@ export interface BridgeConnections {
   temporal: TemporalLink;
   sealer: Sealer;
   claim: HeldClaim;
+  /** Set if the installation has a journal. */
+  site: Site | undefined;
   /** The codec endpoint, if configured. */
   codec: Server | undefined;
 }
@@ -92,5 +96,10 @@ export async function connectBridge(
     onWait,
   });
   metrics.watchSealKeyring(sealKeyring, ({ id }) => sealKeyTime(id));
-  return { kube, cluster, temporal, sealer: createSealer(sealKeyring), claim, codec };
+  const journal = await openJournal(config, { signal, log });
+  const readSealKeys = async (): Promise<Record<string, string>> =>
+    Object.fromEntries((await sealKeyring.reload()).map(({ id, secret }) => [id, secret.toString('base64')]));
+  const site =
+    journal && (await openSite({ journal, kube, namespace, cluster, standby: config.standby, readSealKeys }));
+  return { kube, cluster, temporal, sealer: createSealer(sealKeyring), claim, codec, site };
 }

@@ -18,6 +18,7 @@ import { BRIDGE } from './config.js';
 import type { BridgeConfig } from './config.js';
 import { connectBridge } from './connect.js';
 import { createBridgeMetrics } from './core/metrics.js';
+import { createControllers } from './kinds.js';
 import { bridgeNotReadyReasons, serveBridgeProbes } from './probes.js';
 import type { BridgeHealth } from './probes.js';
 import { monitorTemporal } from './temporal.js';
@@ -33,7 +34,7 @@ async function run({ config, log, stopped, tracing }: ComponentContext<BridgeCon
   const metrics = createBridgeMetrics(program.registry);
   const probes = await serveBridgeProbes(config, { health, metrics: program });
   const ending = new AbortController();
-  const { kube, cluster, temporal, sealer, claim, codec } = await connectBridge(config, {
+  const { kube, cluster, temporal, sealer, claim, codec, site } = await connectBridge(config, {
     log,
     onWait: (problem) => {
       health.problem = problem;
@@ -61,6 +62,7 @@ async function run({ config, log, stopped, tracing }: ComponentContext<BridgeCon
     metrics,
     tracing,
     instance: hostname(),
+    controllers: (services) => createControllers(services, site),
   });
   health.bridge = bridge;
   metrics.temporalAnswered(true);

@@ -23,7 +23,7 @@ import { awaitAllOrThrow } from './progress.js';
 import { markDataToKeep, refuseDataLoss } from './data/protect-data.js';
 import { ProcessRunner } from './processes/runner.js';
 import { ensureSealKeyring } from './seal-keyring.js';
-import { chooseSystems, startChildren } from './processes/start-children.js';
+import { chooseSystems, startChildren, chooseJournal } from './processes/start-children.js';
 import { startControlPlane } from './control-plane/start.js';
 import { startTemporal, useTemporal } from './start-temporal.js';
 import {
@@ -174,6 +174,7 @@ async function startEnvironment(
     const operator = options.operator ?? (await findStartedOperator(state));
     options.signal?.throwIfAborted();
     await chooseSystems(state, { placement, migration: state.hubs });
+    await chooseJournal(state, env);
     await startChildren({ ...options, operator }, runner, { cluster, temporal, namespace, paths, ports });
   } finally {
     await runner.save();

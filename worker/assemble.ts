@@ -72,6 +72,7 @@ export async function assembleWorkers(
         traceRequest: traceRequests(tracing),
         notes: createNoteSender(client),
         slots: activitySlots,
+        journal: connected.journal,
         consoleUrl: config['console-url'],
         acceptUnsealedUntil: config['accept-unsealed-until'],
       },

@@ -2,6 +2,7 @@
 import { parseEndpoint } from '../activities/core/endpoints.js';
 import { editDistance } from '../api/core/similar-names.js';
 import { SITE_NAME } from '../api/plan/schema/actions/site.js';
+import { checkJournalSettings, JOURNAL_OPTIONS } from '../runtime/journal/settings.js';
 import { group, optional, setting } from '../runtime/options/option.js';
 import type { OptionValues, ComponentDefinition } from '../runtime/options/option.js';
 import {
@@ -215,6 +216,7 @@ const OPTIONS = {
   ...BUILDS,
   ...probeOptions('none'),
   ...KEYS,
+  ...JOURNAL_OPTIONS,
 };
 
 /** The values of the worker's settings, by name. */
@@ -225,6 +227,7 @@ export const WORKER: ComponentDefinition<typeof OPTIONS> = {
   summary: 'Executes runs. Configure the Temporal connection with the standard TEMPORAL_* variables.',
   options: OPTIONS,
   check: (values) => [
+    ...checkJournalSettings(values),
     ...iacProblems(values),
     ...siteProblems(values),
     ...findPortConflicts(probePortsByFlag(values)),

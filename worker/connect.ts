@@ -3,6 +3,7 @@ import { Client } from '@temporalio/client';
 import type { DataConverter } from '@temporalio/common';
 import type { NativeConnection } from '@temporalio/worker';
 import type { Logger } from 'pino';
+import type { WorkerJournal } from '../activities/plan/journal/journaled-activities.js';
 import { createSealer, parseSealKeys, sealKeyTime } from '../api/core/seal.js';
 import type { Sealer } from '../api/core/seal.js';
 import { clusterId } from '../api/core/cluster-id.js';
@@ -17,6 +18,7 @@ import { createClaimNote } from '../runtime/claim/note.js';
 import { createDataConverter } from '../runtime/encryption/data-converter.js';
 import { holdClaim } from '../runtime/claim/hold-claim.js';
 import type { HeldClaim } from '../runtime/claim/hold-claim.js';
+import { openJournal, pollClaims } from '../runtime/journal/journal.js';
 import type { ComponentMetrics } from '../runtime/metrics/program-metrics.js';
 import { openSealKeyring } from '../runtime/keys/seal-keyring.js';
 import { connectToTemporal } from '../runtime/temporal/connect.js';
@@ -37,6 +39,7 @@ export interface WorkerConnections {
   dataConverter: DataConverter;
   sealer: Sealer;
   claim: HeldClaim;
+  journal: WorkerJournal | undefined;
 }
 
 /**
@@ -88,6 +91,8 @@ export async function connectWorker(
     onWait,
   });
   metrics.watchSealKeyring(sealKeyring, ({ id }) => sealKeyTime(id));
+  const journal = await openJournal(config, { signal, log });
+  if (journal !== undefined) void pollClaims(journal, signal);
   return {
     kube,
     cluster,
@@ -97,6 +102,7 @@ export async function connectWorker(
     client,
     dataConverter,
     sealer: createSealer(sealKeyring),
+    journal: journal && { journal, reloadSealKeys: () => sealKeyring.reload() },
     claim,
   };
 }

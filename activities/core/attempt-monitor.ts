@@ -33,12 +33,15 @@ export function startAttemptMonitor(options: {
   timeoutMs: number;
   details: () => unknown;
   heartbeats: Heartbeats;
+  /** Ends the attempt like a shutdown, so that it stops nothing that another site may have adopted. */
+  superseded?: AbortSignal | undefined;
 }): AttemptMonitor {
   const context = Context.current();
   const limit = context.info.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS;
   const controller = new AbortController();
   const abort = (reason: AbortReason): void => {
-    if (!controller.signal.aborted) controller.abort(reason);
+    if (!controller.signal.aborted)
+      controller.abort(options.superseded?.aborted === true ? 'shutdown' : reason);
   };
 
   // Uses both clocks: the wall clock may be set back during a stall, and the monotonic clock stops while the machine
@@ -52,13 +55,13 @@ export function startAttemptMonitor(options: {
     return stale;
   };
 
-  const { heartbeats } = options;
+  const { heartbeats, superseded } = options;
   // Respects the heartbeat timeout that the activity was scheduled with, possibly by an older release.
   const pauseMs = (isStalled = false): number =>
     Math.min(heartbeats.intervalMs(isStalled), limit / (isStalled ? 2 : 3));
   const ended = heartbeats.begin();
   const beat = (): void => {
-    if (checkStale()) {
+    if (checkStale() || superseded?.aborted === true) {
       abort('shutdown');
       return;
     }
@@ -78,6 +81,7 @@ export function startAttemptMonitor(options: {
     isStalled: false,
     expire: () => abort('timeout'),
     beforeEffect() {
+      if (superseded?.aborted === true) throw new StaleAttempt(String(superseded.reason));
       if (checkStale()) {
         throw new StaleAttempt(
           `this process stalled for more than ${limit} ms; another attempt may have taken over`,

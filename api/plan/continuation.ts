@@ -8,6 +8,9 @@ import { positionOf } from './undo/undo.js';
 /** The reason of a start or an action that needs `--repeat` or `--skip`. */
 export const DECISION_NEEDED = 'DecisionNeeded';
 
+/** The reason of an action that a lost run went past without a record of why (S10.6). */
+export const PASSED_OVER = 'PassedOver';
+
 /** The failure of an action whose earlier effect cannot be found. */
 export const decisionNeeded = (
   { run, at }: { run: { name: string }; at: ActionAddress },

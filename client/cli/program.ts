@@ -10,6 +10,7 @@ import { addConsole } from './installation/commands/console.js';
 import { addDemo } from './core/commands/demo.js';
 import { addDoctor } from './installation/commands/doctor.js';
 import { addDown } from './installation/commands/down.js';
+import { addTakeover } from './plan/commands/takeover.js';
 import { addEngines } from './terraform/commands/engines.js';
 import { addTf } from './terraform/tf-commands.js';
 import { addImport } from './plan/commands/import.js';
@@ -77,7 +78,16 @@ const COMMAND_GROUPS: Record<string, readonly AddCommands[]> = {
   'Run a plan:': [addRun, addDrill, addCancel, addContinue, addRevert],
   'Steer a run:': [addApprovalCommands, addRunRequests, addResolve],
   'Other systems:': [addTf, addPlacementCommands, addMigrationCommands, addFlowCommand],
-  'Administer:': [addUpgrade, addBackup, addRestore, addUninstall, addImport, addCheck, addVersion],
+  'Administer:': [
+    addUpgrade,
+    addBackup,
+    addRestore,
+    addTakeover,
+    addUninstall,
+    addImport,
+    addCheck,
+    addVersion,
+  ],
   'Tools:': [
     addKubectl,
     addShellCompletion,

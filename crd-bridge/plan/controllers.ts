@@ -14,6 +14,10 @@ import { createRunController } from '../core/run/controller.js';
 import type { Services } from '../core/services.js';
 import { createStatusController } from '../core/status/controller.js';
 import type { ActionRuns } from '../terraform/action-runs.js';
+import { createJournalSweeps } from './journal/controller.js';
+import { createPlanJournal, isWhole } from './journal/plan-journal.js';
+import type { Site } from './journal/site.js';
+import { closeOnStandby, reconcileForRole } from './journal/standby.js';
 import { createExecutionKind } from './kinds/dr-plan-execution.js';
 import { createPlanKind } from './kinds/dr-plan.js';
 import type { PlanKind } from './kinds/dr-plan.js';
@@ -64,10 +68,10 @@ const LOCK_CHECK_DELAY_MS = 1000;
  *
  * @param actionRuns creates TerraformRuns for Terraform actions
  */
-export function createPlanControllers(services: Services, actionRuns: ActionRuns): Controller[] {
+export function createPlanControllers(services: Services, actionRuns: ActionRuns, site?: Site): Controller[] {
   const policies = services.cache<DRPolicy>({ apiVersion: API_VERSION, kind: 'DRPolicy' });
   const metrics = createPlanMetrics(services.metrics.registry);
-  const deps = buildDependencies(services, policies, metrics);
+  const deps = buildDependencies(services, policies, metrics, site);
   const { caches } = deps;
   metrics.watch(caches);
   const workflows = createWorkflowKind(deps);
@@ -79,6 +83,7 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
     show: (execution, { reason, message }) => executions.held(execution, reason, message),
     acceptUnsealedUntil: services.config['accept-unsealed-until'],
   });
+  const triggers = createTriggerController({ ...services, gate: closeOnStandby(services.gate, site) }, deps);
   // All kinds share one set of admission rules, created on first use.
   let rules: KindReview | undefined;
   const review = (): KindReview => (rules ??= createPlanAdmissionRules(deps, { workflows, plans }));
@@ -110,11 +115,15 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
       rank: queueRankOf,
       watches: [enqueueOnPlanChange(deps), refreshParentOnChange(deps)],
       activities: createActivities(deps, verifier, actionRuns),
-      sweeps: createSweeps(services, deps, metrics),
+      sweeps: [
+        ...createSweeps(services, deps, metrics),
+        ...createJournalSweeps(services, deps, { drpolicies: policies, drtriggers: triggers.cache }),
+      ],
+      around: (execution, reconcile) => reconcileForRole(deps, execution, reconcile),
       review,
     }),
     { cache: policies, review },
-    createTriggerController(services, deps),
+    triggers,
     createReadinessController(services, deps, policies),
     createObjectiveTimers(services, deps),
     createReportController(services, deps),
@@ -125,6 +134,7 @@ function buildDependencies(
   services: Services,
   policies: Informer<DRPolicy>,
   planMetrics: PlanMetrics,
+  site: Site | undefined,
 ): DrDeps {
   const { kube, config, metrics, cache } = services;
   const caches: DrDeps['caches'] = {
@@ -149,6 +159,7 @@ function buildDependencies(
       stepsPerSecond: config['mirror-rate'],
     }),
     settings: drSettings(config),
+    journal: site && createPlanJournal(site, caches.executions),
     policies: () => policies.list(),
   };
 }
@@ -223,7 +234,10 @@ function createActivities(deps: DrDeps, verifier: CallerVerifier, actionRuns: Ac
 }
 
 function createSweeps({ config, gate }: Services, deps: DrDeps, metrics: PlanMetrics): Sweep[] {
-  const mayAct = (): boolean => gate.closed() === undefined;
+  // Until a takeover has restored everything, what seems unused may be needed.
+  const mayAct = (): boolean =>
+    gate.closed() === undefined &&
+    (deps.journal === undefined || isWhole(deps.journal.site.role(), undefined));
   return [
     createRetentionSweep(deps, {
       defaults: {

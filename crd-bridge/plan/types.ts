@@ -12,6 +12,7 @@ import type { EventRecorder } from '../core/status/events.js';
 import type { Log } from '../core/log.js';
 import type { KeyedMutex } from '../core/queue/mutex.js';
 import type { StatusWriter } from '../core/status/writer.js';
+import type { PlanJournal } from './journal/plan-journal.js';
 import type { AnswerTrust } from './status/answers.js';
 import type { GitOpsExecutions } from './start/checks.js';
 import type { SnapshotStore } from './start/snapshot-store.js';
@@ -31,6 +32,7 @@ export interface ExecutionStub {
   hasEffects: boolean;
   /** Whether a revert or a rollback has undone any of its changes. */
   isTouched?: true;
+  isBehindJournal?: true;
   /** If set, the reason why retention never deletes it. */
   kept?: RetentionReason;
 }
@@ -96,6 +98,8 @@ export interface DrDeps {
     searchAttributes: boolean;
   };
   settings: DrSettings;
+  /** Set if the installation has a journal. */
+  journal?: PlanJournal | undefined;
   /** How often runs may currently report their progress. */
   pace: () => MirrorPace;
   policies(): readonly DRPolicy[];

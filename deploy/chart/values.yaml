@@ -65,6 +65,26 @@ encryption:
   # encrypted.
   secret: ''
 
+# Continuous backup of plans and runs to an S3 bucket outside this site (docs/operate/takeover.md).
+journal:
+  # The bucket, as https://HOST/BUCKET[/PREFIX]. If empty, there is no journal.
+  url: ''
+  # Whether runs go on (BestEffort) or wait (Required) while the bucket does not answer.
+  mode: BestEffort
+  # Secret with the keys that encrypt the journal. Every site needs the same.
+  keysSecret: ''
+  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. If empty, the pods' AWS identity is used.
+  credentialsSecret: ''
+  # Region of the bucket.
+  region: us-east-1
+  # Whether requests have the bucket's name in the path or in the host (virtual).
+  addressing: path
+  # HTTP proxy for the bucket and for AWS STS.
+  proxy: ''
+
+# Start no runs until "drover takeover" has made this installation active.
+standby: false
+
 # Until this time (RFC 3339, at most 24 hours ahead), runs started by a release without seals may continue.
 acceptUnsealedUntil: ''
 
@@ -379,6 +399,8 @@ networkPolicy:
   closedNamespaces: [temporal, kube-system]
   # Peers that select the trace collector. If empty, any destination is allowed on the port of tracing.endpoint.
   collector: []
+  # Peers that select the journal's bucket or proxy. If empty, any destination is allowed on its port.
+  journal: []
   # Peers that select the API server. If empty, any destination is allowed on apiServerPorts.
   apiServer: []
   apiServerPorts: [443, 6443]

@@ -126,7 +126,7 @@ rules:
     verbs: [create]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim, drover-report-keys]
+    resourceNames: [drover-claim, drover-journal, drover-report-keys]
     verbs: [get, update]
   - apiGroups: ['']
     resources: [configmaps]
@@ -176,3 +176,13 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
+---
+# Only for continuous backup (--journal-url), to copy prior state. Bind it to the bridge in each plan namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-bridge-journal
+rules:
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [get, list]

@@ -105,6 +105,8 @@ export interface HubsOptions {
 export interface LocalState {
   /** The value of the bridge's `--systems`. */
   systems?: string[];
+  /** The environment variables that configure the journal. */
+  journal?: Record<string, string | undefined>;
   hubs?: HubsOptions;
   /** The API groups of the operators that were installed here, whose kinds the console shows. */
   flowGroups?: string[];

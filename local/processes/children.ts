@@ -22,6 +22,7 @@ export interface ChildContext {
   iac?: { engines: string | undefined };
   /** Systems that the bridge enables in addition to those that are always on. */
   systems?: readonly string[];
+  journal?: Record<string, string | undefined>;
   /** True if the console runs too, so that notifications and run tasks link to it. */
   hasConsole?: boolean;
   paths: DataPaths;
@@ -62,6 +63,7 @@ export function childSpec(
         }),
       ...(name === 'bridge' && context.webhook && webhookEnvironment(context.ports.bridgeWebhook)),
       ...(context.iac !== undefined && iacEnvironment(name, { ...context, ...context.iac })),
+      ...context.journal,
       ...child.env,
     },
     log: join(context.paths.logs, `${name}.log`),

@@ -1,3 +1,5 @@
+import { resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { childSpec, type ChildContext } from './children.js';
 import { startConsole } from '../console.js';
 import type { ControlPlane } from '../control-plane/control-plane.js';
@@ -48,6 +50,7 @@ export async function startChildren(
         embedded,
         hasConsole,
         systems: runner.state.systems,
+        journal: runner.state.journal,
         webhook: embedded && options.webhook !== false,
         ...(server !== undefined && { iac: { engines } }),
       });
@@ -68,4 +71,24 @@ export async function chooseSystems(
   if (systems.join() === (state.systems ?? []).join()) return;
   await stopProcess(state.processes.bridge, RESTART_GRACE_MS);
   state.systems = systems;
+}
+
+/**
+ * Records the journal's settings, so that a start from another shell cannot bypass the claims. An empty URL removes
+ * them. Components with other settings are stopped, so that they are restarted.
+ */
+export async function chooseJournal(state: LocalState, env: NodeJS.ProcessEnv): Promise<void> {
+  const url = env['DROVER_JOURNAL_URL'];
+  if (url === undefined) return;
+  const settings = Object.entries(env).flatMap(([name, value]) =>
+    value && /^DROVER_(JOURNAL_|STANDBY$)/.test(name)
+      ? [[name, /_(KEYS|CREDENTIALS)$/.test(name) ? resolve(value) : value] as const]
+      : [],
+  );
+  const journal = url === '' ? undefined : Object.fromEntries(settings);
+  if (isDeepStrictEqual(journal, state.journal)) return;
+  await Promise.all(
+    [state.processes.bridge, state.processes.worker].map((one) => stopProcess(one, RESTART_GRACE_MS)),
+  );
+  state.journal = journal;
 }

@@ -1,6 +1,6 @@
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import type { Payload, PayloadCodec } from '@temporalio/common';
 import protocol from '@temporalio/proto';
+import { decryptBytes, encryptBytes } from './cipher.js';
 import type { Keyring } from './keyring.js';
 
 const proto = protocol.temporal.api.common.v1.Payload;
@@ -10,9 +10,6 @@ export const ENCRYPTED = 'binary/encrypted';
 const KEY_ID = 'encryption-key-id';
 const CIPHER = 'encryption-cipher';
 const CIPHER_NAME = 'AES-256-GCM';
-const ALGORITHM = 'aes-256-gcm';
-const NONCE_BYTES = 12;
-const TAG_BYTES = 16;
 
 /** A payload cannot be decrypted. The message names the key and never includes the content. */
 export class PayloadSealedError extends Error {
@@ -29,19 +26,14 @@ export function createEncryptionCodec(keys: Keyring): PayloadCodec {
     async encode(payloads) {
       if (payloads.length === 0) return payloads;
       const key = await keys.active();
-      return payloads.map((payload) => {
-        const nonce = randomBytes(NONCE_BYTES);
-        const cipher = createCipheriv(ALGORITHM, key.secret, nonce).setAAD(Buffer.from(key.id));
-        const encrypted = [nonce, cipher.update(proto.encode(payload).finish()), cipher.final()];
-        return {
-          metadata: {
-            encoding: Buffer.from(ENCRYPTED),
-            [CIPHER]: Buffer.from(CIPHER_NAME),
-            [KEY_ID]: Buffer.from(key.id),
-          },
-          data: Buffer.concat([...encrypted, cipher.getAuthTag()]),
-        };
-      });
+      return payloads.map((payload) => ({
+        metadata: {
+          encoding: Buffer.from(ENCRYPTED),
+          [CIPHER]: Buffer.from(CIPHER_NAME),
+          [KEY_ID]: Buffer.from(key.id),
+        },
+        data: encryptBytes(key.secret, key.id, proto.encode(payload).finish()),
+      }));
     },
     decode: (payloads) => Promise.all(payloads.map((payload) => decryptPayload(payload, keys))),
   };
@@ -58,14 +50,7 @@ async function decryptPayload(payload: Payload, keys: Keyring): Promise<Payload>
   }
   const data = Buffer.from(payload.data ?? []);
   try {
-    if (data.length < NONCE_BYTES + TAG_BYTES) throw new Error('too short');
-    const decipher = createDecipheriv(ALGORITHM, key.secret, data.subarray(0, NONCE_BYTES), {
-      authTagLength: TAG_BYTES,
-    })
-      .setAAD(Buffer.from(id))
-      .setAuthTag(data.subarray(-TAG_BYTES));
-    const plaintext = [decipher.update(data.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()];
-    return proto.decode(Buffer.concat(plaintext));
+    return proto.decode(decryptBytes(key.secret, id, data));
   } catch (error) {
     throw new PayloadSealedError(
       `cannot decrypt a payload with the key "${id}": the payload is corrupted, or was encrypted with a different key of the same id`,

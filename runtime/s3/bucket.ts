@@ -7,6 +7,8 @@ export interface S3Credentials {
   accessKeyId: string;
   secretAccessKey: string;
   sessionToken?: string | undefined;
+  /** The SDK asks again five minutes before this time. */
+  expiration?: Date | undefined;
 }
 
 export interface S3BucketAddress extends AwsConnection {
@@ -32,13 +34,23 @@ export interface S3Bucket {
   list(signal: AbortSignal): Promise<void>;
   /** Lists every key that has the prefix, however many pages that takes. */
   listKeys(prefix: string, signal: AbortSignal): Promise<string[]>;
+  remove(key: string, signal: AbortSignal): Promise<void>;
   close(): void;
 }
 
 /** Opens a bucket. The AWS SDK is imported lazily, so that installations without stores do not load it. */
-export async function openS3Bucket(address: S3BucketAddress, credentials: S3Credentials): Promise<S3Bucket> {
-  const { S3Client, GetObjectCommand, ListObjectsV2Command, PutObjectCommand, paginateListObjectsV2 } =
-    await import('@aws-sdk/client-s3');
+export async function openS3Bucket(
+  address: S3BucketAddress,
+  credentials: S3Credentials | (() => Promise<S3Credentials>),
+): Promise<S3Bucket> {
+  const {
+    S3Client,
+    DeleteObjectCommand,
+    GetObjectCommand,
+    ListObjectsV2Command,
+    PutObjectCommand,
+    paginateListObjectsV2,
+  } = await import('@aws-sdk/client-s3');
   const { endpoint, name: Bucket, region, isVirtualHosted = false } = address;
   const client = new S3Client({
     endpoint,
@@ -95,6 +107,9 @@ export async function openS3Bucket(address: S3BucketAddress, credentials: S3Cred
       ))
         keys.push(...Contents.flatMap(({ Key }) => Key ?? []));
       return keys;
+    },
+    async remove(Key, abortSignal) {
+      await client.send(new DeleteObjectCommand({ Bucket, Key }), { abortSignal });
     },
     close: () => client.destroy(),
   };

@@ -35,7 +35,7 @@ const settingsOf = (component: string): Record<string, Schema> => at(component, 
 
 /** Options that are set by other chart values or do not apply in a pod. */
 const EXCLUDED_OPTIONS =
-  /^(kubeconfig|namespace|health-|metrics-|profile-|log-level|encryption-keys|seal-ring|accept-unsealed-until|webhook-|codec-|alarm-|vcs-webhook-|egress-(allow|deny|never)$|temporal-ui|shutdown-grace-seconds|site$|only$|deployment-name|console-url)/;
+  /^(kubeconfig|namespace|health-|metrics-|profile-|log-level|encryption-keys|journal-|standby|seal-ring|accept-unsealed-until|webhook-|codec-|alarm-|vcs-webhook-|egress-(allow|deny|never)$|temporal-ui|shutdown-grace-seconds|site$|only$|deployment-name|console-url)/;
 const components: Record<string, OptionTable> = {
   bridge: BRIDGE.options,
   worker: WORKER.options,
@@ -46,7 +46,7 @@ const optionsOf = (component: string): [string, OptionTable[string]][] =>
 
 /** Values that may be absent: they have alternatives, are optional, or (from `dev` on) are missing in values reused from an earlier chart. */
 const REPLACEABLE =
-  /^(maxUnavailable|requests|limits|dev|port|hostNetwork|podSecurityContext|dns|dnsPorts|console|logApiTokens|oceanbase)$/;
+  /^(maxUnavailable|requests|limits|dev|port|hostNetwork|podSecurityContext|dns|dnsPorts|console|logApiTokens|oceanbase|journal|standby)$/;
 
 describe.each(Object.keys(components))('settings of the %s', (component) => {
   it('match its options, except those that other values set', () => {

@@ -74,11 +74,27 @@ tests:
       - { alertname: DroverCertificateExpires, eval_time: 110m }
       - { alertname: DroverSealKeysMissing, eval_time: 110m }
       - { alertname: DroverSealKeysUnread, eval_time: 110m }
+      - { alertname: DroverJournalBehind, eval_time: 110m }
       - { alertname: DroverApiThrottled, eval_time: 110m }
       - { alertname: DroverApiFails, eval_time: 110m }
       - { alertname: DroverCacheStale, eval_time: 110m }
       - { alertname: DroverRetentionBehind, eval_time: 110m }
       - { alertname: DroverMemoryNearLimit, eval_time: 110m }
+
+  - name: the journal is behind
+    interval: 1m
+    input_series:
+      - { series: 'drover_journal_lag_seconds{role="standby",instance="b1"}', values: '0+60x10' }
+      - { series: 'drover_journal_lag_seconds{role="active",instance="b2"}', values: '1x10' }
+    alert_rule_test:
+      - alertname: DroverJournalBehind
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, role: standby }
+            exp_annotations:
+              summary: The Drover journal is behind
+              description: The standby site finds it 5m 0s behind. A takeover would lack the changes since then.
+              runbook_url: docs/operate/runbooks.md#droverjournalbehind
 
   - name: nothing is scraped
     interval: 1m

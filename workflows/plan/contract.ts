@@ -91,6 +91,8 @@ export interface RunIdentity {
   /** The ServiceAccount in the plan's namespace that actions run as. If absent, they use the controller's identity. */
   serviceAccountName?: string;
   chain?: RunChain;
+  /** Set if the installation has a journal (S10). */
+  journal?: { mode: 'BestEffort' | 'Required'; claim: string };
   /** For a Revert: the execution to undo. Its UID is part of the idempotency key of every undo. */
   target?: {
     name: string;

@@ -30,6 +30,10 @@ const WAIT_HEARTBEAT_TIMEOUT_MS = 30_000;
 /** A poll usually follows a promotion, so another worker must resume it soon. */
 const POLL_HEARTBEAT_TIMEOUT_MS = 15_000;
 
+/** An activity may wait a week for the journal. The heartbeat timeout still detects a lost worker. */
+const journalWaitMs = ({ run }: Pick<ActionTask, 'run'>): number =>
+  run.journal?.mode === 'Required' ? 7 * 86_400_000 : 0;
+
 function heartbeatTimeoutOf({ type, poll }: ActionTask): number {
   if (poll === 'reads') return POLL_HEARTBEAT_TIMEOUT_MS;
   return traitsOf(type).isWait === true ? WAIT_HEARTBEAT_TIMEOUT_MS : HEARTBEAT_TIMEOUT_MS;
@@ -51,7 +55,7 @@ export function actionActivities(
   const { scheduleToCloseMs, abandonOnCancel } = options;
   return proxyActivities<WorkerActivities>({
     ...activityRoute(task, queueOf(task)),
-    startToCloseTimeout: action.timeoutMs + SERVER_GRACE_MS,
+    startToCloseTimeout: action.timeoutMs + SERVER_GRACE_MS + journalWaitMs(task),
     ...(scheduleToCloseMs !== undefined && { scheduleToCloseTimeout: scheduleToCloseMs }),
     heartbeatTimeout: heartbeatTimeoutOf(task),
     cancellationType: abandonOnCancel
@@ -89,7 +93,7 @@ export function helperActivities(
 ): WorkerActivities {
   return proxyActivities<WorkerActivities>({
     ...activityRoute(task, 'urgent'),
-    startToCloseTimeout: '1m',
+    startToCloseTimeout: 60_000 + journalWaitMs(task),
     heartbeatTimeout: HEARTBEAT_TIMEOUT_MS,
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: {

@@ -7,6 +7,7 @@ import type {
   ActionTask,
   WorkerActivities,
 } from '../../../workflows/plan/contract/tasks.js';
+import { createJournalWrappers } from '../journal/journaled-activities.js';
 import { HANDLERS } from './index.js';
 import { captureAction, runAction, settleAction, findActionTargets } from '../attempt/attempt.js';
 import { cleanUpAction } from '../attempt/clean-up.js';
@@ -49,6 +50,7 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
     slots: deps.slots,
     probeManagement: createManagementProbe(deps.kube),
   };
+  const journaled = createJournalWrappers(deps.journal);
   const handlerOf = ({ type }: ActionTask): Handler => {
     const handler = handlers.get(type);
     // A forged task may name any type.
@@ -57,7 +59,7 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
   };
   // Only the task determines what runs. The activity name is just a label for the Web UI.
   const createActivity = (one: AttemptDeps) => async (task: ActionTask) =>
-    toLeanOutcome(task, await runAction(task, handlerOf(task), one));
+    toLeanOutcome(task, await journaled.act(task, one, (fenced) => runAction(task, handlerOf(task), fenced)));
   const [act, wait] = [
     createActivity(attemptDeps),
     createActivity({ ...attemptDeps, heartbeats: steadyHeartbeats(WAIT_HEARTBEAT_MS) }),
@@ -70,10 +72,17 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
   return {
     ...actions,
     decide: (task) => decideStep(task, attemptDeps),
-    targets: (task) => findActionTargets(task, handlerOf(task), attemptDeps),
-    capture: (task) => captureAction(task, handlerOf(task), attemptDeps),
-    cleanUp: (task) => cleanUpAction(task, handlerOf(task), attemptDeps),
-    settle: async (task) => toLeanOutcome(task, await settleAction(task, handlerOf(task), attemptDeps)),
+    targets: (task) =>
+      journaled.targets(task, attemptDeps, (fenced) => findActionTargets(task, handlerOf(task), fenced)),
+    capture: (task) =>
+      journaled.capture(task, attemptDeps, (fenced) => captureAction(task, handlerOf(task), fenced)),
+    cleanUp: (task) =>
+      journaled.cleanUp(task, attemptDeps, (fenced) => cleanUpAction(task, handlerOf(task), fenced)),
+    settle: async (task) =>
+      toLeanOutcome(
+        task,
+        await journaled.settle(task, attemptDeps, (fenced) => settleAction(task, handlerOf(task), fenced)),
+      ),
     evaluate: (task) => evaluateStage(task, attemptDeps),
     siteHeartbeat: () => sendSiteHeartbeats(attemptDeps),
     vouch: (task) => verifyApprovalAnswer(task, attemptDeps.verifier),

@@ -243,7 +243,7 @@ async function runAttempt<T extends { kind: string }, Outcome extends object>(
   const { heartbeats, notes, slots, probeManagement } = deps;
   // Each heartbeat carries the progress that the next attempt needs.
   const details = (): unknown => ({ ...series.progress });
-  const monitor = startAttemptMonitor({ timeoutMs, details, heartbeats });
+  const monitor = startAttemptMonitor({ timeoutMs, details, heartbeats, superseded: deps.superseded });
   const role = method === 'act' ? 'effect' : 'helper';
   const limits = startAttemptLimits({ role, task, series, monitor, notes, slots, probeManagement });
   try {

@@ -57,6 +57,8 @@ export interface AttemptDeps {
   priors: PriorStore;
   probeManagement?: ManagementProbe;
   slots?: SlotExemptions | undefined;
+  /** Aborted once another site has taken over. */
+  superseded?: AbortSignal | undefined;
 }
 
 /** The state that an attempt inherits from earlier attempts. */

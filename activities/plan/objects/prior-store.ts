@@ -3,6 +3,7 @@
  * history, and secret data stays in a Secret (S3.15, S3.18, S5.18). Permission to create Secrets must not allow anyone
  * to control what an undo restores, so the name is unguessable and the content is sealed.
  */
+import { PRIOR_STATE_TYPE } from '../../../api/core/group.js';
 import { canonicalJson } from '../../../api/core/json.js';
 import { priorSecretName } from '../../../api/plan/naming.js';
 import type { Sealer } from '../../../api/core/seal.js';
@@ -257,6 +258,21 @@ async function addAfter(
 }
 
 const AFTER_SUFFIX = '-after';
+
+/** The Secrets behind a reference, for the journal. No seal covers the reference, so other Secrets are left out. */
+export async function readPriorSecrets(
+  kube: KubeClient,
+  namespace: string,
+  { name }: PriorRef,
+): Promise<PriorSecret[]> {
+  const key = { apiVersion: 'v1', kind: 'Secret', namespace, name };
+  const found = await kube.get<PriorSecret>(key);
+  const more =
+    found?.data?.['after.elsewhere'] === undefined
+      ? undefined
+      : await kube.get<PriorSecret>({ ...key, name: name + AFTER_SUFFIX });
+  return [more, found].flatMap((secret) => (secret?.type === PRIOR_STATE_TYPE ? secret : []));
+}
 
 const notRecorded = (): Promise<never> => Promise.reject(new Error('nothing is recorded during preflight'));
 

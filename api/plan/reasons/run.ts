@@ -28,6 +28,10 @@ export const NOT_PROGRESSING: ReasonGroup = {
       'The drill keeps its result for inspection.',
       'Wait for the end of `holdFor`, or request the clean-up.',
     ],
+    JournalUnavailable: [
+      "The journal's bucket does not answer. The condition Journaled and failed actions have this reason too.",
+      'Check the bucket with `drover doctor`.',
+    ],
     NoSiteWorker: [
       'No worker serves the site that an action names.',
       'Start a worker with that `--site`, or cancel the run.',
@@ -99,8 +103,13 @@ export const RUN_ENDED: ReasonGroup = {
     ],
     RunLost: ['Temporal has lost the run.', CHECK_AND_REVERT],
     RunTerminated: ['The Temporal workflow of the run was terminated.', CHECK_AND_REVERT],
+    SiteLost: [
+      'Its site was lost, and the journal has every action that had started.',
+      'Continue or revert it.',
+    ],
     StageFailed: ['A stage failed.'],
     StageTerminated: ['The Temporal workflow of a stage was terminated.', CHECK_AND_REVERT],
+    TakenOver: ['Another site has taken over.', 'Continue or revert it there.'],
     WorkflowFailed: ['A workflow of the stage failed.'],
   },
 };
@@ -119,6 +128,10 @@ export const SKIPS: ReasonGroup = {
       'Check the receiver and its credentials.',
     ],
     OtherMode: ['The hook belongs to another mode.'],
+    PassedOver: [
+      'A run whose site was lost had gone past the action, which a user may have skipped.',
+      'Continue with `--skip` or `--repeat`.',
+    ],
     PlanStopped: ['The plan stopped at an earlier failure.'],
     SkippedByUser: ['A user skipped the action.'],
     Elapsed: ['A Wait for a duration has ended. That alone shows no recovery.'],

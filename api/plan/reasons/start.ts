@@ -113,7 +113,12 @@ export const NOT_STARTED: ReasonGroup = {
       'The plan with its workflows and parameters exceeds 8 MiB.',
       'Move large manifests out of the workflows, or split the plan.',
     ],
+    Standby: ['This installation is a standby.', 'Use the active site, or run `drover takeover`.'],
     StartDeadlineExceeded: ['The run could not start within its start deadline.', AGAIN],
+    TakeoverUnfinished: [
+      'A takeover has not yet restored the execution to revert or continue.',
+      'Wait for `drover takeover`, or run it again.',
+    ],
     UndefinedOutput: [
       'An action reads an output that no earlier action provides.',
       'Correct the placeholder or the order of the actions.',

@@ -30,6 +30,13 @@ const chainSchema = z
 export type ChainStatus = z.infer<typeof chainSchema>;
 
 export const continuationStatusFields = {
+  journal: z
+    .object({
+      mode: z.enum(['BestEffort', 'Required']).describe('Whether the run waits for the bucket.'),
+      claim: z.string().describe('The claim under which its records are stored.'),
+    })
+    .optional()
+    .describe('Set if the run was started with continuous backup.'),
   continues: chainSchema.optional(),
   continuedBy: z.object(executionLink).optional().describe('The execution that continues this one.'),
 };

@@ -27,23 +27,27 @@ export function resolveKeySource(
       hints: ['specify a directory of keys, or a Secret as secret:NAMESPACE/NAME'],
     });
   }
-  return async () => {
-    const secret = await (
-      await kube()
-    ).get<{ data?: Record<string, string> }>({
-      apiVersion: 'v1',
-      kind: 'Secret',
-      namespace,
-      name,
-    });
-    if (secret === undefined) throw new CliError(`Secret "${name}" not found in namespace "${namespace}"`);
-    return Object.fromEntries(
-      Object.entries(secret.data ?? {}).map(([key, value]) => [
-        key,
-        Buffer.from(value, 'base64').toString('utf8'),
-      ]),
-    );
-  };
+  return async () => readSecretEntries(await kube(), namespace, name);
+}
+
+export async function readSecretEntries(
+  kube: KubeClient,
+  namespace: string,
+  name: string,
+): Promise<Record<string, string>> {
+  const secret = await kube.get<{ data?: Record<string, string> }>({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    namespace,
+    name,
+  });
+  if (secret === undefined) throw new CliError(`Secret "${name}" not found in namespace "${namespace}"`);
+  return Object.fromEntries(
+    Object.entries(secret.data ?? {}).map(([key, value]) => [
+      key,
+      Buffer.from(value, 'base64').toString('utf8'),
+    ]),
+  );
 }
 
 /**

@@ -22,6 +22,8 @@ export interface StartGate {
   whenOpen(): Promise<void>;
   /** Calls the handler each time it opens. */
   onOpen(handler: () => void): void;
+  /** Calls those handlers now, for a gate that adds a condition of its own to this one. */
+  notify(): void;
   /** Runs the check periodically until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
@@ -68,6 +70,9 @@ export function createGate(options: GateOptions): StartGate {
       reason === undefined ? Promise.resolve() : new Promise((resolve) => waiting.push(resolve)),
     onOpen(handler) {
       handlers.push(handler);
+    },
+    notify() {
+      if (reason === undefined) for (const handler of handlers) handler();
     },
     async run(signal) {
       signal.addEventListener('abort', release, { once: true });

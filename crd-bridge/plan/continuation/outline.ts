@@ -188,6 +188,7 @@ function assertDecided({ predecessor }: ContinuationRequest, outline: readonly O
   const doubts = Object.entries({
     Done: 'failed after taking effect',
     Unknown: 'may have taken effect',
+    None: 'may have been skipped on purpose',
   }).flatMap(([effect, what]) => {
     const some = outline.filter((one) => one.treatment === 'undecided' && effectOf(one) === effect);
     return some.length === 0 ? [] : `${formatActions(some, MAX_DECISIONS)} ${what}`;

@@ -5,7 +5,7 @@ import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../../api/plan/types.js';
 import { isPassive } from '../../../api/plan/undo/effects.js';
 import { isUnobserved } from '../../../api/plan/undo/undo.js';
-import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
+import { DECISION_NEEDED, PASSED_OVER } from '../../../api/plan/continuation.js';
 
 export type Choice = 'repeat' | 'skip';
 
@@ -45,6 +45,7 @@ export function decideTreatment(action: RecordedAction, circumstances: Circumsta
   const { input, status } = action;
   if (circumstances.choice !== undefined) return circumstances.choice;
   if (isFinished(status) && staysValid(action, circumstances)) return 'keep';
+  if (status.reason === PASSED_OVER && input.skip === undefined && !isHarmless(action)) return 'undecided';
   const effect = effectOf(action);
   if (effect === 'None' || isHarmless(action)) return 'run';
   if (input.type === 'Plan') return action.mayBeRetried === true ? 'undecided' : 'resume';

@@ -4,7 +4,8 @@ import { RenderError } from '../../../api/plan/template/render.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
-import type { BridgeActivities, NestedState } from '../../../workflows/plan/contract/bridge.js';
+import type { BridgeActivities, NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
+import { recordNestedPoll } from '../journal/run-records.js';
 import { pollNestedExecute } from './execute.js';
 import { pollNestedUndo } from './undo.js';
 import { createNestedObjects } from './objects.js';
@@ -40,6 +41,29 @@ export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nes
     }
   }
 
+  async function poll(request: NestedTask, body: ActionBody): Promise<NestedState> {
+    const { task } = request;
+    const { action, scope, custom } = resolveActionScope(task, body);
+    const isTerraform = action.type === 'Terraform';
+    if (task.direction === 'undo' && !custom)
+      return isTerraform ? pollTerraformActionUndo(runs, request, action) : pollNestedUndo(objects, request);
+    try {
+      // Once the nested plan is running, the condition is not evaluated again.
+      const unmet =
+        action.when === undefined || request.known !== undefined || request.knownRun !== undefined
+          ? undefined
+          : evaluateActionWhen(action.when, task, scope);
+      if (unmet !== undefined) return stateWhenUnmet(unmet);
+      return await (isTerraform
+        ? pollTerraformAction(runs, request, action, scope)
+        : pollNestedExecute(objects, request, action, scope));
+    } catch (error) {
+      if (error instanceof RenderError)
+        return nestedFailedState({ reason: error.reason, message: error.message });
+      throw error;
+    }
+  }
+
   return {
     async nestedPlan(input) {
       const verified = await deps.verifier.task(input.task, { stop: input.stop === true });
@@ -51,27 +75,7 @@ export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nes
       const request = { ...input, task };
       const mismatch = deps.verifier.action(task, body);
       if (mismatch !== undefined) return nestedFailedState(mismatch);
-      const { action, scope, custom } = resolveActionScope(task, body);
-      const isTerraform = action.type === 'Terraform';
-      if (task.direction === 'undo' && !custom)
-        return isTerraform
-          ? pollTerraformActionUndo(runs, request, action)
-          : pollNestedUndo(objects, request);
-      try {
-        // Once the nested plan is running, the condition is not evaluated again.
-        const unmet =
-          action.when === undefined || request.known !== undefined || request.knownRun !== undefined
-            ? undefined
-            : evaluateActionWhen(action.when, task, scope);
-        if (unmet !== undefined) return stateWhenUnmet(unmet);
-        return await (isTerraform
-          ? pollTerraformAction(runs, request, action, scope)
-          : pollNestedExecute(objects, request, action, scope));
-      } catch (error) {
-        if (error instanceof RenderError)
-          return nestedFailedState({ reason: error.reason, message: error.message });
-        throw error;
-      }
+      return recordNestedPoll(deps, request, () => poll(request, body));
     },
   };
 }

@@ -29,7 +29,10 @@ import { listSuperseded } from '../preemption/family.js';
 import { checkPreempted } from '../start/checks.js';
 import { adaptToDrill, type NestedSpec } from './drill.js';
 
-export type NestedDeps = Pick<DrDeps, 'writer' | 'runs' | 'log' | 'cluster' | 'sealer' | 'tracing'> &
+export type NestedDeps = Pick<
+  DrDeps,
+  'writer' | 'runs' | 'log' | 'cluster' | 'sealer' | 'tracing' | 'journal'
+> &
   NestedPermissionDeps & { verifier: CallerVerifier; actionRuns: ActionRuns };
 
 /** A request to create a nested execution. */

@@ -7,13 +7,13 @@ import { largeRun, recoveredRun, sampleCondition } from '../../../api/plan/testi
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
+import { parseBucketUrl } from '../../../runtime/s3/settings.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { findRemovableExecutions } from '../retention/retention.js';
 import { trimExecution } from '../status/stub.js';
 import { createInMemoryReplica } from '../testing/replicas.js';
 import { createPlanTestWorld, NAMESPACE, seedPlanAndExecution } from '../testing/world.js';
 import { deliverReport, type ReportDeps } from './deliver.js';
-import { parseReportBucketUrl } from './settings.js';
 import type { ReportUploader } from './upload.js';
 
 const HOUR_MS = 3_600_000;
@@ -213,7 +213,7 @@ describe('delivering a report', () => {
 });
 
 it('accepts only a plain URL with a bucket as --report-s3-url [O7.5]', () => {
-  expect(parseReportBucketUrl('https://s3.example.com:9000/audit/dr/eu/')).toEqual({
+  expect(parseBucketUrl('https://s3.example.com:9000/audit/dr/eu/')).toEqual({
     endpoint: 'https://s3.example.com:9000',
     bucket: 'audit',
     prefix: 'dr/eu/',
@@ -226,5 +226,5 @@ it('accepts only a plain URL with a bucket as --report-s3-url [O7.5]', () => {
     'https://s3.example.com/a b',
     'b',
   ];
-  expect(invalid.map(parseReportBucketUrl)).toEqual(invalid.map(() => undefined));
+  expect(invalid.map(parseBucketUrl)).toEqual(invalid.map(() => undefined));
 });

@@ -1,10 +1,8 @@
 /** Uploads the files of a report to the installation's S3 bucket (O7.5). */
 import { extname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { errorMessage } from '../../../api/core/errors.js';
-import { describeS3Error, openS3Bucket } from '../../../runtime/s3/bucket.js';
-import type { S3Bucket, S3BucketAddress, S3Credentials } from '../../../runtime/s3/bucket.js';
-import { readCredentialFiles, requestPodCredentials } from '../../../runtime/s3/credentials.js';
+import { describeS3Error, openS3Bucket, type S3Bucket } from '../../../runtime/s3/bucket.js';
+import { findS3Credentials } from '../../../runtime/s3/credentials.js';
 import type { ReportSettings } from './settings.js';
 
 export type UploadResult =
@@ -39,7 +37,10 @@ export function createReportUploader(settings: ReportSettings): ReportUploader |
       isVirtualHosted: settings['report-s3-addressing'] === 'virtual',
       proxy: settings['report-s3-proxy'],
     };
-    const bucket = await openS3Bucket(address, await findCredentials(directory, address));
+    const bucket = await openS3Bucket(
+      address,
+      await findS3Credentials(address, { directory, flag: '--report-s3-credentials' }),
+    );
     const signal = AbortSignal.timeout(UPLOAD_TIMEOUT_MS);
     try {
       for (const [name, content] of files) {
@@ -71,14 +72,3 @@ async function ensureObject(
   existing.body.destroy();
   return false;
 }
-
-const findCredentials = (directory: string | undefined, address: S3BucketAddress): Promise<S3Credentials> =>
-  (directory === undefined ? requestPodCredentials(address) : readCredentialFiles(directory)).catch(
-    (error: unknown) => {
-      const what =
-        directory === undefined
-          ? "get credentials for the pod's AWS identity"
-          : 'read --report-s3-credentials';
-      throw new Error(`cannot ${what}: ${errorMessage(error)}`, { cause: error });
-    },
-  );

@@ -13,6 +13,7 @@ import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateNewExecutionSpec } from '../../../api/plan/validate/index.js';
 import { explainMissingSnapshot } from '../continuation/predecessor.js';
 import { compileContinuation } from '../continuation/work.js';
+import { checkSiteRole } from '../journal/standby.js';
 import { executionStamps } from '../start/admission-stamp.js';
 import { executionIdentityOf } from '../start/identity.js';
 import { checkRunFitsPayloadLimit } from '../start/fits.js';
@@ -64,7 +65,16 @@ import { findTarget, checkRunInputSize, findContinuedWork } from '../start/work.
 export interface ExecutionReviewDeps {
   dr: Pick<
     DrDeps,
-    'kube' | 'caches' | 'runs' | 'cluster' | 'temporal' | 'snapshots' | 'settings' | 'log' | 'sealer'
+    | 'kube'
+    | 'caches'
+    | 'runs'
+    | 'cluster'
+    | 'temporal'
+    | 'snapshots'
+    | 'settings'
+    | 'log'
+    | 'sealer'
+    | 'journal'
   >;
   authority: PlanAuthorizer;
   plans: PlanKind;
@@ -100,6 +110,9 @@ export async function reviewExecution(
       ? allowedResponse([late.message, ...checked.warnings])
       : forbiddenResponse(late, checked.warnings);
   }
+
+  const standby = await checkSiteRole(deps.dr, execution);
+  if (standby !== undefined) return forbiddenResponse(standby);
 
   const { namespace, name: planName } = { namespace: request.namespace, name: execution.spec.planRef };
   const known = await deps.lookups.plan(namespace, planName);

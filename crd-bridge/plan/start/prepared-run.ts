@@ -2,6 +2,7 @@
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
+import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { RunDescription, RunMemo } from '../../../temporal/runs.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
@@ -9,6 +10,7 @@ import type { PreparedRun } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
 import type { WriteResult } from '../../core/status/writer.js';
 import { markPredecessor } from '../continuation/work.js';
+import { withJournalState } from '../journal/condition.js';
 import { withReportExpected } from '../report/condition.js';
 import { withInterventions } from '../steering/projection.js';
 import { workerDeadline } from './checks.js';
@@ -33,6 +35,8 @@ export interface RunToStart {
   isLookedUp: boolean;
   /** ID of the key that seals the run. Undefined for a run started by a release without seals. */
   sealKey: string | undefined;
+  /** Why the run starts without a record in the journal. */
+  journalProblem?: string | undefined;
   /** Ends the execution without a run. */
   refuse: (refusal: Refusal) => Promise<void>;
 }
@@ -103,45 +107,56 @@ async function adoptRun(
   return false;
 }
 
+/** The status of an execution whose run has started, or is about to. */
+export function buildStartedStatus(
+  deps: DrDeps,
+  { execution: { metadata, spec, status }, run, work, sealKey, journalProblem }: RunToStart,
+  { runId, objectives }: { runId: string; objectives: ObjectivesStatus | undefined },
+): DRPlanExecutionStatus {
+  const workflowId = runWorkflowId(run);
+  const { changeableParams, continuation } = work;
+  const started = startedStatus(
+    {
+      ...withInterventions(status ?? {}, continuation && [continuation.audit]),
+      ...(continuation && { continues: continuation.chain }),
+      ...(objectives && { objectives }),
+      ...(changeableParams && { changeableParams }),
+    },
+    {
+      // Use the API server's clock, so that start times order runs correctly across replicas.
+      startTime: new Date(deps.kube.now()).toISOString(),
+      generation: metadata.generation,
+      stages: work.statuses,
+      run,
+      temporal: {
+        workflowId,
+        runId,
+        ...(sealKey !== undefined && { sealKey }),
+        ...(deps.temporal.clusterId !== undefined && { clusterId: deps.temporal.clusterId }),
+        namespaceId: deps.temporal.namespaceId,
+        namespace: deps.temporal.namespace,
+      },
+      message: `run "${workflowId}" was started`,
+    },
+  );
+  const plan = deps.caches.plans.get(run.plan.namespace, run.plan.name);
+  return withReportExpected(
+    journalProblem === undefined ? started : withJournalState(started, journalProblem),
+    { plan, runMode: spec.runMode },
+  );
+}
+
 async function recordRun(deps: DrDeps, toStart: RunToStart, runId: string): Promise<void> {
-  const { execution, run, isLookedUp, work, sealKey } = toStart;
+  const { execution, run, isLookedUp, work } = toStart;
   const workflowId = runWorkflowId(run);
   const started = { ...run, snapshot: isLookedUp ? await findStartedSnapshot(deps, run) : run.snapshot };
   const objectives = await toStart.objectives;
-  const { changeableParams, continuation } = work;
   await markPredecessor(deps, run, work);
-  const plan = deps.caches.plans.get(run.plan.namespace, run.plan.name);
-  const result = await deps.writer.status(deps.caches.executions, refOf(execution), ({ status, metadata }) =>
+  const result = await deps.writer.status(deps.caches.executions, refOf(execution), (current) =>
     // Another replica was faster, and its status is newer.
-    status?.temporal !== undefined || isTerminalExecution(status?.phase)
+    current.status?.temporal !== undefined || isTerminalExecution(current.status?.phase)
       ? undefined
-      : withReportExpected(
-          startedStatus(
-            {
-              ...withInterventions(status ?? {}, continuation && [continuation.audit]),
-              ...(continuation && { continues: continuation.chain }),
-              ...(objectives && { objectives }),
-              ...(changeableParams && { changeableParams }),
-            },
-            {
-              // Use the API server's clock, so that start times order runs correctly across replicas.
-              startTime: new Date(deps.kube.now()).toISOString(),
-              generation: metadata.generation,
-              stages: work.statuses,
-              run: started,
-              temporal: {
-                workflowId,
-                runId,
-                ...(sealKey !== undefined && { sealKey }),
-                ...(deps.temporal.clusterId !== undefined && { clusterId: deps.temporal.clusterId }),
-                namespaceId: deps.temporal.namespaceId,
-                namespace: deps.temporal.namespace,
-              },
-              message: `run "${workflowId}" was started`,
-            },
-          ),
-          { plan, runMode: execution.spec.runMode },
-        ),
+      : buildStartedStatus(deps, { ...toStart, execution: current, run: started }, { runId, objectives }),
   );
   await cancelIfOrphaned(deps, workflowId, result);
   if (result.kind === 'written') recordStartEvent(deps, execution, run);

@@ -19,6 +19,7 @@ export function buildRunIdentity(
     account,
     work,
     snapshot,
+    journal,
   }: {
     execution: CachedExecution;
     plan: DRPlan;
@@ -26,6 +27,7 @@ export function buildRunIdentity(
     account: string | undefined;
     work: RunWork;
     snapshot: SnapshotRef;
+    journal?: RunIdentity['journal'];
   },
 ): RunIdentity {
   const { annotations } = execution.metadata;
@@ -58,6 +60,8 @@ export function buildRunIdentity(
     ...((work.revision !== undefined || execution.spec.runMode === 'Preview') && {
       revision: work.revision ?? 2,
     }),
+    // An older worker would neither write its intents nor read the claims.
+    ...(journal !== undefined && { journal, revision: 3 }),
     ...(nesting !== undefined && { nesting }),
     ...(supersedes.length > 0 && { supersedes }),
     ...(drills.length > 0 && { drills }),

@@ -11,6 +11,8 @@ import { validateExecutionSpec } from '../../../api/plan/validate/index.js';
 import type { RunMemo } from '../../../temporal/runs.js';
 import type { StartDecision } from '../../core/kind.js';
 import { compileContinuation } from '../continuation/work.js';
+import { recordStart } from '../journal/run-records.js';
+import { checkSiteRole, findJournalTerms } from '../journal/standby.js';
 import { createPlanLock } from '../lock/plan-lock.js';
 import type { PlanLock } from '../lock/plan-lock.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
@@ -31,10 +33,10 @@ import {
   checkRequestedAt,
   checkRestored,
 } from './checks.js';
-import { holdExecution, claimExecution } from './hold.js';
+import { holdExecution, claimExecution, holdExecutionAndRequeue } from './hold.js';
 import { executionIdentityOf } from './identity.js';
 import { checkPlanPhase, planNotFound, usesRecordedSnapshot } from './plan-checks.js';
-import { prepareRun } from './prepared-run.js';
+import { prepareRun, type RunToStart } from './prepared-run.js';
 import { StartRejectedError, problemsToRefusal, throwIfRejected } from './start-rejected.js';
 import { relayReadinessRequest } from '../readiness/relay-request.js';
 import { resolveParameterValues } from './resolve-values.js';
@@ -73,6 +75,7 @@ export interface ExecutionStarts {
 }
 
 const REAL_START_POLL_MS = 500;
+const JOURNAL_POLL_MS = 1_000;
 
 /** The execution being started, and its plan. */
 interface Candidate {
@@ -148,7 +151,7 @@ async function decideStart(context: StartContext, execution: CachedExecution): P
 async function startNewRun(context: StartContext, candidate: Candidate): Promise<StartDecision> {
   const { deps, plans, planWait } = context;
   const { execution, plan, identity } = candidate;
-  throwIfRejected(checkPreempted(execution));
+  throwIfRejected(checkPreempted(execution) ?? (await checkSiteRole(deps, execution)));
   throwIfRejected(checkNameReused(execution, plan.status));
   const preempts = execution.spec.preempt === true;
   // Once the old run has lost the plan, refusing the new one would leave neither.
@@ -183,17 +186,24 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
     { ...candidate, ...source, snapshot, account },
     !usesRecordedSnapshot(execution),
   );
-  if (prepared.kind !== 'start') return prepared;
+  if (prepared.kind !== 'locked') return prepared;
   // Only under the lock is it certain that nothing else continues or reverts the predecessor, so the checks run again.
   if (predecessor !== undefined && !isHolder) return { kind: 'wait', ms: 0 };
   if (!preempts) throwIfRejected(checkDeadline(execution, serverNow(deps)));
   await context.preemptions.takeOver(execution);
+  const verdict = await recordStart(deps, prepared.toStart, snapshot);
   const latest = deps.caches.executions.get(execution.metadata.namespace, identity.name);
   if (wasWithdrawn(execution, latest)) {
     await plans.giveBack(execution, identity);
     return { kind: 'wait', ms: 0 };
   }
-  return prepared;
+  if (verdict.kind !== 'stored' && verdict.kind !== 'deferred')
+    return holdExecutionAndRequeue(deps, JOURNAL_POLL_MS, execution, {
+      reason: 'JournalUnavailable',
+      message: `the run starts once the journal has stored it: ${verdict.message}`,
+    });
+  const journalProblem = verdict.kind === 'deferred' ? verdict.message : undefined;
+  return { kind: 'start', prepared: prepareRun(deps, { ...prepared.toStart, journalProblem }) };
 }
 
 /**
@@ -208,7 +218,10 @@ async function resumeStart(
   const { deps } = context;
   const source = await findWorkSource(deps, candidate.execution, candidate.plan, existingMemo.snapshot);
   const account = accountFor(deps, candidate, source.snapshot);
-  return lockAndPrepare(context, { ...candidate, ...source, account }, false, existingMemo);
+  const prepared = await lockAndPrepare(context, { ...candidate, ...source, account }, false, existingMemo);
+  return prepared.kind === 'locked'
+    ? { kind: 'start', prepared: prepareRun(deps, prepared.toStart) }
+    : prepared;
 }
 
 /**
@@ -222,7 +235,7 @@ async function lockAndPrepare(
   { execution, plan, identity, snapshot, target, predecessor, account }: ResolvedCandidate,
   mayBeOutdated: boolean,
   existingMemo?: RunMemo,
-): Promise<StartDecision> {
+): Promise<StartDecision | { kind: 'locked'; toStart: RunToStart }> {
   const located = deps.snapshots.locate(snapshot);
   if (!located.ok) throw new StartRejectedError(located.refusal);
   const compiled =
@@ -284,10 +297,11 @@ async function lockAndPrepare(
     account,
     work,
     snapshot: located.ref,
+    journal: await findJournalTerms(deps, execution),
   });
   return {
-    kind: 'start',
-    prepared: prepareRun(deps, {
+    kind: 'locked',
+    toStart: {
       execution,
       run,
       work,
@@ -295,7 +309,7 @@ async function lockAndPrepare(
       isLookedUp: snapshot.resolved !== undefined,
       refuse: (refusal) => endUnstartedExecution(deps, plans, execution, { phase: 'Failed', refusal }),
       sealKey: existingMemo === undefined ? deps.sealer.keyId() : existingMemo.sealKey,
-    }),
+    },
   };
 }
 

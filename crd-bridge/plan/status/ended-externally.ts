@@ -1,6 +1,7 @@
 /** Records the end of a run that could not report it, because it was closed externally or its Temporal was lost. */
 import { parseCancelAnnotation } from '../../../api/core/cancel.js';
 import { isTerminalItem } from '../../../api/core/phase.js';
+import type { Refusal } from '../../../api/core/refusal.js';
 import type { RunDescription } from '../../../temporal/runs.js';
 import type { RunProgress } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
@@ -8,6 +9,7 @@ import { findCancelRequester } from '../steering/cancel.js';
 import { executionLogFields } from '../log-fields.js';
 import { executionIdentityOf, formatTemporalIdentity } from '../start/identity.js';
 import type { CachedExecution, DrDeps } from '../types.js';
+import { buildBaseUpdate } from './base-update.js';
 import { concludeExecution } from './conclude.js';
 import type { ConcludeDeps } from './conclude.js';
 import { setProgressing } from './progressing.js';
@@ -55,13 +57,19 @@ export async function concludeLostRun(
   const why = isGivenUp
     ? `run "${workflowId}" was in ${formatTemporalIdentity(execution.status?.temporal)}, which ${findCancelRequester(deps, execution) ?? 'a user'} declared permanently lost`
     : `workflow "${workflowId}" was started but no longer exists in Temporal`;
-  await concludeExecution(deps, execution, {
-    ...buildBaseUpdate(deps, execution),
-    phase: 'Failed',
+  await concludeUnobservedRun(deps, execution, {
     reason: 'RunLost',
     message: `${why}; check what its actions have done, then revert this execution or create a new one`,
   });
 }
+
+/** Records the end of a run from its last status, without settling anything. */
+export const concludeUnobservedRun = (
+  deps: EndedRunDeps,
+  execution: CachedExecution,
+  why: Refusal,
+): Promise<void> =>
+  concludeExecution(deps, execution, { ...buildBaseUpdate(deps, execution), phase: 'Failed', ...why });
 
 /** Ends the stages of a closed run. A run that completed normally has already waited for them. */
 async function endStagesOfClosedRun(
@@ -88,40 +96,6 @@ function findTerminationRequest(
   if (parseCancelAnnotation(execution.metadata.annotations) !== 'terminate') return undefined;
   const requestedBy = findCancelRequester(deps, execution);
   return requestedBy === undefined ? {} : { requestedBy };
-}
-
-/** Builds the common fields of the final update on behalf of the run. */
-function buildBaseUpdate(
-  { cluster }: EndedRunDeps,
-  execution: CachedExecution,
-  run?: RunDescription,
-): Omit<FinishUpdate, 'phase' | 'reason' | 'message'> {
-  const { namespace, name, uid, operation } = executionIdentityOf(execution);
-  const { status, spec } = execution;
-  const snapshot = {
-    name: '',
-    digest: '',
-    parts: 1,
-    ...run?.memo?.snapshot,
-    ...status?.snapshotRef,
-    namespace,
-  };
-  return {
-    run: {
-      cluster,
-      namespace,
-      name,
-      uid,
-      plan: { name: spec.planRef, namespace, uid: '' },
-      operation,
-      runMode: spec.runMode ?? 'Planned',
-      snapshot,
-    },
-    sequence: Number.MAX_SAFE_INTEGER,
-    startTime: status?.startTime ?? run?.startTime.toISOString() ?? new Date().toISOString(),
-    completionTime: (run?.closeTime ?? new Date()).toISOString(),
-    stages: [],
-  };
 }
 
 /** Builds the final update for a run that completed or was closed externally. */

@@ -86,6 +86,7 @@ export function startedStatus(
       ...(input.generation !== undefined && { observedGeneration: input.generation }),
       temporal,
       snapshotRef: { name: run.snapshot.name, digest: run.snapshot.digest },
+      ...(run.journal !== undefined && { journal: run.journal }),
       ...(run.fence !== undefined &&
         run.operation === 'Execute' && { drillCoverage: countDrillCoverage([]) }),
     },

@@ -8,6 +8,7 @@ import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/t
 import type { ManagedFields } from '../../../kube/object.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { findGitOpsTrackingKey } from '../../core/admission/foreign-marks.js';
+import { isBehindJournal } from '../journal/condition.js';
 import { isReportPending } from '../report/condition.js';
 import { STOP_UNCONFIRMED } from './stop-unconfirmed.js';
 import type { CachedExecution, RetentionReason } from '../types.js';
@@ -42,6 +43,7 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
       hasEffects: !isFencedDrill(status) && hasEffects(status),
       ...((status.undone?.length ?? 0) > 0 && { isTouched: true as const }),
       ...(kept !== undefined && { kept }),
+      ...(isBehindJournal(status) && { isBehindJournal: true as const }),
     },
   };
 }
@@ -89,6 +91,7 @@ function stubStatus({
   continues,
   continuedBy,
   drillCoverage,
+  journal,
 }: DRPlanExecutionStatus): DRPlanExecutionStatus {
   return {
     ...(phase !== undefined && { phase }),
@@ -98,6 +101,7 @@ function stubStatus({
     ...(continues !== undefined && { continues }),
     ...(continuedBy !== undefined && { continuedBy }),
     ...(drillCoverage !== undefined && { drillCoverage }),
+    ...(journal !== undefined && { journal }),
   };
 }
 

@@ -3,7 +3,8 @@ import { BLOCKED_BY_FAILURE } from '../../../api/plan/steering/targets.js';
 import type { ActionStatus, StageStatus } from '../../../api/plan/types.js';
 
 /** With these reasons, the run may have gone on after the status that is known here. */
-export const hasUnknownEnd = (reason: string): boolean => reason === 'RestoredCopy' || reason === 'RunLost';
+export const hasUnknownEnd = (reason: string): boolean =>
+  ['RestoredCopy', 'RunLost', 'TakenOver'].includes(reason);
 
 /** Marks the actions that the run could still have started, also after a retry (S5.62). */
 export const markUnobserved = (stage: StageStatus): StageStatus => ({

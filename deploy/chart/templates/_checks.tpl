@@ -41,6 +41,7 @@ webhook.certificates.secret is "{{ $certificates.secret }}", but certificates co
 webhook.certificates.issuer is set, but certificates come from "{{ $certificates.from }}": set webhook.certificates.from to "cert-manager", or leave the issuer empty
 {{- end }}
 {{- end }}
+{{- include "drover.problems.journal" . }}
 {{- if and .Values.bridge.codec.enabled (not .Values.encryption.secret) }}
 bridge.codec.enabled is true, but encryption is disabled: set encryption.secret to the keyring Secret, or disable the codec endpoint
 {{- end }}
@@ -257,6 +258,8 @@ CRD {{ . }} was replaced after this release installed it, so Helm could delete i
   (dict "value" "temporal.tls.caSecret" "name" $temporal.tls.caSecret "keys" (list $temporal.tls.caKey))
   (dict "value" "temporal.tls.clientSecret" "name" $temporal.tls.clientSecret "keys" (list "tls.crt" "tls.key"))
   (dict "value" "encryption.secret" "name" .Values.encryption.secret "keys" (list))
+  (dict "value" "journal.keysSecret" "name" (.Values.journal).keysSecret "keys" (list))
+  (dict "value" "journal.credentialsSecret" "name" (.Values.journal).credentialsSecret "keys" (list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY"))
   (dict "value" "tracing.headersSecret" "name" .Values.tracing.headersSecret "keys" (list "headers"))
 }}
 {{- if .Values.webhook.enabled }}

@@ -245,6 +245,7 @@ spec:
 - { name: DROVER_IAC_SERVER_CA, value: /etc/drover/server/ca.crt }
 {{- end }}
 {{- end }}
+{{- include "drover.journal.env" . }}
 {{- with $root.Values.tracing }}
 {{- if .endpoint }}
 - { name: OTEL_EXPORTER_OTLP_ENDPOINT, value: {{ .endpoint | quote }} }
@@ -302,6 +303,7 @@ spec:
       - serviceAccountToken: { audience: drover-server, path: token, expirationSeconds: 3600 }
       - secret: { name: {{ .root.Values.server.tlsSecret }}, items: [{ key: ca.crt, path: ca.crt }] }
 {{- end }}
+{{- include "drover.journal.volumes" . }}
 {{- with .root.Values.encryption.secret }}
 - name: encryption
   secret: { secretName: {{ . }}, defaultMode: 0440 }
@@ -322,6 +324,7 @@ spec:
 {{- if and .root.Values.server.enabled (has .name (list "bridge" "worker")) }}
 - { name: server, mountPath: /etc/drover/server, readOnly: true }
 {{- end }}
+{{- include "drover.journal.mounts" . }}
 {{- if .root.Values.encryption.secret }}
 - { name: encryption, mountPath: /etc/drover/encryption, readOnly: true }
 {{- end }}

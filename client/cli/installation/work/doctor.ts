@@ -20,6 +20,7 @@ import { oneLine } from '../../core/render/text.js';
 import { probeWebhooks } from '../../core/serving-bridge.js';
 import { GLOBAL_HUB_NAMESPACE } from '../../../../api/migration/names.js';
 import { findGlobalHubManager } from '../../../../activities/migration/shared/global-hub-manager.js';
+import { findJournalFindings } from '../journal-health.js';
 import { formatTerminateRunsCommand, findOtherClusterRuns } from '../other-runs.js';
 import { openClusterTemporal, resolveTemporalTarget } from '../../core/temporal.js';
 import { findDroverWebhooks } from '../uninstall.js';
@@ -38,7 +39,7 @@ export async function runDoctorCommand(
   const chosen =
     options.kubeconfig !== undefined || options.useCurrentCluster === true || options.context !== undefined;
   if (chosen) findings.push(...(await clusterFindings(context)));
-  findings.push(...(await otherRunsFindings(context)));
+  findings.push(...(await findJournalFindings(context)), ...(await otherRunsFindings(context)));
   if (format !== undefined) await printValue(terminal, findings, format);
   else
     for (const line of findings.flatMap((finding) => renderFinding(finding, terminal.outStyle)))

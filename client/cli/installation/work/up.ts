@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { readState } from '../../../../local/data/state.js';
 import {
   createLocalSignInLink,
   down,
@@ -53,9 +54,7 @@ export async function runUpCommand(context: CommandContext, flags: UpFlags): Pro
   const options: UpOptions = {
     dataDir: context.dataDir,
     crdDir: join(root, 'deploy', 'crds'),
-    bridge: componentCommand(root, 'crd-bridge'),
-    worker: componentCommand(root, 'worker'),
-    server: componentCommand(root, 'drover-server'),
+    ...listComponents(root),
     ...(flags.console !== false && { console: componentCommand(root, 'console') }),
     progress: printProgress(terminal),
     env: context.environment.env,
@@ -99,6 +98,29 @@ export async function runUpCommand(context: CommandContext, flags: UpFlags): Pro
   interrupt.dispose();
   if (end === 'aborted') await down({ dataDir: context.dataDir, progress: options.progress });
   return EXIT.ok;
+}
+
+const listComponents = (root: string): Pick<UpOptions, 'bridge' | 'worker' | 'server'> => ({
+  bridge: componentCommand(root, 'crd-bridge'),
+  worker: componentCommand(root, 'worker'),
+  server: componentCommand(root, 'drover-server'),
+});
+
+/** Applies other journal settings to a running local control plane. */
+export async function restartLocalComponents(
+  { dataDir, terminal, openCluster }: CommandContext,
+  env: NodeJS.ProcessEnv,
+): Promise<void> {
+  const { ephemeral, temporal } = (await readState(dataPaths(dataDir).state))?.mode ?? {};
+  await up({
+    ...listComponents(packageRoot()),
+    dataDir,
+    env,
+    ephemeral,
+    temporal: temporal === 'embedded' ? undefined : temporal,
+    temporalNamespace: (await openCluster()).local?.endpoints.temporalNamespace,
+    progress: printProgress(terminal),
+  });
 }
 
 /** Runs `up`. On Ctrl-C, stops the processes that this call started. */

@@ -33,7 +33,7 @@ export async function restoreReportKeys(
   return notes;
 }
 
-async function restoreKeyObject(kube: KubeClient, object: KubeObject): Promise<string> {
+export async function restoreKeyObject(kube: KubeClient, object: KubeObject): Promise<string> {
   try {
     await kube.create(object);
     return 'restored';

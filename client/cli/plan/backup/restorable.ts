@@ -136,3 +136,8 @@ export const getRestorableStatus = ({ status }: DRPlanExecution): DRPlanExecutio
 /** Reports whether a copy still needs its archived status. A bridge may already have finished it as `RestoredCopy`. */
 export const needsArchivedStatus = (current: DRPlanExecution['status']): boolean =>
   (current?.phase ?? '') === '' || (current?.reason === 'RestoredCopy' && current.temporal === undefined);
+
+export const hasNoHistory = (status: DRPlanStatus | undefined): boolean =>
+  (status?.executionHistory ?? []).length === 0 &&
+  (status?.drillHistory ?? []).length === 0 &&
+  status?.executedBy === undefined;

@@ -31,6 +31,7 @@ import {
   resolveRestoreStamp,
   getRestorableStatus,
   withNewUids,
+  hasNoHistory,
 } from './restorable.js';
 import { suspendIfTrigger } from './restored-triggers.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
@@ -252,8 +253,3 @@ async function restorePlanStatuses(deps: RestoreDeps, { uids }: RestoredCopies):
     }
   }
 }
-
-const hasNoHistory = (status: DRPlan['status']): boolean =>
-  (status?.executionHistory ?? []).length === 0 &&
-  (status?.drillHistory ?? []).length === 0 &&
-  status?.executedBy === undefined;

@@ -1,0 +1,24 @@
+import { ANNOTATIONS } from '../core/group.js';
+import type { DRPlanExecution } from './types.js';
+
+/** An execution's UID at the site where it was created. It identifies copies, and authorizes nothing. */
+export function originOf({ metadata: { annotations, uid = '' } }: Pick<DRPlanExecution, 'metadata'>): string {
+  const stamp = annotations?.[ANNOTATIONS.stamp] ?? '';
+  return /^[0-9a-f-]{36}$/.test(stamp) ? stamp : uid;
+}
+
+/** The UID in the label of the execution's prior state. */
+export const priorStateOwnerOf = (execution: DRPlanExecution): string =>
+  execution.status?.continues?.origin ?? originOf(execution);
+
+export const parentNameOf = ({ metadata }: DRPlanExecution): string | undefined =>
+  metadata.ownerReferences?.find(({ kind }) => kind === 'DRPlanExecution')?.name;
+
+/** The names of the executions that this one refers to. They are in its namespace. */
+export function listReferencedExecutions(execution: DRPlanExecution): string[] {
+  const { spec, status: { continues, continuedBy, revertedBy, preemptedBy } = {} } = execution;
+  const links = [...(continues?.parts ?? []), continuedBy, revertedBy, preemptedBy].map((link) => link?.name);
+  return [...links, parentNameOf(execution), spec.revertExecutionRef, spec.continueExecutionRef].flatMap(
+    (name) => name || [],
+  );
+}

@@ -1,0 +1,152 @@
+/**
+ * The steps of a takeover after its claim (S10.5).
+ *
+ * | Interrupted in phase | This site | The next `drover takeover` |
+ * |---|---|---|
+ * | `Claimed` | is a standby, and so is the old one | claims again, and restores everything |
+ * | `Restoring` | is active, but refuses to revert or continue the runs that come later | keeps the claim, and restores those |
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { countOf, printable } from '../../../../api/core/text.js';
+import { updateJournalState, type SiteState } from '../../../../kube/journal-state.js';
+import type { KubeObject } from '../../../../kube/object.js';
+import { claimNumberOf } from '../../../../runtime/journal/claims.js';
+import { CliError } from '../../core/cli-error.js';
+import type { ClusterConnection } from '../../core/cluster.js';
+import type { CommandContext } from '../../core/context.js';
+import { addKeysToKeyring, locateKeyring } from '../backup/keyring.js';
+import { restoreKeyObject } from '../backup/report-keys.js';
+import { stripServerFields } from '../backup/restorable.js';
+import type { CatalogSource } from './catalog.js';
+import { assertClaimHeld } from './claim.js';
+import { listObjects, restoreDefinitions, restorePlanStates } from './restore-definitions.js';
+import { restoreRuns } from './restore-runs.js';
+import { createRestorer, type Restorer } from './restorer.js';
+import { describeInterruptedRun } from './summary.js';
+import type { Survey } from './survey.js';
+
+export interface TakeoverSession extends CatalogSource {
+  context: CommandContext;
+  cluster: ClusterConnection;
+  /** The installation's namespace. */
+  namespace: string;
+  options: { allowPartial?: boolean; replaceDefinitions?: boolean };
+}
+
+export type ClaimedSite = SiteState & { claim: string };
+
+/** A component reloads its seal keys at most once in this time. */
+const KEY_RELOAD_MS = 1_000;
+const MAX_LISTED = 20;
+
+export async function restoreJournal(
+  session: TakeoverSession,
+  site: ClaimedSite,
+  survey: Survey,
+): Promise<void> {
+  const { context, cluster, options } = session;
+  const { terminal } = context;
+  const restorer = createRestorer(cluster.kube, session.onProgress);
+  const now = new Date(context.now()).toISOString();
+  const isActive = site.phase === 'Restoring';
+
+  if (!isActive) await enterPhase(session, site);
+  await restoreKeys(session, restorer, survey);
+  const keysLoadable = sleep(KEY_RELOAD_MS);
+  await restoreDefinitions(restorer, survey, { replaces: options.replaceDefinitions === true });
+  await restoreRuns(restorer, survey, survey.first, site.restored ?? []);
+  await restorePlanStates(restorer, survey, { isActive, now });
+  if (!isActive) {
+    assertNothingLeftOut(session, [...survey.catalog.damage, ...restorer.failures], 'no site is active now');
+    await keysLoadable;
+    await enterPhase(session, {
+      ...site,
+      phase: 'Restoring',
+      restored: [...new Set(restorer.uids.values())],
+    });
+  }
+  terminal.out(
+    `${terminal.outStyle.sign('Succeeded')} this site is active, with claim ${claimNumberOf(site.claim)}`,
+  );
+  for (const line of survey.interrupted.flatMap((execution) => describeInterruptedRun(context, execution)))
+    terminal.out(line);
+  await reportTriggers(session);
+
+  await restoreFinishedRuns(session, restorer, survey);
+  await restorePlanStates(restorer, survey, { isActive: true, now });
+  const problems = [...survey.catalog.damage, ...restorer.failures];
+  assertNothingLeftOut(session, problems, 'this site is active, but finished runs cannot be reverted yet');
+  await enterPhase(session, { ...site, phase: 'Active', restored: undefined });
+  for (const problem of problems) terminal.note(terminal.noteStyle.warn(`left out: ${printable(problem)}`));
+  terminal.note(
+    `the takeover has finished${problems.length === 0 ? '' : `, without ${countOf(problems.length, 'record')}`}`,
+  );
+}
+
+async function enterPhase({ store, cluster, namespace }: TakeoverSession, next: ClaimedSite): Promise<void> {
+  await assertClaimHeld(store, next.claim);
+  // Another takeover of this same cluster may have overtaken this one.
+  await updateJournalState(cluster.kube, namespace, ({ site }) =>
+    (site.claim ?? '') > next.claim ? {} : { site: next },
+  );
+  await assertClaimHeld(store, next.claim);
+}
+
+async function restoreKeys(
+  { cluster, namespace }: TakeoverSession,
+  restorer: Restorer,
+  { sealKeys, reportKeys }: Survey,
+): Promise<void> {
+  await addKeysToKeyring(cluster.kube, locateKeyring(cluster, namespace), sealKeys);
+  await restorer.each('report keys', reportKeys, (object) =>
+    restoreKeyObject(
+      cluster.kube,
+      stripServerFields({ ...object, metadata: { ...object.metadata, namespace } }),
+    ),
+  );
+}
+
+async function restoreFinishedRuns(
+  { context }: TakeoverSession,
+  restorer: Restorer,
+  survey: Survey,
+): Promise<void> {
+  const { catalog, later } = survey;
+  if (later.executions.length > 0)
+    context.terminal.note(
+      `restoring ${countOf(later.executions.length, 'finished execution')}; you can start and continue runs meanwhile`,
+    );
+  await restoreRuns(restorer, survey, later, []);
+  await restorer.each('reports', [...catalog.current('drreports').values()], async (record) => {
+    const report = await catalog.read<KubeObject>(record);
+    if (report !== undefined) await restorer.create(stripServerFields(report));
+  });
+}
+
+async function reportTriggers({ context: { terminal }, cluster }: TakeoverSession): Promise<void> {
+  const triggers = await listObjects<KubeObject & { spec: { suspend?: boolean } }>(cluster.kube, [
+    'DRTrigger',
+  ]);
+  for (const [name, { spec }] of triggers)
+    terminal.out(
+      `${name} ${spec.suspend === true ? 'is suspended; to resume it, set spec.suspend to false as the user that it should act as' : 'fires here from now on'}`,
+    );
+}
+
+/** @param consequence completes the error message */
+export function assertNothingLeftOut(
+  { options }: TakeoverSession,
+  problems: readonly string[],
+  consequence: string,
+): void {
+  if (problems.length === 0 || options.allowPartial === true) return;
+  throw new CliError(
+    `${countOf(problems.length, 'record')} of the journal cannot be restored; ${consequence}`,
+    {
+      hints: [
+        ...problems.slice(0, MAX_LISTED).map(printable),
+        'fix the cause and run the command again, or pass --allow-partial to go on without them',
+      ],
+    },
+  );
+}

@@ -1,0 +1,138 @@
+/** What `drover takeover` shows before it asks, and once this site is active. */
+import { formatDuration } from '../../../../api/core/duration.js';
+import { countOf, formatTruncatedList, printable } from '../../../../api/core/text.js';
+import { checkContinuable, PASSED_OVER } from '../../../../api/plan/continuation.js';
+import { parentNameOf } from '../../../../api/plan/related-executions.js';
+import type { ActionStatus, DRPlanExecution } from '../../../../api/plan/types.js';
+import { hasEffects, isPassive, mayHaveEffect } from '../../../../api/plan/undo/effects.js';
+import { formatActions, listPlacedActions } from '../../../../api/plan/undo/revert-choices.js';
+import type { JournalHeartbeat } from '../../../../runtime/journal/heartbeat.js';
+import type { ConfirmationPrompt } from '../../core/confirm.js';
+import { inNamespace, type CommandContext } from '../../core/context.js';
+import { describeObject } from './restore-definitions.js';
+import type { Survey } from './survey.js';
+import type { TargetFindings } from './target.js';
+import { hasStarted } from './urgent-runs.js';
+
+const MAX_NAMED = 20;
+/** The bridge writes a heartbeat every 10 seconds. */
+const ALIVE_MS = 15_000;
+const NOTABLE_LAG_SECONDS = 5;
+
+const nameOf = ({ metadata }: DRPlanExecution): string => `${metadata.namespace}/${metadata.name}`;
+const warnAbout = (names: readonly string[], text: string): string[] =>
+  names.length === 0 ? [] : [`${text}: ${formatTruncatedList(names, MAX_NAMED)}`];
+
+const formatAge = (time: string, now: number): string =>
+  formatDuration(Math.max(0, Math.round((now - Date.parse(time)) / 1000)) * 1000);
+
+export function listJournalFacts(
+  { catalog, heartbeat, interrupted }: Survey,
+  now: number,
+): ConfirmationPrompt['facts'] {
+  const counts = (
+    [
+      ['drplans', 'plan'],
+      ['drworkflows', 'workflow'],
+      ['drtriggers', 'trigger'],
+      ['drplanexecutions', 'execution'],
+    ] as const
+  ).map(([category, word]) => countOf(catalog.current(category).size, word));
+  return [
+    [
+      'newest record',
+      heartbeat === undefined
+        ? 'unknown'
+        : `${formatAge(heartbeat.time, now)} ago, in mode ${heartbeat.mode}`,
+    ],
+    ['found', counts.join(', ')],
+    ['interrupted', formatTruncatedList(interrupted.map(nameOf), MAX_NAMED) || 'none'],
+  ];
+}
+
+export const isOldSiteFenced = ({ heartbeat, interrupted }: Survey): boolean =>
+  heartbeat?.mode === 'Required' &&
+  interrupted.filter(hasStarted).every(({ status }) => status?.journal?.mode === 'Required');
+
+export function listTakeoverWarnings(
+  survey: Survey,
+  target: TargetFindings,
+  facts: { now: number; isWhole: boolean; replaces: boolean },
+): string[] {
+  return [
+    ...(isOldSiteFenced(survey)
+      ? []
+      : [
+          'in mode BestEffort, whole runs may be missing, and an old site that reaches its targets but not the bucket is not stopped; make sure that it is off',
+        ]),
+    ...(facts.isWhole
+      ? []
+      : ['the old site had not finished its first copy, so plans and finished runs may be missing']),
+    ...warnAboutHeartbeat(survey.heartbeat, facts.now),
+    ...warnAbout(survey.missing, 'these executions were deleted or never copied; check their targets'),
+    ...warnAbout(
+      target.unknownRuns,
+      'these executions have run here, but the journal lacks them or their end; it replaces the state of their plans',
+    ),
+    ...warnAbout(
+      target.differing.map(describeObject),
+      `these objects differ from the journal, and ${facts.replaces ? 'are replaced' : 'stay as they are here unless you pass --replace-definitions'}`,
+    ),
+    ...warnAbout(
+      target.newNamespaces,
+      'these namespaces are created without the ServiceAccounts, RBAC and Secrets that their plans need',
+    ),
+    ...warnAbout(
+      target.otherKinds,
+      'the journal does not cover these kinds, and their controllers start now; restore their state first',
+    ),
+    ...survey.catalog.damage,
+  ].map(printable);
+}
+
+function warnAboutHeartbeat(heartbeat: JournalHeartbeat | undefined, now: number): string[] {
+  if (heartbeat === undefined) return [];
+  return [
+    ...(now - Date.parse(heartbeat.time) < ALIVE_MS
+      ? [
+          'the old site was writing moments ago; if it is alive, it becomes a standby and its runs are stopped',
+        ]
+      : []),
+    ...(heartbeat.lagSeconds >= NOTABLE_LAG_SECONDS
+      ? [`the old site had not copied some changes for ${heartbeat.lagSeconds}s`]
+      : []),
+  ];
+}
+
+const isInDoubt = (action: ActionStatus): boolean =>
+  !isPassive(action) &&
+  (action.reason === PASSED_OVER || (action.phase !== 'Succeeded' && mayHaveEffect(action)));
+
+export function describeInterruptedRun(context: CommandContext, execution: DRPlanExecution): string[] {
+  const {
+    metadata: { name, namespace = '' },
+    spec,
+    status,
+  } = execution;
+  const { formatCommand } = inNamespace(context, namespace);
+  const parent = parentNameOf(execution);
+  const title = `${nameOf(execution)} (${spec.operationType} of plan ${spec.planRef}${parent === undefined ? '' : `, nested in ${parent}`})`;
+  if (!hasStarted(execution))
+    return [
+      `${title}: ${status?.approval === undefined ? 'no start is recorded' : 'was proposed'}; create it again if it is still needed`,
+    ];
+  const actions = listPlacedActions(status?.stageStatuses ?? []);
+  const doubts = actions.filter((action) => isInDoubt(action.status));
+  const commands =
+    spec.operationType === 'Revert'
+      ? [`revert ${spec.revertExecutionRef}`]
+      : [
+          ...(checkContinuable(execution) === undefined ? [`continue ${name}`] : []),
+          ...(hasEffects(status) ? [`revert ${name}`] : []),
+        ];
+  return [
+    `${title}: ${actions.filter((action) => action.status.phase === 'Succeeded').length} of ${countOf(actions.length, 'action')} succeeded`,
+    ...(doubts.length === 0 ? [] : [`  in doubt: ${printable(formatActions(doubts, doubts.length))}`]),
+    ...(parent === undefined ? commands.map((command) => `  ${formatCommand(command)}`) : []),
+  ];
+}

@@ -1,0 +1,117 @@
+/** Reads and verifies all that a takeover restores before this site becomes active. */
+import { isTerminalExecution } from '../../../../api/core/phase.js';
+import { priorStateOwnerOf } from '../../../../api/plan/related-executions.js';
+import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
+import type { KubeObject } from '../../../../kube/object.js';
+import type { JournalHeartbeat } from '../../../../runtime/journal/heartbeat.js';
+import {
+  readExecutionTags,
+  type RecordCategory,
+  type RecordName,
+} from '../../../../runtime/journal/names.js';
+import type { RunRecord } from '../../../../workflows/plan/contract/journal.js';
+import type { EncodedKeyringKeys } from '../backup/keyring.js';
+import type { Catalog } from './catalog.js';
+import {
+  concludeUrgentRuns,
+  hasStarted,
+  listSnapshotRecords,
+  readUrgentRuns,
+  type ExecutionsById,
+} from './urgent-runs.js';
+
+/** In the order in which admission needs them. */
+export const DEFINITION_KINDS = {
+  drpolicies: 'DRPolicy',
+  drworkflows: 'DRWorkflow',
+  drplans: 'DRPlan',
+  drtriggers: 'DRTrigger',
+} as const;
+
+/** The records of some executions, with those that they need. */
+export type RunRecordSet = Record<'executions' | 'snapshots' | 'priorState', RecordName[]>;
+
+export interface Survey {
+  catalog: Catalog;
+  heartbeat: JournalHeartbeat | undefined;
+  sealKeys: EncodedKeyringKeys;
+  reportKeys: KubeObject[];
+  definitions: KubeObject[];
+  plans: DRPlan[];
+  /** The executions of `first`, with the status to restore. */
+  urgent: ExecutionsById;
+  interrupted: DRPlanExecution[];
+  /** `namespace/name` of runs that have left traces, but cannot be restored. */
+  missing: string[];
+  first: RunRecordSet;
+  later: RunRecordSet;
+}
+
+export async function surveyJournal(catalog: Catalog, now: string): Promise<Survey> {
+  const current = (category: RecordCategory): RecordName[] => [...catalog.current(category).values()];
+  const [heartbeat] = await catalog.readAll<JournalHeartbeat>(current('heartbeat'));
+  const sealKeys = Object.fromEntries(
+    (await catalog.readAll<EncodedKeyringKeys>(current('seal-ring'))).flatMap((keys) => Object.entries(keys)),
+  );
+  const reportKeys = await catalog.readAll<KubeObject>(current('report-keys'));
+  const definitions = await catalog.readAll<KubeObject>(
+    (Object.keys(DEFINITION_KINDS) as RecordCategory[]).flatMap(current),
+  );
+  const plans = await catalog.readAll<DRPlan>(current('drplans'));
+  const urgent = await readUrgentRuns(catalog, plans);
+  const owners = new Set([...urgent.values()].map(priorStateOwnerOf));
+  const snapshots = new Set(
+    [...urgent.values()].flatMap((execution) => listSnapshotRecords(catalog, execution)),
+  );
+  const select = (isFirst: boolean): RunRecordSet => ({
+    executions: current('drplanexecutions').filter(
+      (record) => urgent.has(record.id) === isFirst && (isFirst || !readExecutionTags(record).isOpen),
+    ),
+    snapshots: current('snapshots').filter((record) => snapshots.has(record) === isFirst),
+    priorState: current('prior-state').filter(({ tags }) => owners.has(tags[0] ?? '') === isFirst),
+  });
+  // All damage must be known before a run is concluded from the absence of a record.
+  await catalog.readAll([...snapshots, ...select(true).priorState]);
+  const runs = listRestorableUids(catalog, urgent);
+  const strays = await catalog.readAll<RunRecord>(catalog.all('attempts').filter(({ id }) => !runs.has(id)));
+  const interrupted = await concludeUrgentRuns(catalog, urgent, now);
+
+  const isComplete = heartbeat?.mode === 'Required' && catalog.damage.size === 0;
+  const isUnknown = ({ uid = '', phase }: { uid?: string; phase: string }): boolean =>
+    !isTerminalExecution(phase) && !runs.has(uid);
+  const holders = plans.flatMap(({ metadata, status }) =>
+    (status?.executionHistory ?? []).filter(isUnknown).map(({ name }) => `${metadata.namespace}/${name}`),
+  );
+  return {
+    catalog,
+    heartbeat,
+    sealKeys,
+    reportKeys,
+    definitions,
+    // An execution that held the lock and has stored no start has done nothing.
+    plans: plans.map(({ status, ...plan }) => ({
+      ...plan,
+      status: {
+        ...status,
+        executionHistory: status?.executionHistory?.filter((entry) => !(isComplete && isUnknown(entry))),
+      },
+    })),
+    urgent,
+    interrupted,
+    missing: [...new Set([...strays.map(({ execution }) => execution), ...(isComplete ? [] : holders)])],
+    first: select(true),
+    later: select(false),
+  };
+}
+
+/** The UIDs, at any site, of the executions that have ended or whose start is known. */
+function listRestorableUids(catalog: Catalog, urgent: ExecutionsById): Set<string> {
+  const restorable = catalog.all('drplanexecutions').filter((record) => {
+    const execution = urgent.get(record.id);
+    return (
+      !readExecutionTags(catalog.current('drplanexecutions').get(record.id) ?? record).isOpen ||
+      (execution !== undefined && hasStarted(execution))
+    );
+  });
+  return new Set(restorable.map((record) => readExecutionTags(record).uid));
+}

@@ -1,0 +1,188 @@
+import { clusterId } from '../../../../api/core/cluster-id.js';
+import { readClusterUid } from '../../../../kube/cluster-id.js';
+import { readJournalState, type JournalState } from '../../../../kube/journal-state.js';
+import { ownNamespace } from '../../../../kube/own-namespace.js';
+import {
+  baseRecordName,
+  claimClusterOf,
+  claimNumberOf,
+  claimRecordName,
+  findNewerClaim,
+  findWritingClaim,
+  listClaims,
+  type ClaimBase,
+  type ClaimRecord,
+} from '../../../../runtime/journal/claims.js';
+import { UnreadableRecordError } from '../../../../runtime/journal/envelope.js';
+import { BucketUnavailableError } from '../../../../runtime/journal/store.js';
+import { CliError } from '../../core/cli-error.js';
+import { runsControlPlane } from '../../core/cluster.js';
+import { confirmAction } from '../../core/confirm.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { assertKeysCompatible, locateKeyring } from '../backup/keyring.js';
+import { createThrottledProgress } from '../backup/progress.js';
+import { createCatalog, listCountedRecords } from '../takeover/catalog.js';
+import { claimJournal } from '../takeover/claim.js';
+import { addJournalFlags, connectToJournal, type JournalFlags } from '../takeover/connect.js';
+import { assertNothingLeftOut, restoreJournal, type TakeoverSession } from '../takeover/restore.js';
+import { isOldSiteFenced, listJournalFacts, listTakeoverWarnings } from '../takeover/summary.js';
+import { surveyJournal, type Survey } from '../takeover/survey.js';
+import { inspectTarget } from '../takeover/target.js';
+
+/** Options of `drover takeover`. */
+export interface TakeoverOptions extends JournalFlags {
+  dryRun?: boolean;
+  allowPartial?: boolean;
+  replaceDefinitions?: boolean;
+  systemNamespace?: string;
+  yes?: boolean;
+}
+
+type Session = TakeoverSession & { options: TakeoverOptions; state: JournalState };
+
+/** Makes this installation the active one. Nothing is changed before the user has confirmed. */
+export async function runTakeoverCommand(context: CommandContext, options: TakeoverOptions): Promise<number> {
+  const cluster = await context.openCluster();
+  const { kube, local } = cluster;
+  const namespace = await ownNamespace(
+    options.systemNamespace ?? (context.environment.env['DROVER_NAMESPACE'] || undefined),
+  );
+  const state = await readJournalState(kube, namespace);
+  if (state.report === undefined && !runsControlPlane(local))
+    throw new CliError(`no bridge in namespace ${namespace} reports a journal; nothing was changed`, {
+      hints: [
+        'install the chart with standby: true and the journal values of the active site, or pass --system-namespace NAME',
+      ],
+    });
+  const store = await connectToJournal(
+    context,
+    { kube, namespace, isLocal: local !== undefined, report: state.report },
+    options,
+  );
+  const onProgress = createThrottledProgress({ note: context.terminal.note });
+  try {
+    context.terminal.note(`reading the journal at ${store.url}`);
+    await takeOver({ context, cluster, namespace, options, state, store, onProgress, cache: new Map() });
+    return EXIT.ok;
+  } catch (error) {
+    if (error instanceof UnreadableRecordError) throw new CliError(error.message, { cause: error });
+    if (!(error instanceof BucketUnavailableError)) throw error;
+    throw new CliError(error.message, {
+      hints: ['check the bucket and its credentials, then run the command again'],
+      cause: error,
+    });
+  } finally {
+    store.close();
+  }
+}
+
+const survey = (session: Session, names: readonly string[], isFixed: boolean): Promise<Survey> =>
+  surveyJournal(createCatalog(session, names, { isFixed }), new Date(session.context.now()).toISOString());
+
+async function takeOver(session: Session): Promise<void> {
+  const { context, cluster, store, options, state } = session;
+  const known = await listClaims(store);
+  const { source, record } = await identifyJournal(session, known);
+  const { phase, claim: held = '' } = state.site;
+  if ((phase === 'Active' || phase === 'Restoring') && findNewerClaim(known, held) === undefined)
+    return resume(session, held);
+
+  const preview = await confirmTakeover(session, source);
+  if (options.dryRun === true) return context.terminal.note('nothing was changed: --dry-run');
+  if (state.report === undefined) await attachLocalEnvironment(session, preview);
+  const { claim, names } = await claimJournal(store, {
+    cluster: clusterId(await readClusterUid(cluster.kube)),
+    record,
+    known,
+  });
+  await restoreJournal(session, { phase: 'Claimed', claim, ...record }, await survey(session, names, true));
+}
+
+async function resume(session: Session, claim: string): Promise<void> {
+  const {
+    context: { terminal },
+    state: { site },
+    store,
+    options,
+  } = session;
+  if (site.phase === 'Active')
+    return terminal.out(`this site is already active, with claim ${claimNumberOf(claim)}`);
+  if (options.dryRun === true)
+    return terminal.out('this site is active, and has yet to restore finished runs');
+  const names = await store.read<ClaimBase>(baseRecordName(claim));
+  if (names === undefined)
+    assertNothingLeftOut(
+      session,
+      [`record ${baseRecordName(claim)} has been deleted`],
+      'nothing was changed',
+    );
+  await restoreJournal(session, { ...site, claim }, await survey(session, names ?? [], true));
+}
+
+async function identifyJournal(
+  { store, state: { site, report } }: Session,
+  claims: readonly string[],
+): Promise<{ source: string; record: ClaimRecord }> {
+  const source = await findWritingClaim(store, claims);
+  const record = source === undefined ? undefined : await store.read<ClaimRecord>(claimRecordName(source));
+  if (source === undefined || record === undefined)
+    throw new CliError(`there is no journal at ${store.url}; nothing was changed`, {
+      hints: ['use the --journal-url of the active site, including its prefix'],
+    });
+  if (site.journal !== undefined && site.journal !== record.journal)
+    throw new CliError(
+      `the journal at ${store.url} belongs to another installation: cluster ${record.journal} began it, but this site follows the journal of cluster ${site.journal}; nothing was changed`,
+      { hints: ['use the --journal-url of the active site, including its prefix'] },
+    );
+  if (
+    site.journal === undefined &&
+    report !== undefined &&
+    (report.problem !== undefined || report.settings['url'] !== store.url)
+  )
+    throw new CliError(
+      `this site's bridge has never read the journal: ${report.problem ?? `it uses ${report.settings['url']}`}; nothing was changed`,
+      {
+        hints: ['correct the journal settings of the bridge and the worker first'],
+      },
+    );
+  return { source, record };
+}
+
+async function confirmTakeover(session: Session, source: string): Promise<Survey> {
+  const { context, cluster, namespace, store, options } = session;
+  const { names, isWhole } = await listCountedRecords(store, source);
+  const found = await survey(session, names, false);
+  assertNothingLeftOut(session, [...found.catalog.damage], 'nothing was changed');
+  const target = await inspectTarget(cluster.kube, namespace, found);
+  await assertKeysCompatible(cluster.kube, locateKeyring(cluster, namespace), found.sealKeys);
+  const now = context.now();
+  await confirmAction(
+    context.terminal,
+    {
+      question: isOldSiteFenced(found) ? 'Take over?' : 'Is the old site off, and shall this one take over?',
+      facts: [
+        ['context', `${cluster.context} (${cluster.kube.server})`],
+        ['from', `cluster ${claimClusterOf(source)}, with claim ${claimNumberOf(source)}`],
+        ...listJournalFacts(found, now),
+      ],
+      warnings: listTakeoverWarnings(found, target, {
+        now,
+        isWhole,
+        replaces: options.replaceDefinitions === true,
+      }),
+    },
+    options.yes === true || options.dryRun === true,
+  );
+  return found;
+}
+
+/** A local environment that was started without a journal becomes a standby first. */
+async function attachLocalEnvironment({ context, options }: Session, { heartbeat }: Survey): Promise<void> {
+  const { restartLocalComponents } = await import('../../installation/work/up.js');
+  await restartLocalComponents(context, {
+    DROVER_JOURNAL_MODE: heartbeat?.mode,
+    ...addJournalFlags(context.environment.env, options),
+    DROVER_STANDBY: 'true',
+  });
+}

@@ -1,0 +1,56 @@
+/** The condition `Journaled`. It appears on an execution only once the journal has fallen behind it. */
+import { isTerminalExecution } from '../../../api/core/phase.js';
+import type { ObjectMeta } from '../../../api/core/schema.js';
+import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
+import { refOf } from '../../core/object-ref.js';
+import { findCondition, setCondition } from '../../core/status/conditions.js';
+import type { DrDeps } from '../types.js';
+import type { Backlog } from './backlog.js';
+
+const JOURNALED = 'Journaled';
+
+export const isBehindJournal = (status: DRPlanExecutionStatus | undefined): boolean =>
+  findCondition(status?.conditions, JOURNALED)?.status === 'False';
+
+export function withJournalState(
+  status: DRPlanExecutionStatus,
+  problem: string | undefined,
+): DRPlanExecutionStatus {
+  const consequence =
+    status.journal?.mode === 'Required'
+      ? 'actions wait for it'
+      : 'a takeover would not know the latest actions';
+  const state =
+    problem === undefined
+      ? ({ status: 'True', reason: 'CaughtUp', message: 'the journal has caught up' } as const)
+      : ({ status: 'False', reason: 'JournalUnavailable', message: `${problem}; ${consequence}` } as const);
+  const update = { type: JOURNALED, ...state, observedGeneration: status.observedGeneration };
+  return { ...status, conditions: setCondition(status.conditions, update, new Date().toISOString()) };
+}
+
+/** @param outage why nothing can be copied */
+export async function updateJournalConditions(
+  { caches, writer }: Pick<DrDeps, 'caches' | 'writer'>,
+  {
+    backlog,
+    isCopied,
+    outage,
+  }: { backlog: Backlog; isCopied: (metadata: ObjectMeta) => boolean; outage: string | undefined },
+): Promise<void> {
+  for (const execution of caches.executions.list()) {
+    const { metadata, status, stub } = execution;
+    if (status?.journal === undefined) continue;
+    const pending = backlog.find('drplanexecutions', metadata);
+    const problem =
+      pending?.isUrgent === true || !isTerminalExecution(status.phase)
+        ? (outage ?? pending?.problem)
+        : undefined;
+    const isShown = stub?.isBehindJournal ?? isBehindJournal(status);
+    if (isShown ? problem === undefined && isCopied(metadata) : problem !== undefined)
+      await writer.status(
+        caches.executions,
+        refOf(execution),
+        (live) => live.status && withJournalState(live.status, problem),
+      );
+  }
+}

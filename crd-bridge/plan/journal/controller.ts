@@ -1,0 +1,188 @@
+/** The bridge's background work for the journal: following the claims, copying changes, and reporting both. */
+import { errorMessage } from '../../../api/core/errors.js';
+import type { Informer } from '../../../kube/informer.js';
+import { updateJournalState, type JournalReport } from '../../../kube/journal-state.js';
+import { findFailure } from '../../../runtime/journal/breaker.js';
+import { findWritingClaim } from '../../../runtime/journal/claims.js';
+import { readJournalHeartbeat } from '../../../runtime/journal/heartbeat.js';
+import { CLAIM_POLL_MS } from '../../../runtime/journal/journal.js';
+import { addressObject } from '../../../runtime/journal/names.js';
+import { sleepUnlessAborted } from '../../../runtime/poll.js';
+import type { Sweep } from '../../core/controller.js';
+import type { Services } from '../../core/services.js';
+import type { DrDeps } from '../types.js';
+import type { Backlog } from './backlog.js';
+import { updateJournalConditions } from './condition.js';
+import { lagSecondsOf } from './copier.js';
+import type { CopiedCategory } from './copy.js';
+import { createJournalMetrics } from './metrics.js';
+import type { PlanJournal } from './plan-journal.js';
+import { listPublicSettings } from './settings.js';
+
+const COPY_MS = 1_000;
+const REPORT_MS = 10_000;
+
+interface Observations {
+  /** Undefined while the bucket does not answer. */
+  claims?: string[];
+  newestRecord?: string;
+  /** When the copier last completed a step. */
+  copiedAt: number;
+  problems: Partial<Record<'claims' | 'copy' | 'read', string>>;
+}
+
+interface Context extends PlanJournal {
+  services: Pick<Services, 'config' | 'gate' | 'log' | 'metrics'>;
+  deps: DrDeps;
+  seen: Observations;
+}
+
+type Watched = Partial<Record<CopiedCategory, Informer>>;
+
+export function createJournalSweeps(services: Context['services'], deps: DrDeps, others: Watched): Sweep[] {
+  const metrics = createJournalMetrics(services.metrics.registry);
+  if (deps.journal === undefined) return [];
+  const { workflows, plans, executions } = deps.caches;
+  const watched = { ...others, drworkflows: workflows, drplans: plans, drplanexecutions: executions };
+  const context: Context = { ...deps.journal, services, deps, seen: { copiedAt: Date.now(), problems: {} } };
+  metrics.watch(() => buildReport(context));
+  return [
+    { run: (signal) => followClaims(context, signal) },
+    { run: (signal) => copyChanges(context, watched, signal) },
+    { run: (signal) => publishReports(context, signal) },
+  ];
+}
+
+async function followClaims(context: Context, signal: AbortSignal): Promise<void> {
+  const { site, seen, services } = context;
+  let known = site.role().kind;
+  while (!signal.aborted) {
+    seen.problems.claims = await findFailure(async () => {
+      seen.claims = await site.reconcile();
+      if (seen.claims?.length === 0) context.reset();
+    });
+    const role = site.role();
+    if (role.kind !== known) {
+      known = role.kind;
+      services.log.warn(
+        {},
+        role.kind === 'standby' ? role.message : `this installation is active, with claim ${role.claim}`,
+      );
+      services.gate.notify();
+    }
+    await sleepUnlessAborted(CLAIM_POLL_MS, signal);
+  }
+}
+
+/** The first audit covers the objects that exist already. */
+function watchChanges(backlog: Backlog, watched: Watched): void {
+  let isWatching = false;
+  for (const [category, cache] of Object.entries(watched) as [CopiedCategory, Informer][])
+    cache.onChange(
+      ({
+        kind,
+        object: {
+          metadata: { namespace, name, resourceVersion },
+        },
+      }) => {
+        if (isWatching)
+          backlog.add({
+            category,
+            namespace,
+            name,
+            isUrgent: true,
+            ...(kind === 'set' && { resourceVersion }),
+          });
+      },
+    );
+  isWatching = true;
+}
+
+async function copyChanges(context: Context, watched: Watched, signal: AbortSignal): Promise<void> {
+  const { site, backlog, seen } = context;
+  watchChanges(backlog, watched);
+  while (!signal.aborted) {
+    let hasMore = false;
+    const copier = context.copier();
+    if (site.role().kind === 'standby') {
+      backlog.clear();
+      context.reset();
+      seen.copiedAt = Date.now();
+      seen.problems.copy = undefined;
+    } else if (
+      seen.claims?.includes(copier?.index.claim ?? '') === true &&
+      seen.problems.claims === undefined
+    )
+      seen.problems.copy = await findFailure(async () => {
+        hasMore = (await copier?.step()) === true;
+        seen.copiedAt = Date.now();
+      });
+    if (!hasMore) await sleepUnlessAborted(COPY_MS, signal);
+  }
+}
+
+const findOutage = ({ site, seen: { problems } }: Context): string | undefined =>
+  problems.claims ?? site.journal.problem() ?? problems.copy;
+
+function buildReport(context: Context): JournalReport {
+  const { site, backlog, seen, services } = context;
+  const role = site.role();
+  const idleSeconds = Math.floor((Date.now() - seen.copiedAt - COPY_MS) / 1000);
+  return {
+    time: new Date(site.kube.now()).toISOString(),
+    settings: { ...listPublicSettings(services.config), url: site.journal.store.url },
+    problem: findOutage(context) ?? (role.kind === 'active' ? backlog.problem() : seen.problems.read),
+    ...(role.kind === 'active'
+      ? { claim: role.claim, lagSeconds: Math.max(lagSecondsOf(backlog), idleSeconds) }
+      : { newestRecord: seen.newestRecord }),
+  };
+}
+
+/** This also proves that a standby has the right keys. */
+async function readNewestRecord({
+  site: {
+    journal: { store },
+  },
+  seen,
+}: Context): Promise<void> {
+  if (seen.claims === undefined) return;
+  const claim = await findWritingClaim(store, seen.claims);
+  seen.newestRecord = claim && (await readJournalHeartbeat(store, claim))?.time;
+  if (claim === undefined)
+    throw new Error(
+      `the journal at ${store.url} is empty; check that the active site has the same --journal-url`,
+    );
+}
+
+async function publishReports(context: Context, signal: AbortSignal): Promise<void> {
+  const {
+    site,
+    seen,
+    services: { log },
+  } = context;
+  let published: { report: JournalReport; at: number } | undefined;
+  for (; !signal.aborted; await sleepUnlessAborted(COPY_MS, signal)) {
+    const isDue = Date.now() - (published?.at ?? 0) >= REPORT_MS;
+    if (site.role().kind === 'standby' && (isDue || seen.newestRecord === undefined))
+      seen.problems.read = await findFailure(() => readNewestRecord(context));
+    const report = buildReport(context);
+    const hasChanged = (field: keyof JournalReport): boolean => report[field] !== published?.report[field];
+    try {
+      if (isDue || hasChanged('problem') || hasChanged('claim') || hasChanged('newestRecord')) {
+        if (hasChanged('problem')) log.warn({}, report.problem ?? 'the journal works again');
+        await updateJournalState(site.kube, site.namespace, () => ({ report }));
+        published = { report, at: Date.now() };
+      }
+      if (report.claim !== undefined) await showOnExecutions(context);
+    } catch (error) {
+      if (!signal.aborted) log.warn({}, `cannot report the state of the journal: ${errorMessage(error)}`);
+    }
+  }
+}
+
+const showOnExecutions = (context: Context): Promise<void> =>
+  updateJournalConditions(context.deps, {
+    backlog: context.backlog,
+    outage: findOutage(context),
+    isCopied: (metadata) => context.copier()?.index.has(addressObject('drplanexecutions', metadata)) === true,
+  });

@@ -1,0 +1,95 @@
+/** Keeps the copy under one claim current (S10.1). Every bridge replica does so, and all write the same names. */
+import type { DRPlanExecution } from '../../../api/plan/types.js';
+import { baseRecordName, completeRecordName, type ClaimBase } from '../../../runtime/journal/claims.js';
+import type { JournalHeartbeat } from '../../../runtime/journal/heartbeat.js';
+import { auditCategory, findUnneededRecords } from './audit.js';
+import type { Backlog, PendingCopy } from './backlog.js';
+import { COPIED_TYPES, copyReportKeys, copySealKeys, type CopiedCategory, type CopyDeps } from './copy.js';
+import { createRecordIndex } from './record-index.js';
+import type { Site } from './site.js';
+
+export interface Copier extends CopyDeps {
+  /** @returns whether more is due at once */
+  step(): Promise<boolean>;
+}
+
+export interface CopierDeps {
+  site: Site;
+  backlog: Backlog;
+  listExecutions: () => readonly DRPlanExecution[];
+  /** Set while a takeover restores finished runs. A half-restored one would hide its record under the older claim. */
+  mayCopy: ((change: PendingCopy) => boolean) | undefined;
+}
+
+const AUDIT_MS = 300_000;
+/** For what the bridge does not watch. */
+const POLL_MS = 30_000;
+const HEARTBEAT_MS = 10_000;
+
+export const lagSecondsOf = (backlog: Backlog): number =>
+  Math.max(0, Math.floor((Date.now() - backlog.oldest()) / 1000));
+
+export function createCopier({ site, backlog, listExecutions, mayCopy }: CopierDeps, claim: string): Copier {
+  const { kube, journal } = site;
+  const { store, mode } = journal;
+  const index = createRecordIndex(journal, claim);
+  const deps = { kube, index };
+  let unneeded = new Set<string>();
+  /** The copy is whole once the backlog has nothing from before this time. */
+  let incompleteUntil: number | undefined;
+
+  const audit = atMostEvery(AUDIT_MS, async () => {
+    const names = await index.reload();
+    if (mayCopy === undefined && !names.includes(baseRecordName(claim)))
+      await store.write(baseRecordName(claim), [] satisfies ClaimBase);
+    const sealKeys = await copySealKeys(deps, site);
+    for (const category of Object.keys(COPIED_TYPES) as CopiedCategory[])
+      await auditCategory(deps, category, backlog);
+    // A list is no snapshot, so two audits have to agree.
+    const found = findUnneededRecords(index.all(), { executions: listExecutions(), sealKeys });
+    index.retire(found.filter(({ name }) => unneeded.has(name)));
+    unneeded = new Set(found.map(({ name }) => name));
+    incompleteUntil =
+      mayCopy !== undefined || names.includes(completeRecordName(claim)) ? undefined : Date.now();
+  });
+  const poll = atMostEvery(POLL_MS, async () => {
+    await copySealKeys(deps, site);
+    await copyReportKeys(deps, site.namespace);
+    await auditCategory(deps, 'drreports', backlog);
+  });
+  const beat = atMostEvery(HEARTBEAT_MS, () => {
+    const address = { category: 'heartbeat' as const, id: 'bridge', version: String(Date.now()), tags: [] };
+    const heartbeat: JournalHeartbeat = {
+      time: new Date().toISOString(),
+      mode,
+      lagSeconds: lagSecondsOf(backlog),
+    };
+    return index.put(address, heartbeat, index.versionsOf(address));
+  });
+
+  return {
+    ...deps,
+    async step() {
+      await audit();
+      await poll();
+      const hasMore = await backlog.copyBatch(deps, mayCopy ?? (() => true));
+      await beat();
+      if (incompleteUntil !== undefined && backlog.oldest() > incompleteUntil) {
+        await store.write(completeRecordName(claim), {});
+        incompleteUntil = undefined;
+      }
+      await index.prune();
+      return hasMore;
+    },
+  };
+}
+
+/** Work that has failed is due again at once. */
+function atMostEvery(intervalMs: number, work: () => Promise<void>): () => Promise<void> {
+  let dueAt = 0;
+  return async () => {
+    if (Date.now() < dueAt) return;
+    await work();
+    dueAt = Date.now() + intervalMs;
+  };
+}

@@ -1,0 +1,85 @@
+/** The records that exist under this installation's claim, and those that are out of date. */
+import { forEachWithLimit } from '../../../runtime/concurrency.js';
+import type { Journal } from '../../../runtime/journal/journal.js';
+import {
+  formatRecordName,
+  parseRecordName,
+  type RecordAddress,
+  type RecordName,
+} from '../../../runtime/journal/names.js';
+import { FULL_LIST_TIMEOUT_MS } from '../../../runtime/journal/store.js';
+
+type RecordKey = Pick<RecordAddress, 'category' | 'id'>;
+
+export interface RecordIndex {
+  readonly claim: string;
+  versionsOf(key: RecordKey): readonly RecordName[];
+  has(address: RecordKey & { version: string }): boolean;
+  /** Lists the bucket again, which also has what workers and other bridges have written. Returns all names. */
+  reload(): Promise<string[]>;
+  all(): RecordName[];
+  /**
+   * Writes a record unless it exists.
+   *
+   * @param replaced the versions that existed before the value was read, and so cannot be newer
+   */
+  put(address: RecordAddress, value: unknown, replaced: readonly RecordName[]): Promise<void>;
+  retire(records: readonly RecordName[]): void;
+  /** Deletes some of the retired records. */
+  prune(): Promise<void>;
+}
+
+export const COPY_CONCURRENCY = 4;
+const PRUNE_BATCH = 500;
+const keyOf = ({ category, id }: RecordKey): string => `${category}/${id}`;
+
+export function createRecordIndex(journal: Journal, claim: string): RecordIndex {
+  const { store } = journal;
+  const records = new Map<string, readonly RecordName[]>();
+  const retired = new Set<string>();
+  const versionsOf = (key: RecordKey): readonly RecordName[] => records.get(keyOf(key)) ?? [];
+  const othersOf = (record: RecordName): RecordName[] =>
+    versionsOf(record).filter(({ name }) => name !== record.name);
+  const add = (record: RecordName): void => void records.set(keyOf(record), [...othersOf(record), record]);
+  const has: RecordIndex['has'] = (address) =>
+    versionsOf(address).some(({ version }) => version === address.version);
+
+  function retire(old: readonly RecordName[]): void {
+    for (const record of old) {
+      retired.add(record.name);
+      records.set(keyOf(record), othersOf(record));
+    }
+  }
+
+  return {
+    claim,
+    versionsOf,
+    has,
+    retire,
+    all: () => [...records.values()].flat(),
+    async reload() {
+      const names = await store.list(`${claim}/`, FULL_LIST_TIMEOUT_MS);
+      records.clear();
+      for (const record of names.flatMap((name) => parseRecordName(name) ?? []))
+        if (!retired.has(record.name)) add(record);
+      return names;
+    },
+    async put(address, value, replaced) {
+      const name = formatRecordName(claim, address);
+      retired.delete(name);
+      if (!versionsOf(address).some((known) => known.name === name)) await store.write(name, value);
+      add({ ...address, name });
+      retire(replaced.filter((old) => old.name !== name));
+    },
+    async prune() {
+      const names = [...retired].slice(0, PRUNE_BATCH);
+      // Their replacements are stored already. So either this check finds a takeover, or the takeover finds them.
+      if (names.length === 0 || (await journal.beforeEffect({ claim, mode: 'Required' })).kind !== 'stored')
+        return;
+      await forEachWithLimit(names, COPY_CONCURRENCY, async (name) => {
+        if (retired.has(name)) await store.remove(name);
+        retired.delete(name);
+      });
+    },
+  };
+}

@@ -1,0 +1,64 @@
+/**
+ * A claim makes one installation the journal's writer (S10.4). Its name is `NUMBER-CLUSTER[-TOKEN]`, and is also the
+ * folder of that installation's records. Of the claims with one number, at most one goes on, and gets a base.
+ */
+import type { JournalStore } from './store.js';
+
+export interface ClaimRecord {
+  /** The same in all claims of one journal. */
+  journal: string;
+}
+
+/** The names of the earlier claims' records that count. */
+export type ClaimBase = string[];
+
+const FOLDER = 'claims/';
+const DIGITS = 6;
+const CLAIM = /^\d{6}-[a-z0-9-]+$/;
+
+export const formatClaim = (number: number, owner: string): string =>
+  `${String(number).padStart(DIGITS, '0')}-${owner}`;
+export const claimNumberOf = (claim: string): number => Number(claim.slice(0, DIGITS));
+export const claimClusterOf = (claim: string): string => claim.split('-')[1] ?? '';
+
+export const claimRecordName = (claim: string): string => FOLDER + claim;
+export const baseRecordName = (claim: string): string => `${claim}/base`;
+/** Exists once the claim's own records are a whole copy, so that its base no longer counts. */
+export const completeRecordName = (claim: string): string => `${claim}/complete`;
+
+/** Oldest first. */
+export const listClaims = async (store: JournalStore): Promise<string[]> =>
+  (await store.list(FOLDER))
+    .map((name) => name.slice(FOLDER.length))
+    .filter((claim) => CLAIM.test(claim))
+    .sort();
+
+export const findNewerClaim = (claims: readonly string[], own: string): string | undefined =>
+  claims.findLast((claim) => claimNumberOf(claim) > claimNumberOf(own));
+
+/** Writes a claim, and then returns its rivals. Of two rivals, at least one sees the other. */
+export async function placeClaim(store: JournalStore, claim: string, record: ClaimRecord): Promise<string[]> {
+  await store.write(claimRecordName(claim), record);
+  const claims = await listClaims(store);
+  if (!claims.includes(claim))
+    throw new Error(
+      `${store.url} does not list the claim that was just written; the journal needs a store with read-after-write consistency`,
+    );
+  return claims.filter((other) => other !== claim && claimNumberOf(other) >= claimNumberOf(claim));
+}
+
+/** The newest claim that went on. One that lost a tie, or whose takeover crashed early, has no records. */
+export async function findWritingClaim(
+  store: JournalStore,
+  claims: readonly string[],
+): Promise<string | undefined> {
+  for (const claim of claims.toReversed()) {
+    if ((await store.list(baseRecordName(claim))).length > 0) return claim;
+    // Its base has been deleted, which must not make an older copy pass for the current one.
+    if ((await store.list(`${claim}/`)).length > 0) return claim;
+  }
+  return undefined;
+}
+
+export const describeTakeover = (claim: string): string =>
+  `cluster ${claimClusterOf(claim)} has taken over with claim ${claimNumberOf(claim)}`;

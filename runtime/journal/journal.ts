@@ -1,0 +1,152 @@
+/** The journal as the bridge and the workers use it: the two modes, and the check of the claims (S10.3, S10.4). */
+import { setMaxListeners } from 'node:events';
+import { createDirectoryKeySource } from '../encryption/key-folder.js';
+import { openKeyring } from '../encryption/keyring.js';
+import { sleepUnlessAborted } from '../poll.js';
+import { findS3Credentials } from '../s3/credentials.js';
+import { createBreaker, findFailure } from './breaker.js';
+import { describeTakeover, findNewerClaim, listClaims } from './claims.js';
+import type { JournalMode, JournalSettings } from './settings.js';
+import { openJournalStore, type JournalStore } from './store.js';
+
+/** How a run uses the journal. It is fixed at the run's start. */
+export interface JournalTerms {
+  mode: JournalMode;
+  claim: string;
+}
+
+/**
+ * - `deferred`: the bucket did not answer, and the run goes on
+ * - `wait`: it did not answer, and the run must try again
+ * - `refused`: the run requires a journal for which this component no longer waits
+ */
+export type JournalVerdict =
+  | { kind: 'stored' }
+  | { kind: 'deferred' | 'wait' | 'refused' | 'superseded'; message: string };
+
+export interface Journal {
+  readonly store: JournalStore;
+  readonly mode: JournalMode;
+  /** Writes an intent, if there is one, and then reads the claims. */
+  beforeEffect(terms: JournalTerms, write?: () => Promise<void>): Promise<JournalVerdict>;
+  afterEffect(terms: JournalTerms, write: () => Promise<void>): Promise<JournalVerdict>;
+  /** Waits for at most a second, and returns undefined if the bucket has not answered. */
+  readClaims(): Promise<string[] | undefined>;
+  /** Aborted once this process has seen a newer claim. The reason is a message. */
+  whenSuperseded(claim: string): AbortSignal;
+  problem(): string | undefined;
+}
+
+/** Every process then knows of an outage within two seconds, however many of them a run visits. */
+export const CLAIM_POLL_MS = 1_000;
+
+export async function openJournal(
+  settings: JournalSettings,
+  { signal, log }: { signal: AbortSignal; log: { error(fields: object, message: string): void } },
+): Promise<Journal | undefined> {
+  const { 'journal-url': url, 'journal-keys': folder, 'journal-credentials': directory } = settings;
+  if (url === undefined || folder === undefined) return undefined;
+  const store = await openJournalStore(url, settings, {
+    keys: await openKeyring({
+      source: createDirectoryKeySource(folder),
+      onFault: (err) =>
+        log.error({ err }, 'cannot reload the journal keys; continuing with the previous keys'),
+    }),
+    findCredentials: (address) => findS3Credentials(address, { directory, flag: '--journal-credentials' }),
+  });
+  signal.addEventListener('abort', () => store.close(), { once: true });
+  return createJournal(store, settings['journal-mode'], signal);
+}
+
+export function createJournal(store: JournalStore, mode: JournalMode, signal: AbortSignal): Journal {
+  const silence = `the journal at ${store.url} does not answer`;
+  const reads = createBreaker({ silence, signal });
+  const writes = createBreaker({ silence, signal, upstream: reads });
+  const { refresh, whenSuperseded } = trackClaims(store);
+
+  function decide(terms: JournalTerms, message: string | undefined): JournalVerdict {
+    const fence = whenSuperseded(terms.claim);
+    if (fence.aborted) return { kind: 'superseded', message: String(fence.reason) };
+    if (message === undefined) return { kind: 'stored' };
+    return terms.mode === 'Required' && mode === 'Required'
+      ? { kind: 'wait', message }
+      : decideWithoutJournal(terms, message);
+  }
+
+  async function write(
+    terms: JournalTerms,
+    call: (() => Promise<void>) | undefined,
+  ): Promise<string | undefined> {
+    if (call === undefined || whenSuperseded(terms.claim).aborted) return undefined;
+    return terms.mode === 'Required' ? (reads.problem() ?? findFailure(call)) : writes.run(call);
+  }
+
+  async function checkClaim(terms: JournalTerms): Promise<string | undefined> {
+    let claims: string[] = [];
+    const read = async (): Promise<void> => void (claims = await refresh());
+    const failure = await (terms.mode === 'Required' ? findFailure(read) : reads.run(read));
+    return failure ?? (claims.includes(terms.claim) ? undefined : describeMissingClaim(store, terms.claim));
+  }
+
+  return {
+    store,
+    mode,
+    whenSuperseded,
+    problem: () => writes.problem(),
+    async beforeEffect(terms, call) {
+      const failure = await write(terms, call);
+      const unchecked =
+        failure !== undefined && terms.mode === 'Required' ? undefined : await checkClaim(terms);
+      return decide(terms, failure ?? unchecked);
+    },
+    afterEffect: async (terms, call) => decide(terms, await write(terms, call)),
+    async readClaims() {
+      let claims: string[] | undefined;
+      await reads.run(async () => void (claims = await refresh()));
+      return claims;
+    },
+  };
+}
+
+export const decideWithoutJournal = ({ mode }: JournalTerms, message: string): JournalVerdict =>
+  mode === 'Required'
+    ? {
+        kind: 'refused',
+        message: `${message}, and the run was started with --journal-mode Required; use "drover continue" to go on with the current settings`,
+      }
+    : { kind: 'deferred', message };
+
+export const describeMissingClaim = ({ url }: JournalStore, claim: string): string =>
+  `the journal at ${url} lacks this installation's claim ${claim}; check --journal-url of the bridge and all workers`;
+
+function trackClaims(store: JournalStore): {
+  refresh: () => Promise<string[]>;
+  whenSuperseded: (claim: string) => AbortSignal;
+} {
+  const fences = new Map<string, AbortController>();
+  let known: string[] = [];
+  function whenSuperseded(claim: string): AbortSignal {
+    const fence = fences.get(claim) ?? new AbortController();
+    fences.set(claim, fence);
+    setMaxListeners(0, fence.signal);
+    const newer = findNewerClaim(known, claim);
+    if (newer !== undefined) fence.abort(describeTakeover(newer));
+    return fence.signal;
+  }
+  return {
+    whenSuperseded,
+    async refresh() {
+      const claims = await listClaims(store);
+      known = [...new Set([...known, ...claims])].sort();
+      for (const claim of fences.keys()) whenSuperseded(claim);
+      return claims;
+    },
+  };
+}
+
+export async function pollClaims(journal: Journal, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    await journal.readClaims();
+    await sleepUnlessAborted(CLAIM_POLL_MS, signal);
+  }
+}
