@@ -75,6 +75,13 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
   { scenario: 'cancel', figure: 'request to terminal phase p50', must: { atMost: 1000 } },
   { scenario: 'cancel', figure: 'calls aborted', must: { atLeast: 1 } },
   { scenario: 'cancel', figure: 'status right', must: { atLeast: 1 } },
+  { scenario: 'journal', figure: 'with against without', must: { atMost: 1.3 } },
+  {
+    scenario: 'takeover',
+    figure: 'takeover to the next action',
+    must: { atMost: 30 },
+    sizes: { plans: 500, each: 10 },
+  },
   { scenario: 'outage', figure: 'slowest emergency step beyond its limit', must: { atMost: 5 } },
   { scenario: 'outage', figure: 'start to the target named in status', must: { atMost: 10 } },
   { scenario: 'outage', figure: 'preemption to start', must: { atMost: 10 } },

@@ -24,6 +24,7 @@ import { demoPlacement } from './placement.js';
 import { demoPlans } from './plans.js';
 import { demoPostgres, preparePostgres } from './postgres/demo.js';
 import { stopDatabaseServers } from './postgres/servers.js';
+import { demoTakeover } from './takeover.js';
 import { demoTerraform, prepareEngine } from './terraform.js';
 import type { DemoTools } from './tools.js';
 import { stopTrafficProcesses } from './traffic-process.js';
@@ -57,6 +58,7 @@ const DEMOS: Record<DemoSystem, Demo> = {
     explore: 'describe plan/shop-failover -n shop',
   },
   outage: { up: [], run: demoOutage, explore: 'describe ledger-emergency' },
+  takeover: { up: [], run: demoTakeover, explore: 'describe orders-2' },
   postgres: { prepare: preparePostgres, up: [], run: demoPostgres, explore: 'get executions -n database' },
   terraform: {
     prepare: () => prepareEngine(terminal),
@@ -84,7 +86,7 @@ function drover(args: string[], signal?: AbortSignal): Promise<number> {
     ...args,
     // The console would stop with the demo, before it could be opened.
     ...(args[0] === 'up' && !request.keep ? ['--no-console'] : []),
-    ...(args.includes('--kubeconfig') ? [] : ['--data-dir', dataDir]),
+    ...(args.includes('--kubeconfig') || args.includes('--data-dir') ? [] : ['--data-dir', dataDir]),
   ];
   out(style.dim(`$ ${commandLine(command)}`));
   return runCli(request.program, command, signal);

@@ -20,6 +20,8 @@ export interface SiteState {
   url?: string;
   /** While `Restoring`: the UIDs of the executions that are whole already. */
   restored?: string[];
+  /** Identifies the `drover takeover` that may write. */
+  owner?: string;
 }
 
 /** What a bridge has observed, for `drover doctor` and `drover takeover`. */
@@ -31,12 +33,15 @@ export interface JournalReport {
   claim?: string;
   lagSeconds?: number;
   newestRecord?: string;
+  newestClaim?: string;
   problem?: string;
 }
 
 export interface JournalState {
   site: SiteState;
   report?: JournalReport;
+  /** The number of heartbeats. It is raised before each is stored. */
+  heartbeats?: number;
 }
 
 type ConfigMap = KubeObject & { data?: Record<string, string> };

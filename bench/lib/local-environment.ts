@@ -159,6 +159,10 @@ function createProcessControl(
       await this.stop('worker');
       await up({ ...upOptions, worker: worker && { ...worker, env: { ...worker.env, ...env } } });
     },
+    async useJournal(env) {
+      await Promise.all([this.stop('bridge'), this.stop('worker')]);
+      await up({ ...upOptions, env: { ...upOptions.env, ...env } });
+    },
     seedEtcd: (objects) => seedEtcd(paths, objects),
     async addSites() {
       // Nothing is written to the volumes, and reconciling 200 VRGs every five seconds takes most of a core.

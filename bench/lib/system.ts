@@ -34,6 +34,8 @@ export interface LocalEnvironmentControl {
   restore(bridge?: { heapMiB: number; env?: Record<string, string> }): Promise<void>;
   /** Restarts the worker with additional settings. */
   restartWorker(env: Record<string, string>): Promise<void>;
+  /** Restarts the bridge and the worker with these settings of the journal. */
+  useJournal(env: Record<string, string>): Promise<void>;
   /** Writes objects directly to etcd. */
   seedEtcd(objects: Iterable<TypedObject>): Promise<void>;
   /**

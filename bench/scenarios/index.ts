@@ -7,6 +7,7 @@ import { floorScenario } from './floor.js';
 import { flowScenario, flowHourScenario } from './flow.js';
 import { idleScenario } from './idle.js';
 import { imageScenario } from './image.js';
+import { journalScenario, takeoverScenario } from './journal.js';
 import { lagScenario } from './lag.js';
 import { latencyScenario } from './latency.js';
 import { longScenario } from './long.js';
@@ -53,6 +54,8 @@ export const SCENARIOS: readonly Scenario[] = [
   longScenario,
   readmissionScenario,
   retainedScenario,
+  journalScenario,
+  takeoverScenario,
   writesScenario,
   commandsScenario,
   consoleScenario,

@@ -31,19 +31,7 @@ export const retainedScenario: Scenario = {
   async run(bench) {
     const { embedded } = bench.system;
     if (embedded === undefined) throw new Error('restarting the bridge requires the local environment');
-    await createFinishedExecutions(bench, { plans: 1, executions: bench.size('each') });
-    await sleep(SETTLE_MS);
-    await embedded.stop('bridge');
-    const planAndExecutions = [
-      ...(await listAll(bench, 'DRPlan')),
-      ...(await listAll(bench, 'DRPlanExecution')),
-    ];
-    await withProgressStep(bench.progress, 'copying a plan and its executions', () =>
-      embedded.seedEtcd(copies(planAndExecutions, bench.size('plans') - 1)),
-    );
-    await withProgressStep(bench.progress, "waiting for the API server's cache", () =>
-      waitForWatchCache(bench),
-    );
+    await seedFinishedExecutions(bench);
     const listed = await withProgressStep(bench.progress, 'listing them', () => measureListing(bench));
     const heapMiB = bench.size('limit') / 2;
     const started = await measureBridgeStart(bench, embedded, { heapMiB });
@@ -67,7 +55,26 @@ export const retainedScenario: Scenario = {
   },
 };
 
-const listAll = async ({ system }: Bench, kind: string): Promise<TypedObject[]> =>
+/** Creates `plans` plans with `each` finished executions, and leaves the bridge stopped. */
+export async function seedFinishedExecutions(bench: Bench): Promise<void> {
+  const { embedded } = bench.system;
+  if (embedded === undefined) throw new Error('writing to etcd requires the local environment');
+  await createFinishedExecutions(bench, { plans: 1, executions: bench.size('each') });
+  await sleep(SETTLE_MS);
+  await embedded.stop('bridge');
+  const planAndExecutions = [
+    ...(await listAll(bench, 'DRPlan')),
+    ...(await listAll(bench, 'DRPlanExecution')),
+  ];
+  await withProgressStep(bench.progress, 'copying a plan and its executions', () =>
+    embedded.seedEtcd(copies(planAndExecutions, bench.size('plans') - 1)),
+  );
+  await withProgressStep(bench.progress, "waiting for the API server's cache", () =>
+    waitForWatchCache(bench),
+  );
+}
+
+export const listAll = async ({ system }: Bench, kind: string): Promise<TypedObject[]> =>
   (await system.kube.list<TypedObject>({ apiVersion: API_VERSION, kind })).items;
 
 /**

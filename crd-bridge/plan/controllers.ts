@@ -119,7 +119,8 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
         ...createSweeps(services, deps, metrics),
         ...createJournalSweeps(services, deps, { drpolicies: policies, drtriggers: triggers.cache }),
       ],
-      around: (execution, reconcile) => reconcileForRole(deps, execution, reconcile),
+      around:
+        site && ((execution, reconcile) => reconcileForRole({ ...deps, actionRuns }, execution, reconcile)),
       review,
     }),
     { cache: policies, review },

@@ -33,6 +33,10 @@ export interface ExecutionStub {
   /** Whether a revert or a rollback has undone any of its changes. */
   isTouched?: true;
   isBehindJournal?: true;
+  /** Whether it has actions that may have run after its last known status, and no successor. */
+  hasUnobserved?: true;
+  /** For a restored drill: the UID that marks its objects. */
+  origin?: string;
   /** If set, the reason why retention never deletes it. */
   kept?: RetentionReason;
 }

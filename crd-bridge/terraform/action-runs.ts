@@ -60,6 +60,7 @@ export interface ActionRuns {
   create(run: ActionRun, warn: (refusal: Refusal) => void): Promise<TerraformRun | Refusal>;
   /** Requests cancellation. Idempotent. Does not stop an apply in progress (T15.3). */
   cancel(run: TerraformRun, by: string): Promise<void>;
+  listOwnedBy(executionUid: string): TerraformRun[];
   /** Whether the workflow of a deleted run is still running. */
   isOpen(run: { namespace: string; name: string; uid: string }): Promise<boolean>;
 }
@@ -123,6 +124,8 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthorizer): Actio
         return annotations === undefined ? undefined : { annotations };
       });
     },
+    listOwnedBy: (owner) =>
+      caches.runs.list().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === owner)),
     isOpen: (run) => isTfRunWorkflowOpen({ cluster, runs }, run),
   };
 }

@@ -62,3 +62,26 @@ export async function findWritingClaim(
 
 export const describeTakeover = (claim: string): string =>
   `cluster ${claimClusterOf(claim)} has taken over with claim ${claimNumberOf(claim)}`;
+
+/**
+ * Finds the claim to take over from.
+ *
+ * @param expected the ID of the journal that this site follows
+ */
+export async function identifyJournal(
+  store: JournalStore,
+  claims: readonly string[],
+  expected: string | undefined,
+): Promise<{ claim: string; record: ClaimRecord }> {
+  const claim = await findWritingClaim(store, claims);
+  const record = claim === undefined ? undefined : await store.read<ClaimRecord>(claimRecordName(claim));
+  if (claim === undefined || record === undefined)
+    throw new Error(
+      `there is no journal at ${store.url}; use the --journal-url of the active site, including its prefix`,
+    );
+  if (expected !== undefined && expected !== record.journal)
+    throw new Error(
+      `the journal at ${store.url} belongs to another installation: cluster ${record.journal} began it, but this site follows that of cluster ${expected}; correct the URL or, to follow this one, delete the ConfigMap drover-journal`,
+    );
+  return { claim, record };
+}

@@ -7,7 +7,7 @@ import type { EncryptionKey, Keyring } from '../encryption/keyring.js';
 const FORMAT = 1;
 const MAX_HEADER_BYTES = 128;
 
-export type RecordFault = 'WrongKey' | 'NewerFormat' | 'Damaged';
+type RecordFault = 'WrongKey' | 'NewerFormat' | 'Damaged';
 
 const FIXES: Record<RecordFault, string> = {
   WrongKey: "use the keys of the site that wrote it, and check that the URL is not another installation's",
@@ -17,11 +17,9 @@ const FIXES: Record<RecordFault, string> = {
 
 export class UnreadableRecordError extends Error {
   override readonly name = 'UnreadableRecordError';
-  readonly fault: RecordFault;
 
   constructor(record: string, fault: RecordFault, cause: string) {
     super(`record ${record} ${cause}; ${FIXES[fault]}`);
-    this.fault = fault;
   }
 }
 

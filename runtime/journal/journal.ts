@@ -17,7 +17,7 @@ export interface JournalTerms {
 
 /**
  * - `deferred`: the bucket did not answer, and the run goes on
- * - `wait`: it did not answer, and the run must try again
+ * - `wait`: it did not answer, or another installation holds it, and the run must try again
  * - `refused`: the run requires a journal for which this component no longer waits
  */
 export type JournalVerdict =
@@ -32,6 +32,8 @@ export interface Journal {
   afterEffect(terms: JournalTerms, write: () => Promise<void>): Promise<JournalVerdict>;
   /** Waits for at most a second, and returns undefined if the bucket has not answered. */
   readClaims(): Promise<string[] | undefined>;
+  /** Waits as long as any request may take. */
+  awaitClaims(): Promise<string[]>;
   /** Aborted once this process has seen a newer claim. The reason is a message. */
   whenSuperseded(claim: string): AbortSignal;
   problem(): string | undefined;
@@ -78,27 +80,28 @@ export function createJournal(store: JournalStore, mode: JournalMode, signal: Ab
     call: (() => Promise<void>) | undefined,
   ): Promise<string | undefined> {
     if (call === undefined || whenSuperseded(terms.claim).aborted) return undefined;
-    return terms.mode === 'Required' ? (reads.problem() ?? findFailure(call)) : writes.run(call);
+    return terms.mode === 'Required'
+      ? (reads.problem() ?? findFailure(call))
+      : writes.run(async () => (whenSuperseded(terms.claim).aborted ? undefined : call()));
   }
 
-  async function checkClaim(terms: JournalTerms): Promise<string | undefined> {
+  async function checkClaim(terms: JournalTerms, unwritten: string | undefined): Promise<JournalVerdict> {
     let claims: string[] = [];
     const read = async (): Promise<void> => void (claims = await refresh());
-    const failure = await (terms.mode === 'Required' ? findFailure(read) : reads.run(read));
-    return failure ?? (claims.includes(terms.claim) ? undefined : describeMissingClaim(store, terms.claim));
+    const unread = await (terms.mode === 'Required' ? (unwritten ?? findFailure(read)) : reads.run(read));
+    if (unread !== undefined || claims.includes(terms.claim)) return decide(terms, unwritten ?? unread);
+    const message = describeMissingClaim(store, terms.claim);
+    // The other site may have become active with a new bucket.
+    return claims.length > 0 ? { kind: 'wait', message } : decide(terms, message);
   }
 
   return {
     store,
     mode,
     whenSuperseded,
+    awaitClaims: refresh,
     problem: () => writes.problem(),
-    async beforeEffect(terms, call) {
-      const failure = await write(terms, call);
-      const unchecked =
-        failure !== undefined && terms.mode === 'Required' ? undefined : await checkClaim(terms);
-      return decide(terms, failure ?? unchecked);
-    },
+    beforeEffect: async (terms, call) => checkClaim(terms, await write(terms, call)),
     afterEffect: async (terms, call) => decide(terms, await write(terms, call)),
     async readClaims() {
       let claims: string[] | undefined;
@@ -129,7 +132,8 @@ function trackClaims(store: JournalStore): {
     const fence = fences.get(claim) ?? new AbortController();
     fences.set(claim, fence);
     setMaxListeners(0, fence.signal);
-    const newer = findNewerClaim(known, claim);
+    // A bucket without this claim is another installation's, whatever its numbers are.
+    const newer = known.includes(claim) ? findNewerClaim(known, claim) : undefined;
     if (newer !== undefined) fence.abort(describeTakeover(newer));
     return fence.signal;
   }

@@ -14,6 +14,21 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     guards: [{ kind: 'faults', args: ['--only', 'effect-http×worker', '--faults', '2', '--seconds', '240'] }],
   },
   {
+    name: 'claims',
+    breaks: 'a site goes on after another has taken over',
+    edits: [
+      {
+        file: 'runtime/journal/journal.ts',
+        from: 'if (newer !== undefined) fence.abort(',
+        to: "if (newer === '') fence.abort(",
+      },
+    ],
+    guards: [
+      { kind: 'tests', files: ['runtime/journal/journal.test.ts'] },
+      { kind: 'tests', files: ['test/continuity/standby.test.ts'] },
+    ],
+  },
+  {
     name: 'doubt',
     breaks: 'a rejection yields a new key although an earlier attempt may have taken effect',
     edits: [

@@ -2,6 +2,7 @@
 import { Registry } from 'prom-client';
 import { createBridgeMetrics } from '../../crd-bridge/core/metrics.js';
 import { createPlacementMetrics } from '../../crd-bridge/placement/metrics.js';
+import { createJournalMetrics } from '../../crd-bridge/plan/journal/metrics.js';
 import { createPlanMetrics } from '../../crd-bridge/plan/metrics/plan-metrics.js';
 import { createObjectiveMetrics } from '../../crd-bridge/plan/objectives/metrics.js';
 import { createReadinessMetrics } from '../../crd-bridge/plan/readiness/metrics.js';
@@ -52,6 +53,7 @@ export function collectMetrics(): MetricTable {
   const bridge = new Registry();
   createBridgeMetrics(bridge);
   createPlanMetrics(bridge);
+  createJournalMetrics(bridge);
   createReadinessMetrics(bridge, () => []);
   createObjectiveMetrics(bridge, () => []);
   const server = new Registry();

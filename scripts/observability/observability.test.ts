@@ -87,7 +87,7 @@ describe('metrics', () => {
         'outcome',
         'phase',
       ],
-      ...['reason', 'state', 'type', 'by', 'status', 'run_mode'],
+      ...['reason', 'state', 'type', 'by', 'status', 'run_mode', 'role'],
     ]);
     for (const { name, labels } of table.own)
       expect(

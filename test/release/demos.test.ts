@@ -36,6 +36,9 @@ it('drover demo postgres reports the downtime and loses no write', async () => {
   expect(output.match(/Acknowledged writes lost: 0 of [1-9]/g)).toHaveLength(2);
 });
 
-it.each(['outage', 'placement', 'oceanbase'])('drover demo %s passes its checks', async (name) => {
-  expect(await runDemo(name)).toContain('Demo succeeded');
-});
+it.each(['outage', 'takeover', 'placement', 'oceanbase'])(
+  'drover demo %s passes its checks',
+  async (name) => {
+    expect(await runDemo(name)).toContain('Demo succeeded');
+  },
+);

@@ -103,6 +103,8 @@ export interface RunIdentity {
     /** The key that sealed it. Absent if a release without seals started it. */
     sealKey?: string;
     undoUnknown?: true;
+    /** It was restored from a journal without gaps. */
+    hasAllRecords?: true;
     chain?: RunChain;
   } & RevertChoices;
   /** Set if the run uses fields that older workers would ignore. It selects the purpose of the run's seal (S8.21). */
@@ -139,7 +141,8 @@ export const undoneUid = ({ uid, chain, target }: Pick<RunIdentity, 'uid' | 'cha
 
 /** Whether the records of what this run undoes come from a backup, which may lack the newest. */
 export const undoesRestoredRun = ({ chain, target }: Pick<RunIdentity, 'chain' | 'target'>): boolean =>
-  target?.origin !== undefined || (target?.chain ?? chain)?.restored === true;
+  (target?.origin !== undefined && target.hasAllRecords !== true) ||
+  (target?.chain ?? chain)?.restored === true;
 
 /** A run, or the target of a revert. */
 export type ChainMember = Pick<RunIdentity, 'name' | 'uid' | 'chain'>;

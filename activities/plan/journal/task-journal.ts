@@ -20,7 +20,7 @@ export interface JournaledTask {
   task: ActionTask;
   terms: JournalTerms;
   journal: Journal | undefined;
-  deps: Pick<AttemptDeps, 'heartbeats' | 'kube' | 'notes'>;
+  deps: Pick<AttemptDeps, 'heartbeats' | 'kube' | 'log' | 'notes'>;
 }
 
 const RETRY_MS = 500;
@@ -67,7 +67,7 @@ export async function awaitVerdict(
   let verdict = await call();
   if (verdict.kind !== 'wait') return verdict;
   onWait?.();
-  notes.send({ at, message: `waiting, because --journal-mode is Required: ${verdict.message}` });
+  notes.send({ at, message: `waiting for the journal: ${verdict.message}` });
   while (verdict.kind === 'wait' && !signal.aborted) {
     await sleepUnlessAborted(RETRY_MS, signal);
     verdict = await call();
@@ -96,9 +96,15 @@ export async function awaitJournal(
   const saveDetails = (): void => Context.current().heartbeat(details);
   try {
     const verdict = await awaitVerdict(journaled, call, monitor.signal, saveDetails);
-    // A failed action could be tolerated, or start a rollback.
-    if (verdict.kind === 'superseded')
+    if (verdict.kind === 'superseded') {
+      const { run, name } = journaled.task;
+      journaled.deps.log.warn(
+        { execution: `${run.namespace}/${run.name}`, action: name },
+        `stopped: ${verdict.message}`,
+      );
+      // A failed action could be tolerated, or start a rollback.
       throw createRetryFailure('TakenOver', verdict.message, SUPERSEDED_RETRY_MS);
+    }
     if (verdict.kind === 'wait' && monitor.signal.reason !== 'cancelled')
       throw createRetryFailure('JournalUnavailable', verdict.message, 1);
     // The claims may have been read before the process was frozen.

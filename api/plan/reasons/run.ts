@@ -101,6 +101,10 @@ export const RUN_ENDED: ReasonGroup = {
       'The preview found actions that would fail.',
       'Fix the problems in `status.preflight`.',
     ],
+    JournalGap: [
+      'Its site was lost, and the journal may lack its last actions.',
+      'Check their targets, then continue or revert it.',
+    ],
     RunLost: ['Temporal has lost the run.', CHECK_AND_REVERT],
     RunTerminated: ['The Temporal workflow of the run was terminated.', CHECK_AND_REVERT],
     SiteLost: [

@@ -30,8 +30,8 @@ export interface UndoRequest {
   unfinishedHooks?: readonly string[] | undefined;
   /** Whether to undo the actions that may have run unobserved. */
   undoUnknown?: boolean | undefined;
-  /** A continuation has given even the unobserved actions their order. */
-  isChain?: boolean;
+  /** A continuation or a takeover has given even the unobserved actions their order. */
+  hasFixedOrder?: boolean;
 }
 
 /** Earlier releases recorded such an action of a restored run only by its reason. */
@@ -45,7 +45,7 @@ export const isUnobserved = ({
 /** How a revert differs from undoing every recorded effect. */
 interface Exempt {
   unfinishedHooks: ReadonlySet<string>;
-  isChain: boolean;
+  hasFixedOrder: boolean;
   undoUnknown: boolean;
   undone: ReadonlySet<string>;
   skip: ReadonlySet<string>;
@@ -68,7 +68,7 @@ export function planUndo(request: UndoRequest): UndoStageInput[] {
         skip: new Set(request.skip),
         unfinishedHooks: new Set(request.unfinishedHooks),
         undoUnknown: request.undoUnknown === true,
-        isChain: request.isChain === true,
+        hasFixedOrder: request.hasFixedOrder === true,
       });
       return plan.steps.length > 0 || leavesEffects(plan.status) ? [plan] : [];
     });
@@ -142,7 +142,7 @@ function planWorkflow(
     const { name, type } = forward;
     // If an unobserved action ran, it did so after all others.
     const order =
-      isUnobserved(forward) && !(exempt.isChain && forward.order !== undefined)
+      isUnobserved(forward) && !(exempt.hasFixedOrder && forward.order !== undefined)
         ? INTERRUPTED_ORDER + (place.workflow + 1) * WORKFLOW_ORDER_SPAN + sequence.indexOf(a)
         : forward.order;
     const initial = { name, ...(type !== undefined && { type }) };

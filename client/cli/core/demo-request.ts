@@ -3,6 +3,7 @@ export type DemoSystem =
   | 'plans'
   | 'drill'
   | 'outage'
+  | 'takeover'
   | 'postgres'
   | 'terraform'
   | 'placement'

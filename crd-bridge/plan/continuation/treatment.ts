@@ -45,7 +45,7 @@ export function decideTreatment(action: RecordedAction, circumstances: Circumsta
   const { input, status } = action;
   if (circumstances.choice !== undefined) return circumstances.choice;
   if (isFinished(status) && staysValid(action, circumstances)) return 'keep';
-  if (status.reason === PASSED_OVER && input.skip === undefined && !isHarmless(action)) return 'undecided';
+  if (status.reason === PASSED_OVER) return 'undecided';
   const effect = effectOf(action);
   if (effect === 'None' || isHarmless(action)) return 'run';
   if (input.type === 'Plan') return action.mayBeRetried === true ? 'undecided' : 'resume';

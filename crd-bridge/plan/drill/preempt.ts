@@ -89,7 +89,12 @@ async function listPositionsToLeave(
 }
 
 /** The UIDs of the drills whose objects may still exist. */
-export const listUncleanedDrills = ({ status }: DRPlan): string[] =>
-  (status?.drillHistory ?? []).flatMap(({ uid, cleanedUp }) =>
-    uid !== undefined && (cleanedUp === false || uid === status?.currentDrill?.uid) ? [uid] : [],
-  );
+export const listUncleanedDrills = (
+  { metadata, status }: DRPlan,
+  { executions }: DrDeps['caches'],
+): string[] =>
+  (status?.drillHistory ?? []).flatMap(({ name, uid, cleanedUp }) => {
+    if (uid === undefined || (cleanedUp !== false && uid !== status?.currentDrill?.uid)) return [];
+    const drill = executions.get(metadata.namespace, name);
+    return (drill?.metadata.uid === uid ? drill.stub?.origin : undefined) ?? uid;
+  });

@@ -1,9 +1,9 @@
 /** The bridge's background work for the journal: following the claims, copying changes, and reporting both. */
 import { errorMessage } from '../../../api/core/errors.js';
 import type { Informer } from '../../../kube/informer.js';
-import { updateJournalState, type JournalReport } from '../../../kube/journal-state.js';
+import { updateJournalState, type JournalReport, readJournalState } from '../../../kube/journal-state.js';
 import { findFailure } from '../../../runtime/journal/breaker.js';
-import { findWritingClaim } from '../../../runtime/journal/claims.js';
+import { identifyJournal } from '../../../runtime/journal/claims.js';
 import { readJournalHeartbeat } from '../../../runtime/journal/heartbeat.js';
 import { CLAIM_POLL_MS } from '../../../runtime/journal/journal.js';
 import { addressObject } from '../../../runtime/journal/names.js';
@@ -23,7 +23,6 @@ const COPY_MS = 1_000;
 const REPORT_MS = 10_000;
 
 interface Observations {
-  /** Undefined while the bucket does not answer. */
   claims?: string[];
   newestRecord?: string;
   /** When the copier last completed a step. */
@@ -59,7 +58,7 @@ async function followClaims(context: Context, signal: AbortSignal): Promise<void
   while (!signal.aborted) {
     seen.problems.claims = await findFailure(async () => {
       seen.claims = await site.reconcile();
-      if (seen.claims?.length === 0) context.reset();
+      if (seen.claims.length === 0) context.reset();
     });
     const role = site.role();
     if (role.kind !== known) {
@@ -131,7 +130,11 @@ function buildReport(context: Context): JournalReport {
   return {
     time: new Date(site.kube.now()).toISOString(),
     settings: { ...listPublicSettings(services.config), url: site.journal.store.url },
-    problem: findOutage(context) ?? (role.kind === 'active' ? backlog.problem() : seen.problems.read),
+    newestClaim: seen.claims?.at(-1),
+    problem:
+      role.kind === 'active'
+        ? (findOutage(context) ?? backlog.problem())
+        : (seen.problems.claims ?? seen.problems.read),
     ...(role.kind === 'active'
       ? { claim: role.claim, lagSeconds: Math.max(lagSecondsOf(backlog), idleSeconds) }
       : { newestRecord: seen.newestRecord }),
@@ -139,19 +142,15 @@ function buildReport(context: Context): JournalReport {
 }
 
 /** This also proves that a standby has the right keys. */
-async function readNewestRecord({
-  site: {
-    journal: { store },
-  },
-  seen,
-}: Context): Promise<void> {
+async function readNewestRecord({ site, seen }: Context): Promise<void> {
   if (seen.claims === undefined) return;
-  const claim = await findWritingClaim(store, seen.claims);
-  seen.newestRecord = claim && (await readJournalHeartbeat(store, claim))?.time;
-  if (claim === undefined)
-    throw new Error(
-      `the journal at ${store.url} is empty; check that the active site has the same --journal-url`,
-    );
+  const { store } = site.journal;
+  const { claim } = await identifyJournal(
+    store,
+    seen.claims,
+    (await readJournalState(site.kube, site.namespace)).site.journal,
+  );
+  seen.newestRecord = (await readJournalHeartbeat(store, claim))?.time;
 }
 
 async function publishReports(context: Context, signal: AbortSignal): Promise<void> {
@@ -168,7 +167,7 @@ async function publishReports(context: Context, signal: AbortSignal): Promise<vo
     const report = buildReport(context);
     const hasChanged = (field: keyof JournalReport): boolean => report[field] !== published?.report[field];
     try {
-      if (isDue || hasChanged('problem') || hasChanged('claim') || hasChanged('newestRecord')) {
+      if (isDue || (['problem', 'claim', 'newestClaim', 'newestRecord'] as const).some(hasChanged)) {
         if (hasChanged('problem')) log.warn({}, report.problem ?? 'the journal works again');
         await updateJournalState(site.kube, site.namespace, () => ({ report }));
         published = { report, at: Date.now() };

@@ -1,11 +1,11 @@
 /** Keeps the copy under one claim current (S10.1). Every bridge replica does so, and all write the same names. */
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { baseRecordName, completeRecordName, type ClaimBase } from '../../../runtime/journal/claims.js';
-import type { JournalHeartbeat } from '../../../runtime/journal/heartbeat.js';
 import { auditCategory, findUnneededRecords } from './audit.js';
 import type { Backlog, PendingCopy } from './backlog.js';
 import { COPIED_TYPES, copyReportKeys, copySealKeys, type CopiedCategory, type CopyDeps } from './copy.js';
 import { createRecordIndex } from './record-index.js';
+import { assertClusterIsCurrent, writeHeartbeat } from './rollback-guard.js';
 import type { Site } from './site.js';
 
 export interface Copier extends CopyDeps {
@@ -57,22 +57,18 @@ export function createCopier({ site, backlog, listExecutions, mayCopy }: CopierD
     await copyReportKeys(deps, site.namespace);
     await auditCategory(deps, 'drreports', backlog);
   });
-  const beat = atMostEvery(HEARTBEAT_MS, () => {
-    const address = { category: 'heartbeat' as const, id: 'bridge', version: String(Date.now()), tags: [] };
-    const heartbeat: JournalHeartbeat = {
-      time: new Date().toISOString(),
-      mode,
-      lagSeconds: lagSecondsOf(backlog),
-    };
-    return index.put(address, heartbeat, index.versionsOf(address));
-  });
+  const beat = atMostEvery(HEARTBEAT_MS, () =>
+    writeHeartbeat(site, index, { time: new Date().toISOString(), mode, lagSeconds: lagSecondsOf(backlog) }),
+  );
 
   return {
     ...deps,
     async step() {
       await audit();
+      await assertClusterIsCurrent(site, index);
       await poll();
       const hasMore = await backlog.copyBatch(deps, mayCopy ?? (() => true));
+      await assertClusterIsCurrent(site, index);
       await beat();
       if (incompleteUntil !== undefined && backlog.oldest() > incompleteUntil) {
         await store.write(completeRecordName(claim), {});

@@ -31,9 +31,9 @@ export interface Site extends SiteDeps {
   /**
    * Compares the role with the claims, and stores a change.
    *
-   * @returns the claims, or undefined if the bucket has not answered
+   * @returns the claims
    */
-  reconcile(): Promise<string[] | undefined>;
+  reconcile(): Promise<string[]>;
 }
 
 export interface SiteDeps {
@@ -58,10 +58,9 @@ export async function openSite(deps: SiteDeps): Promise<Site> {
     async reconcile() {
       // A takeover writes its claim before the state, so they are read in the opposite order.
       const before = (state = await read());
-      const found = await journal.readClaims();
-      if (found === undefined) return undefined;
+      const found = (await journal.readClaims()) ?? (await journal.awaitClaims());
       claims = found;
-      const next = await advance(deps, forgetOtherBucket(deps, before), found);
+      const next = await advance(deps, discardForeignState(deps, before), found);
       if (!isSame(next, before))
         state = (
           await updateJournalState(kube, namespace, ({ site }) =>
@@ -75,28 +74,38 @@ export async function openSite(deps: SiteDeps): Promise<Site> {
 
 const isSame = (a: SiteState, b: SiteState): boolean => canonicalJson(a) === canonicalJson(b);
 
-/** Correcting a wrong URL is enough for an installation that never held a claim. */
-const forgetOtherBucket = ({ journal }: SiteDeps, state: SiteState): SiteState =>
-  state.claim === undefined && state.url !== journal.store.url ? {} : state;
+function discardForeignState({ journal, cluster }: SiteDeps, state: SiteState): SiteState {
+  // Correcting a wrong URL is enough for an installation that never held a claim.
+  if (state.claim === undefined) return state.url === journal.store.url ? state : {};
+  // The ConfigMap has been restored into another cluster.
+  return claimClusterOf(state.claim) === cluster
+    ? state
+    : { phase: 'Standby', journal: state.journal, url: journal.store.url };
+}
 
 function toRole(deps: SiteDeps, stored: SiteState, claims: readonly string[]): SiteRole {
-  const { phase, claim: held, restored } = forgetOtherBucket(deps, stored);
+  const { phase, claim: held, restored } = discardForeignState(deps, stored);
   const claim = held ?? formatClaim(1, deps.cluster);
   const fence = deps.journal.whenSuperseded(claim);
   const isFirst = phase === undefined && !deps.standby && claims.every((one) => one === claim);
   if ((isFirst || phase === 'Active' || phase === 'Restoring') && !fence.aborted)
     return { kind: 'active', claim, isConfirmed: !isFirst, restored };
-  const message = `this installation is a standby${explainStandby(held, claims)}; to make it active, run "drover takeover"`;
+  const message = `this installation is a standby${explainStandby(held, claims, phase)}; to make it active, run "drover takeover"`;
   return { kind: 'standby', message, wasActive: held !== undefined };
 }
 
-function explainStandby(held: string | undefined, claims: readonly string[]): string {
+function explainStandby(
+  held: string | undefined,
+  claims: readonly string[],
+  phase: SiteState['phase'],
+): string {
   const newest = claims.at(-1);
   if (newest === undefined) return '';
   if (held === undefined) return ` of cluster ${claimClusterOf(newest)}`;
-  return findNewerClaim(claims, held) === undefined
+  if (findNewerClaim(claims, held) !== undefined) return `, because ${describeTakeover(newest)}`;
+  return phase === 'Claimed'
     ? ', and its takeover has not finished'
-    : `, because ${describeTakeover(newest)}`;
+    : ', because the journal is newer than this cluster, as after a restore of etcd';
 }
 
 async function advance(deps: SiteDeps, state: SiteState, claims: readonly string[]): Promise<SiteState> {
@@ -106,7 +115,7 @@ async function advance(deps: SiteDeps, state: SiteState, claims: readonly string
   if (phase === 'Standby' || deps.journal.whenSuperseded(claim).aborted)
     return { phase: 'Standby', claim, journal };
   // The bucket has been replaced by an empty one.
-  if (claims.length === 0 && phase === 'Active') await placeClaim(store, claim, { journal });
+  if (claims.length === 0 && phase !== 'Claimed') await placeClaim(store, claim, { journal });
   else if (!claims.includes(claim)) throw new Error(describeMissingClaim(store, claim));
   return state;
 }

@@ -6,6 +6,7 @@ import { forEachWithLimit } from '../../../runtime/concurrency.js';
 import type { JournalTerms } from '../../../runtime/journal/journal.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { StartGate } from '../../core/queue/gate.js';
+import type { ActionRuns } from '../../terraform/action-runs.js';
 import { executionWorkflowId } from '../kinds/execution-view.js';
 import { checkRestored } from '../start/checks.js';
 import { rejectStart } from '../start/start-rejected.js';
@@ -57,7 +58,7 @@ const COPY_POLL_MS = 60_000;
 
 /** Wraps the reconcile of an execution. */
 export async function reconcileForRole(
-  deps: DrDeps,
+  deps: DrDeps & { actionRuns: ActionRuns },
   execution: CachedExecution,
   reconcile: () => Promise<number | undefined>,
 ): Promise<number | undefined> {
@@ -85,6 +86,9 @@ export async function reconcileForRole(
     TERMINATE_CONCURRENCY,
     async (id) => void (await deps.runs.terminate(id, message)),
   );
+  // The other site cannot adopt these, and one that has not begun to apply must not.
+  for (const run of deps.actionRuns.listOwnedBy(metadata.uid ?? ''))
+    await deps.actionRuns.cancel(run, `DRPlanExecution ${metadata.namespace}/${metadata.name}`);
   await concludeUnobservedRun(deps, execution, { reason: 'TakenOver', message });
   return undefined;
 }

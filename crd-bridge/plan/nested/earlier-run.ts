@@ -44,9 +44,11 @@ export async function findLastPart(
   return next?.metadata.uid === link.uid ? findLastPart(objects, run, next) : undefined;
 }
 
-/** Whether a backup may lack what an action created in this round, although a continuation has since repeated it. */
+/** Whether a backup may lack what an action created in this round, even if a continuation has since repeated it. */
 export function mayBeLostWithSite({ run, forward }: ActionTask, round: number): boolean {
-  const { round: last = 0, phase } = forward ?? {};
+  const { round: last = 0, phase, effect = 'Unknown' } = forward ?? {};
+  // The action was running at the time of the backup.
+  if (round === last && run.target?.origin !== undefined && effect === 'Unknown') return true;
   return (
     (run.target ?? run).chain?.restored === true &&
     (round < last || (round === last && phase !== 'Succeeded'))

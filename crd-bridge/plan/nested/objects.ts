@@ -20,6 +20,7 @@ import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { addAdmissionStamp } from '../start/admission-stamp.js';
 import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
+import { listUnobservedNestedRuns } from '../start/revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { CallerVerifier } from '../start/caller-verifier.js';
 import type { ActionRuns } from '../../terraform/action-runs.js';
@@ -64,6 +65,7 @@ export interface NestedObjects {
   isOpen(run: RunIdentity, execution: { name: string; uid: string }, options: StopOptions): Promise<boolean>;
   /** Whether a run that the parent has preempted made the plan Executed. */
   wasExecutedByPreempted(parent: DRPlanExecution, plan: string): boolean;
+  listUnobserved(parent: DRPlanExecution): string[];
   /** Returns the UID that the plan's history records for an execution with this name. */
   findUidInHistory(run: RunIdentity, plan: string, name: string): Promise<string | undefined>;
 }
@@ -149,6 +151,8 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
       listSuperseded(caches, parent, plan).includes(
         caches.plans.get(parent.metadata.namespace, plan)?.status?.executedBy?.uid ?? '',
       ),
+    listUnobserved: (parent) => listUnobservedNestedRuns(parent, caches.executions.list()),
+
     async findUidInHistory(run, planName, name) {
       const plan = await findPlan(deps, run.namespace, planName);
       const { executionHistory = [], drillHistory = [] } = plan?.status ?? {};

@@ -66,6 +66,7 @@ async function poll(
 ): Promise<{ state: NestedState; did: string[] }> {
   const did: string[] = [];
   const objects: NestedObjects = {
+    listUnobserved: () => [],
     find: (_, name) => Promise.resolve(existing.find(({ metadata }) => metadata.name === name)),
     create: (_, { name, spec }) => {
       did.push(`create ${spec.operationType} of ${spec.revertExecutionRef ?? ''} by ${spec.runMode ?? ''}`);

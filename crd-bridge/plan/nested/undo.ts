@@ -60,12 +60,7 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
     // Earlier rounds that failed may never have created an execution.
     const recorded = forward?.outputs?.planExecutionRef?.name === name;
     const lost = round === lastRound(request) && forward?.effect === 'Done' && forward.outputs === undefined;
-    // The action was running at the time of a backup that lacks its execution.
-    const unobserved =
-      round === lastRound(request) &&
-      run.target?.origin !== undefined &&
-      (forward?.effect ?? 'Unknown') === 'Unknown';
-    if (!recorded && !lost && !unobserved && !mayBeLostWithSite(task, round)) return { kind: 'nothing' };
+    if (!recorded && !lost && !mayBeLostWithSite(task, round)) return { kind: 'nothing' };
     const message = `execution "${name}" no longer exists, so its changes cannot be undone automatically`;
     return { kind: 'gone', message };
   }
@@ -81,7 +76,7 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
   }
   const own = await findRevert(objects, request, round);
   if (own.revert === undefined) {
-    const settled = findEarlierUndo(nested, request) ?? refuseBlindRollback(nested, request);
+    const settled = refuseBlindRollback(objects, nested, request) ?? findEarlierUndo(nested, request);
     if (settled !== undefined) return settled;
     if (stop) {
       return {
@@ -117,17 +112,24 @@ function findEarlierUndo(nested: DRPlanExecution, { task }: NestedTask): UndoRes
       ? { kind: 'partly', message: `${subject} was partially reverted: ${full.message}` }
       : { kind: 'already', message: `${subject} was reverted by "${status.revertedBy.name}"` };
   }
+  // A revert that was lost after its last step has left the plan Executed.
+  if (status?.phase === 'Succeeded' && status.undone !== undefined && !isFencedDrill(status))
+    return undefined;
   return (isFencedDrill(status) && !hasDrillLeftovers(status)) || !hasEffects(status)
     ? { kind: 'nothing' }
     : undefined;
 }
 
 /** Stops an automatic rollback, which would leave such an action in effect and undo those before it (S9.5). */
-function refuseBlindRollback(nested: DRPlanExecution, { task: { run } }: NestedTask): UndoResult | undefined {
+function refuseBlindRollback(
+  objects: NestedObjects,
+  nested: DRPlanExecution,
+  { task: { run } }: NestedTask,
+): UndoResult | undefined {
   if (
     run.operation === 'Revert' ||
     run.runMode === 'Drill' ||
-    listUnobservedPositions(nested.status).length === 0
+    (listUnobservedPositions(nested.status).length === 0 && objects.listUnobserved(nested).length === 0)
   )
     return undefined;
   const message = `${formatNestedExecution(nested)} has actions that may have run after its last known status; check them, then revert "${run.name}"`;

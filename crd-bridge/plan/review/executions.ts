@@ -170,7 +170,13 @@ async function reviewStart(
     const target = await findTarget(deps.dr, execution);
     const refused = checkRevert(deps, execution, plan, target);
     return refused === undefined
-      ? { ...checked, warnings: [...warnAboutUnobserved(execution, target), ...warnings] }
+      ? {
+          ...checked,
+          warnings: [
+            ...warnAboutUnobserved(execution, target, deps.dr.caches.executions.list()),
+            ...warnings,
+          ],
+        }
       : forbiddenResponse(refused, warnings);
   }
   const response =

@@ -76,19 +76,49 @@ export function checkRevertTarget(
 export const isWorthReverting = ({ status }: DRPlanExecution): boolean =>
   status?.phase === 'Succeeded' || hasEffects({ ...status, continuedBy: undefined });
 
+/** The names of the executions within this one, at any depth, that have actions which may have run. */
+export function listUnobservedNestedRuns(
+  { metadata, status }: DRPlanExecution,
+  executions: readonly CachedExecution[],
+): string[] {
+  const nested = executions.filter(
+    (one) => one.metadata.ownerReferences !== undefined || one.status?.continues !== undefined,
+  );
+  const family = new Set([metadata.uid, ...(status?.continues?.parts ?? []).map(({ uid }) => uid)]);
+  for (const member of family)
+    for (const one of nested)
+      if (
+        [...(one.metadata.ownerReferences ?? []), ...(one.status?.continues?.parts ?? [])].some(
+          ({ uid }) => uid === member,
+        )
+      )
+        family.add(one.metadata.uid);
+  family.delete(metadata.uid);
+  return nested
+    .filter((one) => family.has(one.metadata.uid) && one.stub?.hasUnobserved === true)
+    .map((one) => one.metadata.name);
+}
+
 /** Undoing only the earlier actions can, for example, enable a second writer. */
 export function warnAboutUnobserved(
   { spec }: DRPlanExecution,
   target: DRPlanExecution | undefined,
+  executions: readonly CachedExecution[],
 ): string[] {
-  const positions = new Set(spec.undoUnknown === true ? [] : listUnobservedPositions(target?.status));
-  if (positions.size === 0) return [];
-  const actions = listPlacedActions(target?.status?.stageStatuses ?? []).filter(({ position }) =>
+  if (spec.undoUnknown === true || target === undefined) return [];
+  const positions = new Set(listUnobservedPositions(target.status));
+  const actions = listPlacedActions(target.status?.stageStatuses ?? []).filter(({ position }) =>
     positions.has(position),
   );
   return [
-    `MayHaveRun: not undone without --undo-unknown (spec.undoUnknown), although they may have run: ${formatActions(actions)}`,
-  ];
+    ...(actions.length === 0 ? [] : [formatActions(actions)]),
+    ...listUnobservedNestedRuns(target, executions).map(
+      (name) => `actions of the nested execution "${name}"`,
+    ),
+  ].map(
+    (what) =>
+      `MayHaveRun: not undone without --undo-unknown (spec.undoUnknown), although they may have run: ${what}`,
+  );
 }
 
 /** Rejects a target that is being deleted, because its saved undo data is deleted with it. */

@@ -35,7 +35,7 @@ export function buildRunIdentity(
   const requester = findRequester({ settings, isAdmitted }, execution);
   const nesting = readNesting(annotations?.[ANNOTATIONS.nestedIn]);
   const supersedes = listContinued(caches, execution);
-  const drills = work.fence === undefined ? listUncleanedDrills(plan) : [];
+  const drills = work.fence === undefined ? listUncleanedDrills(plan, caches) : [];
   return {
     cluster,
     namespace,

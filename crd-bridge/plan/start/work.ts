@@ -231,7 +231,7 @@ export function compileWork(
       changeableParams,
     };
   }
-  const { undone = [], unfinishedHooks, phase, temporal, continues } = target.status ?? {};
+  const { undone = [], unfinishedHooks, phase, reason, temporal, continues } = target.status ?? {};
   const sealKey = temporal?.sealKey;
   const origin = findOriginalExecutionUid(target);
   const stageStatuses = withoutOverridesOf(request.params ?? [], expandStages(target));
@@ -245,7 +245,7 @@ export function compileWork(
     unfinishedHooks,
     undoUnknown,
     skip: choices.skip,
-    isChain: continues !== undefined,
+    hasFixedOrder: continues !== undefined || reason === 'JournalGap',
   }).map((stage) => withSteps(stage, withLostOutputs));
   if (!isWorthReverting(target)) {
     throw new StartRejectedError(nothingToUndo(target.metadata.name, phase));
@@ -278,6 +278,7 @@ export function compileWork(
       name: target.metadata.name,
       uid: target.metadata.uid ?? '',
       ...(origin !== undefined && { origin }),
+      ...(reason === 'SiteLost' && { hasAllRecords: true }),
       ...(continues !== undefined && { chain: toRunChain(continues) }),
       ...(snapshot.mode !== undefined && { mode: snapshot.mode }),
       ...(sealKey !== undefined && { sealKey }),

@@ -1,7 +1,7 @@
 /**
  * Trims executions for the cache: an active execution is kept in full, and a finished one is reduced to a few fields.
  */
-import { hasEffects } from '../../../api/plan/undo/effects.js';
+import { hasEffects, listUnobservedPositions } from '../../../api/plan/undo/effects.js';
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
@@ -10,6 +10,7 @@ import { findCondition } from '../../core/status/conditions.js';
 import { findGitOpsTrackingKey } from '../../core/admission/foreign-marks.js';
 import { isBehindJournal } from '../journal/condition.js';
 import { isReportPending } from '../report/condition.js';
+import { findOriginalExecutionUid } from '../start/checks.js';
 import { STOP_UNCONFIRMED } from './stop-unconfirmed.js';
 import type { CachedExecution, RetentionReason } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
@@ -32,6 +33,7 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
   const { apiVersion, kind, spec, status } = execution;
   if (status === undefined || !isTerminalExecution(status.phase)) return { ...execution, metadata };
   const kept = findRetentionReason(execution, status);
+  const origin = isFencedDrill(status) ? findOriginalExecutionUid(execution) : undefined;
   return {
     ...(apiVersion !== undefined && { apiVersion }),
     ...(kind !== undefined && { kind }),
@@ -43,6 +45,9 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
       hasEffects: !isFencedDrill(status) && hasEffects(status),
       ...((status.undone?.length ?? 0) > 0 && { isTouched: true as const }),
       ...(kept !== undefined && { kept }),
+      ...(status.continuedBy === undefined &&
+        listUnobservedPositions(status).length > 0 && { hasUnobserved: true as const }),
+      ...(origin !== undefined && { origin }),
       ...(isBehindJournal(status) && { isBehindJournal: true as const }),
     },
   };

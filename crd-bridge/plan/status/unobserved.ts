@@ -1,10 +1,11 @@
 import { isTerminalItem } from '../../../api/core/phase.js';
+import { isIntentionalSkip } from '../../../api/plan/progress.js';
 import { BLOCKED_BY_FAILURE } from '../../../api/plan/steering/targets.js';
 import type { ActionStatus, StageStatus } from '../../../api/plan/types.js';
 
 /** With these reasons, the run may have gone on after the status that is known here. */
 export const hasUnknownEnd = (reason: string): boolean =>
-  ['RestoredCopy', 'RunLost', 'TakenOver'].includes(reason);
+  ['JournalGap', 'RestoredCopy', 'RunLost', 'TakenOver'].includes(reason);
 
 /** Marks the actions that the run could still have started, also after a retry (S5.62). */
 export const markUnobserved = (stage: StageStatus): StageStatus => ({
@@ -12,9 +13,21 @@ export const markUnobserved = (stage: StageStatus): StageStatus => ({
   workflowExecutions: stage.workflowExecutions?.map((workflow) =>
     isTerminalItem(workflow.phase)
       ? workflow
-      : { ...workflow, actionStatuses: workflow.actionStatuses?.map(markAction) },
+      : { ...workflow, actionStatuses: workflow.actionStatuses?.map(markClusters).map(markAction) },
   ),
 });
+
+/** An undo leaves out the clusters without an effect. */
+function markClusters(action: ActionStatus): ActionStatus {
+  const { phase, reason, clusterStatuses } = action;
+  if (clusterStatuses === undefined || phase === 'Succeeded' || isIntentionalSkip(reason)) return action;
+  return {
+    ...action,
+    clusterStatuses: clusterStatuses.map((part) =>
+      part.effect === 'Done' || part.reason === 'ClusterGone' ? part : { ...part, effect: 'Unknown' },
+    ),
+  };
+}
 
 function markAction(action: ActionStatus): ActionStatus {
   const { phase, reason, effect = 'None' } = action;

@@ -19,6 +19,7 @@ import {
   concludeClusters,
   describeClusters,
   reopenInCluster,
+  skipRemovedCluster,
 } from './cluster-outcome.js';
 import { inputInCluster, MAX_CLUSTERS_AT_ONCE, taskInCluster } from './cluster-part.js';
 import type { RunBounds } from '../contract.js';
@@ -198,10 +199,7 @@ async function runInCluster(
   applyInCluster(status, outcome);
   if (outcome.phase === 'Failed' && outcome.reason === 'Cancelled')
     status.reason = batch.interruption().reason;
-  // A cluster that was removed before the action started there needs no work.
-  if (outcome.phase === 'Failed' && outcome.reason === 'ClusterGone' && status.effect === 'None') {
-    status.phase = 'Skipped';
-  }
+  skipRemovedCluster(status);
   addOutputs(action.status, outcome);
 }
 

@@ -40,6 +40,12 @@ export function applyInCluster(status: ClusterActionStatus, outcome: ActionOutco
   if (priorRef !== undefined) status.priorRef = priorRef;
 }
 
+/** A cluster that was removed before the action started there needs no work. */
+export function skipRemovedCluster(status: ClusterActionStatus): void {
+  if (status.phase === 'Failed' && status.reason === 'ClusterGone' && status.effect === 'None')
+    status.phase = 'Skipped';
+}
+
 /** Merges the objects that an action created in one cluster into its outputs. */
 export function addOutputs(status: ActionStatus, outcome: ActionOutcome): void {
   const { subscriptionRef, created = [] } = outcome.phase === 'Skipped' ? {} : (outcome.outputs ?? {});

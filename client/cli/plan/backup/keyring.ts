@@ -90,7 +90,7 @@ function findMissingKeys(existing: EncodedKeyringKeys, keys: EncodedKeyringKeys,
   );
   if (differing !== undefined) {
     throw new CliError(
-      `key "${differing}" in ${where} differs from the one in the archive; nothing was restored`,
+      `key "${differing}" in ${where} differs from the one to restore; nothing was restored`,
       {
         hints: [
           'if both were generated in the same second and nothing has run here yet, delete this keyring and restart Drover',

@@ -69,6 +69,22 @@ export async function restoreDefinitions(
   }
 }
 
+/** The other site may have suspended or deleted a trigger that this one still has. */
+export async function suspendStaleTriggers(restorer: Restorer, { definitions }: Survey): Promise<void> {
+  const fires = ({ spec }: KubeObject): boolean => (spec as { suspend?: boolean }).suspend !== true;
+  const firing = new Set(definitions.filter(fires).map(describeObject));
+  const stale = [...(await listObjects(restorer.kube, ['DRTrigger']))].filter(
+    ([name, trigger]) => fires(trigger) && !firing.has(name),
+  );
+  await restorer.each('triggers', stale, ([, trigger]) =>
+    restorer.kube.patch(
+      keyOf(trigger),
+      { spec: { suspend: true } },
+      { kind: 'merge', fieldManager: FIELD_MANAGER },
+    ),
+  );
+}
+
 /** Once this site is active, a plan may have run here, so only the UIDs in its history are updated. */
 export async function restorePlanStates(
   restorer: Restorer,

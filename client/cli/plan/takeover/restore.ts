@@ -6,9 +6,10 @@
  * | `Claimed` | is a standby, and so is the old one | claims again, and restores everything |
  * | `Restoring` | is active, but refuses to revert or continue the runs that come later | keeps the claim, and restores those |
  */
+import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { countOf, printable } from '../../../../api/core/text.js';
-import { updateJournalState, type SiteState } from '../../../../kube/journal-state.js';
+import { updateJournalState, type SiteState, readJournalState } from '../../../../kube/journal-state.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { claimNumberOf } from '../../../../runtime/journal/claims.js';
 import { CliError } from '../../core/cli-error.js';
@@ -19,7 +20,12 @@ import { restoreKeyObject } from '../backup/report-keys.js';
 import { stripServerFields } from '../backup/restorable.js';
 import type { CatalogSource } from './catalog.js';
 import { assertClaimHeld } from './claim.js';
-import { listObjects, restoreDefinitions, restorePlanStates } from './restore-definitions.js';
+import {
+  listObjects,
+  restoreDefinitions,
+  restorePlanStates,
+  suspendStaleTriggers,
+} from './restore-definitions.js';
 import { restoreRuns } from './restore-runs.js';
 import { createRestorer, type Restorer } from './restorer.js';
 import { describeInterruptedRun } from './summary.js';
@@ -33,27 +39,34 @@ export interface TakeoverSession extends CatalogSource {
   options: { allowPartial?: boolean; replaceDefinitions?: boolean };
 }
 
-export type ClaimedSite = SiteState & { claim: string };
+type ClaimedSite = SiteState & { claim: string };
 
 /** A component reloads its seal keys at most once in this time. */
 const KEY_RELOAD_MS = 1_000;
+const OWNER_CHECK_MS = 500;
 const MAX_LISTED = 20;
 
 export async function restoreJournal(
   session: TakeoverSession,
-  site: ClaimedSite,
+  claimed: ClaimedSite,
   survey: Survey,
 ): Promise<void> {
+  const site = { ...claimed, owner: randomUUID() };
   const { context, cluster, options } = session;
   const { terminal } = context;
-  const restorer = createRestorer(cluster.kube, session.onProgress);
+  const restorer = createRestorer(cluster.kube, session.onProgress, createOwnerCheck(session, site));
   const now = new Date(context.now()).toISOString();
   const isActive = site.phase === 'Restoring';
 
-  if (!isActive) await enterPhase(session, site);
+  await enterPhase(
+    session,
+    site,
+    ({ claim, phase }) => !isActive || (claim === site.claim && phase === 'Restoring'),
+  );
   await restoreKeys(session, restorer, survey);
   const keysLoadable = sleep(KEY_RELOAD_MS);
   await restoreDefinitions(restorer, survey, { replaces: options.replaceDefinitions === true });
+  if (!isActive) await suspendStaleTriggers(restorer, survey);
   await restoreRuns(restorer, survey, survey.first, site.restored ?? []);
   await restorePlanStates(restorer, survey, { isActive, now });
   if (!isActive) {
@@ -83,13 +96,37 @@ export async function restoreJournal(
   );
 }
 
-async function enterPhase({ store, cluster, namespace }: TakeoverSession, next: ClaimedSite): Promise<void> {
+async function enterPhase(
+  { store, cluster, namespace }: TakeoverSession,
+  next: ClaimedSite,
+  mayReplace = (site: SiteState): boolean => site.owner === next.owner,
+): Promise<void> {
   await assertClaimHeld(store, next.claim);
-  // Another takeover of this same cluster may have overtaken this one.
-  await updateJournalState(cluster.kube, namespace, ({ site }) =>
-    (site.claim ?? '') > next.claim ? {} : { site: next },
+  const written = await updateJournalState(cluster.kube, namespace, ({ site }) =>
+    mayReplace(site) ? { site: next } : {},
   );
   await assertClaimHeld(store, next.claim);
+  assertOwner(written.site, next);
+}
+
+function assertOwner(found: SiteState, own: ClaimedSite): void {
+  if (found.owner !== own.owner)
+    throw new CliError('another takeover has begun since, so this one has stopped', {
+      hints: ['"drover doctor" shows whether this site is active'],
+    });
+}
+
+/** A command that was overtaken would overwrite what has happened here since. */
+function createOwnerCheck({ cluster, namespace }: TakeoverSession, own: ClaimedSite): () => Promise<void> {
+  let last = { at: 0, result: Promise.resolve() };
+  return () => {
+    if (Date.now() - last.at > OWNER_CHECK_MS)
+      last = {
+        at: Date.now(),
+        result: readJournalState(cluster.kube, namespace).then(({ site }) => assertOwner(site, own)),
+      };
+    return last.result;
+  };
 }
 
 async function restoreKeys(

@@ -22,7 +22,11 @@ export interface Restorer {
 const MAX_ATTEMPTS = 5;
 const RETRY_MS = 500;
 
-export function createRestorer(kube: KubeClient, onProgress: (text: () => string) => void): Restorer {
+export function createRestorer(
+  kube: KubeClient,
+  onProgress: (text: () => string) => void,
+  assertMayWrite: () => Promise<void>,
+): Restorer {
   const failures: string[] = [];
   const namespaces = new Set<string>();
 
@@ -46,6 +50,7 @@ export function createRestorer(kube: KubeClient, onProgress: (text: () => string
   }
 
   async function attempt(restore: () => Promise<unknown>, number = 1): Promise<void> {
+    await assertMayWrite();
     try {
       await restore();
     } catch (error) {

@@ -52,7 +52,9 @@ export function listJournalFacts(
 
 export const isOldSiteFenced = ({ heartbeat, interrupted }: Survey): boolean =>
   heartbeat?.mode === 'Required' &&
-  interrupted.filter(hasStarted).every(({ status }) => status?.journal?.mode === 'Required');
+  interrupted
+    .filter(hasStarted)
+    .every(({ spec, status }) => spec.runMode === 'Preview' || status?.journal?.mode === 'Required');
 
 export function listTakeoverWarnings(
   survey: Survey,
@@ -72,7 +74,7 @@ export function listTakeoverWarnings(
     ...warnAbout(survey.missing, 'these executions were deleted or never copied; check their targets'),
     ...warnAbout(
       target.unknownRuns,
-      'these executions have run here, but the journal lacks them or their end; it replaces the state of their plans',
+      'these executions have run here, but the journal lacks them or their end; the other site may have reverted and deleted them, and its state of their plans counts',
     ),
     ...warnAbout(
       target.differing.map(describeObject),

@@ -1,7 +1,9 @@
 /** Reads and verifies all that a takeover restores before this site becomes active. */
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import { priorStateOwnerOf } from '../../../../api/plan/related-executions.js';
+import type { DrillRecord } from '../../../../api/plan/schema/plan.js';
 import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
+import { hasEffects } from '../../../../api/plan/undo/effects.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { JournalHeartbeat } from '../../../../runtime/journal/heartbeat.js';
 import {
@@ -20,11 +22,11 @@ import {
   type ExecutionsById,
 } from './urgent-runs.js';
 
-/** In the order in which admission needs them. */
+/** In this order, admission also accepts a plan that a later workflow or policy has made Invalid. */
 export const DEFINITION_KINDS = {
-  drpolicies: 'DRPolicy',
-  drworkflows: 'DRWorkflow',
   drplans: 'DRPlan',
+  drworkflows: 'DRWorkflow',
+  drpolicies: 'DRPolicy',
   drtriggers: 'DRTrigger',
 } as const;
 
@@ -94,6 +96,7 @@ export async function surveyJournal(catalog: Catalog, now: string): Promise<Surv
       status: {
         ...status,
         executionHistory: status?.executionHistory?.filter((entry) => !(isComplete && isUnknown(entry))),
+        drillHistory: status?.drillHistory?.map((row) => withLeftovers(row, interrupted)),
       },
     })),
     urgent,
@@ -102,6 +105,12 @@ export async function surveyJournal(catalog: Catalog, now: string): Promise<Surv
     first: select(true),
     later: select(false),
   };
+}
+
+/** A real run replaces the objects of the drills that have not cleaned up. */
+function withLeftovers(row: DrillRecord, interrupted: readonly DRPlanExecution[]): DrillRecord {
+  const drill = interrupted.find(({ metadata }) => metadata.uid === row.uid);
+  return drill?.status?.drillCoverage === undefined ? row : { ...row, cleanedUp: !hasEffects(drill.status) };
 }
 
 /** The UIDs, at any site, of the executions that have ended or whose start is known. */

@@ -105,18 +105,22 @@ export async function concludeUrgentRuns(
   for (const [id, one] of executions)
     if (isOpen(one) && !hasStarted(one) && parentNameOf(one) !== undefined) executions.delete(id);
   const open = [...executions.values()].filter(isOpen);
+  const findEarlier = ({ metadata, spec }: DRPlanExecution): DRPlanExecution | undefined =>
+    executions.get(
+      objectRecordId({ ...metadata, name: spec.revertExecutionRef || (spec.continueExecutionRef ?? '') }),
+    );
   for (const execution of open) {
     const run = {
       execution,
       records: await readRunRecords(catalog, execution),
       inputs: await readStageInputs(catalog, execution),
+      forward: findEarlier(execution)?.status?.stageStatuses,
       hasDamage: catalog.damage.size > 0,
     };
     execution.status = concludeInterruptedRun(withoutIdleIntents(run, [...executions.values()]), now);
   }
   for (const later of open) {
-    const name = later.spec.revertExecutionRef || later.spec.continueExecutionRef;
-    const earlier = name ? executions.get(objectRecordId({ ...later.metadata, name })) : undefined;
+    const earlier = findEarlier(later);
     if (earlier?.status !== undefined) earlier.status = applyToEarlierRun(earlier.status, later);
   }
   return open;

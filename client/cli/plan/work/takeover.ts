@@ -1,19 +1,18 @@
 import { clusterId } from '../../../../api/core/cluster-id.js';
+import { errorMessage } from '../../../../api/core/errors.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { readJournalState, type JournalState } from '../../../../kube/journal-state.js';
 import { ownNamespace } from '../../../../kube/own-namespace.js';
+import { readState } from '../../../../local/data/state.js';
 import {
   baseRecordName,
   claimClusterOf,
   claimNumberOf,
-  claimRecordName,
   findNewerClaim,
-  findWritingClaim,
+  identifyJournal,
   listClaims,
   type ClaimBase,
-  type ClaimRecord,
 } from '../../../../runtime/journal/claims.js';
-import { UnreadableRecordError } from '../../../../runtime/journal/envelope.js';
 import { BucketUnavailableError } from '../../../../runtime/journal/store.js';
 import { CliError } from '../../core/cli-error.js';
 import { runsControlPlane } from '../../core/cluster.js';
@@ -22,6 +21,7 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { assertKeysCompatible, locateKeyring } from '../backup/keyring.js';
 import { createThrottledProgress } from '../backup/progress.js';
+import { assertBridgeIsReady, assertBridgeSeesClaim } from '../takeover/bridge-checks.js';
 import { createCatalog, listCountedRecords } from '../takeover/catalog.js';
 import { claimJournal } from '../takeover/claim.js';
 import { addJournalFlags, connectToJournal, type JournalFlags } from '../takeover/connect.js';
@@ -49,6 +49,8 @@ export async function runTakeoverCommand(context: CommandContext, options: Takeo
     options.systemNamespace ?? (context.environment.env['DROVER_NAMESPACE'] || undefined),
   );
   const state = await readJournalState(kube, namespace);
+  // A report outlasts the settings that it is about.
+  if (local !== undefined && (await readState(local.paths.state))?.journal === undefined) delete state.report;
   if (state.report === undefined && !runsControlPlane(local))
     throw new CliError(`no bridge in namespace ${namespace} reports a journal; nothing was changed`, {
       hints: [
@@ -66,7 +68,6 @@ export async function runTakeoverCommand(context: CommandContext, options: Takeo
     await takeOver({ context, cluster, namespace, options, state, store, onProgress, cache: new Map() });
     return EXIT.ok;
   } catch (error) {
-    if (error instanceof UnreadableRecordError) throw new CliError(error.message, { cause: error });
     if (!(error instanceof BucketUnavailableError)) throw error;
     throw new CliError(error.message, {
       hints: ['check the bucket and its credentials, then run the command again'],
@@ -83,11 +84,16 @@ const survey = (session: Session, names: readonly string[], isFixed: boolean): P
 async function takeOver(session: Session): Promise<void> {
   const { context, cluster, store, options, state } = session;
   const known = await listClaims(store);
-  const { source, record } = await identifyJournal(session, known);
+  const { claim: source, record } = await identifyJournal(store, known, state.site.journal);
   const { phase, claim: held = '' } = state.site;
-  if ((phase === 'Active' || phase === 'Restoring') && findNewerClaim(known, held) === undefined)
+  if (
+    (phase === 'Active' || phase === 'Restoring') &&
+    known.includes(held) &&
+    findNewerClaim(known, held) === undefined
+  )
     return resume(session, held);
 
+  if (state.report !== undefined) await assertBridgeIsReady(session);
   const preview = await confirmTakeover(session, source);
   if (options.dryRun === true) return context.terminal.note('nothing was changed: --dry-run');
   if (state.report === undefined) await attachLocalEnvironment(session, preview);
@@ -96,7 +102,20 @@ async function takeOver(session: Session): Promise<void> {
     record,
     known,
   });
-  await restoreJournal(session, { phase: 'Claimed', claim, ...record }, await survey(session, names, true));
+  await assertBridgeSeesClaim(session, claim);
+  await restoreJournal(
+    session,
+    { phase: 'Claimed', claim, ...record },
+    await survey(session, names, true),
+  ).catch(explainStop);
+}
+
+function explainStop(error: unknown): never {
+  if (error instanceof CliError) throw error;
+  throw new CliError(`the takeover has stopped halfway: ${errorMessage(error)}`, {
+    hints: ['the old site is a standby already; fix the cause, and run the command again'],
+    cause: error,
+  });
 }
 
 async function resume(session: Session, claim: string): Promise<void> {
@@ -117,36 +136,9 @@ async function resume(session: Session, claim: string): Promise<void> {
       [`record ${baseRecordName(claim)} has been deleted`],
       'nothing was changed',
     );
-  await restoreJournal(session, { ...site, claim }, await survey(session, names ?? [], true));
-}
-
-async function identifyJournal(
-  { store, state: { site, report } }: Session,
-  claims: readonly string[],
-): Promise<{ source: string; record: ClaimRecord }> {
-  const source = await findWritingClaim(store, claims);
-  const record = source === undefined ? undefined : await store.read<ClaimRecord>(claimRecordName(source));
-  if (source === undefined || record === undefined)
-    throw new CliError(`there is no journal at ${store.url}; nothing was changed`, {
-      hints: ['use the --journal-url of the active site, including its prefix'],
-    });
-  if (site.journal !== undefined && site.journal !== record.journal)
-    throw new CliError(
-      `the journal at ${store.url} belongs to another installation: cluster ${record.journal} began it, but this site follows the journal of cluster ${site.journal}; nothing was changed`,
-      { hints: ['use the --journal-url of the active site, including its prefix'] },
-    );
-  if (
-    site.journal === undefined &&
-    report !== undefined &&
-    (report.problem !== undefined || report.settings['url'] !== store.url)
-  )
-    throw new CliError(
-      `this site's bridge has never read the journal: ${report.problem ?? `it uses ${report.settings['url']}`}; nothing was changed`,
-      {
-        hints: ['correct the journal settings of the bridge and the worker first'],
-      },
-    );
-  return { source, record };
+  await restoreJournal(session, { ...site, claim }, await survey(session, names ?? [], true)).catch(
+    explainStop,
+  );
 }
 
 async function confirmTakeover(session: Session, source: string): Promise<Survey> {

@@ -4,12 +4,19 @@ import { isTerminalItem } from '../../../../api/core/phase.js';
 import { PASSED_OVER } from '../../../../api/plan/continuation.js';
 import { closeStage, lastOrderOf } from '../../../../api/plan/progress.js';
 import type { StageInput } from '../../../../api/plan/snapshot/run.js';
-import type { DRPlanExecution, DRPlanExecutionStatus, StageStatus } from '../../../../api/plan/types.js';
+import { parsePosition } from '../../../../api/plan/steering/request.js';
+import type {
+  ActionStatus,
+  DRPlanExecution,
+  DRPlanExecutionStatus,
+  StageStatus,
+} from '../../../../api/plan/types.js';
 import { listPlacedActions } from '../../../../api/plan/undo/revert-choices.js';
 import { buildRevertReport, planUndo } from '../../../../api/plan/undo/undo.js';
 import type { AttemptRecord, RunRecord } from '../../../../workflows/plan/contract/journal.js';
 import type { FinishUpdate } from '../../../../workflows/plan/contract/updates.js';
 import { assignUndoOrder, findPositionsBefore } from '../../continuation/order.js';
+import { isFinished, isHarmless } from '../../continuation/treatment.js';
 import { executionIdentityOf } from '../../start/identity.js';
 import { buildBaseUpdate } from '../../status/base-update.js';
 import { applyFinish, refusedStatus } from '../../status/projection.js';
@@ -23,6 +30,8 @@ export interface InterruptedRun {
   records: readonly RunRecord[];
   /** Undefined if its snapshot is lost. */
   inputs: readonly StageInput[] | undefined;
+  /** For a Revert: the stages of its target. */
+  forward?: readonly StageStatus[];
   /** Whether any record of the journal could not be read. */
   hasDamage: boolean;
 }
@@ -56,7 +65,7 @@ const ENDINGS = {
     message: 'the site that ran it was lost, and the journal has every action that had started',
   },
   withGaps: {
-    reason: 'RestoredCopy',
+    reason: 'JournalGap',
     message: 'the site that ran it was lost, and the journal may lack its last actions; check their targets',
   },
   unstarted: {
@@ -80,15 +89,18 @@ export function concludeInterruptedRun(run: InterruptedRun, now: string): DRPlan
   const replayed = replayRecords(status.stageStatuses ?? [], {
     records,
     initial,
-    inputs: isRevert ? undefined : inputs,
+    ...(isRevert ? { forward: run.forward } : { inputs }),
   });
   if (!isRevert) orderEffects(replayed, inputs);
-  if (!isRevert && isComplete) markPassedOver(replayed, inputs, records);
+  const passed = isRevert ? [] : listPassedOver(replayed, inputs, records);
   // A continuation treats an `Interrupted` cluster as one that may have been changed.
   const unstarted = isComplete && !isRevert ? ENDINGS.complete.reason : undefined;
   const stages = replayed.map((stage) =>
     closeLostStage(isComplete ? stage : markUnobserved(stage), now, unstarted),
   );
+
+  for (const { position, status: action } of listPlacedActions(stages))
+    if (passed.includes(position)) markPassedOver(action);
 
   const undo = isRevert ? buildRevertReport(stages) : replayRollback(run, stages, now);
   const update = {
@@ -130,28 +142,34 @@ function orderEffects(stages: StageStatus[], inputs: readonly StageInput[]): voi
 }
 
 /** The run has gone past these actions, and only its lost history shows whether a user had skipped them. */
-function markPassedOver(
+function listPassedOver(
   stages: readonly StageStatus[],
   inputs: readonly StageInput[],
   records: readonly AttemptRecord[],
-): void {
-  // A batch finds the clusters of all its actions before it starts the first.
-  const passed = findPositionsBefore(
-    inputs,
-    records.filter(({ kind }) => kind === 'intent').map(({ at }) => at),
-  );
-  const open = stages.map((stage) => ({
-    ...stage,
-    workflowExecutions: stage.workflowExecutions?.map((use) =>
-      isTerminalItem(use.phase) ? { ...use, actionStatuses: [] } : use,
-    ),
-  }));
-  for (const { position, status } of listPlacedActions(open)) {
-    const hasFailed = status.phase === 'Failed' && status.effect === 'None';
-    if (!passed.has(position) || (status.phase !== 'Pending' && !hasFailed)) continue;
-    const message = `${hasFailed ? `${status.message ?? 'it failed'}; ` : ''}the run went on to later steps, and the journal does not show how this one ended`;
-    Object.assign(status, { phase: hasFailed ? 'Failed' : 'Skipped', reason: PASSED_OVER, message });
-  }
+): string[] {
+  const started = records.filter(({ kind }) => kind === 'intent').map(({ at }) => at);
+  return [...findPositionsBefore(inputs, started)].filter((position) => {
+    const { stage = -1, workflow = -1, action = -1 } = parsePosition(position) ?? {};
+    const use = stages[stage]?.workflowExecutions?.[workflow];
+    const [status, input] = [
+      use?.actionStatuses?.[action],
+      inputs[stage]?.workflows[workflow]?.actions[action],
+    ];
+    if (status === undefined || input === undefined || isTerminalItem(use?.phase ?? '')) return false;
+    if (isFinished(status) || input.skip !== undefined || isHarmless({ input, status })) return false;
+    // In a batch, one cluster can be ahead of the others.
+    const beyondBatch = started.filter(
+      (at) => at.stage !== stage || at.workflow !== workflow || at.cluster === undefined,
+    );
+    return input.perCluster === undefined || findPositionsBefore(inputs, beyondBatch).has(position);
+  });
+}
+
+function markPassedOver(action: ActionStatus): void {
+  const failure =
+    action.phase === 'Failed' && action.reason !== 'Interrupted' ? `${action.message ?? 'it failed'}; ` : '';
+  action.reason = PASSED_OVER;
+  action.message = `${failure}the run went on to later steps, and the journal does not show how this one ended`;
 }
 
 /** The part of a rollback within the run, or of a drill's clean-up, that had been done. */
@@ -162,12 +180,14 @@ function replayRollback(
 ): Pick<FinishUpdate, 'undone' | 'unfinishedHooks' | 'rolledBack'> {
   const records = all.filter((record): record is AttemptRecord => record.kind !== 'start' && record.isUndo);
   if (records.length === 0) return {};
-  const planned = planUndo({ stages: inputs, statuses, undone: [], isChain: true });
+  const planned = planUndo({ stages: inputs, statuses, undone: [], hasFixedOrder: true });
   const known = statuses.map(
     ({ name }, index) => planned.find((stage) => stage.index === index)?.status ?? { name, phase: 'Skipped' },
   );
   const { undone, unfinishedHooks } = buildRevertReport(
-    replayRecords(known, { records, initial: undefined }).map((stage) => closeLostStage(stage, now)),
+    replayRecords(known, { records, forward: statuses, initial: undefined }).map((stage) =>
+      closeLostStage(stage, now),
+    ),
   );
   const rolledBack = {
     complete: false,

@@ -10,6 +10,9 @@ import {
   addOutputs,
   applyInCluster,
   concludeClusters,
+  mayHaveEffect,
+  reopenInCluster,
+  skipRemovedCluster,
 } from '../../../../workflows/plan/action/cluster-outcome.js';
 import { applyOutcome, tolerateFailure } from '../../../../workflows/plan/action/outcome.js';
 import type { AttemptRecord } from '../../../../workflows/plan/contract/journal.js';
@@ -20,6 +23,8 @@ export interface Replay {
   records: readonly AttemptRecord[];
   /** Absent for an undo. */
   inputs?: readonly StageInput[];
+  /** For an undo: the stages that it undoes. */
+  forward?: readonly StageStatus[];
   /** The stages at the run's start. Set only if an action without a record did not happen. */
   initial: readonly StageStatus[] | undefined;
 }
@@ -29,7 +34,7 @@ const findAction = (stages: readonly StageStatus[], at: ActionAddress): ActionSt
 
 export function replayRecords(
   known: readonly StageStatus[],
-  { records, inputs, initial }: Replay,
+  { records, inputs, forward = [], initial }: Replay,
 ): StageStatus[] {
   const stages = structuredClone([...known]);
   const byPosition = new Map<string, AttemptRecord[]>();
@@ -45,9 +50,18 @@ export function replayRecords(
         const input = inputs?.[stage]?.workflows[workflow]?.actions[action];
         const own = byPosition.get(positionOf(at)) ?? [];
         const first = initial && findAction(initial, at);
-        if (own.length === 0 && status.phase === 'Running' && first !== undefined && !runsInWorkflow(input))
+        if (
+          own.every(({ kind }) => kind === 'clusters') &&
+          status.phase === 'Running' &&
+          first !== undefined &&
+          !runsInWorkflow(input)
+        )
           actionStatuses[action] = structuredClone(first);
-        const latest = replayAction(status, own, { input, isComplete: initial !== undefined });
+        const latest = replayAction(status, own, {
+          input,
+          undone: findAction(forward, at),
+          isComplete: initial !== undefined,
+        });
         if (latest === undefined) continue;
         if ((latest.overrides?.length ?? 0) > (use.paramOverrides?.length ?? 0))
           use.paramOverrides = latest.overrides;
@@ -88,18 +102,25 @@ function closeIfFinished(item: Item, parts: readonly Item[]): void {
     .at(-1);
 }
 
+interface ActionContext {
+  input: ActionInput | undefined;
+  undone: ActionStatus | undefined;
+  isComplete: boolean;
+}
+
 /** @returns the newest record that the status did not reflect */
 function replayAction(
   status: ActionStatus,
   records: readonly AttemptRecord[],
-  { input, isComplete }: { input: ActionInput | undefined; isComplete: boolean },
+  context: ActionContext,
 ): AttemptRecord | undefined {
+  const { input } = context;
   const whole = listNewRecords(
     status,
     records.filter(({ at }) => at.cluster === undefined),
   );
   replaySeries(status, whole, (outcome) => applyOutcome(status, outcome));
-  const latest = [...whole, ...replayClusters(status, records, isComplete)].at(-1);
+  const latest = [...whole, ...replayClusters(status, records, context)].at(-1);
   if (latest === undefined) return undefined;
   if (latest.overrides !== undefined) status.overrides = latest.overrides.length;
   if (status.outputs !== undefined && input?.storesBody !== true)
@@ -145,28 +166,31 @@ function replaySeries(
 function replayClusters(
   status: ActionStatus,
   records: readonly AttemptRecord[],
-  isComplete: boolean,
+  { undone, isComplete }: ActionContext,
 ): AttemptRecord[] {
-  const listed = records.findLast((record) => record.kind === 'clusters')?.clusters;
-  if (isFinished(status) && status.reason !== 'WhenFalse') return [];
-  const parts: ClusterActionStatus[] | undefined =
-    status.clusterStatuses ??
-    listed?.map(({ cluster, clusterId }) => ({ cluster, clusterID: clusterId, phase: 'Pending' }));
-  const applied = (parts ?? []).flatMap((part) => {
-    const own = listNewRecords(
+  const inClusters = records.filter(({ at }) => at.cluster !== undefined);
+  if (inClusters.length === 0 || (isFinished(status) && status.reason !== 'WhenFalse')) return [];
+  const parts = status.clusterStatuses ?? listPendingClusters(records, undone);
+  const newOf = (part: ClusterActionStatus): AttemptRecord[] =>
+    listNewRecords(
       part,
-      records.filter(({ at }) => at.cluster === part.cluster),
+      inClusters.filter(({ at }) => at.cluster === part.cluster),
     );
-    if (isComplete && own.length === 0 && part.phase === 'Running') part.phase = 'Pending';
+  // Without the list of its clusters, it is only known that the action has begun.
+  const news = parts?.flatMap(newOf) ?? inClusters;
+  if (news.length === 0) return [];
+
+  for (const part of parts ?? []) {
+    const own = newOf(part);
+    if (mayHaveEffect(part)) part.effect ??= 'Unknown';
+    // A retry or a continuation has begun since this status, and runs every unfinished cluster again.
+    if (status.phase !== 'Running' || (isComplete && part.phase === 'Running')) reopenInCluster(part);
     replaySeries(part, own, (outcome) => {
       applyInCluster(part, outcome);
+      if (undone === undefined) skipRemovedCluster(part);
       addOutputs(status, outcome);
     });
-    return own;
-  });
-  // Without the list of its clusters, it is only known that the action has begun.
-  const news = parts === undefined ? records.filter(({ at }) => at.cluster !== undefined) : applied;
-  if (news.length === 0) return [];
+  }
   status.clusterStatuses = parts;
   reopen(status, news[0]?.time);
   if (parts?.every(({ phase }) => isTerminalItem(phase)) === true) {
@@ -174,4 +198,18 @@ function replayClusters(
     status.completionTime = news.at(-1)?.time;
   }
   return news;
+}
+
+function listPendingClusters(
+  records: readonly AttemptRecord[],
+  undone: ActionStatus | undefined,
+): ClusterActionStatus[] | undefined {
+  const listed = records
+    .findLast((record) => record.kind === 'clusters')
+    ?.clusters.map(({ cluster, clusterId }) => ({ cluster, clusterID: clusterId }));
+  return (listed ?? undone?.clusterStatuses?.filter(mayHaveEffect))?.map(({ cluster, clusterID }) => ({
+    cluster,
+    clusterID,
+    phase: 'Pending',
+  }));
 }

@@ -1,0 +1,41 @@
+/** A claim stops the other site, so this site's bridge must be able to take its place. */
+import { readJournalState, type JournalReport } from '../../../../kube/journal-state.js';
+import { pollUntil } from '../../../../runtime/poll.js';
+import { CliError } from '../../core/cli-error.js';
+import type { TakeoverSession } from './restore.js';
+
+/** A bridge reports every 10 seconds. */
+const MAX_AGE_MS = 30_000;
+const WAIT = { timeoutMs: 15_000, everyMs: 250 };
+
+const readReport = async ({ cluster, namespace }: TakeoverSession): Promise<JournalReport | undefined> =>
+  (await readJournalState(cluster.kube, namespace)).report;
+
+export async function assertBridgeIsReady(session: TakeoverSession): Promise<void> {
+  const findProblem = async (): Promise<string | undefined> => {
+    session.onProgress(() => "waiting for this site's bridge");
+    const { time = '', problem } = (await readReport(session)) ?? {};
+    if (!(session.cluster.kube.now() - Date.parse(time) < MAX_AGE_MS))
+      return `it has not reported on the journal since ${time || 'its start'}`;
+    return session.options.allowPartial === true ? undefined : problem;
+  };
+  const problem = await pollUntil(findProblem, (found) => found === undefined, WAIT);
+  if (problem !== undefined)
+    throw new CliError(`this site's bridge is not ready to take over: ${problem}; nothing was changed`, {
+      hints: ['see "drover doctor"'],
+    });
+}
+
+/** The command may reach the bucket by another address, but a claim in a copy of it would stop no site. */
+export async function assertBridgeSeesClaim(session: TakeoverSession, claim: string): Promise<void> {
+  const isSeen = (report: JournalReport | undefined): boolean =>
+    report?.settings['url'] === session.store.url || report?.newestClaim === claim;
+  const report = await pollUntil(() => readReport(session), isSeen, WAIT);
+  if (!isSeen(report))
+    throw new CliError(
+      `the claim was written to ${session.store.url}, but this site's bridge does not find it at ${report?.settings['url']}; this site stays a standby`,
+      {
+        hints: ['use the same bucket for the command, the bridge and the workers'],
+      },
+    );
+}

@@ -1,0 +1,29 @@
+/** Keeps a cluster that has gone back in time from replacing the journal with its older objects (S10.5). */
+import { readJournalState, updateJournalState } from '../../../kube/journal-state.js';
+import type { JournalHeartbeat } from '../../../runtime/journal/heartbeat.js';
+import type { RecordIndex } from './record-index.js';
+import type { Site } from './site.js';
+
+const HEARTBEAT = { category: 'heartbeat', id: 'bridge' } as const;
+
+/** @throws Error after it has made this installation a standby */
+export async function assertClusterIsCurrent({ kube, namespace }: Site, index: RecordIndex): Promise<void> {
+  const stored = Math.max(0, ...index.versionsOf(HEARTBEAT).map(({ version }) => Number(version)));
+  if (((await readJournalState(kube, namespace)).heartbeats ?? 0) >= stored) return;
+  await updateJournalState(kube, namespace, ({ site }) =>
+    site.claim === index.claim ? { site: { ...site, phase: 'Standby' } } : {},
+  );
+  throw new Error('the journal is newer than this cluster');
+}
+
+export async function writeHeartbeat(
+  { kube, namespace }: Site,
+  index: RecordIndex,
+  heartbeat: JournalHeartbeat,
+): Promise<void> {
+  const { heartbeats: count = 0 } = await updateJournalState(kube, namespace, ({ heartbeats = 0 }) => ({
+    heartbeats: heartbeats + 1,
+  }));
+  const older = index.versionsOf(HEARTBEAT).filter(({ version }) => Number(version) < count);
+  await index.put({ ...HEARTBEAT, version: String(count), tags: [] }, heartbeat, older);
+}
