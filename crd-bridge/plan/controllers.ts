@@ -107,7 +107,7 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
       watches: planWatchHandlers(deps, plans, policies),
       review,
     }),
-    createRunController(services, {
+    createRunController<CachedExecution>(services, {
       cache: caches.executions,
       kind: executions,
       mirror: createPlanMirrorHandler({ mirror: createPlanMirror(deps), verifier }),

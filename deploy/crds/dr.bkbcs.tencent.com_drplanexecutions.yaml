@@ -1803,6 +1803,22 @@ spec:
                   type: array
                   items:
                     type: string
+                journal:
+                  description: Set if the run was started with continuous backup.
+                  type: object
+                  properties:
+                    mode:
+                      description: Whether the run waits for the bucket.
+                      enum:
+                        - BestEffort
+                        - Required
+                      type: string
+                    claim:
+                      description: The claim under which its records are stored.
+                      type: string
+                  required:
+                    - mode
+                    - claim
                 continues:
                   description: The executions that this one continues.
                   type: object

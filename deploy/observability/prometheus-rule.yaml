@@ -189,6 +189,15 @@ spec:
             summary: A Drover {{ $labels.program }} cannot reload the seal keys
             description: "{{ $labels.instance }} is using keys that it read {{ $value | humanizeDuration }} ago and will not recognize a new key."
             runbook_url: docs/operate/runbooks.md#droversealkeysunread
+        - alert: DroverJournalBehind
+          expr: min by (role) (drover_journal_lag_seconds) > 60
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: The Drover journal is behind
+            description: The {{ $labels.role }} site finds it {{ $value | humanizeDuration }} behind. A takeover would lack the changes since then.
+            runbook_url: docs/operate/runbooks.md#droverjournalbehind
         - alert: DroverApiThrottled
           expr: sum by (program) (rate(drover_api_requests_total{code="429"}[5m])) > 0.1
           for: 10m

@@ -209,25 +209,38 @@ describe('the undo of a nested plan', () => {
   });
 });
 
-it('stops a rollback at a nested run with an unobserved action [S9.5]', async () => {
-  const actionStatuses = [{ type: 'Job', phase: 'Skipped', effect: 'Unknown', unobserved: true }];
-  const lost = {
-    metadata: {
-      name: 'inner',
-      annotations: { [ANNOTATIONS.key]: 'u/s0/w0/a0/forward/0' },
-      ownerReferences: [{ uid: 'u' }],
-    },
-    spec: { planRef: 'db' },
-    status: { phase: 'Failed', stageStatuses: [{ workflowExecutions: [{ actionStatuses }] }] },
-  };
-  const task = {
-    name: 'db',
-    at: { stage: 0, workflow: 0, action: 0 },
-    run: { name: 'outer', uid: 'u', operation: 'Execute' },
-  };
-  expect(
-    await pollNestedUndo({ find: () => Promise.resolve(lost) } as never, { task } as never),
-  ).toMatchObject({
-    outcome: { phase: 'Failed', message: expect.stringContaining('then revert "outer"') },
-  });
-});
+it.each(['its own', 'left by a revert', 'one level deeper'])(
+  'stops a rollback at a nested run with an unobserved action: %s [S9.5]',
+  async (which) => {
+    const deeper = which === 'one level deeper' ? ['innermost'] : [];
+    const actionStatuses = [
+      { type: 'Job', phase: 'Skipped', effect: 'Unknown', unobserved: deeper.length === 0 },
+    ];
+    const lost = {
+      metadata: {
+        name: 'inner',
+        annotations: { [ANNOTATIONS.key]: 'u/s0/w0/a0/forward/0' },
+        ownerReferences: [{ uid: 'u' }],
+      },
+      spec: { planRef: 'db' },
+      status: {
+        phase: 'Failed',
+        revertedBy: which === 'left by a revert' ? { name: 'r' } : undefined,
+        stageStatuses: [{ workflowExecutions: [{ actionStatuses }] }],
+      },
+    };
+    const task = {
+      name: 'db',
+      at: { stage: 0, workflow: 0, action: 0 },
+      run: { name: 'outer', uid: 'u', operation: 'Execute' },
+    };
+    expect(
+      await pollNestedUndo(
+        { find: () => Promise.resolve(lost), listUnobserved: () => deeper } as never,
+        { task } as never,
+      ),
+    ).toMatchObject({
+      outcome: { phase: 'Failed', message: expect.stringContaining('then revert "outer"') },
+    });
+  },
+);

@@ -122,7 +122,7 @@ rules:
     verbs: [create]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim, drover-report-keys]
+    resourceNames: [drover-claim, drover-journal, drover-report-keys]
     verbs: [get, update]
   - apiGroups: ['']
     resources: [configmaps]
@@ -182,4 +182,16 @@ rules:
     resources: [subjectaccessreviews]
     verbs: [create]
 {{- end }}
+---
+# Only for continuous backup (--journal-url), to copy prior state. Bind it to the bridge in each plan namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-bridge-journal
+  labels:
+    {{- include "drover.labels" $ | nindent 4 }}
+rules:
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [get, list]
 {{- end }}

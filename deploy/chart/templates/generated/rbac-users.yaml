@@ -217,7 +217,7 @@ metadata:
 rules:
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-report-keys, drover-server, drover-version]
+    resourceNames: [drover-journal, drover-report-keys, drover-server, drover-version]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
