@@ -1,6 +1,6 @@
 /** Runs the CLI repeatedly, laid out as an installed package. */
 import { spawn } from 'node:child_process';
-import { copyFile, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
+import { cp, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -34,8 +34,7 @@ export async function installCommands(): Promise<InstalledCommands> {
   const root = packageRoot();
   const folder = await mkdtemp(join(tmpdir(), 'drover-bench-commands-'));
   const program = join(folder, 'bin', 'drover.js');
-  await mkdir(join(folder, 'bin'));
-  await copyFile(join(root, 'bin', 'drover.js'), program);
+  await cp(join(root, 'bin'), join(folder, 'bin'), { recursive: true });
   for (const part of ['dist', 'deploy', 'node_modules', 'package.json'])
     await symlink(join(root, part), join(folder, part));
   return {

@@ -163,8 +163,9 @@ async function measureTakeover(bench: Bench, { name, namespace }: PlannedRun): P
     return (recorder.calls[0]?.at ?? NaN) - begun;
   };
   const [takeover, nextMs] = await withProgressStep(bench.progress, 'taking over', () =>
-    Promise.all([commands.run(['takeover', ...common]), continueRun()]).finally(() => commands.close()),
+    Promise.all([commands.run(['takeover', ...common]), continueRun()]),
   );
+  await commands.close();
   return [
     { name: 'takeover to the next action', value: nextMs / 1000, unit: 's', better: 'lower' },
     { name: 'whole takeover', value: takeover.ms / 1000, unit: 's', better: 'lower' },

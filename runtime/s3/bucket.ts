@@ -43,6 +43,8 @@ export async function openS3Bucket(
   address: S3BucketAddress,
   credentials: S3Credentials | (() => Promise<S3Credentials>),
 ): Promise<S3Bucket> {
+  // The SDK is bundled, so its warning about future versions is nothing that a user could act on.
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
   const {
     S3Client,
     DeleteObjectCommand,

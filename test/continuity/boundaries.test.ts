@@ -239,7 +239,7 @@ it.concurrent.for(CASES)(
 
 it('prints the doubts and the commands of each interrupted run', () => {
   expect(takeover.out).toMatch(
-    /run9-first .*3 of 7 actions succeeded\n +in doubt: 1\/0\/0 \(s1\/run9-1\/promote\)\n +drover continue run9-first -n default.*\n +drover revert run9-first/,
+    /run9-first .*3 of 7 actions succeeded\n +in doubt: 1\/0\/0 \(s1\/run9-1\/promote\)\n +(?:npx )?drover continue run9-first -n default.*\n +(?:npx )?drover revert run9-first/,
   );
   expect(takeover.out).toContain('drover revert undo6-first');
   expect(takeover.err).not.toContain('BestEffort');

@@ -1,6 +1,7 @@
 /** Two sites that take over from each other. Each test continues the previous one. */
 import { randomBytes } from 'node:crypto';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { dataPaths } from '../../local/data/paths.js';
@@ -34,7 +35,7 @@ beforeAll(async () => {
   a = await startSite({ ...gate.env, DROVER_JOURNAL_MODE: 'Required' });
   b = await startSite({ ...bucket.env, DROVER_JOURNAL_MODE: 'Required', DROVER_STANDBY: 'true' });
 });
-afterAll(() => Promise.all([destroySites(), recorder.close(), gate.close()]));
+afterAll(() => Promise.all([destroySites(), recorder.close()]).then(() => gate.close()));
 
 const step = (name: string, query = '') => post(recorder.url, name, query);
 const count = (name: string) => recorder.of(`/${name}`).length;
@@ -104,6 +105,8 @@ it('waits for a silent bucket in mode Required, and a lost worker repeats only t
     () => a.get(name),
     (run) => actionsOf(run)[0].message?.includes('waiting for the journal'),
   );
+  // The SDK throttles the heartbeat that keeps the result.
+  await sleep(1500);
   process.kill(await pidOf(a, 'worker'), 'SIGKILL');
   await startSite({}, a.dataDir);
   expect(count('after')).toBe(0);
@@ -128,7 +131,7 @@ it('an old site that is thawed after the takeover starts no new action [S10.4]',
   expect((await takeOver(b)).out).toContain('DRTrigger default/site-down is suspended');
 
   // The bridge stays frozen at first, so that only the worker's own check can stop the run.
-  const { processes } = await readState(dataPaths(a.dataDir).state);
+  const { processes } = (await readState(dataPaths(a.dataDir).state))!;
   for (const [name, { pid }] of Object.entries(processes))
     if (name !== 'bridge') process.kill(pid, 'SIGCONT');
   await poll(
@@ -144,7 +147,7 @@ it('an old site that is thawed after the takeover starts no new action [S10.4]',
 });
 
 it('the new site continues, and the first one reverts all of it after moving back [S10.5]', async () => {
-  await expect(b.start('done')).rejects.toThrow('Executed');
+  await expect(b.start('done')).rejects.toThrow('was executed by "done-1"');
   const name = await b.start('frozen', { ...continuing('frozen-1'), skipActions: ['promote'] });
   expect((await b.ended(name)).status.phase).toBe('Succeeded');
   expect(conditionOf(await b.run('done', reverting('done-1')), 'FullyReverted')).toBe('True');

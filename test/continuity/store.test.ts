@@ -21,10 +21,10 @@ it('lists more than one page, repeats writes and deletions, and gives up on sile
     DROVER_JOURNAL_KEYS: keys,
     DROVER_JOURNAL_CREDENTIALS: credentials,
   } = gate.env;
-  const { store } = await openJournal(
+  const { store } = (await openJournal(
     { 'journal-url': parseBucketUrl(url), 'journal-keys': keys, 'journal-credentials': credentials },
     { signal },
-  );
+  ))!;
   expect(await listClaims(store)).toEqual([]);
   expect(await placeClaim(store, '000001-a', { journal: 'a' })).toEqual([]);
   expect(await findWritingClaim(store, ['000001-a'])).toBeUndefined();

@@ -90,10 +90,9 @@ function withFence(deps: AttemptDeps, journaled: JournaledTask): AttemptDeps {
     superseded: journaled.journal?.whenSuperseded(journaled.terms.claim),
     priors: {
       ...deps.priors,
-      // An evacuation has an intent for each application.
-      async addAfter(owner, ref, after) {
+      async addAfter(owner, ref, after, options) {
         await deps.priors.addAfter(owner, ref, after);
-        if (!after.some(({ move }) => move?.state === 'sending')) return;
+        if (options?.isIntent !== true) return;
         const verdict = await awaitVerdict(
           journaled,
           createJournalCall(journaled, 'beforeEffect', 'priorState'),
@@ -114,7 +113,11 @@ async function recordEffect(
   if ('unrecorded' in progress && isObject(progress.unrecorded))
     return recordOutcome(journaled, progress.unrecorded as ActionOutcome, progress);
 
-  const intent = createJournalCall(journaled, 'beforeEffect', { kind: 'intent', round: progress.round });
+  const intent = createJournalCall(journaled, 'beforeEffect', {
+    kind: 'intent',
+    round: progress.round,
+    prior: journaled.task.prior,
+  });
   const verdict = await awaitJournal(journaled, intent, progress);
   if (verdict.kind === 'wait')
     return series.conclude({ kind: 'interrupted', effect: 'None', message: verdict.message }, 'cancelled');

@@ -92,6 +92,13 @@ export interface PriorStore {
   /**
    * Adds the state after the action. A later entry for an object replaces an earlier one. State that does not fit is
    * dropped, and the undo then compares against the intended write.
+   *
+   * @param options.isIntent the entries announce an effect, so the journal must have them first
    */
-  addAfter(owner: PriorOwner, ref: PriorRef, after: AfterDocument[]): Promise<void>;
+  addAfter(
+    owner: PriorOwner,
+    ref: PriorRef,
+    after: AfterDocument[],
+    options?: { isIntent: boolean },
+  ): Promise<void>;
 }

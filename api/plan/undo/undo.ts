@@ -207,7 +207,7 @@ function skipReason(
     return { reason: 'NothingToUndo', message: 'the action changed nothing' };
   }
   if (isUndone) return { reason: 'AlreadyUndone', message: 'an earlier revert has undone this action' };
-  if (action !== undefined && isUnobserved(forward)) return skipUnobserved(action, undoUnknown);
+  if (action !== undefined && isUnobserved(forward)) return skipUnobserved(action, forward, undoUnknown);
   const wasAttempted = forward.effect !== undefined && forward.effect !== 'None';
   // A failed action that a user skipped may still have taken effect.
   if (forward.phase === 'Pending' || (forward.phase === 'Skipped' && !wasAttempted)) return NOT_EXECUTED;
@@ -226,11 +226,16 @@ const NOT_EXECUTED = { reason: 'NotExecuted', message: 'the action was not execu
 
 function skipUnobserved(
   { type, skip, rollback }: ActionInput,
+  { clusterStatuses }: ActionStatus,
   undoUnknown: boolean,
 ): ReturnType<typeof skipReason> {
   if (skip !== undefined) return NOT_EXECUTED;
-  // Only these types can find their own effect without any record.
-  const canUndo = rollback !== undefined || type === 'KubernetesResource' || type === 'Job';
+  // Only these can find their own effect without any record.
+  const canUndo =
+    rollback !== undefined ||
+    type === 'KubernetesResource' ||
+    type === 'Job' ||
+    clusterStatuses !== undefined;
   if (canUndo && undoUnknown) return undefined;
   const remedy = canUndo ? 'to undo it, revert with --undo-unknown' : 'check its target, and undo it by hand';
   return {

@@ -52,7 +52,7 @@ async function openBridge({
     put: (kind: string, name: string, more = {}) => put({ kind, metadata: { name }, ...more }),
     count: (category: string) =>
       [...store.records.keys()].filter((name) => name.split('/')[1] === category).length,
-    audit() {
+    audit: () => {
       vi.setSystemTime(Date.now() + 600_000);
       return plans.copier().step();
     },

@@ -64,8 +64,8 @@ export function createCopier({ site, backlog, listExecutions, mayCopy }: CopierD
   return {
     ...deps,
     async step() {
-      await audit();
       await assertClusterIsCurrent(site, index);
+      await audit();
       await poll();
       const hasMore = await backlog.copyBatch(deps, mayCopy ?? (() => true));
       await assertClusterIsCurrent(site, index);

@@ -41,6 +41,7 @@ export function createRecordIndex(journal: Journal, claim: string): RecordIndex 
   const othersOf = (record: RecordName): RecordName[] =>
     versionsOf(record).filter(({ name }) => name !== record.name);
   const add = (record: RecordName): void => void records.set(keyOf(record), [...othersOf(record), record]);
+  const all = (): RecordName[] => [...records.values()].flat();
   const has: RecordIndex['has'] = (address) =>
     versionsOf(address).some(({ version }) => version === address.version);
 
@@ -56,11 +57,13 @@ export function createRecordIndex(journal: Journal, claim: string): RecordIndex 
     versionsOf,
     has,
     retire,
-    all: () => [...records.values()].flat(),
+    all,
     async reload() {
+      const before = new Set(all().map(({ name }) => name));
       const names = await store.list(`${claim}/`, FULL_LIST_TIMEOUT_MS);
+      const putMeanwhile = all().filter(({ name }) => !before.has(name));
       records.clear();
-      for (const record of names.flatMap((name) => parseRecordName(name) ?? []))
+      for (const record of [...names.flatMap((name) => parseRecordName(name) ?? []), ...putMeanwhile])
         if (!retired.has(record.name)) add(record);
       return names;
     },

@@ -1,14 +1,25 @@
 /** Keeps a cluster that has gone back in time from replacing the journal with its older objects (S10.5). */
 import { readJournalState, updateJournalState } from '../../../kube/journal-state.js';
 import type { JournalHeartbeat } from '../../../runtime/journal/heartbeat.js';
+import { parseRecordName } from '../../../runtime/journal/names.js';
 import type { RecordIndex } from './record-index.js';
 import type { Site } from './site.js';
 
 const HEARTBEAT = { category: 'heartbeat', id: 'bridge' } as const;
 
 /** @throws Error after it has made this installation a standby */
-export async function assertClusterIsCurrent({ kube, namespace }: Site, index: RecordIndex): Promise<void> {
-  const stored = Math.max(0, ...index.versionsOf(HEARTBEAT).map(({ version }) => Number(version)));
+export async function assertClusterIsCurrent(
+  { journal, kube, namespace }: Site,
+  index: RecordIndex,
+): Promise<void> {
+  const known = index.versionsOf(HEARTBEAT);
+  const found =
+    known.length > 0
+      ? known
+      : (await journal.store.list(`${index.claim}/heartbeat/`)).flatMap(
+          (name) => parseRecordName(name) ?? [],
+        );
+  const stored = Math.max(0, ...found.map(({ version }) => Number(version)));
   if (((await readJournalState(kube, namespace)).heartbeats ?? 0) >= stored) return;
   await updateJournalState(kube, namespace, ({ site }) =>
     site.claim === index.claim ? { site: { ...site, phase: 'Standby' } } : {},

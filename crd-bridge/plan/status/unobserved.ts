@@ -1,7 +1,8 @@
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { isIntentionalSkip } from '../../../api/plan/progress.js';
 import { BLOCKED_BY_FAILURE } from '../../../api/plan/steering/targets.js';
-import type { ActionStatus, StageStatus } from '../../../api/plan/types.js';
+import type { ActionStatus, ClusterActionStatus, StageStatus } from '../../../api/plan/types.js';
+import { mayHaveEffect } from '../../../api/plan/undo/effects.js';
 
 /** With these reasons, the run may have gone on after the status that is known here. */
 export const hasUnknownEnd = (reason: string): boolean =>
@@ -19,13 +20,14 @@ export const markUnobserved = (stage: StageStatus): StageStatus => ({
 
 /** An undo leaves out the clusters without an effect. */
 function markClusters(action: ActionStatus): ActionStatus {
-  const { phase, reason, clusterStatuses } = action;
-  if (clusterStatuses === undefined || phase === 'Succeeded' || isIntentionalSkip(reason)) return action;
+  const { phase, reason, clusterStatuses = [] } = action;
+  const mayStart = (part: ClusterActionStatus): boolean =>
+    part.phase !== 'Running' && part.reason !== 'ClusterGone' && !mayHaveEffect(part);
+  if (phase === 'Succeeded' || isIntentionalSkip(reason) || !clusterStatuses.some(mayStart)) return action;
   return {
     ...action,
-    clusterStatuses: clusterStatuses.map((part) =>
-      part.effect === 'Done' || part.reason === 'ClusterGone' ? part : { ...part, effect: 'Unknown' },
-    ),
+    unobserved: true,
+    clusterStatuses: clusterStatuses.map((part) => (mayStart(part) ? { ...part, effect: 'Unknown' } : part)),
   };
 }
 

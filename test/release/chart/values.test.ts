@@ -173,6 +173,7 @@ worker:
   podDisruptionBudget: { maxUnavailable: 0 }
   extraEnv: [{ name: A, value: x }, { name: A, value: z }]
 monitoring: { podMonitor: { enabled: true }, serviceMonitor: { enabled: true }, exemplars: true }
+standby: true
 tracing: { headersSecret: collector }
 networkPolicy: { enabled: true }
 rbac: { create: false }
@@ -196,6 +197,7 @@ planNamespaces:
       '- worker.podDisruptionBudget.maxUnavailable is 0: this would block node drains',
       '- worker.extraEnv sets A a second time',
       '- monitoring.podMonitor and monitoring.serviceMonitor are both enabled: every component would be scraped twice',
+      '- journal.url is empty, but standby, journal.keysSecret or journal.mode needs a journal',
       '- tracing.headersSecret is set, but has no effect while tracing is disabled',
       '- monitoring.exemplars is true, but tracing is disabled: set tracing.endpoint',
       "- networkPolicy.enabled is true, but networkPolicy.clusterRanges is empty: list the cluster's pod and Service CIDRs",

@@ -53,7 +53,7 @@ async function install(data: string, values: object): Promise<void> {
     },
   );
   await untilItWorks(
-    `printf 's3.bucket.create -name journal\\ns3.bucket.list\\n' | ${weed} shell -master ${NODE_ADDRESS}:9333 | grep 'journal.*size'`,
+    `printf 's3.bucket.create -name journal\\ns3.bucket.list\\n' | timeout 15 ${weed} shell -master ${NODE_ADDRESS}:9333 | grep 'journal.*size'`,
   );
   await writeFile(join(site.node.folder, 'values.json'), JSON.stringify({ ...VALUES, ...values }));
   await site.admin.shell(`

@@ -1,7 +1,7 @@
 /** The records that a run leaves in the journal (S10.2). Part of the plan contract. */
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import { rollbackWorkflowId } from '../contract.js';
-import type { ActionOutcome, ActionTask, ClusterTarget } from './tasks.js';
+import type { ActionOutcome, ActionTask, ClusterTarget, PriorRef } from './tasks.js';
 
 /** The status with which a run begins. The run can act before its execution has it. */
 export interface StartRecord {
@@ -14,7 +14,7 @@ export interface StartRecord {
 export type AttemptEvent =
   | { kind: 'clusters'; clusters: ClusterTarget[] }
   /** `round` completes the idempotency key. */
-  | { kind: 'intent'; round: number }
+  | { kind: 'intent'; round: number; prior?: PriorRef | undefined }
   | { kind: 'outcome'; outcome: ActionOutcome };
 
 export type AttemptRecord = AttemptEvent &

@@ -4,12 +4,15 @@
  * before its first deletion, and it deletes in the order of that record.
  */
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
+import { undoesRestoredRun } from '../../../../workflows/plan/contract.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { getObjectIfServed, isSameKey } from '../../objects/objects.js';
 import type { AfterDocument, PriorState } from '../../objects/prior.js';
 
-/** Whether an earlier attempt may have deleted objects. */
-export const hasBegunDeleting = ({ after }: PriorState): boolean => after.length > 0;
+/** Whether an earlier attempt may have deleted objects. A restored record may be older than the first deletion. */
+export const hasBegunDeleting = ({ after }: PriorState, task: Attempt['task']): boolean =>
+  after.length > 0 ||
+  (task.direction === 'undo' ? undoesRestoredRun(task.run) : task.resume?.mayLackRecord === true);
 
 /** The entry that an action records before its first deletion. No object has the stand-in name of the key. */
 export const beginningEntry = (key: ObjectKey): AfterDocument => ({ key, object: null, untouched: true });
@@ -20,10 +23,10 @@ export const beginningEntry = (key: ObjectKey): AfterDocument => ({ key, object:
  */
 export async function findDeletedByOthers(
   state: PriorState,
-  { kube, signal }: Pick<Attempt, 'kube' | 'signal'>,
+  { kube, signal, task }: Pick<Attempt, 'kube' | 'signal' | 'task'>,
 ): Promise<AfterDocument[]> {
   const deleted: AfterDocument[] = [];
-  let isUnreached = !hasBegunDeleting(state);
+  let isUnreached = !hasBegunDeleting(state, task);
   for (const { key, object, operation, selectedBy } of state.documents) {
     if (selectedBy === undefined || operation !== 'Delete' || object === null) continue;
     if (state.after.some((one) => isSameKey(one.key, key))) continue;

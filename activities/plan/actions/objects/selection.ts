@@ -47,9 +47,10 @@ export async function selectObjects(
   if (selection.template.operation !== 'Delete' || task.prior === undefined)
     return recordedTasks(selection, state);
   const gone = await findDeletedByOthers(state, attempt);
-  const mayBeDeleted = hasBegunDeleting(state);
-  const entries = mayBeDeleted ? gone : [beginningEntry(keyOf(selection.template.object)), ...gone];
-  if (purpose === 'act' && entries.length > 0) await priors.addAfter(owner, task.prior, entries);
+  const mayBeDeleted = hasBegunDeleting(state, task);
+  const entries = state.after.length > 0 ? gone : [beginningEntry(keyOf(selection.template.object)), ...gone];
+  if (purpose === 'act' && entries.length > 0)
+    await priors.addAfter(owner, task.prior, entries, { isIntent: true });
   return recordedTasks(selection, { ...state, after: [...state.after, ...gone] }, { mayBeDeleted });
 }
 

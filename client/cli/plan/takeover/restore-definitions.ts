@@ -69,20 +69,17 @@ export async function restoreDefinitions(
   }
 }
 
-/** The other site may have suspended or deleted a trigger that this one still has. */
-export async function suspendStaleTriggers(restorer: Restorer, { definitions }: Survey): Promise<void> {
+/** The other site may have fired, suspended or deleted a trigger that this one still has. */
+export async function resetTriggers(restorer: Restorer, { definitions }: Survey): Promise<void> {
+  const { kube } = restorer;
   const fires = ({ spec }: KubeObject): boolean => (spec as { suspend?: boolean }).suspend !== true;
   const firing = new Set(definitions.filter(fires).map(describeObject));
-  const stale = [...(await listObjects(restorer.kube, ['DRTrigger']))].filter(
-    ([name, trigger]) => fires(trigger) && !firing.has(name),
-  );
-  await restorer.each('triggers', stale, ([, trigger]) =>
-    restorer.kube.patch(
-      keyOf(trigger),
-      { spec: { suspend: true } },
-      { kind: 'merge', fieldManager: FIELD_MANAGER },
-    ),
-  );
+  const options = { kind: 'merge', fieldManager: FIELD_MANAGER } as const;
+  await restorer.each('triggers', [...(await listObjects(kube, ['DRTrigger']))], async ([name, trigger]) => {
+    if (fires(trigger) && !firing.has(name))
+      await kube.patch(keyOf(trigger), { spec: { suspend: true } }, options);
+    await kube.patch(keyOf(trigger), { status: { nextTime: null } }, { ...options, subresource: 'status' });
+  });
 }
 
 /** Once this site is active, a plan may have run here, so only the UIDs in its history are updated. */

@@ -20,12 +20,7 @@ import { restoreKeyObject } from '../backup/report-keys.js';
 import { stripServerFields } from '../backup/restorable.js';
 import type { CatalogSource } from './catalog.js';
 import { assertClaimHeld } from './claim.js';
-import {
-  listObjects,
-  restoreDefinitions,
-  restorePlanStates,
-  suspendStaleTriggers,
-} from './restore-definitions.js';
+import { listObjects, restoreDefinitions, restorePlanStates, resetTriggers } from './restore-definitions.js';
 import { restoreRuns } from './restore-runs.js';
 import { createRestorer, type Restorer } from './restorer.js';
 import { describeInterruptedRun } from './summary.js';
@@ -66,7 +61,7 @@ export async function restoreJournal(
   await restoreKeys(session, restorer, survey);
   const keysLoadable = sleep(KEY_RELOAD_MS);
   await restoreDefinitions(restorer, survey, { replaces: options.replaceDefinitions === true });
-  if (!isActive) await suspendStaleTriggers(restorer, survey);
+  if (!isActive) await resetTriggers(restorer, survey);
   await restoreRuns(restorer, survey, survey.first, site.restored ?? []);
   await restorePlanStates(restorer, survey, { isActive, now });
   if (!isActive) {

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { checkContinuable } from '../../../../api/plan/continuation.js';
 import { executionStatusSchema } from '../../../../api/plan/schema/execution.js';
 import { takeSnapshot } from '../../../../api/plan/snapshot/snapshot.js';
+import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { listPlacedActions } from '../../../../api/plan/undo/revert-choices.js';
 import { compileContinuation } from '../../continuation/work.js';
 import { compileWork } from '../../start/work.js';
@@ -38,7 +39,12 @@ const listed = (action: number): Step => ({
 function lose(
   actions: object[],
   steps: Step[],
-  { mode = 'Required', copied = [] as object[], hasDamage = false, target = undefined } = {},
+  {
+    mode = 'Required',
+    copied = [] as object[],
+    hasDamage = false,
+    target = undefined as DRPlanExecution | undefined,
+  } = {},
 ) {
   const metadata = { name: 'e', namespace: 'n', uid: 'u', generation: 1 };
   const { snapshot } = takeSnapshot({
@@ -102,8 +108,14 @@ describe('with every record [S10.6]', () => {
   });
 
   it('an intent without an outcome is in doubt, with the round of its last attempt', () => {
-    const run = lose(THREE, [...done(0), intent(1), intent(1, { attempt: 2, round: 1 })]);
-    expect(run.actions[1]).toMatchObject({ phase: 'Failed', effect: 'Unknown', round: 1 });
+    const prior = { name: 'p', key: 'k', digest: 'd' };
+    const run = lose(THREE, [...done(0), intent(1), intent(1, { attempt: 2, round: 1, prior })]);
+    expect(run.actions[1]).toMatchObject({
+      phase: 'Failed',
+      effect: 'Unknown',
+      round: 1,
+      outputs: { priorRef: prior },
+    });
     expect(run.outline).toThrow('0/0/1 (s/w/b) may have taken effect');
     expect(run.undoes()).toEqual(['b', 'a']);
   });
@@ -167,12 +179,9 @@ describe.each([{ mode: 'BestEffort' }, { hasDamage: true }])('with a possible ga
   });
 
   it('a cluster without a record may have been changed', () => {
-    const [{ clusterStatuses }] = lose(
-      [inClusters('a')],
-      [listed(0), ...done(0, { cluster: 'c1' })],
-      options,
-    ).actions;
-    expect(clusterStatuses.map(({ effect }) => effect)).toEqual(['Done', 'Unknown']);
+    const run = lose([inClusters('a')], [listed(0), ...done(0, { cluster: 'c1' })], options);
+    expect(run.actions[0].clusterStatuses.map(({ effect }) => effect)).toEqual(['Done', 'Unknown']);
+    expect([run.undoes(), run.undoes({ undoUnknown: true })]).toEqual([[], ['a']]);
   });
 });
 

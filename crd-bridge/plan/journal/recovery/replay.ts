@@ -159,6 +159,10 @@ function replaySeries(
       status.round = last.round - 1;
       status.effect = combineEffects([status.effect ?? 'None', 'Unknown']);
       if ('unobserved' in status) status.unobserved = undefined;
+      // With the reference, an undo fails if the Secret was not restored, instead of finding nothing to do.
+      if (last.prior === undefined || last.isUndo) continue;
+      if ('cluster' in status) status.priorRef = last.prior;
+      else status.outputs = { ...status.outputs, priorRef: last.prior };
     }
   }
 }

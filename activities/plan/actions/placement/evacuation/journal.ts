@@ -79,6 +79,7 @@ export async function openMoveJournal(attempt: Attempt): Promise<MoveJournal | P
       owner,
       prior,
       changed.map(({ key, ...move }) => ({ key, object: null, move })),
+      { isIntent: changed.some(({ state }) => state === 'sending') },
     );
     // The store drops what does not fit, and does not report a deleted Secret.
     return (await load()) ?? (changed.every(isStored) ? undefined : NOT_RECORDED);
