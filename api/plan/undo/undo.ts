@@ -155,7 +155,8 @@ function planWorkflow(
       }) ?? (exempt.skip.has(positionOf(at)) ? SKIPPED_BY_USER : undefined);
     if (skip !== undefined || action === undefined) return { ...initial, phase: 'Skipped', ...skip };
     const { outputs } = buildUndoViews(action, done, a);
-    const step = { at, input: forUndo(action), forward: buildUndoRecord(forward), outputs };
+    const record = buildUndoRecord(exempt.undoUnknown ? forward : skipDoubtfulClusters(forward));
+    const step = { at, input: forUndo(action), forward: record, outputs };
     steps.push({ ...(order !== undefined && { order }), step });
     return { ...initial, phase: 'Pending' };
   });
@@ -230,6 +231,7 @@ function skipUnobserved(
   undoUnknown: boolean,
 ): ReturnType<typeof skipReason> {
   if (skip !== undefined) return NOT_EXECUTED;
+  if (clusterStatuses?.some(({ effect }) => effect === 'Done') === true) return undefined;
   // Only these can find their own effect without any record.
   const canUndo =
     rollback !== undefined ||
@@ -242,6 +244,15 @@ function skipUnobserved(
     reason: 'MayHaveRun',
     message: `not undone: it may have run after the last known status; ${remedy}`,
   };
+}
+
+/** An unobserved action is still undone in the clusters where its effect is certain. */
+function skipDoubtfulClusters(forward: ActionStatus): ActionStatus {
+  if (!isUnobserved(forward)) return forward;
+  const clusterStatuses = forward.clusterStatuses?.map((part) =>
+    part.effect === 'Unknown' ? { ...part, reason: 'MayHaveRun' } : part,
+  );
+  return { ...forward, clusterStatuses };
 }
 
 /** Builds the steps for a workflow's rollback hooks, which are run, not undone. */

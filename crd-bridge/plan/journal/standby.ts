@@ -98,3 +98,9 @@ function isSuperseded(role: SiteRole, { spec, status }: DRPlanExecution): boolea
   if (status?.journal === undefined) return role.kind === 'standby' && role.wasActive;
   return role.kind === 'standby' || role.claim !== status.journal.claim;
 }
+
+/** Unlike the checks above, it does not trust the cached role. */
+export async function rejectOnStandby({ journal }: Pick<DrDeps, 'journal'>): Promise<void> {
+  const role = await journal?.site.readRole();
+  if (role?.kind === 'standby') rejectStart('Standby', role.message);
+}

@@ -12,7 +12,7 @@ import type { RunMemo } from '../../../temporal/runs.js';
 import type { StartDecision } from '../../core/kind.js';
 import { compileContinuation } from '../continuation/work.js';
 import { recordStart } from '../journal/run-records.js';
-import { checkSiteRole, findJournalTerms } from '../journal/standby.js';
+import { checkSiteRole, findJournalTerms, rejectOnStandby } from '../journal/standby.js';
 import { createPlanLock } from '../lock/plan-lock.js';
 import type { PlanLock } from '../lock/plan-lock.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
@@ -202,6 +202,8 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
       reason: 'JournalUnavailable',
       message: `the run starts once the journal has stored it: ${verdict.message}`,
     });
+  // The attempt may have failed because it found this installation to be out of date.
+  if (verdict.kind === 'deferred') await rejectOnStandby(deps);
   const journalProblem = verdict.kind === 'deferred' ? verdict.message : undefined;
   return { kind: 'start', prepared: prepareRun(deps, { ...prepared.toStart, journalProblem }) };
 }

@@ -204,6 +204,22 @@ rules:
     resources: [namespaces]
     verbs: [get]
 ---
+# Only for continuous backup (--journal-url), to copy prior state. Bind it to the bridge in each plan namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-bridge-journal
+  labels:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/part-of: drover
+rules:
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [get, list]
+
+---
 # ClusterRoles for users. The first two are aggregated into the built-in view, edit and admin ClusterRoles, so users
 # with those roles in a namespace get these permissions too. docs/plans/permissions.md explains the custom verbs.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -607,7 +623,7 @@ rules:
     verbs: [create]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim, drover-report-keys]
+    resourceNames: [drover-claim, drover-journal, drover-report-keys]
     verbs: [get, update]
   - apiGroups: ['']
     resources: [configmaps]
@@ -633,7 +649,7 @@ metadata:
 rules:
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-report-keys, drover-server, drover-version]
+    resourceNames: [drover-journal, drover-report-keys, drover-server, drover-version]
     verbs: [get]
 ---
 # The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
@@ -710,7 +726,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -898,6 +898,25 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
+---
+# Source: drover/templates/generated/rbac-bridge.yaml
+# Only for continuous backup (--journal-url), to copy prior state. Bind it to the bridge in each plan namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-bridge-journal
+  labels:
+    helm.sh/chart: drover-0.3.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+rules:
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [get, list]
 
 ---
 # Source: drover/templates/generated/rbac-profiles.yaml
@@ -1598,7 +1617,7 @@ rules:
     verbs: [create]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim, drover-report-keys]
+    resourceNames: [drover-claim, drover-journal, drover-report-keys]
     verbs: [get, update]
   - apiGroups: ['']
     resources: [configmaps]
@@ -1628,7 +1647,7 @@ metadata:
 rules:
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-report-keys, drover-server, drover-version]
+    resourceNames: [drover-journal, drover-report-keys, drover-server, drover-version]
     verbs: [get]
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
@@ -4200,6 +4219,16 @@ spec:
       for: 5m
       labels:
         severity: warning
+    - alert: DroverJournalBehind
+      annotations:
+        description: The {{ $labels.role }} site finds it {{ $value | humanizeDuration
+          }} behind. A takeover would lack the changes since then.
+        runbook_url: docs/operate/runbooks.md#droverjournalbehind
+        summary: The Drover journal is behind
+      expr: min by (role) (drover_journal_lag_seconds) > 60
+      for: 2m
+      labels:
+        severity: critical
     - alert: DroverApiThrottled
       annotations:
         description: It rejects {{ $value | humanize }} requests per second with HTTP

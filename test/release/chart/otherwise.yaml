@@ -449,6 +449,25 @@ rules:
     resources: [namespaces]
     verbs: [get]
 ---
+# Source: drover/templates/generated/rbac-bridge.yaml
+# Only for continuous backup (--journal-url), to copy prior state. Bind it to the bridge in each plan namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-bridge-journal
+  labels:
+    helm.sh/chart: drover-0.3.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+rules:
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [get, list]
+
+---
 # Source: drover/templates/generated/rbac-worker.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -657,7 +676,7 @@ rules:
     verbs: [create]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim, drover-report-keys]
+    resourceNames: [drover-claim, drover-journal, drover-report-keys]
     verbs: [get, update]
   - apiGroups: ['']
     resources: [configmaps]
@@ -754,7 +773,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
-
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 apiVersion: rbac.authorization.k8s.io/v1

@@ -172,6 +172,8 @@ async function resolveClusters(
     cluster,
     clusterID: clusterId,
     phase: 'Pending',
+    // The continued run may have acted in any of them.
+    ...(task.resume !== undefined && { effect: 'Unknown' }),
   }));
   action.changed();
   return undefined;

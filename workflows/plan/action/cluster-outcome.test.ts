@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { ActionStatus, ClusterActionStatus } from '../../../api/plan/types.js';
+import { mayHaveEffect } from '../../../api/plan/undo/effects.js';
 import {
   addOutputs,
   applyInCluster,
   concludeClusters,
-  mayHaveEffect,
+  concludeClusterUndo,
   reopenInCluster,
 } from './cluster-outcome.js';
 
@@ -123,4 +124,13 @@ it('determines whether the action may have taken effect in a cluster', () => {
   expect(mayHaveEffect({ cluster: 'ns/a', clusterID: 'a', phase: 'Failed' })).toBe(true);
   expect(mayHaveEffect(cluster('a', { phase: 'Failed', effect: 'None' }))).toBe(false);
   expect(mayHaveEffect({ cluster: 'ns/a', clusterID: 'a', phase: 'Skipped' })).toBe(false);
+});
+
+it.each([
+  ['MayHaveRun', 'Skipped'],
+  ['ConflictSkipped', 'Skipped'],
+  ['NothingToUndo', 'Succeeded'],
+])('an undo that ends with %s in one cluster is %s', (reason, phase) => {
+  const outcome = concludeClusterUndo([cluster('a', {}), cluster('b', { phase: 'Skipped', reason })], 0);
+  expect([outcome.phase, outcome.reason]).toEqual([phase, phase === 'Skipped' ? reason : undefined]);
 });

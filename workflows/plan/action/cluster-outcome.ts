@@ -127,13 +127,24 @@ export function concludeClusters(
   return { phase: 'Succeeded', message: `${progress}${skippedNote}`, ...withOutputs, ...counts };
 }
 
+/** An action has not been undone while its effect may remain in one cluster. */
+export function concludeClusterUndo(clusters: readonly ClusterActionStatus[], round: number): ActionOutcome {
+  const outcome = concludeClusters(clusters, round, {});
+  const left = clusters.filter(({ reason }) => reason === 'MayHaveRun' || reason === 'ConflictSkipped');
+  const [first] = left;
+  if (outcome.phase === 'Failed' || first?.reason === undefined) return outcome;
+  return {
+    phase: 'Skipped',
+    reason: first.reason,
+    message: `left in ${left.length} of ${countOf(clusters.length, 'cluster')}; ${first.cluster}: ${first.message ?? first.reason}`,
+    round: outcome.round,
+    retryCount: outcome.retryCount,
+  };
+}
+
 export const describeClusters = (clusters: readonly ClusterActionStatus[]): string =>
   `${clusters.filter((one) => isTerminalItem(one.phase)).length} of ${clusters.length} clusters finished`;
 
 /** Whether the cluster still has work that was not done, which a manual retry will run. */
 const isIncomplete = (status: ClusterActionStatus): boolean =>
   isInterrupted(status) || status.reason === 'DependencyFailed';
-
-/** Whether the cluster has, or may have, an effect to undo. */
-export const mayHaveEffect = ({ phase, effect }: ClusterActionStatus): boolean =>
-  phase === 'Succeeded' || (effect ?? (phase === 'Failed' ? 'Unknown' : 'None')) !== 'None';
