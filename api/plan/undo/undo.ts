@@ -32,6 +32,8 @@ export interface UndoRequest {
   undoUnknown?: boolean | undefined;
   /** A continuation or a takeover has given even the unobserved actions their order. */
   hasFixedOrder?: boolean;
+  /** The run may have gone on after these statuses. */
+  isLost?: boolean;
 }
 
 /** Earlier releases recorded such an action of a restored run only by its reason. */
@@ -46,6 +48,7 @@ export const isUnobserved = ({
 interface Exempt {
   unfinishedHooks: ReadonlySet<string>;
   hasFixedOrder: boolean;
+  isLost: boolean;
   undoUnknown: boolean;
   undone: ReadonlySet<string>;
   skip: ReadonlySet<string>;
@@ -69,6 +72,7 @@ export function planUndo(request: UndoRequest): UndoStageInput[] {
         unfinishedHooks: new Set(request.unfinishedHooks),
         undoUnknown: request.undoUnknown === true,
         hasFixedOrder: request.hasFixedOrder === true,
+        isLost: request.isLost === true,
       });
       return plan.steps.length > 0 || leavesEffects(plan.status) ? [plan] : [];
     });
@@ -152,11 +156,11 @@ function planWorkflow(
       skipReason(action, forward, {
         isUndone: exempt.undone.has(positionOf(at)),
         undoUnknown: exempt.undoUnknown,
+        isLost: exempt.isLost,
       }) ?? (exempt.skip.has(positionOf(at)) ? SKIPPED_BY_USER : undefined);
     if (skip !== undefined || action === undefined) return { ...initial, phase: 'Skipped', ...skip };
     const { outputs } = buildUndoViews(action, done, a);
-    const record = buildUndoRecord(exempt.undoUnknown ? forward : skipDoubtfulClusters(forward));
-    const step = { at, input: forUndo(action), forward: record, outputs };
+    const step = { at, input: forUndo(action), forward: buildUndoRecord(forward), outputs };
     steps.push({ ...(order !== undefined && { order }), step });
     return { ...initial, phase: 'Pending' };
   });
@@ -201,13 +205,14 @@ const SKIPPED_BY_USER = {
 function skipReason(
   action: ActionInput | undefined,
   forward: ActionStatus,
-  { isUndone, undoUnknown }: { isUndone: boolean; undoUnknown: boolean },
+  { isUndone, undoUnknown, isLost }: { isUndone: boolean; undoUnknown: boolean; isLost: boolean },
 ): { reason: string; message: string } | undefined {
   const hasRollback = action?.rollback !== undefined;
   if (action?.harmless === true && !hasRollback) {
     return { reason: 'NothingToUndo', message: 'the action changed nothing' };
   }
   if (isUndone) return { reason: 'AlreadyUndone', message: 'an earlier revert has undone this action' };
+  if (isLost && action !== undefined && lacksClusters(action, forward)) return CLUSTERS_UNKNOWN;
   if (action !== undefined && isUnobserved(forward)) return skipUnobserved(action, forward, undoUnknown);
   const wasAttempted = forward.effect !== undefined && forward.effect !== 'None';
   // A failed action that a user skipped may still have taken effect.
@@ -225,13 +230,24 @@ function skipReason(
 
 const NOT_EXECUTED = { reason: 'NotExecuted', message: 'the action was not executed' };
 
+const CLUSTERS_UNKNOWN = {
+  reason: 'MayHaveRun',
+  message: 'not undone: it may have run, in clusters that are unknown here; undo it by hand',
+};
+
+const lacksClusters = (action: ActionInput, { clusterStatuses, effect }: ActionStatus): boolean =>
+  action.skip === undefined &&
+  action.perCluster !== undefined &&
+  (action.rollback ?? action).perCluster !== undefined &&
+  clusterStatuses === undefined &&
+  effect === 'Unknown';
+
 function skipUnobserved(
   { type, skip, rollback }: ActionInput,
   { clusterStatuses }: ActionStatus,
   undoUnknown: boolean,
 ): ReturnType<typeof skipReason> {
   if (skip !== undefined) return NOT_EXECUTED;
-  if (clusterStatuses?.some(({ effect }) => effect === 'Done') === true) return undefined;
   // Only these can find their own effect without any record.
   const canUndo =
     rollback !== undefined ||
@@ -244,15 +260,6 @@ function skipUnobserved(
     reason: 'MayHaveRun',
     message: `not undone: it may have run after the last known status; ${remedy}`,
   };
-}
-
-/** An unobserved action is still undone in the clusters where its effect is certain. */
-function skipDoubtfulClusters(forward: ActionStatus): ActionStatus {
-  if (!isUnobserved(forward)) return forward;
-  const clusterStatuses = forward.clusterStatuses?.map((part) =>
-    part.effect === 'Unknown' ? { ...part, reason: 'MayHaveRun' } : part,
-  );
-  return { ...forward, clusterStatuses };
 }
 
 /** Builds the steps for a workflow's rollback hooks, which are run, not undone. */

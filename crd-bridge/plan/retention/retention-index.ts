@@ -31,7 +31,9 @@ export function createRetentionIndex(cache: Pick<Informer<CachedExecution>, 'onC
   return { plans: byPlan.keys, ofPlan: byPlan.of, nestedIn: byParent.of };
 }
 
+/** In a restored copy, only the owner reference has the parent's new UID. */
 const parentOf = ({ metadata }: CachedExecution): string | undefined =>
+  metadata.ownerReferences?.find(({ kind }) => kind === 'DRPlanExecution')?.uid ??
   readNesting(metadata.annotations?.[ANNOTATIONS.nestedIn])?.parent.uid;
 
 function createGroups() {

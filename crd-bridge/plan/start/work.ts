@@ -15,6 +15,7 @@ import { planUndo } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity, RunInput, SnapshotRef } from '../../../workflows/plan/contract.js';
 import { toRunChain } from '../continuation/chain.js';
 import { checkPredecessor, checkUnseenRollback, readPredecessor } from '../continuation/predecessor.js';
+import { hasUnknownEnd } from '../status/unobserved.js';
 import { findOriginalExecutionUid } from './checks.js';
 import { nothingToUndo } from './plan-checks.js';
 import { problemsToRefusal, rejectStart, StartRejectedError, throwIfRejected } from './start-rejected.js';
@@ -246,6 +247,7 @@ export function compileWork(
     undoUnknown,
     skip: choices.skip,
     hasFixedOrder: continues !== undefined || reason === 'JournalGap',
+    isLost: hasUnknownEnd(reason ?? '') || continues !== undefined,
   }).map((stage) => withSteps(stage, withLostOutputs));
   if (!isWorthReverting(target)) {
     throw new StartRejectedError(nothingToUndo(target.metadata.name, phase));

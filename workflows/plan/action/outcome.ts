@@ -46,7 +46,11 @@ export function checkDependencies(
 
 export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void {
   writeOutcome(status, outcome);
-  if (outcome.phase === 'Succeeded' || (outcome.phase === 'Failed' && outcome.effect !== 'None'))
+  const hasDoubtfulCluster = status.clusterStatuses?.some(({ effect }) => effect === 'Unknown') === true;
+  if (
+    outcome.phase === 'Succeeded' ||
+    (outcome.phase === 'Failed' && outcome.effect !== 'None' && !hasDoubtfulCluster)
+  )
     delete status.unobserved;
   // A cancel ends an action before it can report its target again.
   const isCancelled = outcome.phase === 'Failed' && outcome.reason === 'Cancelled';

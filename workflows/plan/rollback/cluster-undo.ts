@@ -1,22 +1,20 @@
 import { CancellationScope } from '@temporalio/workflow';
 import type { ActionAddress, ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../../api/plan/types.js';
-import { mayHaveEffect } from '../../../api/plan/undo/effects.js';
 import { buildClusterUndoRecord } from '../../../api/plan/undo/trace.js';
 import { forEachConcurrently } from '../../core/concurrency.js';
 import { markSkipped } from '../../core/outcome.js';
 import { executeAction } from '../action/action.js';
-import { applyInCluster, beginInCluster, concludeClusterUndo } from '../action/cluster-outcome.js';
+import {
+  applyInCluster,
+  beginInCluster,
+  concludeClusterUndo,
+  mayHaveEffect,
+} from '../action/cluster-outcome.js';
 import { inputInCluster, MAX_CLUSTERS_AT_ONCE, taskInCluster } from '../action/cluster-part.js';
 import type { RunBounds } from '../contract.js';
 import type { ActionOutcome, ActionTask, TaskSeals } from '../contract/tasks.js';
 import type { ActionControls } from '../action/series.js';
-
-const CANCELLED = { reason: 'Cancelled', message: 'not undone: the run was cancelled' };
-const DOUBTFUL = {
-  reason: 'MayHaveRun',
-  message: 'not undone: it may have run after the last known status; to undo it, revert with --undo-unknown',
-};
 
 /**
  * Undoes an action in each cluster where it ran, with its custom rollback or the automatic inverse. Every cluster is
@@ -49,8 +47,8 @@ export async function undoInClusters(undo: {
   await forEachConcurrently([...records].reverse(), limit, async (record) => {
     const own = status.clusterStatuses?.find((one) => one.cluster === record.cluster);
     if (own === undefined) throw new Error(`no cluster ${record.cluster}`);
-    if (scope.consideredCancelled || record.reason === DOUBTFUL.reason) {
-      markSkipped(own, scope.consideredCancelled ? CANCELLED : DOUBTFUL);
+    if (scope.consideredCancelled) {
+      markSkipped(own, { reason: 'Cancelled', message: 'not undone: the run was cancelled' });
       changed();
       return;
     }

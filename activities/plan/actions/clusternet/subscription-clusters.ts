@@ -6,6 +6,7 @@
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
+import { decisionNeeded } from '../../../../api/plan/continuation.js';
 import { childSubscriptionName, labelValue } from '../../../../api/plan/naming.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { SubscriptionAction } from '../../../../api/plan/types.js';
@@ -133,6 +134,13 @@ async function findTargets(attempt: Attempt): Promise<TargetsOutcome> {
   const { subscribers } = body.spec;
   const isWritten = Array.isArray(subscribers) && subscribers.length > 0;
   if (named.operation === 'Delete' && !isWritten) {
+    if (task.resume?.repeats === false)
+      return failed(
+        decisionNeeded(
+          task,
+          'it may have deleted Subscriptions in clusters that are unknown here, so a revert cannot restore them',
+        ),
+      );
     const name = renderString(block.name, scope);
     const namespace = renderString(block.namespace ?? '', scope) || task.run.namespace;
     const clusters = await clustersOfChildren(attempt, name, namespace);

@@ -8,8 +8,10 @@ import type { KubeClient } from '../../../../kube/client.js';
 import { isForbidden, isKindNotFound } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { listPages } from '../../../../kube/pages.js';
+import { forEachWithLimit } from '../../../../runtime/concurrency.js';
 import { objectRecordId, readExecutionTags } from '../../../../runtime/journal/names.js';
 import { CliError } from '../../core/cli-error.js';
+import { TAKEOVER_CONCURRENCY } from './catalog.js';
 import { compareDefinitions } from './restore-definitions.js';
 import type { Survey } from './survey.js';
 import { hasStarted } from './urgent-runs.js';
@@ -75,18 +77,23 @@ async function listUnknownRuns(kube: KubeClient, { catalog, urgent }: Survey): P
     apiVersion: API_VERSION,
     kind: 'DRPlanExecution',
   }))
-    for (const execution of items.filter((one) => hasStarted(one) && one.spec.runMode !== 'Preview')) {
+    await forEachWithLimit(items, TAKEOVER_CONCURRENCY, async (execution) => {
       const { metadata, status } = execution;
       const [id, name] = [objectRecordId(metadata), `${metadata.namespace}/${metadata.name}`];
+      const record = catalog.current('drplanexecutions').get(id);
+      if (record !== undefined && readExecutionTags(record).origin !== originOf(execution))
+        throw new CliError(`the journal has another execution named ${name}; nothing was changed`, {
+          hints: ['save the one in this cluster, and delete it'],
+        });
+      if (!hasStarted(execution) || execution.spec.runMode === 'Preview') return;
       if (!isTerminalExecution(status?.phase))
         throw new CliError(`execution ${name} is still running in this cluster; nothing was changed`, {
           hints: ['wait for its end, or cancel it; a standby ends the runs of its earlier claim by itself'],
         });
-      const record = catalog.current('drplanexecutions').get(id);
-      const isKnown = record !== undefined && readExecutionTags(record).origin === originOf(execution);
-      if (!isKnown || (urgent.get(id) ?? execution).status?.phase !== status?.phase) unknown.push(name);
-    }
-  return unknown;
+      const stored = urgent.get(id) ?? (record && (await catalog.read<DRPlanExecution>(record)));
+      if (stored?.status?.phase !== status?.phase) unknown.push(name);
+    });
+  return unknown.sort();
 }
 
 async function listOtherKinds(kube: KubeClient): Promise<string[]> {

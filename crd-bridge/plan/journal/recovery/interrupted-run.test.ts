@@ -81,8 +81,6 @@ function lose(
   );
   executionStatusSchema.parse(status);
   const restored = { ...execution, status };
-  const undoSteps = (spec: object) =>
-    compileWork(snapshot, restored, spec).input.undo.flatMap(({ steps }) => steps);
   return {
     ...restored,
     actions: listPlacedActions(status.stageStatuses).map((action) => action.status),
@@ -90,8 +88,10 @@ function lose(
       compileContinuation({ snapshot, predecessor: restored, spec })
         .warnings.join('; ')
         .replaceAll(/\S+ \(s\/w\/(\w+)\)/g, '$1'),
-    undoSteps,
-    undoes: (spec = {}) => undoSteps(spec).map(({ input }) => input.name),
+    undoes: (spec = {}) =>
+      compileWork(snapshot, restored, spec).input.undo.flatMap((stage) =>
+        stage.steps.map(({ input }) => input.name),
+      ),
   };
 }
 
@@ -181,12 +181,7 @@ describe.each([{ mode: 'BestEffort' }, { hasDamage: true }])('with a possible ga
   it('a cluster without a record may have been changed', () => {
     const run = lose([inClusters('a')], [listed(0), ...done(0, { cluster: 'c1' })], options);
     expect(run.actions[0].clusterStatuses.map(({ effect }) => effect)).toEqual(['Done', 'Unknown']);
-    const skipped = (spec: object) =>
-      run.undoSteps(spec)[0].forward.clusterStatuses.map(({ reason }) => reason === 'MayHaveRun');
-    expect([skipped({}), skipped({ undoUnknown: true })]).toEqual([
-      [false, true],
-      [false, false],
-    ]);
+    expect([run.undoes(), run.undoes({ undoUnknown: true })]).toEqual([[], ['a']]);
   });
 });
 

@@ -10,6 +10,7 @@ import {
   addOutputs,
   applyInCluster,
   concludeClusters,
+  concludeClusterUndo,
   mayHaveEffect,
   reopenInCluster,
   skipRemovedCluster,
@@ -198,7 +199,8 @@ function replayClusters(
   status.clusterStatuses = parts;
   reopen(status, news[0]?.time);
   if (parts?.every(({ phase }) => isTerminalItem(phase)) === true) {
-    applyOutcome(status, concludeClusters(parts, status.round ?? 0, status.outputs));
+    const conclude = undone === undefined ? concludeClusters : concludeClusterUndo;
+    applyOutcome(status, conclude(parts, status.round ?? 0, status.outputs));
     status.completionTime = news.at(-1)?.time;
   }
   return news;
