@@ -36,6 +36,11 @@ it('tracks additions, updates and deletions in its cache', () => {
   emit({ kind: 'set', object: execution('part', 'q'), previous: part });
   expect(index.nestedIn('a')).toEqual([]);
 
+  const restored = execution('restored', 'q', 'old-uid');
+  restored.metadata.ownerReferences = [{ kind: 'DRPlanExecution', uid: 'new-uid' }];
+  emit({ kind: 'set', object: restored });
+  expect(index.nestedIn('new-uid')).toEqual([restored]);
+
   emit({ kind: 'gone', object: ended });
   emit({ kind: 'gone', object: b });
   expect(index.plans()).toEqual(['ns/q']);
