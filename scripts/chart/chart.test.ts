@@ -132,7 +132,7 @@ describe('values', () => {
     const values = parse(read('deploy/chart/values.yaml'), { merge: true }) as Record<string, unknown>;
     const missing: string[] = [];
     const visit = (node: Schema, value: unknown, path: string): void => {
-      // Its template has the defaults, so that a journal can be added to reused values.
+      // The components have the same defaults, so that a journal can be added to reused values.
       if (path === '.journal') return;
       const { properties, required = [] } = resolved(node);
       if (properties === undefined || typeof value !== 'object' || value === null) return;

@@ -39,16 +39,22 @@ const done = (name: string, order: number, more: Partial<ActionStatus> = {}): Ac
 });
 
 describe('planUndo', () => {
-  it('does not undo a lost per-cluster action as if it were a global one [S5.62]', () => {
-    const [{ steps, status }] = planUndo({
-      stages: [stage('one', [input('a', { perCluster: {} })])],
-      statuses: [ran('one', [done('a', 1, { phase: 'Failed', effect: 'Unknown' })])],
-      undone: [],
-      isLost: true,
-      undoUnknown: true,
-    });
-    expect([steps, listUnrevertedPositions(0, status)]).toEqual([[], ['0/0/0']]);
-  });
+  it.each(['Unknown', undefined])(
+    'leaves a lost per-cluster action with effect %s and no clusters [S5.62]',
+    (effect) => {
+      const undo = planUndo({
+        stages: [stage('one', [input('a', { perCluster: {} })])],
+        statuses: [ran('one', [done('a', 1, { phase: 'Failed', effect })])],
+        undone: [],
+        isLost: true,
+        undoUnknown: true,
+      });
+      expect(undo.flatMap(({ steps, status }) => [steps, listUnrevertedPositions(0, status)])).toEqual([
+        [],
+        ['0/0/0'],
+      ]);
+    },
+  );
 
   it('orders stages and actions by reverse completion, with interrupted ones first', () => {
     const undo = planUndo({

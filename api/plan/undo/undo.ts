@@ -235,12 +235,12 @@ const CLUSTERS_UNKNOWN = {
   message: 'not undone: it may have run, in clusters that are unknown here; undo it by hand',
 };
 
-const lacksClusters = (action: ActionInput, { clusterStatuses, effect }: ActionStatus): boolean =>
+const lacksClusters = (action: ActionInput, { clusterStatuses, phase, effect }: ActionStatus): boolean =>
   action.skip === undefined &&
   action.perCluster !== undefined &&
   (action.rollback ?? action).perCluster !== undefined &&
   clusterStatuses === undefined &&
-  effect === 'Unknown';
+  (effect === undefined ? phase === 'Failed' : effect === 'Unknown');
 
 function skipUnobserved(
   { type, skip, rollback }: ActionInput,

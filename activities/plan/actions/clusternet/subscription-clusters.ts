@@ -6,10 +6,11 @@
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
-import { decisionNeeded } from '../../../../api/plan/continuation.js';
+import { DECISION_NEEDED } from '../../../../api/plan/continuation.js';
 import { childSubscriptionName, labelValue } from '../../../../api/plan/naming.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { SubscriptionAction } from '../../../../api/plan/types.js';
+import { positionOf } from '../../../../api/plan/undo/undo.js';
 import { watchObjectsUntil } from '../../objects/observe.js';
 import type { ClusterTarget, TargetsOutcome } from '../../../../workflows/plan/contract/tasks.js';
 import {
@@ -134,13 +135,12 @@ async function findTargets(attempt: Attempt): Promise<TargetsOutcome> {
   const { subscribers } = body.spec;
   const isWritten = Array.isArray(subscribers) && subscribers.length > 0;
   if (named.operation === 'Delete' && !isWritten) {
-    if (task.resume?.repeats === false)
-      return failed(
-        decisionNeeded(
-          task,
-          'it may have deleted Subscriptions in clusters that are unknown here, so a revert cannot restore them',
-        ),
-      );
+    // A repeat would find only the remaining clusters, and its revert would count as full.
+    if (task.resume !== undefined)
+      return failed({
+        reason: DECISION_NEEDED,
+        message: `it may have deleted Subscriptions in clusters that are unknown here; delete the others by hand, then run "drover continue ${task.run.name} --reason TEXT --skip ${positionOf(task.at)}"`,
+      });
     const name = renderString(block.name, scope);
     const namespace = renderString(block.namespace ?? '', scope) || task.run.namespace;
     const clusters = await clustersOfChildren(attempt, name, namespace);

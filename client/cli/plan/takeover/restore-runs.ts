@@ -91,11 +91,11 @@ async function createExecution(restorer: Restorer, execution: DRPlanExecution | 
   copy.metadata.annotations = { ...copy.metadata.annotations, [ANNOTATIONS.stamp]: originOf(execution) };
   const found = (await restorer.create(copy)) ?? (await kube.get<KubeObject>(keyOf(copy)));
   if (found !== undefined && originOf(found) === originOf(execution)) uids.set(uid, found.metadata.uid ?? '');
-  else
-    failures.push(
-      `DRPlanExecution ${namespace}/${name}: another execution has this name here; delete that one`,
-    );
+  else failures.push(describeCollision(`${namespace}/${name}`));
 }
+
+export const describeCollision = (name: string): string =>
+  `DRPlanExecution ${name}: another execution has this name here; delete that one`;
 
 /** Records under an older claim refer to an execution by the UID that it had at that site. */
 function addEarlierUids({ uids }: Restorer, { catalog }: Survey): void {

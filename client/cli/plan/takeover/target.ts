@@ -13,6 +13,7 @@ import { objectRecordId, readExecutionTags } from '../../../../runtime/journal/n
 import { CliError } from '../../core/cli-error.js';
 import { TAKEOVER_CONCURRENCY } from './catalog.js';
 import { compareDefinitions } from './restore-definitions.js';
+import { describeCollision } from './restore-runs.js';
 import type { Survey } from './survey.js';
 import { hasStarted } from './urgent-runs.js';
 
@@ -20,6 +21,8 @@ export interface TargetFindings {
   differing: KubeObject[];
   newNamespaces: string[];
   unknownRuns: string[];
+  /** The executions of the journal whose names are taken here. */
+  collisions: string[];
   /** The kinds of other systems that have objects here. */
   otherKinds: string[];
 }
@@ -39,7 +42,7 @@ export async function inspectTarget(
   return {
     differing,
     newNamespaces,
-    unknownRuns: await listUnknownRuns(kube, survey),
+    ...(await compareRuns(kube, survey)),
     otherKinds: await listOtherKinds(kube),
   };
 }
@@ -71,7 +74,11 @@ async function assertPermitted(kube: KubeClient, namespace: string): Promise<voi
 }
 
 /** A site that could not reach the bucket may have gone on by itself. */
-async function listUnknownRuns(kube: KubeClient, { catalog, urgent }: Survey): Promise<string[]> {
+async function compareRuns(
+  kube: KubeClient,
+  { catalog, urgent }: Survey,
+): Promise<Pick<TargetFindings, 'unknownRuns' | 'collisions'>> {
+  const collisions: string[] = [];
   const unknown: string[] = [];
   for await (const { items } of listPages<DRPlanExecution>(kube, {
     apiVersion: API_VERSION,
@@ -82,9 +89,7 @@ async function listUnknownRuns(kube: KubeClient, { catalog, urgent }: Survey): P
       const [id, name] = [objectRecordId(metadata), `${metadata.namespace}/${metadata.name}`];
       const record = catalog.current('drplanexecutions').get(id);
       if (record !== undefined && readExecutionTags(record).origin !== originOf(execution))
-        throw new CliError(`the journal has another execution named ${name}; nothing was changed`, {
-          hints: ['save the one in this cluster, and delete it'],
-        });
+        collisions.push(describeCollision(name));
       if (!hasStarted(execution) || execution.spec.runMode === 'Preview') return;
       if (!isTerminalExecution(status?.phase))
         throw new CliError(`execution ${name} is still running in this cluster; nothing was changed`, {
@@ -93,7 +98,7 @@ async function listUnknownRuns(kube: KubeClient, { catalog, urgent }: Survey): P
       const stored = urgent.get(id) ?? (record && (await catalog.read<DRPlanExecution>(record)));
       if (stored?.status?.phase !== status?.phase) unknown.push(name);
     });
-  return unknown.sort();
+  return { unknownRuns: unknown.sort(), collisions };
 }
 
 async function listOtherKinds(kube: KubeClient): Promise<string[]> {

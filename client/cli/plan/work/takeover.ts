@@ -147,6 +147,7 @@ async function confirmTakeover(session: Session, source: string): Promise<Survey
   const found = await survey(session, names, false);
   assertNothingLeftOut(session, [...found.catalog.damage], 'nothing was changed');
   const target = await inspectTarget(cluster.kube, namespace, found);
+  assertNothingLeftOut(session, target.collisions, 'nothing was changed');
   await assertKeysCompatible(cluster.kube, locateKeyring(cluster, namespace), found.sealKeys);
   const now = context.now();
   await confirmAction(

@@ -175,7 +175,7 @@ function replayClusters(
 ): AttemptRecord[] {
   const inClusters = records.filter(({ at }) => at.cluster !== undefined);
   if (inClusters.length === 0 || (isFinished(status) && status.reason !== 'WhenFalse')) return [];
-  const parts = status.clusterStatuses ?? listPendingClusters(records, undone);
+  const parts = status.clusterStatuses ?? listPendingClusters(status, records, undone);
   const newOf = (part: ClusterActionStatus): AttemptRecord[] =>
     listNewRecords(
       part,
@@ -207,6 +207,7 @@ function replayClusters(
 }
 
 function listPendingClusters(
+  { effect }: ActionStatus,
   records: readonly AttemptRecord[],
   undone: ActionStatus | undefined,
 ): ClusterActionStatus[] | undefined {
@@ -217,5 +218,6 @@ function listPendingClusters(
     cluster,
     clusterID,
     phase: 'Pending',
+    ...(undone === undefined && effect === 'Unknown' && { effect }),
   }));
 }
