@@ -110,7 +110,7 @@ describe('an execution', () => {
 
   it('prunes every field that belongs only to plans, workflows or actions [SEC4]', async () => {
     const own = ['planRef', 'operationType', 'revertExecutionRef', 'params', 'mode', 'runMode'];
-    own.push('assumeDown', 'preempt', 'undoUnknown');
+    own.push('assumeDown', 'preempt', 'undoUnknown', 'continueExecutionRef', 'repeatActions');
     own.push('rerun', 'force', 'startDeadlineSeconds', 'ttlSecondsAfterFinished', 'requestedAt');
     own.push('skipActions', 'overwriteActions', 'reason', 'approval', 'previewOf', 'requireFence');
     const definition = async (kind: string) => {
