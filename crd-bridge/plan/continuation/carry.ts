@@ -88,6 +88,8 @@ function carryAction(
   const effect = isHarmless(action) && action.input.rollback === undefined ? 'None' : effectOf(action);
   if (status.phase === 'Failed') recordAttempt(status);
   const { name, type, hookType, round, order, overrides, outputs, earlierAttempts, clusterStatuses } = status;
+  const lacksClusters =
+    action.input.perCluster !== undefined && clusterStatuses === undefined && effect === 'Unknown';
   const reopened: ActionStatus = {
     name,
     type,
@@ -97,7 +99,7 @@ function carryAction(
     earlierAttempts,
     // If the new run ends before this action, a revert must still find its effect.
     ...(effect !== 'None' && { effect, round: round ?? 0, order, overrides, outputs, clusterStatuses }),
-    ...(effect !== 'None' && isUnobserved(action.status) && { unobserved: true }),
+    ...(effect !== 'None' && (isUnobserved(action.status) || lacksClusters) && { unobserved: true }),
   };
   if (action.treatment !== 'skip') return reopened;
   const why =

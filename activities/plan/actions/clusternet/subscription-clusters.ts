@@ -139,7 +139,7 @@ async function findTargets(attempt: Attempt): Promise<TargetsOutcome> {
     if (task.resume !== undefined)
       return failed({
         reason: DECISION_NEEDED,
-        message: `it may have deleted Subscriptions in clusters that are unknown here; delete the others by hand, then run "drover continue ${task.run.name} --reason TEXT --skip ${positionOf(task.at)}"`,
+        message: `it may have deleted Subscriptions in clusters that are unknown here, so it cannot be repeated; delete the others by hand, then run "drover continue ${task.run.name} --reason TEXT --skip ${positionOf(task.at)}"`,
       });
     const name = renderString(block.name, scope);
     const namespace = renderString(block.namespace ?? '', scope) || task.run.namespace;

@@ -95,7 +95,7 @@ async function createExecution(restorer: Restorer, execution: DRPlanExecution | 
 }
 
 export const describeCollision = (name: string): string =>
-  `DRPlanExecution ${name}: another execution has this name here; delete that one`;
+  `DRPlanExecution ${name}: another execution has this name here; a takeover restores it only if that one has been saved and deleted before`;
 
 /** Records under an older claim refer to an execution by the UID that it had at that site. */
 function addEarlierUids({ uids }: Restorer, { catalog }: Survey): void {

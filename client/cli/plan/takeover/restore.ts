@@ -76,7 +76,9 @@ export async function restoreJournal(
   terminal.out(
     `${terminal.outStyle.sign('Succeeded')} this site is active, with claim ${claimNumberOf(site.claim)}`,
   );
-  for (const line of survey.interrupted.flatMap((execution) => describeInterruptedRun(context, execution)))
+  for (const line of survey.interrupted.flatMap((execution) =>
+    describeInterruptedRun(context, execution, restorer.uids),
+  ))
     terminal.out(line);
   await reportTriggers(session);
 

@@ -89,6 +89,7 @@ export function listTakeoverWarnings(
       'the journal does not cover these kinds, and their controllers start now; restore their state first',
     ),
     ...survey.catalog.damage,
+    ...target.collisions,
   ].map(printable);
 }
 
@@ -110,9 +111,13 @@ const isInDoubt = (action: ActionStatus): boolean =>
   !isPassive(action) &&
   (action.reason === PASSED_OVER || (action.phase !== 'Succeeded' && mayHaveEffect(action)));
 
-export function describeInterruptedRun(context: CommandContext, execution: DRPlanExecution): string[] {
+export function describeInterruptedRun(
+  context: CommandContext,
+  execution: DRPlanExecution,
+  restoredUids: ReadonlyMap<string, string>,
+): string[] {
   const {
-    metadata: { name, namespace = '' },
+    metadata: { name, namespace = '', uid = '' },
     spec,
     status,
   } = execution;
@@ -123,6 +128,8 @@ export function describeInterruptedRun(context: CommandContext, execution: DRPla
     return [
       `${title}: ${status?.approval === undefined ? 'no start is recorded' : 'was proposed'}; create it again if it is still needed`,
     ];
+  // A command would find another execution of this name, or none.
+  if (!restoredUids.has(uid)) return [`${title}: was not restored; check its targets by hand`];
   const actions = listPlacedActions(status?.stageStatuses ?? []);
   const doubts = actions.filter((action) => isInDoubt(action.status));
   const commands =
