@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { dataPaths } from '../../local/data/paths.js';
-import { readState } from '../../local/data/state.js';
+import { isRecordedProcessAlive, readState } from '../../local/data/state.js';
 import { startJournalBucket, type JournalBucket } from '../../local/journal-bucket.js';
 import { destroyEnvironment, signalEnvironment } from '../../local/lose-site.js';
 import { poll } from '../support/poll.js';
@@ -40,8 +40,6 @@ afterAll(() => Promise.all([destroySites(), recorder.close()]).then(() => gate.c
 const step = (name: string, query = '') => post(recorder.url, name, query);
 const count = (name: string) => recorder.of(`/${name}`).length;
 const arrived = (name: string) => poll(() => count(name) > 0);
-const pidOf = async (site: Site, name: 'bridge' | 'worker') =>
-  (await readState(dataPaths(site.dataDir).state)).processes[name].pid;
 async function takeOver(site: Site) {
   const result = await site.cli('takeover', '--yes');
   expect(result.code, result.err).toBe(0);
@@ -107,7 +105,9 @@ it('waits for a silent bucket in mode Required, and a lost worker repeats only t
   );
   // The SDK throttles the heartbeat that keeps the result.
   await sleep(1500);
-  process.kill(await pidOf(a, 'worker'), 'SIGKILL');
+  const { worker } = (await readState(dataPaths(a.dataDir).state))!.processes;
+  process.kill(worker.pid, 'SIGKILL');
+  await poll(async () => !(await isRecordedProcessAlive(worker)));
   await startSite({}, a.dataDir);
   expect(count('after')).toBe(0);
 

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import type { Endpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/data/paths.js';
 import { stopProcess } from '../../local/processes/processes.js';
-import { readState } from '../../local/data/state.js';
+import { isRecordedProcessAlive, readState } from '../../local/data/state.js';
 import { bringUp, resetStack } from './bring-up.js';
+import { poll } from './poll.js';
 import { servers } from './servers.js';
 
 /**
@@ -24,7 +25,7 @@ export async function restartDeadComponents(
 /** Use in `afterEach` of tests that kill components, so that one failed test does not fail the next. */
 export const repairStack = (): Promise<void> => resetStack(servers.dataDir);
 
-/** Kills components of the stack with SIGKILL. */
+/** Kills components of the stack with SIGKILL, and waits, because a repair leaves a process that is still dying. */
 export async function kill(...names: ('apiserver' | 'bridge' | 'worker')[]): Promise<void> {
   const file = join(servers.dataDir, 'endpoints.json');
   const { pids } = JSON.parse(await readFile(file, 'utf8')) as Endpoints;
@@ -33,6 +34,9 @@ export async function kill(...names: ('apiserver' | 'bridge' | 'worker')[]): Pro
     if (pid === null || pid === undefined) throw new Error(`${name} is not running`);
     process.kill(pid, 'SIGKILL');
   }
+  const records = Object.values((await readState(dataPaths(servers.dataDir).state))?.processes ?? {});
+  for (const record of records.filter(({ pid }) => names.some((name) => pids[name] === pid)))
+    await poll(async () => !(await isRecordedProcessAlive(record)));
 }
 
 /** Stops a component of the stack and waits for it to exit. */
