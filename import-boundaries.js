@@ -94,6 +94,8 @@ export const ALLOWED_IMPORTS = {
   'components/console': BASE,
   'components/console/web': [
     'api/core',
+    'api/plan/template/secret-names.ts',
+    'api/plan/view/last-run-words.ts',
     'api/task-flow/holds.ts',
     'components/console/inputs.ts',
     'components/console/permissions.ts',

@@ -4,7 +4,6 @@ import { errorMessage } from './core/errors.js';
 import { isObject } from './core/json.js';
 import type { KindName } from './core/kind-descriptor.js';
 import type { ViewModel } from './core/view/model.js';
-import type { ViewerOptions } from './core/view/parts.js';
 import { MIGRATION_NAME } from './migration/names.js';
 import { buildMigrationView, type MigrationViewOptions } from './migration/view-model.js';
 import { PLACEMENT_KIND_NAMES } from './placement/kind-names.js';
@@ -13,6 +12,8 @@ import { DR_KIND_NAMES } from './plan/kind-names.js';
 import { REPORT_KIND_NAME } from './plan/report/names.js';
 import { TRIGGER_KIND_NAME } from './plan/triggers/names.js';
 import { buildExecutionView, buildPlanView, buildReportView, buildTriggerView } from './plan/view-model.js';
+import type { RunViewOptions } from './plan/view/operations.js';
+import type { PlanViewOptions } from './plan/view/plan.js';
 import { buildFlowView, buildRescueView, type FlowViewOptions } from './task-flow/view-model.js';
 import { TERRAFORM_KIND_NAMES } from './terraform/kind-names.js';
 import { buildTerraformRunView, buildWorkspaceView } from './terraform/view-model.js';
@@ -20,7 +21,7 @@ import { buildTerraformRunView, buildWorkspaceView } from './terraform/view-mode
 export type { ViewedObject } from './core/view/conditions.js';
 export { isRescueKind, type DiscoveredFlowKind } from './task-flow/view-model.js';
 
-export interface ViewOptions extends ViewerOptions, MigrationViewOptions, FlowViewOptions {
+export interface ViewOptions extends RunViewOptions, PlanViewOptions, MigrationViewOptions, FlowViewOptions {
   /** The API groups whose kinds are task flows. */
   flowGroups?: readonly string[] | undefined;
 }
@@ -71,6 +72,9 @@ function findBuilder(
   if (!hasFlows) return undefined;
   return isObject(spec) && typeof spec.targetResName === 'string' ? buildRescueView : buildFlowView;
 }
+
+export const hasViewFailed = ({ problems }: ViewModel): boolean =>
+  problems.some(({ reason }) => reason === 'ViewFailed');
 
 function buildFallbackView(object: ViewedObject, error: unknown): ViewModel {
   const view = buildConditionsView(object);

@@ -51,11 +51,11 @@ const TYPE = { apiVersion: 'v1', kind: 'ConfigMap' };
 const MAX_ATTEMPTS = 10;
 const keyOf = (namespace: string): ObjectKey => ({ ...TYPE, namespace, name: JOURNAL_CONFIG_MAP });
 
-const decodeState = (found: ConfigMap | undefined): JournalState =>
+export const decodeJournalState = (found: Pick<ConfigMap, 'data'> | undefined): JournalState =>
   JSON.parse(found?.data?.['state.json'] ?? '{"site":{}}') as JournalState;
 
 export const readJournalState = async (kube: KubeClient, namespace: string): Promise<JournalState> =>
-  decodeState(await kube.get<ConfigMap>(keyOf(namespace)));
+  decodeJournalState(await kube.get<ConfigMap>(keyOf(namespace)));
 
 /** @param change is called again after a conflict */
 export async function updateJournalState(
@@ -65,7 +65,7 @@ export async function updateJournalState(
 ): Promise<JournalState> {
   for (let attempt = 1; ; attempt += 1) {
     const found = await kube.get<ConfigMap>(keyOf(namespace));
-    const state = decodeState(found);
+    const state = decodeJournalState(found);
     const next = { ...state, ...change(state) };
     const data = { 'state.json': canonicalJson(next) };
     try {

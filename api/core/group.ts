@@ -122,3 +122,6 @@ export const FINALIZERS = {
   /** The finalizer of bcs-drplan-controller. Drover always removes it. */
   legacyExecution: `${GROUP}/execution-finalizer`,
 } as const;
+
+/** Holds the reason of a request that has no field for one (O12.5). */
+export const CHANGE_CAUSE = 'kubernetes.io/change-cause';

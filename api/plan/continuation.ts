@@ -23,6 +23,22 @@ export const decisionNeeded = (
 /** Admission returns the outline of a continuation as warnings that begin with these words and a colon. */
 export const OUTLINE_LABELS = ['kept', 'runs', 'unknown', 'repeats', 'skips'] as const;
 
+/** Separates the outline from the other warnings of admission. */
+export function splitOutline(answers: readonly string[]): {
+  outline: { label: string; value: string }[];
+  warnings: string[];
+} {
+  const labelOf = (answer: string): string | undefined =>
+    OUTLINE_LABELS.find((label) => answer.startsWith(`${label}: `));
+  return {
+    outline: answers.flatMap((answer) => {
+      const label = labelOf(answer);
+      return label === undefined ? [] : { label, value: answer.slice(`${label}: `.length) };
+    }),
+    warnings: answers.filter((answer) => labelOf(answer) === undefined),
+  };
+}
+
 /** Whether an execution departs from what the plan's author wrote. It then needs a reason and the verb `override`. */
 export function needsOverride(spec: DRPlanExecutionSpec): boolean {
   const { continueExecutionRef, repeatActions = [], skipActions = [], params = [], force, preempt } = spec;

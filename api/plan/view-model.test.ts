@@ -19,6 +19,7 @@ import { buildExecutionView, buildPlanView, buildReportView, buildTriggerView } 
 import { isDecision } from './view/audit.js';
 import { findConditionsNeedingAttention } from './view/conditions.js';
 
+const WHILE_RUNNING = ['continue-emergency', 'skip-pending', 'skip-running'];
 const operationsOf = (execution: DRPlanExecution): string[] => operationIds(buildExecutionView(execution));
 
 describe('the view of an execution', () => {
@@ -67,6 +68,7 @@ describe('the view of an execution', () => {
       'abort',
       'pause',
       'cancel',
+      ...WHILE_RUNNING,
     ]);
     expect(view.operations[2]).toMatchObject({
       step: '0/0',
@@ -94,12 +96,17 @@ describe('the view of an execution', () => {
     expect(operationsOf(sampleExecution({ phase: 'Running', interventions: [pause] }))).toEqual([
       'resume',
       'cancel',
+      ...WHILE_RUNNING,
     ]);
     expect(operationsOf(sampleExecution({ phase: 'Running', holdUntil: at(60) }))).toEqual([
       'clean-up',
       'cancel',
+      ...WHILE_RUNNING,
     ]);
-    expect(operationsOf(sampleExecution({ phase: 'Running', cancelRequest: {} }))).toEqual([]);
+    expect(operationsOf(sampleExecution({ phase: 'Running', cancelRequest: {} }))).toEqual([
+      'force-cancel',
+      'continue-emergency',
+    ]);
   });
 
   it('offers a revert only while there is something to undo [O10.7]', () => {

@@ -2,7 +2,6 @@
 import { ANNOTATIONS } from '../core/group.js';
 import { toFacts, toLinks } from '../core/view/model.js';
 import type { Tone, ViewClock, ViewFact, ViewModel, ViewProblem } from '../core/view/model.js';
-import type { ViewerOptions } from '../core/view/parts.js';
 import { readNesting } from './order/nesting.js';
 import { TRIGGER_LABEL } from './triggers/names.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from './types.js';
@@ -15,9 +14,11 @@ import {
   describePreflight,
   describeRecoveryPoint,
 } from './view/facts.js';
-import { listRunOperations, readRunAccount } from './view/operations.js';
+import { readRunAccount } from './view/new-execution.js';
+import { listRunOperations, type RunViewOptions } from './view/operations.js';
 import { buildRunParameterTable } from './view/parameters.js';
 import { listRunProblems } from './view/problems.js';
+import { describeRepeat } from './view/repeat.js';
 import { listRunSteps, toneOfPhase } from './view/steps.js';
 import { toUntriedTables } from './view/untried.js';
 import { listRunWaits } from './view/waits.js';
@@ -27,12 +28,13 @@ export { buildPlanView } from './view/plan.js';
 export { buildReportView } from './view/report.js';
 export { buildTriggerView } from './view/trigger.js';
 
-export function buildExecutionView(execution: DRPlanExecution, options: ViewerOptions = {}): ViewModel {
+export function buildExecutionView(execution: DRPlanExecution, options: RunViewOptions = {}): ViewModel {
   const { metadata, spec, status = {} } = execution;
   const { phase = 'Pending', reason, message } = status;
   const steps = listRunSteps(status);
   const waits = listRunWaits(execution);
   const problems = listRunProblems(status, { steps, isWaiting: waits.length > 0 });
+  const finishedBy = options.reverted?.status?.revertedBy?.name;
   return {
     phase,
     tone: waits.length > 0 ? 'waiting' : toneOfRun(phase, problems),
@@ -57,11 +59,14 @@ export function buildExecutionView(execution: DRPlanExecution, options: ViewerOp
       ...toLinks('Continued by', 'DRPlanExecution', status.continuedBy?.name),
       ...toLinks('Reverts', 'DRPlanExecution', spec.revertExecutionRef),
       ...toLinks('Reverted by', 'DRPlanExecution', status.revertedBy?.name),
+      ...toLinks('Finished by', 'DRPlanExecution', finishedBy === metadata.name ? undefined : finishedBy),
       ...toLinks('Preempted', 'DRPlanExecution', status.preempted?.name),
       ...toLinks('Preempted by', 'DRPlanExecution', status.preemptedBy?.name),
     ],
     criticalPath: listCriticalSteps(status),
     tables: [buildRunParameterTable(execution), ...toUntriedTables(status.preflight)],
+    badge: spec.operationType === 'Revert' ? 'Revert' : spec.runMode === 'Planned' ? undefined : spec.runMode,
+    repeat: describeRepeat(execution),
   };
 }
 
@@ -90,7 +95,7 @@ function toneOfRun(phase: string, problems: readonly ViewProblem[]): Tone {
   return tone !== 'failure' && problems.length > 0 ? 'warning' : tone;
 }
 
-function readClock({ objectives }: DRPlanExecutionStatus): ViewClock | undefined {
+export function readClock({ objectives }: DRPlanExecutionStatus): ViewClock | undefined {
   if (objectives?.rto === undefined) return undefined;
   const { target, state, startTime: start, deadline, measured } = objectives.rto;
   return { target, state, start, deadline, measured };

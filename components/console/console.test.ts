@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { readOptions } from '../../runtime/options/read-options.js';
-import { findInvalidInput } from './inputs.js';
+import { listInvalidInputs } from './inputs.js';
 import { findMissingPermissions } from './permissions.js';
 import { CONSOLE } from './server/options.js';
 
@@ -31,7 +31,7 @@ it('requires every acknowledgement, and a name for every parameter [O10.8]', () 
     { name: 'acks', type: 'acknowledgements', isRequired: true, choices },
     { name: 'params', type: 'params', isRequired: false, names: [] },
   ] as never;
-  const invalid = (values: object) => findInvalidInput(inputs, values as never)?.name;
+  const invalid = (values: object) => listInvalidInputs(inputs, values as never)[0]?.name;
   expect(invalid({ acks: ['B', 'A'], params: { a: '' } })).toBeUndefined();
   expect([{}, { acks: ['A'] }, { acks: ['A', 'B', 'C'] }, { acks: 'AB' }].map(invalid)).toEqual(
     Array(4).fill('acks'),

@@ -1,7 +1,7 @@
 /** What the console's server and its pages exchange (O10.6). */
 import type { ObjectAddress } from '../../api/core/console-path.js';
 import type { PatchOperation } from '../../api/core/documents/json-diff.js';
-import type { ViewInputs, ViewModel, ViewOperation } from '../../api/core/view/model.js';
+import type { ViewClock, ViewFact, ViewInputs, ViewModel, ViewOperation } from '../../api/core/view/model.js';
 import type { Departure } from '../../api/placement/departure.js';
 
 /** A write must have this header, which a form on another site cannot set (O10.11). */
@@ -14,6 +14,8 @@ export type SignInMethod = (typeof SIGN_IN_METHODS)[number];
 export interface Problem {
   reason: string;
   message: string;
+  /** The messages that concern single inputs, by the key that `toFieldKey` gives. */
+  fields?: Record<string, string> | undefined;
 }
 
 export interface ConsoleKind {
@@ -47,6 +49,13 @@ export interface AccessRules {
   isIncomplete: boolean;
 }
 
+/** Where a user may list executions. */
+export interface NamespaceAccess {
+  hasAll: boolean;
+  /** Those that the console could find. The user may have access to others. */
+  namespaces: string[];
+}
+
 export interface ListRow {
   name: string;
   namespace?: string | undefined;
@@ -72,7 +81,36 @@ export interface MovesState {
   rows: Record<string, MoveRow>;
 }
 
-export type OfferedOperation = Omit<ViewOperation, 'addInputs'>;
+/** What the printer columns cannot show of an execution that has not succeeded. */
+export interface RunSummary {
+  waits: { kind: string; message: string }[];
+  unreachable: { target: string; since: string }[];
+  clock?: ViewClock | undefined;
+  progress: string;
+  /** The first cause of a failure. */
+  cause?: string | undefined;
+  /** It has changed something that is not undone. For a revert, it has left something to undo. */
+  hasEffects: boolean;
+  /** Another execution has reverted or continued it. */
+  isHandled: boolean;
+  ended?: string | undefined;
+}
+
+export interface RunsState {
+  /** By UID. */
+  rows: Record<string, RunSummary>;
+}
+
+/** Empty without continuous backup. */
+export interface SiteState {
+  isStandby?: boolean | undefined;
+  /** Why the backup or the standby is not healthy. */
+  problem?: string | undefined;
+}
+
+export interface OfferedOperation extends Omit<ViewOperation, 'addInputs' | 'preview'> {
+  hasPreview: boolean;
+}
 
 export interface ObjectState extends Omit<ViewModel, 'operations'> {
   operations: OfferedOperation[];
@@ -115,25 +153,50 @@ export interface LogState {
   identity?: string | undefined;
 }
 
+/** The end of the log of a Job's newest pod. */
+export interface JobLogState {
+  source?: { namespace: string; pod: string; container: string } | undefined;
+  lines: string[];
+  /** Why the lines are not the whole, current log. */
+  gaps: JobLogGap[];
+  /** The cause of the gap `Unreadable`. */
+  cause?: string | undefined;
+}
+
+export type JobLogGap =
+  | 'NoPod'
+  | 'PodGone'
+  | 'OtherCluster'
+  | 'NotStarted'
+  | 'Unreadable'
+  | 'StartOmitted'
+  | 'EndOmitted'
+  | 'LinesCut';
+
 /** The state of each type of topic. */
 export interface TopicStates {
   list: ListState;
   moves: MovesState;
+  runs: RunsState;
+  site: SiteState;
   object: ObjectState;
   events: EventsState;
   plan: PlanTextState;
   log: LogState;
+  'job-log': JobLogState;
 }
 
 export type TopicType = keyof TopicStates;
 
-/** The name is empty for `list` and `moves`. */
+/** The name is empty for `list`, `moves`, `runs` and `site`. */
 export interface Topic<T extends TopicType = TopicType> extends ObjectAddress {
   type: T;
+  /** For `job-log`, the position of the action. */
+  step?: string | undefined;
 }
 
-export const formatTopic = ({ type, group, plural, namespace = '', name }: Topic): string =>
-  [type, group, plural, namespace, name].join('/');
+export const formatTopic = ({ type, group, plural, namespace = '', name, step }: Topic): string =>
+  [type, group, plural, namespace, name, ...(step === undefined ? [] : [step])].join('/');
 
 export type TopicMessage<State = unknown> =
   | { type: 'snapshot'; state: State }
@@ -154,12 +217,23 @@ export const PING_MS = 15_000;
 export interface OperationRequest {
   object: ObjectAddress & { uid: string };
   /** The operation as the user saw it. */
-  operation: Pick<OfferedOperation, 'id' | 'step' | 'write'>;
+  operation: Pick<OfferedOperation, 'id' | 'step' | 'write' | 'version'>;
   inputs: ViewInputs;
   /** Chosen when the dialog opens, so that a repeated request cannot create a second object. */
   nameSuffix: string;
   /** The message of an earlier `WarningNotAccepted` reply, if the user wants to continue despite it. */
   acceptedWarning?: string | undefined;
+  /** Creates the operation's preview in its place. */
+  isPreview?: boolean | undefined;
+}
+
+/** What admission would report for an operation. */
+export interface CheckResult {
+  warnings: string[];
+  /** What a continuation keeps and runs. */
+  outline: ViewFact[];
+  /** The `acceptedWarning` of a user who has seen all of this. */
+  acceptance?: string | undefined;
 }
 
 export interface OperationResult {

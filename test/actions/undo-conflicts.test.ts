@@ -54,6 +54,8 @@ describe.each(['Apply', 'Patch', 'Replace'])('the undo of %s', (operation) => {
       '--skip 0/0/',
     ])
       expect(result).toMatchObject({ kind: 'failed', reason: 'Conflict', message: containing(text) });
+    const fields = [{ field: 'data.site', prior: '"old"', written: '"new"', found: '"theirs"' }];
+    expect(result).toMatchObject({ outputs: { conflict: { canOverwrite: true, fields } } });
     expect(await contents()).toEqual([NEW, THEIRS, OLD]);
   });
 

@@ -186,8 +186,7 @@ it(
     expect(recorder.of('/proposed')).toEqual([]);
 
     const second = await openAs('second', '/approvals');
-    await see(second, 'cannot list resource "drplanexecutions"');
-    await second.getByLabel('Namespace').fill(stack.namespace);
+    await second.getByLabel('Where are your plans?').fill(stack.namespace);
     await second.keyboard.press('Enter');
     await second.getByRole('link', { name: nameIn(first) }).click();
     await operate(second, 'Approve', { Comment: 'site A is down' });
@@ -261,7 +260,6 @@ it('starts a run with a misspelled parameter only after a warning [O10.8]', asyn
   const send = dialog.getByRole('button', { name: 'Run', exact: true });
   await button(page, 'Add a parameter').click();
   await dialog.getByLabel('Parameter', { exact: true }).fill('statsu');
-  await send.click();
   await see(page, 'parameter "statsu" is not used; did you mean "status"?', 'dialog');
   expect(await send.isDisabled()).toBe(true);
   expect((await stack.getPlan('misspelled')).status?.currentExecution).toBeUndefined();

@@ -7,6 +7,7 @@ import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/na
 import { SAMPLE_PLACEMENT_PLAN } from '../../api/testing/sample-objects.js';
 import { HOSTILE_TEXT, hostileRun } from '../../api/plan/testing/sample-runs.js';
 import { button, operate, see, seePhase, useBrowser } from './support/browser.js';
+import { sampleWorkflows } from './support/incident-samples.js';
 import { serveSampleConsole, type SampleConsole } from './support/sample-api.js';
 import { createSamples, listSamplePages, pathOf, renamed } from './support/samples.js';
 
@@ -17,7 +18,7 @@ const hostile = renamed(hostileRun(), 'hostile');
 const manyPlans = Array.from({ length: 498 }, (_, index) => renamed(plan, `plan-${index}`));
 let site: SampleConsole;
 beforeEach(async () => {
-  site = await serveSampleConsole([...Object.values(samples), hostile, ...manyPlans]);
+  site = await serveSampleConsole([...Object.values(samples), hostile, ...manyPlans, ...sampleWorkflows()]);
 });
 afterEach(() => site.close());
 

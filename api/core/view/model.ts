@@ -8,6 +8,8 @@ export type Tone = 'idle' | 'running' | 'waiting' | 'success' | 'warning' | 'fai
 
 export interface ViewModel {
   phase: string;
+  /** What a page shows in place of a phase that would mislead. */
+  headline?: string | undefined;
   tone: Tone;
   reason?: string | undefined;
   message?: string | undefined;
@@ -28,6 +30,18 @@ export interface ViewModel {
   criticalPath?: string[] | undefined;
   tables?: ViewTable[] | undefined;
   durations?: ViewDurations | undefined;
+  /** What kind of run this is, unless it is an ordinary one: Drill, Preview, Emergency or Revert. */
+  badge?: string | undefined;
+  repeat?: ViewRepeat | undefined;
+}
+
+/** How to start a run again: an operation of another object, and the values to begin with. */
+export interface ViewRepeat {
+  link: ViewLink;
+  operation: string;
+  inputs: ViewInputs;
+  /** The names of the parameters whose values cannot be copied. */
+  omitted: string[];
 }
 
 /** What a full description adds to a view. A fact or table takes the place of one with the same label or ID. */
@@ -51,8 +65,12 @@ export interface ViewStep {
   message?: string | undefined;
   /** Whether the step changed anything: Done, None, Unknown or Undone. */
   effect?: string | undefined;
-  /** Only in a full description. */
+  /** Only in a full description, like the following fields. */
   detail?: string | undefined;
+  facts?: ViewFact[] | undefined;
+  links?: ViewLink[] | undefined;
+  /** Text whose lines matter, such as a manifest or the body of a response. */
+  listings?: ViewFact[] | undefined;
 }
 
 /** Something that a person must decide. `kind` is the reason of its record. */
@@ -70,6 +88,8 @@ export interface ViewProblem {
   reason?: string | undefined;
   message: string;
   since?: string | undefined;
+  /** The object that has the details. */
+  link?: ViewLink | undefined;
 }
 
 /** Something that a user can do now. */
@@ -81,6 +101,10 @@ export interface ViewOperation {
   description?: string | undefined;
   /** The ID of the step that it applies to. */
   step?: string | undefined;
+  /** The name of what it acts on, if that is a part of the object. */
+  subject?: string | undefined;
+  /** What the user needs to see in order to decide. */
+  table?: ViewTable | undefined;
   /** The user needs all of them. */
   permissions: ViewPermission[];
   inputs: ViewInput[];
@@ -89,6 +113,12 @@ export interface ViewOperation {
   write: ViewWrite;
   /** Returns what to write for the user's inputs. Absent if the inputs do not change `write`. */
   addInputs?: ((inputs: ViewInputs) => ViewWrite) | undefined;
+  /** Returns the write that checks the same inputs without an effect. */
+  preview?: ((inputs: ViewInputs) => ViewWrite) | undefined;
+  /** Changes whenever the definitions change that `write` would run. */
+  version?: string | undefined;
+  /** The object that it creates is only a request, whose result appears on the viewed object. */
+  isRequest?: boolean | undefined;
 }
 
 /** An RBAC permission in the namespace of the object. */
@@ -101,16 +131,39 @@ export interface ViewPermission {
   verbs: string[];
 }
 
-export type ViewInput = { name: string; isRequired: boolean } & (
+export type ViewInput = {
+  name: string;
+  isRequired: boolean;
+  /** Few users need it, so a form may fold it away. */
+  isAdvanced?: boolean | undefined;
+} & (
   | { type: 'text' }
-  /** Pairs of a name and a value. `names` are suggestions. */
-  | { type: 'params'; names: string[] }
+  /** Pairs of a name and a value. `names` suggests further ones, and without it only `fields` are allowed. */
+  | { type: 'params'; names?: string[] | undefined; fields?: ViewField[] | undefined }
+  /** The ID of an action in this phase. One operation then serves any number of steps. */
+  | { type: 'step'; phase: string }
   | { type: 'choice'; choices: ViewChoice[] }
   /** If the input is required, the user must accept every choice. */
   | { type: 'acknowledgements'; choices: ViewChoice[] }
   /** The user must type `expected`. */
   | { type: 'confirmation'; expected: string }
 );
+
+/** A known name of a `params` input. */
+export interface ViewField {
+  name: string;
+  type: 'string' | 'number' | 'boolean';
+  /** The value must not be empty. A default or a source satisfies that. */
+  isRequired: boolean;
+  description?: string | undefined;
+  /** The value that applies unless the user enters another. */
+  default?: string | undefined;
+  /** Where the value comes from otherwise, if it cannot be shown as one default. */
+  source?: string | undefined;
+  /** The only values that are allowed. */
+  choices?: string[] | undefined;
+  isSecret?: boolean | undefined;
+}
 
 export interface ViewChoice {
   value: string;
@@ -124,7 +177,16 @@ export type ViewWrite =
   /** Sets annotations on the object itself, in one patch. */
   | { kind: 'annotations'; annotations: Record<string, string> }
   /** Creates an object in the same namespace. The writer appends a random suffix to `namePrefix`. */
-  | { kind: 'object'; namePrefix: string; object: { apiVersion: string; kind: string; spec: object } };
+  | {
+      kind: 'object';
+      namePrefix: string;
+      object: {
+        apiVersion: string;
+        kind: string;
+        metadata?: { annotations: Record<string, string> };
+        spec: object;
+      };
+    };
 
 /** One thing that a user did. */
 export interface AuditEntry {

@@ -1,6 +1,7 @@
 /** Building blocks that the view models of all systems share (O10.7). */
 import type { KindName } from '../kind-descriptor.js';
 import type { Condition } from '../schema.js';
+import { describeCondition } from './condition-words.js';
 import type {
   AuditEntry,
   ViewInput,
@@ -35,6 +36,22 @@ export const toPermission = (
 
 export const optionalText = (name: string): ViewInput => ({ name, type: 'text', isRequired: false });
 export const requiredText = (name: string): ViewInput => ({ name, type: 'text', isRequired: true });
+
+/** Options that are off unless the user selects them, by name and description. */
+export const optionalFlags = (descriptions: Record<string, string>): ViewInput => ({
+  name: 'options',
+  type: 'acknowledgements',
+  isRequired: false,
+  isAdvanced: true,
+  choices: Object.entries(descriptions).map(([value, description]) => ({ value, description })),
+});
+
+export const hasFlag = (inputs: ViewInputs, flag: string): boolean =>
+  readListInput(inputs, 'options').includes(flag);
+
+/** Splits the text of an input at its commas. */
+export const readNamesInput = (inputs: ViewInputs, name: string): string[] =>
+  (readTextInput(inputs, name) ?? '').split(',').flatMap((one) => one.trim() || []);
 
 /** Returns the trimmed text of an input, or undefined if it is empty. */
 export function readTextInput(inputs: ViewInputs, name: string): string | undefined {
@@ -81,7 +98,13 @@ export const findViewedCondition = <C extends Pick<Condition, 'type'>>(
 export const conditionProblem = (
   { type, status, reason, message, lastTransitionTime }: Condition,
   tone: ViewProblem['tone'] = 'warning',
-): ViewProblem => ({ subject: `${type}=${status}`, tone, reason, message, since: lastTransitionTime });
+): ViewProblem => ({
+  subject: describeCondition({ type, status }),
+  tone,
+  reason,
+  message,
+  since: lastTransitionTime,
+});
 
 export const failuresFirst = (problems: readonly ViewProblem[]): ViewProblem[] => [
   ...problems.filter(({ tone }) => tone === 'failure'),

@@ -13,6 +13,7 @@ import { preflightReportSchema } from './preflight.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { drillStatusFields } from './drill.js';
 import { paramOverrideSchema, steeringStatusFields } from './steering.js';
+import { undoConflictSchema } from './undo-conflict.js';
 import { approvalStateSchema } from '../actions/approval.js';
 
 const actionListField = (description: string) =>
@@ -168,6 +169,7 @@ export const actionOutputsSchema = z
     ...typeSpecificOutputs(isStep),
     secretOutputsIn: z.string().optional().describe('Name of the Secret that has the secret outputs.'),
     priorRef: priorRefSchema.optional(),
+    conflict: undoConflictSchema.optional(),
     values: z
       .looseObject({})
       .optional()

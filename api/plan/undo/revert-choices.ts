@@ -3,33 +3,11 @@ import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { findSimilarNames } from '../../core/similar-names.js';
 import { findDescriptor } from '../actions/table.js';
-import { workflowLabel } from '../progress.js';
-import type { ActionStatus, DRPlanExecutionSpec, StageStatus } from '../types.js';
-import { positionOf } from './undo.js';
+import type { DRPlanExecutionSpec, StageStatus } from '../types.js';
+import { listPlacedActions, type PlacedAction } from './placed-actions.js';
 import type { RevertChoices } from './undo.js';
 
-/** An action of a run. */
-export interface PlacedAction {
-  position: string;
-  name: string;
-  type: string | undefined;
-  /** The names of its stage, workflow and action. */
-  path: string;
-  status: ActionStatus;
-}
-
-export const listPlacedActions = (stages: readonly StageStatus[]): PlacedAction[] =>
-  stages.flatMap(({ name: stageName, workflowExecutions = [] }, stage) =>
-    workflowExecutions.flatMap((use, workflow) =>
-      (use.actionStatuses ?? []).map((status, action) => ({
-        position: positionOf({ stage, workflow, action }),
-        name: status.name,
-        type: status.type,
-        status,
-        path: `${stageName}/${workflowLabel(use)}/${status.name}`,
-      })),
-    ),
-  );
+export { listPlacedActions, type PlacedAction };
 
 const MAX_LISTED = 10;
 

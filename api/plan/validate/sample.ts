@@ -25,6 +25,9 @@ export function sampleScope(texts: readonly string[]): RenderScope {
   return scopeOf(texts, (what) => `${MARK}${what}`);
 }
 
+/** A scope that shows each placeholder as its name in angle brackets. */
+export const namingScope = (texts: readonly string[]): RenderScope => scopeOf(texts, (what) => `<${what}>`);
+
 /** A scope whose values {@link withoutBlanks} can remove again, which leaves only the literal text. */
 export function blankScope(texts: readonly string[]): RenderScope {
   return { ...scopeOf(texts, () => BLANK), operation: BLANK };

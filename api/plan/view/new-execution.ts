@@ -1,11 +1,11 @@
 /** What the operations that create a DRPlanExecution have in common. */
-import { API_VERSION } from '../../core/group.js';
+import { ANNOTATIONS, API_VERSION } from '../../core/group.js';
 import type { ViewInputs, ViewOperation } from '../../core/view/model.js';
-import { readTextInput, toPermission, toWrites } from '../../core/view/parts.js';
+import { readPairsInput, readTextInput, toPermission, toWrites } from '../../core/view/parts.js';
 import { executionNamePrefix } from '../execution-name.js';
 import { DR_KIND_NAMES } from '../kind-names.js';
 import { ACCOUNT_VERBS, verbsForExecution } from '../plan-verbs.js';
-import type { DRPlanExecutionSpec } from '../types.js';
+import type { DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
 
 interface NewExecution {
   spec: DRPlanExecutionSpec;
@@ -13,6 +13,7 @@ interface NewExecution {
   account: string | undefined;
   /** For a revert, the `runMode` of the execution that it undoes. */
   targetRunMode?: string | undefined;
+  annotations?: Record<string, string>;
   /** Returns the fields that inputs other than `reason` set. */
   readInputs?: (inputs: ViewInputs) => Partial<DRPlanExecutionSpec>;
 }
@@ -21,6 +22,7 @@ export function describeNewExecution({
   spec,
   account,
   targetRunMode,
+  annotations,
   readInputs,
 }: NewExecution): Pick<ViewOperation, 'permissions' | 'write' | 'addInputs'> {
   const namePrefix = executionNamePrefix(spec.planRef, spec.operationType);
@@ -28,6 +30,7 @@ export function describeNewExecution({
     permissions: [
       toPermission(DR_KIND_NAMES.DRPlanExecution, undefined, 'create'),
       toPermission(DR_KIND_NAMES.DRPlan, spec.planRef, ...verbsForExecution(spec, targetRunMode)),
+      ...(spec.preempt === true ? [toPermission(DR_KIND_NAMES.DRPlan, spec.planRef, 'override')] : []),
       ...(account === undefined
         ? []
         : [toPermission({ group: '', plural: 'serviceaccounts' }, account, ...ACCOUNT_VERBS)]),
@@ -38,8 +41,22 @@ export function describeNewExecution({
       return {
         kind: 'object',
         namePrefix,
-        object: { apiVersion: API_VERSION, kind: 'DRPlanExecution', spec: whole },
+        object: {
+          apiVersion: API_VERSION,
+          kind: 'DRPlanExecution',
+          ...(annotations && { metadata: { annotations } }),
+          spec: whole,
+        },
       };
     }),
   };
 }
+
+export function readParamsInput(inputs: ViewInputs): Pick<DRPlanExecutionSpec, 'params'> {
+  const params = readPairsInput(inputs, 'params').map(([name, value]) => ({ name, value }));
+  return params.length === 0 ? {} : { params };
+}
+
+/** The ServiceAccount that a run acted as, which its revert and its continuation use too. */
+export const readRunAccount = ({ metadata }: DRPlanExecution): string | undefined =>
+  /^system:serviceaccount:[^:]+:(.+)$/.exec(metadata.annotations?.[ANNOTATIONS.authorizedAs] ?? '')?.[1];

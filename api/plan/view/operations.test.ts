@@ -134,10 +134,13 @@ describe('the operations of a plan', () => {
       { ...base, runMode: 'Preview' },
       { ...base, approval: { approvers: { groups: ['on-duty', 'leads'] } } },
       { ...base, runMode: 'Emergency' },
+      { ...base, runMode: 'Preview', params: undefined },
     ]);
     expect(specs.flatMap(errorsIn)).toEqual([]);
     expect(operationIds(view).map((id) => permissionsOf(view, id)[1])).toEqual(
-      ['execute', 'drill', 'execute|drill', 'execute', 'execute'].map((verbs) => `${verbs} drplans/shop`),
+      ['execute', 'drill', 'execute|drill', 'execute', 'execute', 'execute|drill'].map(
+        (verbs) => `${verbs} drplans/shop`,
+      ),
     );
     expect(operationOf(view, 'emergency').inputs.at(-1)).toMatchObject({
       type: 'confirmation',
@@ -158,7 +161,12 @@ describe('the operations of a plan', () => {
         planView({}, { drill: undefined }),
         planView(notReady, { readiness: { gate: true } }),
       ].map((one) => operationIds(one).join(' ')),
-    ).toEqual(['', 'preview propose', 'run preview propose emergency', 'drill preview propose emergency']);
+    ).toEqual([
+      '',
+      'preview propose preempt',
+      'run preview propose emergency check-readiness',
+      'drill preview propose emergency check-readiness',
+    ]);
   });
 
   it('run an executed plan again only with an acknowledgement [O10.7]', () => {

@@ -1,42 +1,42 @@
-import { buildCancelAnnotations } from '../../core/cancel.js';
 import { ANNOTATIONS } from '../../core/group.js';
 import { isTerminalExecution } from '../../core/phase.js';
-import type { ViewOperation } from '../../core/view/model.js';
-import {
-  findViewedCondition,
-  optionalText,
-  readTextInput,
-  toAnnotationWrites,
-  toWrites,
-} from '../../core/view/parts.js';
+import type { ViewField, ViewInput, ViewOperation } from '../../core/view/model.js';
+import { optionalText, readPairsInput, readTextInput, toAnnotationWrites } from '../../core/view/parts.js';
 import type { ViewerOptions } from '../../core/view/parts.js';
+import { formatQuestion, pendingApprovals } from '../actions/approval-answers.js';
+import type { ApprovalState, PendingApproval } from '../actions/approval-answers.js';
 import { listWaitingWorkflows } from '../steering/targets.js';
 import type { DRPlanExecution } from '../types.js';
-import { hasEffects } from '../undo/effects.js';
-import { describeNewExecution } from './new-execution.js';
+import { listCancelOperations } from './cancel-operations.js';
+import { listContinueOperations } from './continue-operations.js';
+import { listRevertOperations } from './revert-operations.js';
 import {
   buildSteerOperation,
-  isFencedDrill,
+  listActionSkips,
   listFailureAnswers,
   listForcedSkips,
   listRequestPermissions,
   listWaitSkips,
 } from './steering.js';
 import type { RunWait } from './waits.js';
-import { formatQuestion, pendingApprovals, type PendingApproval } from '../actions/approval-answers.js';
-import { formatInputFlags } from '../actions/approval-inputs.js';
+
+export interface RunViewOptions extends ViewerOptions {
+  /** For a revert, the execution that it undoes, if that was read. */
+  reverted?: DRPlanExecution | undefined;
+}
 
 /**
- * Lists what a user can do with a run. The answers to its waits come first, in the order of the waits. Each ID is also the
- * name of a CLI command, except `retry-with-params` and `force-skip`.
+ * Lists what a user can do with a run. The answers to its waits come first, in the order of the waits. An ID that is also
+ * the name of a CLI command stands for that command on this execution.
  */
 export function listRunOperations(
   execution: DRPlanExecution,
   waits: readonly RunWait[],
-  { user }: ViewerOptions,
+  { user, reverted }: RunViewOptions,
 ): ViewOperation[] {
   const { metadata, spec, status = {} } = execution;
-  if (isTerminalExecution(status.phase)) return listRevert(execution);
+  if (isTerminalExecution(status.phase))
+    return [...listContinueOperations(execution), ...listRevertOperations(execution, reverted)];
   // The deletion has cancelled the run, and admission accepts no further request.
   if (metadata.deletionTimestamp !== undefined) return [];
   const failures = new Map(listWaitingWorkflows(status.stageStatuses ?? []).map((one) => [one.at, one]));
@@ -50,15 +50,18 @@ export function listRunOperations(
     const failure = failures.get(step ?? '');
     return failure === undefined ? [] : listFailureAnswers(execution, failure);
   });
-  if (status.cancelRequest !== undefined) return [...answers, ...listForcedSkips(execution)];
-  const isSteerable = status.phase === 'Running' && spec.runMode !== 'Preview';
+  const isSteerable =
+    status.phase === 'Running' && spec.runMode !== 'Preview' && status.cancelRequest === undefined;
   const canPause = isSteerable && !waits.some(({ kind }) => kind === 'Pause' || kind === 'Hold');
+  const canSkip = isSteerable && spec.operationType === 'Execute';
   return [
     ...answers,
     ...(canPause ? [buildSteerOperation(execution, 'pause')] : []),
-    cancel(execution, user),
-    ...(isSteerable && spec.operationType === 'Execute' ? listWaitSkips(execution) : []),
+    ...listCancelOperations(execution, user),
+    ...listContinueOperations(execution),
+    ...(canSkip ? listWaitSkips(execution) : []),
     ...listForcedSkips(execution),
+    ...(canSkip ? listActionSkips(execution) : []),
   ];
 }
 
@@ -81,71 +84,34 @@ function answer(
   id: keyof typeof ANSWERS,
   question: PendingApproval | undefined,
 ): ViewOperation {
-  const asked = id === 'approve' ? question?.state.inputs : undefined;
-  const effect =
-    asked === undefined
-      ? ANSWERS[id][question === undefined ? 'proposal' : 'action']
-      : `This approval needs values, so it is refused here. Run: drover approve ${execution.metadata.name} -n ${execution.metadata.namespace} --action ${question?.at} ${formatInputFlags(asked)}`;
-  // The empty values keep a comment from being read as values.
-  const prefix = question === undefined ? 'true' : formatQuestion(question, asked && {});
+  const asked = id === 'approve' ? question?.state : undefined;
+  // A quorum approves the same values.
+  const agreed = asked?.answers[0]?.values;
   return {
     id,
     label: ANSWERS[id].label,
-    description: `“${(question?.state ?? execution.status?.approval)?.message}” ${effect}`,
+    description: ANSWERS[id][question === undefined ? 'proposal' : 'action'],
     step: question?.at,
+    subject: question?.action.name,
     permissions: listRequestPermissions(execution, 'approve'),
-    inputs: [optionalText('comment')],
+    inputs: [...(asked === undefined ? [] : listValueInputs(asked)), optionalText('comment')],
     isDangerous: true,
-    ...toAnnotationWrites(ANNOTATIONS[id], (inputs) =>
-      `${prefix} ${readTextInput(inputs, 'comment') ?? ''}`.trim(),
-    ),
+    ...toAnnotationWrites(ANNOTATIONS[id], (inputs) => {
+      // Even empty values keep a comment from being read as values.
+      const values = asked?.inputs && { ...agreed, ...Object.fromEntries(readPairsInput(inputs, 'values')) };
+      const prefix = question === undefined ? 'true' : formatQuestion(question, values);
+      return `${prefix} ${readTextInput(inputs, 'comment') ?? ''}`.trim();
+    }),
   };
 }
 
-function cancel(execution: DRPlanExecution, user: string | undefined): ViewOperation {
-  const isRequester =
-    user !== undefined && user === execution.metadata.annotations?.[ANNOTATIONS.requestedBy];
-  return {
-    id: 'cancel',
-    label: 'Cancel the run',
-    description: isFencedDrill(execution)
-      ? 'The drill stops and undoes its changes.'
-      : 'The run stops. Completed actions are not undone until the run is reverted.',
-    permissions: isRequester
-      ? listRequestPermissions(execution)
-      : listRequestPermissions(execution, 'cancel'),
-    inputs: [optionalText('reason')],
-    isDangerous: true,
-    ...toWrites((inputs) => ({
-      kind: 'annotations',
-      annotations: buildCancelAnnotations('cancel', readTextInput(inputs, 'reason')),
-    })),
-  };
+function listValueInputs({ inputs, answers: [first] }: ApprovalState): ViewInput[] {
+  const fields = (inputs ?? []).map(({ name, type = 'string', description, enum: allowed }): ViewField => {
+    const field = { name, type, description, isRequired: true };
+    const agreed = first?.values?.[name] as string | number | boolean | undefined;
+    return agreed === undefined
+      ? { ...field, choices: allowed?.map(String) }
+      : { ...field, choices: [String(agreed)], default: String(agreed) };
+  });
+  return fields.length === 0 ? [] : [{ name: 'values', type: 'params', isRequired: false, fields }];
 }
-
-function listRevert(execution: DRPlanExecution): ViewOperation[] {
-  const { metadata, spec, status = {} } = execution;
-  // A fenced drill can be reverted only if it has leftovers (O4.8).
-  const hasChanges = isFencedDrill(execution)
-    ? findViewedCondition(status, 'CleanedUp')?.status === 'False'
-    : hasEffects(status);
-  if (spec.operationType !== 'Execute' || status.revertedBy !== undefined || !hasChanges) return [];
-  return [
-    {
-      id: 'revert',
-      label: 'Revert',
-      description: 'A new execution undoes the actions of this run, in reverse order.',
-      inputs: [optionalText('reason')],
-      isDangerous: true,
-      ...describeNewExecution({
-        spec: { planRef: spec.planRef, operationType: 'Revert', revertExecutionRef: metadata.name },
-        account: readRunAccount(execution),
-        targetRunMode: spec.runMode,
-      }),
-    },
-  ];
-}
-
-/** The ServiceAccount that a run acted as, which its revert uses too. */
-export const readRunAccount = ({ metadata }: DRPlanExecution): string | undefined =>
-  /^system:serviceaccount:[^:]+:(.+)$/.exec(metadata.annotations?.[ANNOTATIONS.authorizedAs] ?? '')?.[1];

@@ -4,15 +4,20 @@ import { toPlainTables, joinParts } from '../../core/view/parts.js';
 import { describeTarget } from '../outage.js';
 import type { OutageForecast } from '../schema/outage.js';
 import type { DRPlanExecutionStatus, Preemption } from '../types.js';
+import { listPlacedActions } from '../undo/placed-actions.js';
 import { positionOf } from '../undo/undo.js';
 
 export function listOutageProblems({
   unreachable = [],
   preempted,
   preemptedBy,
+  stageStatuses = [],
 }: DRPlanExecutionStatus): ViewProblem[] {
+  const waiting = unreachable.length === 0 ? [] : listPlacedActions(stageStatuses);
   const silent = unreachable.map((target): ViewProblem => ({
     subject: `The ${describeTarget(target)} does not answer`,
+    step: waiting.find(({ status }) => status.phase === 'Running' && status.unreachable?.name === target.name)
+      ?.position,
     tone: 'warning',
     reason: 'Unreachable',
     message: target.cause,

@@ -7,7 +7,7 @@ import type { DRPlanExecution, Parameter } from '../types.js';
 
 const TABLE = { id: 'parameters', title: 'Parameters' };
 
-function showValue(name: string, value: unknown): string {
+export function showValue(name: string, value: unknown): string {
   if (REDACTED_NAME.test(name)) return REDACTED;
   return typeof value === 'string' ? value : JSON.stringify(value);
 }

@@ -1,10 +1,19 @@
 /** The operations that start a plan. One that admission would reject because of the plan's state is not offered. */
-import type { ViewInput, ViewInputs, ViewOperation } from '../../core/view/model.js';
-import { optionalText, readPairsInput, readTextInput } from '../../core/view/parts.js';
-import { findRecoveryReady } from '../readiness/names.js';
-import { SECRET_NAME } from '../template/secret-names.js';
+import type { ViewField, ViewInput, ViewInputs, ViewOperation } from '../../core/view/model.js';
+import { optionalText, readNamesInput, readTextInput, requiredText } from '../../core/view/parts.js';
+import type { Mode } from '../order/hooks.js';
+import { CHECK_READINESS_ANNOTATION, findRecoveryReady } from '../readiness/names.js';
 import type { DRPlan, DRPlanExecutionSpec } from '../types.js';
-import { describeNewExecution } from './new-execution.js';
+import { describeNewExecution, readParamsInput } from './new-execution.js';
+
+/** What a start depends on besides the plan itself. It is derived from the plan's workflows. */
+export interface StartForm {
+  fields: ViewField[];
+  /** The same with the values of `drill.params`. */
+  drillFields: ViewField[];
+  readsMode: boolean;
+  version: string;
+}
 
 type SpecFields = Partial<DRPlanExecutionSpec>;
 
@@ -72,9 +81,7 @@ const PROPOSE: Start = {
 
 /** `approval` is always set, so that admission rejects a proposal without approvers instead of starting it. */
 function readProposal(inputs: ViewInputs): SpecFields {
-  const readNames = (name: string): string[] =>
-    (readTextInput(inputs, name) ?? '').split(',').flatMap((one) => one.trim() || []);
-  const [users, groups] = [readNames('approvers'), readNames('approverGroups')];
+  const [users, groups] = [readNamesInput(inputs, 'approvers'), readNamesInput(inputs, 'approverGroups')];
   return {
     approval: { approvers: { ...(users.length > 0 && { users }), ...(groups.length > 0 && { groups }) } },
     ...(readTextInput(inputs, 'runMode') === 'Emergency' && { runMode: 'Emergency' }),
@@ -91,50 +98,116 @@ const emergency = (planName: string): Start => ({
   inputs: [{ name: 'confirmation', type: 'confirmation', isRequired: true, expected: planName }],
 });
 
-export function listPlanOperations(plan: DRPlan): ViewOperation[] {
+const preempt = (planName: string, holder: string): Start => ({
+  ...emergency(planName),
+  id: 'preempt',
+  label: 'Preempt with an emergency run',
+  description: `Execution "${holder}" is stopped and undoes nothing, and what it has sent may still take effect. The plan then runs from its first action. ${EMERGENCY_EFFECT}`,
+  fields: { runMode: 'Emergency', preempt: true },
+});
+
+const MODE_EFFECTS: Record<Mode, string> = {
+  Install: 'Runs the install hooks.',
+  Upgrade: 'Runs the upgrade hooks.',
+  Delete: 'Removes what the plan writes, and runs the delete hooks.',
+  Rollback: 'Runs the plan forward with the rollback hooks. It undoes no earlier run.',
+};
+
+const MODE: ViewInput = {
+  name: 'mode',
+  type: 'choice',
+  isRequired: false,
+  choices: Object.entries(MODE_EFFECTS).map(([value, description]) => ({ value, description })),
+};
+
+export function listPlanOperations(plan: DRPlan, form: StartForm | undefined): ViewOperation[] {
   const { metadata, spec, status = {} } = plan;
   // A status from an older generation does not describe the current spec.
   const isInvalid = status.phase === 'Invalid' && status.observedGeneration === metadata.generation;
   if (isInvalid || metadata.deletionTimestamp !== undefined) return [];
-  const isFree = status.currentExecution === undefined;
+  const holder = status.currentExecution?.name;
+  const isFree = holder === undefined;
   const isGated = spec.readiness?.gate === true && findRecoveryReady(plan)?.status === 'False';
   const starts = [
     ...(isFree && !isGated ? [RUN] : []),
     ...(isFree && spec.drill !== undefined && status.currentDrill === undefined ? [DRILL] : []),
     PREVIEW,
     PROPOSE,
-    ...(isFree ? [emergency(metadata.name)] : []),
+    isFree ? emergency(metadata.name) : preempt(metadata.name, holder),
   ];
-  const names = suggestParams(plan);
-  return starts.map((start) => toOperation(plan, start, names));
+  const isChecked = spec.readiness !== undefined && isFree && status.phase !== 'Executed';
+  return [
+    ...starts.map((start) => toOperation(plan, start, form)),
+    ...(isChecked ? [checkReadiness(plan)] : []),
+  ];
 }
 
-function toOperation({ metadata, spec, status }: DRPlan, start: Start, names: string[]): ViewOperation {
+function toOperation(
+  { metadata, spec, status }: DRPlan,
+  start: Start,
+  form: StartForm | undefined,
+): ViewOperation {
   const { fields, isReal, inputs = [], readInputs, ...texts } = start;
   const isRerun = isReal && status?.phase === 'Executed';
+  const base = { planRef: metadata.name, operationType: 'Execute' } as const;
+  const account = spec.serviceAccountName;
+  const readValues = (given: ViewInputs): SpecFields => {
+    const mode = readTextInput(given, 'mode') as Mode | undefined;
+    return { ...readParamsInput(given), ...(mode !== undefined && { mode }) };
+  };
+  const preview = describeNewExecution({
+    spec: { ...base, runMode: 'Preview' },
+    account,
+    readInputs: (given) => ({
+      ...readValues(given),
+      ...({ ...fields, ...readInputs?.(given) }.runMode === 'Emergency' && { previewOf: 'Emergency' }),
+    }),
+  });
   return {
     ...texts,
     inputs: [
-      { name: 'params', type: 'params', isRequired: false, names },
-      optionalText('reason'),
+      {
+        name: 'params',
+        type: 'params',
+        isRequired: false,
+        names: [],
+        fields: start === DRILL ? form?.drillFields : form?.fields,
+      },
+      ...(form?.readsMode === true ? [MODE] : []),
+      fields.preempt === true ? requiredText('reason') : optionalText('reason'),
       ...(isRerun ? [acknowledgeRerun(status.executedBy?.name ?? status.lastExecutionRef)] : []),
       ...inputs,
     ],
     ...describeNewExecution({
-      spec: {
-        planRef: metadata.name,
-        operationType: 'Execute',
-        ...fields,
-        ...(isRerun && { rerun: 'Allowed' }),
-      },
-      account: spec.serviceAccountName,
-      readInputs: (given) => {
-        const params = readPairsInput(given, 'params').map(([name, value]) => ({ name, value }));
-        return { ...(params.length > 0 && { params }), ...readInputs?.(given) };
-      },
+      spec: { ...base, ...fields, ...(isRerun && { rerun: 'Allowed' }) },
+      account,
+      readInputs: (given) => ({ ...readValues(given), ...readInputs?.(given) }),
     }),
+    preview: isReal ? preview.addInputs : undefined,
+    version: form?.version,
   };
 }
+
+/** A preview carries the request, because on-call staff may not patch the plan (O5.4). */
+const checkReadiness = ({ metadata, spec, status }: DRPlan): ViewOperation => ({
+  id: 'check-readiness',
+  label: 'Check readiness',
+  description: 'The readiness checks run now. Nothing is changed.',
+  inputs: [optionalText('reason')],
+  isDangerous: false,
+  isRequest: true,
+  ...describeNewExecution({
+    spec: {
+      planRef: metadata.name,
+      operationType: 'Execute',
+      runMode: 'Preview',
+      params: spec.readiness?.params,
+    },
+    account: spec.serviceAccountName,
+    // Any value that the plan does not have yet is a new request.
+    annotations: { [CHECK_READINESS_ANNOTATION]: `after ${status?.readiness?.evaluatedAt ?? 'creation'}` },
+  }),
+});
 
 const acknowledgeRerun = (execution: string | undefined): ViewInput => ({
   name: 'acknowledgements',
@@ -147,15 +220,3 @@ const acknowledgeRerun = (execution: string | undefined): ViewInput => ({
     },
   ],
 });
-
-/** A parameter that only a workflow declares is not known here. A secret does not belong in an execution's spec. */
-function suggestParams({ spec }: DRPlan): string[] {
-  const names = [
-    ...(spec.globalParams ?? []).map(({ name }) => name),
-    ...(spec.steering?.changeableParams ?? []),
-    ...spec.stages.flatMap(({ workflows }) =>
-      workflows.flatMap(({ params = [] }) => params.map(({ name }) => name)),
-    ),
-  ];
-  return [...new Set(names)].filter((name) => !SECRET_NAME.test(name));
-}

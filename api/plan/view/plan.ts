@@ -1,16 +1,23 @@
 import { toFacts, toLinks } from '../../core/view/model.js';
 import type { ViewModel, ViewProblem } from '../../core/view/model.js';
 import { conditionProblem, failuresFirst } from '../../core/view/parts.js';
-import type { DRPlan, DRPlanStatus } from '../types.js';
+import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../types.js';
 import { findConditionsNeedingAttention } from './conditions.js';
 import { toParameterTables } from './parameters.js';
 import { buildChecksTable, readDrillDurations, toHistoryTables } from './plan-history.js';
-import { listPlanOperations } from './plan-operations.js';
+import { findLastRunProblem } from './last-run.js';
+import { listPlanOperations, type StartForm } from './plan-operations.js';
 import { findingProblem } from './problems.js';
 import { listPlanSteps } from './steps.js';
 
+/** What a caller has read besides the plan. */
+export interface PlanViewOptions {
+  form?: StartForm | undefined;
+  recentRuns?: readonly DRPlanExecution[] | undefined;
+}
+
 /** Builds the view of a plan: whether it is valid, locked and ready for a recovery. */
-export function buildPlanView(plan: DRPlan): ViewModel {
+export function buildPlanView(plan: DRPlan, { form, recentRuns }: PlanViewOptions = {}): ViewModel {
   const { spec, status = {} } = plan;
   const {
     phase = 'Pending',
@@ -22,26 +29,31 @@ export function buildPlanView(plan: DRPlan): ViewModel {
   } = status;
   const ready = conditions.find(({ type }) => type === 'Ready');
   const recovery = conditions.find(({ type }) => type === 'RecoveryReady');
-  const problems = listPlanProblems(status);
+  const lastRun = findLastRunProblem(status, recentRuns);
+  const problems = failuresFirst([
+    ...(lastRun === undefined ? [] : [lastRun.problem]),
+    ...listPlanProblems(status),
+  ]);
   const isLocked = (currentExecution ?? currentDrill) !== undefined;
   // "Ready" alone would be mistaken for the result of the readiness checks.
   const failsChecks = phase === 'Ready' && recovery?.status === 'False';
   return {
     phase: failsChecks ? 'Not ready for a recovery' : phase,
+    headline: lastRun !== undefined && problems[0] === lastRun.problem ? lastRun.headline : undefined,
     tone: problems[0]?.tone ?? (isLocked ? 'running' : ready === undefined ? 'idle' : 'success'),
     reason: phase === 'Executed' ? 'PlanExecuted' : (failsChecks ? recovery : ready)?.reason,
     message: phase === 'Executed' || failsChecks ? undefined : ready?.message,
     steps: listPlanSteps(spec),
     waits: [],
     problems,
-    operations: listPlanOperations(plan),
+    operations: listPlanOperations(plan, form),
     audit: [],
     facts: toFacts({
       Description: spec.description,
       RTO: spec.objectives?.rto,
       RPO: spec.objectives?.rpo,
       'Runs as': spec.serviceAccountName,
-      Readiness: recovery && `${recovery.status} (${recovery.reason})`,
+      Readiness: recovery && `${READINESS_WORDS[recovery.status]} (${recovery.reason})`,
       'Last check': readiness?.evaluatedAt,
     }),
     links: [
@@ -53,6 +65,8 @@ export function buildPlanView(plan: DRPlan): ViewModel {
     durations: readDrillDurations(plan),
   };
 }
+
+const READINESS_WORDS = { True: 'Ready', False: 'Not ready', Unknown: 'Unknown' };
 
 function listPlanProblems({ phase, conditions = [], readiness }: DRPlanStatus): ViewProblem[] {
   const notReady = conditions.filter(({ type, status }) => type === 'Ready' && status === 'False');

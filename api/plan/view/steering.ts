@@ -1,6 +1,9 @@
 /** The operations that steer a running execution (O1.2, O1.3). */
+import { formatTruncatedList } from '../../core/text.js';
 import type { ViewInput, ViewInputs, ViewOperation } from '../../core/view/model.js';
 import {
+  hasFlag,
+  optionalFlags,
   optionalText,
   readListInput,
   readPairsInput,
@@ -82,12 +85,37 @@ export const buildSteerOperation = (
 export function listFailureAnswers(execution: DRPlanExecution, waiting: WaitingWorkflow): ViewOperation[] {
   // The round keeps a late request from answering a newer failure (O1.5).
   const target = { at: waiting.cause.at, round: waiting.cause.round };
+  const subject = formatTruncatedList(
+    waiting.failed.map(({ name }) => name),
+    MAX_NAMED_FAILURES,
+  );
   return [
-    buildSteerOperation(execution, 'retry', target),
+    buildRetry(execution, waiting, target),
     buildRetryWithParams(execution, waiting, target),
     buildSteerOperation(execution, 'skip', target),
     buildSteerOperation(execution, 'abort', target),
-  ].map((operation) => ({ ...operation, step: waiting.at }));
+  ].map((operation) => ({ ...operation, step: waiting.at, subject }));
+}
+
+const MAX_NAMED_FAILURES = 2;
+
+function buildRetry(execution: DRPlanExecution, { failed }: WaitingWorkflow, target: Target): ViewOperation {
+  const retry = buildSteerOperation(execution, 'retry', target);
+  if (!failed.some(({ type }) => type === 'Plan')) return retry;
+  const flags = optionalFlags({
+    continue: 'Keep the finished actions of the nested plan. Otherwise all of it runs again.',
+  });
+  return {
+    ...retry,
+    inputs: [{ ...flags, isAdvanced: false }, ...retry.inputs],
+    ...toAnnotationWrites(steerAnnotation('retry'), (inputs) =>
+      JSON.stringify({
+        ...target,
+        reason: readTextInput(inputs, 'reason'),
+        continue: hasFlag(inputs, 'continue') || undefined,
+      }),
+    ),
+  };
 }
 
 /** It is an operation of its own, because it needs another verb than a plain retry, and a reason. */
@@ -115,7 +143,7 @@ function buildRetryWithParams(
     step: target.at,
     permissions: listSteerPermissions(execution, 'override'),
     inputs: [
-      { name: 'params', type: 'params', isRequired: true, names: suggestParams(execution) },
+      { name: 'params', type: 'params', isRequired: true, names: listChangeableParams(execution) },
       requiredText('reason'),
       ...(inDoubt === undefined ? [] : [force(inDoubt.name)]),
     ],
@@ -134,7 +162,7 @@ const readParamChanges = (inputs: ViewInputs): SteerArguments => ({
 });
 
 /** The status of a run that an earlier release started does not list its changeable parameters. */
-function suggestParams({ spec, status }: DRPlanExecution): string[] {
+export function listChangeableParams({ spec, status }: DRPlanExecution): string[] {
   if (status?.changeableParams !== undefined) return status.changeableParams;
   const changed = (status?.interventions ?? []).flatMap(({ params = {}, result }) =>
     result === 'Applied' ? Object.keys(params) : [],
@@ -152,12 +180,13 @@ const listRunningActions = ({ status }: DRPlanExecution): (ActionStatus & { at: 
     ),
   );
 
-/** Offers to skip each running Wait. Any pending action can be skipped too, but a button for each would bury the others. */
+/** Offers to skip each running Wait. */
 export const listWaitSkips = (execution: DRPlanExecution): ViewOperation[] =>
   listRunningActions(execution)
     .filter(({ type }) => type === 'Wait')
     .map(({ name, at }) => ({
       ...buildSteerOperation(execution, 'skip', { at }),
+      subject: name,
       description: `The run continues although "${name}" has not finished waiting.`,
     }));
 
@@ -168,6 +197,28 @@ export const listForcedSkips = (execution: DRPlanExecution): ViewOperation[] =>
     .map(({ name, at }) => ({
       ...buildSteerOperation(execution, 'skip', { at, force: true }),
       id: 'force-skip',
-      label: 'Give up',
-      description: `The run goes on without "${name}". Its effect is unknown, and it may still take effect later.`,
+      ...GIVE_UP,
+      subject: name,
     }));
+
+const GIVE_UP = {
+  label: 'Give up',
+  description:
+    'The run goes on without this action. Its effect is unknown, and it may still take effect later.',
+};
+
+/** Offers to skip any pending action, and to give up any running one. An operation for each would swell the view. */
+export function listActionSkips(execution: DRPlanExecution): ViewOperation[] {
+  const skip = buildSteerOperation(execution, 'skip');
+  const ofPhase = (phase: string, force?: true): ViewOperation => ({
+    ...skip,
+    inputs: [{ name: 'action', type: 'step', isRequired: true, phase }, ...skip.inputs],
+    ...toAnnotationWrites(steerAnnotation('skip'), (inputs) =>
+      JSON.stringify({ at: readTextInput(inputs, 'action'), force, reason: readTextInput(inputs, 'reason') }),
+    ),
+  });
+  return [
+    { ...ofPhase('Pending'), id: 'skip-pending', description: 'The run leaves this action out.' },
+    { ...ofPhase('Running', true), id: 'skip-running', ...GIVE_UP },
+  ];
+}

@@ -14,12 +14,15 @@ import type { ViewerOptions } from '../../core/view/parts.js';
 import { IAC_ANNOTATIONS, type RunRequestVerb } from '../annotations.js';
 import { TERRAFORM_GROUP, TERRAFORM_KIND_NAMES } from '../kind-names.js';
 import { isTerminalRunPhase } from '../run-ends.js';
-import type { RunStage } from '../run-stages.js';
+import { RUN_STAGES, type RunStage } from '../run-stages.js';
 import { formatChangeCounts, SHORT_DIGEST_LENGTH } from '../run-summary.js';
 import type { TerraformRun } from '../schema/run.js';
 import type { WorkspaceVerb } from '../workspace-verbs.js';
 
-interface RunRequest extends Pick<ViewOperation, 'id' | 'label' | 'description' | 'step' | 'inputs'> {
+interface RunRequest extends Pick<
+  ViewOperation,
+  'id' | 'label' | 'description' | 'subject' | 'step' | 'inputs'
+> {
   /** The name of the annotation. */
   request: RunRequestVerb;
   /** The verb on the workspace, unless the user needs none. */
@@ -40,7 +43,7 @@ export function listTfRunOperations(
   if (isTerminalRunPhase(run.status?.phase)) return [];
   const answers = waits.flatMap((wait) => listAnswers(run, wait));
   const stops = listStops(run, user).filter(({ id }) => !answers.some((answer) => answer.id === id));
-  return [...answers, ...stops].map(({ request, verb, value, ...shown }) => ({
+  return [...answers, ...stops, ...listTriggerSwitches(run)].map(({ request, verb, value, ...shown }) => ({
     ...shown,
     permissions: [
       toPermission(TERRAFORM_KIND_NAMES.TerraformRun, run.metadata.name, 'patch'),
@@ -103,6 +106,7 @@ function listReviews({ status = {} }: TerraformRun): RunRequest[] {
 const override = (task: string): RunRequest => ({
   id: 'override',
   label: 'Override',
+  subject: task,
   description: `The run continues although task "${task}" did not pass. The requester of the run cannot override it.`,
   inputs: [requiredText('comment')],
   request: 'override',
@@ -163,7 +167,7 @@ function listStops(
   return [
     {
       id: 'cancel',
-      label: 'Cancel',
+      label: 'Cancel the run',
       description: 'The run stops, and nothing is applied.',
       inputs: [],
       request: 'cancel',
@@ -171,4 +175,39 @@ function listStops(
       value: 'true',
     },
   ];
+}
+
+const SWITCHES = [
+  {
+    setting: 'off',
+    label: 'Disable a trigger',
+    description: 'This run does not start a run in that workspace.',
+  },
+  {
+    setting: 'on',
+    label: 'Enable a trigger',
+    description: 'This run starts a run in that workspace after all.',
+  },
+] as const;
+
+/** A trigger can be switched until the run's state is saved (T12.3). */
+function listTriggerSwitches({ status }: TerraformRun): RunRequest[] {
+  if (RUN_STAGES.findIndex((stage) => stage === status?.stage) > RUN_STAGES.indexOf('saving_state'))
+    return [];
+  return SWITCHES.flatMap(({ setting, ...texts }): RunRequest[] => {
+    const choices = (status?.triggers ?? [])
+      .filter(({ temporarilyDisabled = false }) => temporarilyDisabled === (setting === 'on'))
+      .map(({ name, target }) => ({ value: name, description: `Starts a run in workspace ${target}.` }));
+    if (choices.length === 0) return [];
+    return [
+      {
+        ...texts,
+        id: `trigger-${setting}`,
+        inputs: [{ name: 'trigger', type: 'choice', isRequired: true, choices }],
+        request: 'trigger',
+        verb: 'trigger',
+        value: (inputs) => `${readLineInput(inputs, 'trigger')}=${setting}`,
+      },
+    ];
+  });
 }

@@ -1,7 +1,6 @@
 /** Stores `--reason` for requests that have no field for it (O12.5). */
+import { CHANGE_CAUSE } from '../../../api/core/group.js';
 import { oneLine } from './render/text.js';
-
-export const CHANGE_CAUSE = 'kubernetes.io/change-cause';
 
 /** Annotations for a merge patch. Without a reason, they remove the cause of an earlier request. */
 export const buildChangeCause = (

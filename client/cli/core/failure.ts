@@ -1,5 +1,5 @@
 import { errorMessage } from '../../../api/core/errors.js';
-import { GROUP } from '../../../api/core/group.js';
+import { parseDenial, parseDroverDenial, parseWebhookCallFailure } from '../../../kube/admission-error.js';
 import { KubeError } from '../../../kube/error.js';
 import { CliError } from './cli-error.js';
 import { EXIT } from './exit-codes.js';
@@ -36,41 +36,22 @@ export function describeCliFailure(
     };
   }
   if (error instanceof KubeError) {
+    const denial = parseDroverDenial(error);
     const hints = [...kubeHints(error, program), ...trace];
-    return { message: parseDroverDenial(error) ?? error.message, hints, exitCode: EXIT.error };
+    return {
+      message: denial === undefined ? error.message : `rejected: ${denial}`,
+      hints,
+      exitCode: EXIT.error,
+    };
   }
   const message = errorMessage(error);
   return { message, hints: trace, exitCode: EXIT.error };
 }
 
-const isDroverWebhook = (webhook: string): boolean =>
-  webhook.endsWith(`.${GROUP}`) || webhook.endsWith('.drover.dev');
-
-/** The API server's message when a webhook denies a request. */
-const DENIAL = /^admission webhook "([^"]*)" denied the request: (.*)$/s;
-
-/** Extracts the reason for a denial by Drover's admission webhook, without the API server's prefix. */
-function parseDroverDenial({ message }: KubeError): string | undefined {
-  const [, webhook = '', why = ''] = DENIAL.exec(message) ?? [];
-  return isDroverWebhook(webhook) ? `rejected: ${why}` : undefined;
-}
-
-/** The API server's message when it cannot call a webhook. */
-const CALL_FAILED = /failed calling webhook "([^"]*)": (.*)$/s;
-
-/**
- * Extracts why the API server could not call Drover's admission webhook, which the bridge serves. Returns undefined for
- * other errors.
- */
-export function parseWebhookCallFailure({ message }: KubeError): string | undefined {
-  const [, webhook = '', why = ''] = CALL_FAILED.exec(message) ?? [];
-  return isDroverWebhook(webhook) ? why.replace(/^failed to call webhook: /, '') : undefined;
-}
-
 /** An admission denial has the same status code (403) as an RBAC denial, but needs different hints. */
 function forbiddenHints(error: KubeError): string[] {
   if (parseDroverDenial(error) !== undefined) return [];
-  const [, webhook] = DENIAL.exec(error.message) ?? [];
+  const webhook = parseDenial(error)?.webhook;
   if (webhook !== undefined || error.message.startsWith('ValidatingAdmissionPolicy'))
     return [
       `an admission policy of this cluster rejected the request${webhook === undefined ? '' : `: webhook ${webhook}`}; contact your cluster administrator`,

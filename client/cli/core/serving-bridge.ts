@@ -4,7 +4,7 @@ import { API_VERSION, GROUP } from '../../../api/core/group.js';
 import { CLAIM_CONFIG_MAP } from '../../../kube/claim-tokens.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
-import { parseWebhookCallFailure } from './failure.js';
+import { parseWebhookCallFailure } from '../../../kube/admission-error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
 type Claim = KubeObject & { data?: Record<string, string> };

@@ -9,7 +9,7 @@ import { DR_KIND_NAMES } from '../../../api/plan/kind-names.js';
 import { sampleApproval, sampleCondition } from '../../../api/plan/testing/sample-runs.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
-import { CHANGE_CAUSE } from '../core/change-cause.js';
+import { CHANGE_CAUSE } from '../../../api/core/group.js';
 import { formatObjectName, toKindArgument } from '../core/kind-words.js';
 import { createTestCli } from '../testing/command-line.js';
 import { FLOW_KIND, RESCUE_KIND, startMemoryCluster, type MemoryCluster } from '../testing/memory-cluster.js';

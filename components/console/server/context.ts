@@ -13,6 +13,10 @@ export interface ConsoleContext {
   url: URL;
   clusterName: string;
   defaultNamespace: string | undefined;
+  /** Where a user who may not list across namespaces may have access. */
+  planNamespaces: readonly string[];
+  /** The namespace in which Drover is installed. */
+  systemNamespace: string;
   methods: readonly SignInMethod[];
   sessions: Sessions;
   redeemCode: (code: string) => Redemption;

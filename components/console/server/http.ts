@@ -4,6 +4,7 @@ import { errorMessage } from '../../../api/core/errors.js';
 import { isObject, parseJson } from '../../../api/core/json.js';
 import { KubeError } from '../../../kube/error.js';
 import { readTextBody } from '../../../runtime/http-server.js';
+import type { Problem } from '../protocol.js';
 
 export interface Exchange {
   request: IncomingMessage;
@@ -17,11 +18,13 @@ export class HttpError extends Error {
   override readonly name = 'HttpError';
   readonly status: number;
   readonly reason: string;
+  readonly fields: Problem['fields'];
 
-  constructor(status: number, reason: string, message: string) {
+  constructor(status: number, reason: string, message: string, fields?: Problem['fields']) {
     super(message);
     this.status = status;
     this.reason = reason;
+    this.fields = fields;
   }
 }
 

@@ -6,10 +6,11 @@ import { sendAsset, type Assets } from './assets.js';
 import { OIDC_CALLBACK_PATH, OIDC_START_PATH } from './auth/oidc.js';
 import { signInWithLink, signInWithToken } from './auth/sign-in.js';
 import { reviewIdentity, reviewRules } from './cluster/identity.js';
+import { findNamespaceAccess } from './cluster/namespaces.js';
 import type { ConsoleContext, UserContext } from './context.js';
 import { requireOwnHost, requireOwnPage, SECURITY_HEADERS } from './guards.js';
 import { notFound, sendJson, toHttpError, type Exchange } from './http.js';
-import { performOperation } from './operations.js';
+import { checkOperation, performOperation } from './operations/perform.js';
 import { sendReportFile } from './reports.js';
 import { createStreamHandler } from './stream/stream.js';
 
@@ -41,6 +42,8 @@ export function createRouter(
     ['GET /api/access', asUser(({ api }, { query }) => reviewRules(api, query.get('namespace') ?? ''))],
     ['GET /api/stream', asUser(createStreamHandler())],
     ['POST /api/operations', asUser(performOperation)],
+    ['POST /api/operations/check', asUser(checkOperation)],
+    ['GET /api/namespaces', asUser(findNamespaceAccess)],
     ['GET /api/report', asUser(sendReportFile)],
   ]);
 
@@ -92,12 +95,12 @@ async function describeSession({
 }
 
 function sendError({ log }: ConsoleContext, { request, response, path }: Exchange, error: unknown): void {
-  const { status, reason, message } = toHttpError(error);
+  const { status, reason, message, fields } = toHttpError(error);
   if (status === 500) log.warn({ err: error, path }, 'a request failed');
   if (response.headersSent) return void response.destroy();
   request.resume();
   // A person who followed a link gets the sentence itself.
   if (request.headers.accept?.includes('text/html') === true)
     response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${message}\n`);
-  else sendJson(response, status, { reason, message } satisfies Problem);
+  else sendJson(response, status, { reason, message, fields } satisfies Problem);
 }

@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { KubeConfig } from '../../../kube/client-node.js';
 import type { KubeRequestObserver } from '../../../kube/exchange.js';
+import { ownNamespace } from '../../../kube/own-namespace.js';
 import { listen, createHttpServer, closeServer } from '../../../runtime/http-server.js';
 import { packageRoot } from '../../../runtime/package-root.js';
 import type { SignInMethod } from '../protocol.js';
@@ -25,6 +26,8 @@ export interface ConsoleSettings {
   kubeConfig: KubeConfig;
   clusterName?: string | undefined;
   namespace?: string | undefined;
+  planNamespaces?: readonly string[] | undefined;
+  systemNamespace?: string | undefined;
   key: string;
   methods: readonly SignInMethod[];
   oidc?: OidcSettings | undefined;
@@ -56,6 +59,8 @@ export async function serveConsole(settings: ConsoleSettings): Promise<RunningCo
     url,
     clusterName: settings.clusterName ?? url.hostname,
     defaultNamespace: settings.namespace,
+    planNamespaces: settings.planNamespaces ?? [],
+    systemNamespace: await ownNamespace(settings.systemNamespace),
     methods: settings.methods,
     sessions: createSessions({ url, cipher, now }),
     redeemCode: createCodeRedeemer(cipher, now),

@@ -55,6 +55,8 @@ export const seePhase = (page: Page, phase: string | RegExp) => see(page, phase,
 export const button = (page: Page, name: string | RegExp) =>
   page.getByRole('button', { name, exact: true }).first();
 
+export const confirmButton = (page: Page) => page.locator('dialog .operations button').last();
+
 /** Clicks an operation, fills in its dialog and sends it. @param fields values by the start of their label */
 export async function operate(
   page: Page,
@@ -68,7 +70,7 @@ export async function operate(
       .getByLabel(new RegExp(`^${label}`))
       .last()
       .fill(value);
-  await dialog.getByRole('button', { name, exact: true }).click();
+  await confirmButton(page).click();
 }
 
 export async function signInWithToken(page: Page, url: string, token: string): Promise<void> {

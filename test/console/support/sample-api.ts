@@ -16,6 +16,7 @@ import { createSignInLink } from '../../../components/console/server/sign-in-lin
 import { KubeConfig } from '../../../kube/client-node.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { readTextBody } from '../../../runtime/http-server.js';
+import { SAMPLE_JOB_LOG, SAMPLE_POD } from './incident-samples.js';
 import { SAMPLE_LOG, SAMPLE_PLAN_TEXT, sampleEvents } from './samples.js';
 
 const KEY = 'k'.repeat(32);
@@ -39,6 +40,7 @@ function readColumn(object: unknown, path: string): unknown {
   const [, type, field] = /conditions\[\?\(@\.type=="(\w+)"\)\]\.(\w+)/.exec(path) ?? [];
   const read = (keys: string) =>
     keys
+      .replaceAll(/\[(\d+)\]/g, '.$1')
       .split('.')
       .slice(1)
       .reduce((value, key) => (value as Record<string, unknown>)?.[key], object);
@@ -57,6 +59,11 @@ const toTable = ({ columns }: Kind, objects: KubeObject[]) => ({
     object: { metadata: object.metadata },
   })),
 });
+
+function notFound(response: ServerResponse) {
+  response.statusCode = 404;
+  return { kind: 'Status', reason: 'NotFound', message: 'not found', details: { name: 'object' } };
+}
 
 interface RecordedRequest {
   method: string;
@@ -83,7 +90,7 @@ export async function serveSampleConsole(initial: object[], settings: Partial<Co
     const [, group, namespace, plural, path] =
       /^\/apis\/([^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?$/.exec(pathname) as string[];
     const kind = KINDS.find((each) => each.group === group && each.plural === plural);
-    const name = path ?? searchParams.get('fieldSelector')?.split('=')[1];
+    const [, name = path] = /^metadata.name=(.*)/.exec(searchParams.get('fieldSelector') ?? '') ?? [];
     const matches = ({ kind: own, apiVersion, metadata }: KubeObject) =>
       own === kind.kind &&
       apiVersion.startsWith(group) &&
@@ -91,7 +98,7 @@ export async function serveSampleConsole(initial: object[], settings: Partial<Co
       (name ?? metadata.name) === metadata.name;
     const isTable = headers.accept.includes('Table');
     const items = objects.filter(matches);
-    if (path !== undefined) return items[0];
+    if (path !== undefined) return items[0] ?? notFound(response);
     if (!searchParams.has('watch'))
       return isTable ? toTable(kind, items) : { metadata: { resourceVersion: '1' }, items };
     const send = (object: KubeObject) =>
@@ -127,7 +134,11 @@ export async function serveSampleConsole(initial: object[], settings: Partial<Co
       return {
         status: { incomplete: false, resourceRules: [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'] }] },
       };
+    if (path.endsWith('selfsubjectaccessreviews')) return { status: { allowed: true } };
     if (request.method !== 'GET') return {};
+    if (path.endsWith('/drover-journal')) return notFound(response);
+    if (path.endsWith('/pods')) return { items: [SAMPLE_POD] };
+    if (path.includes('/pods/')) return SAMPLE_JOB_LOG;
     if (path.endsWith('/plan-text')) return SAMPLE_PLAN_TEXT;
     if (path.startsWith('/ops/')) return request.url.endsWith('plan-1/log/out?offset=0') ? SAMPLE_LOG : '';
     if (path.includes('/configmaps/')) return { data: SAMPLE_MIGRATION_RESULTS };

@@ -12,6 +12,7 @@ import {
 } from '../../../api/plan/testing/sample-runs.js';
 import * as samples from '../../../api/testing/sample-objects.js';
 import type { KubeObject } from '../../../kube/object.js';
+import { sampleStoppedRevert } from './incident-samples.js';
 
 export const SAMPLE_PLAN_TEXT = `Terraform will perform the following actions:
 
@@ -109,6 +110,7 @@ export function createSamples() {
       at(200),
     ),
     plan,
+    halfReverted: renamed(sampleStoppedRevert(), 'search-revert-k3v9d', at(100)),
     brokenPlan: renamed(
       {
         ...plan,
@@ -159,6 +161,7 @@ export function listSamplePages(all = createSamples()): Record<string, string> {
     empty: '/lists/dr.bkbcs.tencent.com/drreports',
     ...Object.fromEntries([
       ...Object.entries(all).map(([name, object]): [string, string] => [name, pathOf(object)]),
+      ['run-step', `${pathOf(all.run)}?step=2/0/0`],
       ...tabs('run', 'audit', 'events', 'report'),
       ...tabs('plan', 'checks', 'runs'),
       ...tabs('terraform', 'progress', 'changes', 'log'),

@@ -4,6 +4,7 @@ import { BUILD_TIMEOUT_MS } from '../../support/image/tools.js';
 import { findSkipReason } from '../../support/real-node/requirements.js';
 import { testDisasters } from './disasters.js';
 import { testFailover } from './failover.js';
+import { testIncident } from './incident.js';
 import { testOnCall } from './on-call.js';
 import { testPodProblems } from './pod-problems.js';
 import { installChart, site, startSite } from './site.js';
@@ -23,4 +24,5 @@ describe.concurrent('at the same time', () => {
   testPodProblems();
   testOnCall();
 });
+describe('the console', testIncident);
 describe('disasters', testDisasters);

@@ -244,7 +244,13 @@ async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<A
         const message = [effect.message, ...messages].join('; ');
         const effectSoFar = undone > 0 ? 'Done' : 'None';
         return effect.kind === 'failed'
-          ? { kind: 'failed', reason: effect.reason, message, effect: effectSoFar }
+          ? {
+              kind: 'failed',
+              reason: effect.reason,
+              message,
+              effect: effectSoFar,
+              ...(effect.conflict && { outputs: { conflict: effect.conflict } }),
+            }
           : { kind: 'retry', reason: effect.reason, message, round: 'Unclear', effect: effectSoFar };
       }
     }

@@ -296,7 +296,7 @@ async function undoDeleteOfExisting(
     conflictEffect(
       `${describeKey(key)}, which the action deleted, has since been recreated by another client with different content`,
       context,
-      { canOverwrite: false, remedy: 'delete it, or give it the original content,' },
+      { key, canOverwrite: false, remedy: 'delete it, or give it the original content,' },
     )
   );
 }

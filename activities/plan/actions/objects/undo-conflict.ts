@@ -1,5 +1,7 @@
 /** Decides what an undo does with an object that another client has changed since the action (S8.19, S8.20). */
 import { FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
+import { truncateWithEllipsis } from '../../../../api/core/text.js';
+import { MAX_CONFLICT_FIELDS, type UndoConflict } from '../../../../api/plan/schema/undo-conflict.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey } from '../../../../kube/object.js';
@@ -19,7 +21,7 @@ export type UndoEffect =
   | { kind: 'already'; message: string }
   /** The object keeps the action's effect, as `onConflict: Skip` allows. */
   | { kind: 'skipped'; message: string }
-  | { kind: 'failed'; reason: string; message: string }
+  | { kind: 'failed'; reason: string; message: string; conflict?: UndoConflict }
   | { kind: 'retry'; reason: string; message: string };
 
 export interface UndoContext {
@@ -62,8 +64,20 @@ export function changedSinceEffect(
   if (context.attempt.task.forward?.ranIn !== undefined && !isMarkedBy(current, context.forwardKey))
     return { kind: 'skipped', message: `${describeKey(prior.key)} is another object` };
   const how = isSame ? 'changed by another client' : 'replaced by another object, which is never overwritten';
-  const problem = `${describeKey(prior.key)} has since been ${how}: ${describeRestoreConflicts(conflicts, prior.key.kind === 'Secret')}`;
-  return conflictEffect(problem, context, { canOverwrite: isSame, remedy: 'set these fields manually' });
+  const show = prior.key.kind === 'Secret' ? () => 'a hidden value' : formatValue;
+  const fields = conflicts.map((one) => ({
+    field: truncateWithEllipsis(one.field, MAX_FIELD_CHARACTERS),
+    prior: show(one.prior),
+    written: show(one.expected),
+    found: show(one.found),
+  }));
+  const problem = `${describeKey(prior.key)} has since been ${how}: ${describeRestoreConflicts(fields)}`;
+  return conflictEffect(problem, context, {
+    key: prior.key,
+    fields,
+    canOverwrite: isSame,
+    remedy: 'set these fields manually',
+  });
 }
 
 /** Whether the response to a write of the action may have been lost. Another client can have removed its mark since. */
@@ -80,8 +94,8 @@ export const unmarkedEffect = (
     `${describeKey(key)} may have been ${how} by the action, whose result is unknown, but lacks its mark`,
     context,
     how === 'created'
-      ? { canOverwrite: false, remedy: 'delete it, if the action created it,' }
-      : { canOverwrite: true, remedy: 'set its previous values manually' },
+      ? { key, canOverwrite: false, remedy: 'delete it, if the action created it,' }
+      : { key, canOverwrite: true, remedy: 'set its previous values manually' },
   );
 
 export const deletedSinceEffect = (key: ObjectKey, context: UndoContext): UndoEffect =>
@@ -90,18 +104,24 @@ export const deletedSinceEffect = (key: ObjectKey, context: UndoContext): UndoEf
     : conflictEffect(
         `${describeKey(key)}, which the action changed, has since been deleted by another client, so it cannot be restored`,
         context,
-        { canOverwrite: false, remedy: 'recreate it' },
+        { key, canOverwrite: false, remedy: 'recreate it' },
       );
 
-/**
- * Fails with the commands that get a revert past a conflict, or skips the object if the action allows that.
- *
- * @param options.remedy how a user can resolve the conflict in the cluster
- */
+type ConflictingField = NonNullable<UndoConflict['fields']>[number];
+
+interface Conflict {
+  key: ObjectKey;
+  fields?: readonly ConflictingField[];
+  canOverwrite: boolean;
+  /** How a user can resolve the conflict in the cluster. */
+  remedy: string;
+}
+
+/** Fails with the commands that get a revert past a conflict, or skips the object if the action allows that. */
 export function conflictEffect(
   problem: string,
   { attempt }: UndoContext,
-  { canOverwrite, remedy }: { canOverwrite: boolean; remedy: string },
+  { key, fields = [], canOverwrite, remedy }: Conflict,
 ): UndoEffect {
   if (conflictPolicyOf(attempt) === 'Skip')
     return { kind: 'skipped', message: `${problem}; it is left as it is, because onConflict is Skip` };
@@ -116,6 +136,12 @@ export function conflictEffect(
     kind: 'failed',
     reason: 'Conflict',
     message: `${problem}. It was not restored: ${choices.join('; ')}`,
+    conflict: {
+      object: describeKey(key),
+      canOverwrite,
+      fields: fields.slice(0, MAX_CONFLICT_FIELDS),
+      omitted: fields.length > MAX_CONFLICT_FIELDS ? fields.length - MAX_CONFLICT_FIELDS : undefined,
+    },
   };
 }
 
@@ -133,15 +159,12 @@ function formatRevert({ task: { run, at } }: Attempt, choice: 'skip' | 'overwrit
 /** Leaves room in a message for the commands. */
 const NAMED_CONFLICTS = 3;
 
-/** Describes conflicts. Secret values never appear in messages. */
-function describeRestoreConflicts(conflicts: readonly RestoreConflict[], hidden: boolean): string {
-  const show = hidden ? () => 'a hidden value' : formatValue;
+const MAX_FIELD_CHARACTERS = 400;
+
+function describeRestoreConflicts(conflicts: readonly ConflictingField[]): string {
   const named = conflicts
     .slice(0, NAMED_CONFLICTS)
-    .map(
-      ({ field, expected, found }) =>
-        `${field} was ${show(expected)} after the action and is ${show(found)} now`,
-    )
+    .map(({ field, written, found }) => `${field} was ${written} after the action and is ${found} now`)
     .join('; ');
   return conflicts.length > NAMED_CONFLICTS
     ? `${named}; and ${conflicts.length - NAMED_CONFLICTS} more fields`

@@ -51,11 +51,12 @@ export const toCommonPhase = ({ phase, tone }: Pick<ViewStep, 'phase' | 'tone'>)
 
 export function stepTree(steps: readonly ViewStep[], now: number): TreeNode[] {
   const toTreeNode = ({ step, note, children }: StepNode): TreeNode => ({
-    phase: toCommonPhase(step) || undefined,
+    phase: step.phase === '' && step.facts !== undefined ? undefined : toCommonPhase(step) || undefined,
     label: step.name,
     kind: step.type,
     time: formatStepTime(step, now),
     note: joinParts('; ', note, step.detail),
+    facts: step.facts?.map(({ label, value }) => `${label}: ${value}`),
     children: children.map(toTreeNode),
   });
   return nestSteps(steps).map(toTreeNode);

@@ -12,6 +12,8 @@ export interface TreeNode {
   time?: string;
   /** A reason, message or other detail. */
   note?: string;
+  /** Further lines below the node, which are wrapped and never truncated. */
+  facts?: string[] | undefined;
   children: TreeNode[];
 }
 
@@ -44,7 +46,14 @@ export function renderTree(nodes: readonly TreeNode[], layout: TreeLayout): stri
     kind: Math.max(0, ...rows.map(({ node }) => visibleWidth(oneLine(node.kind ?? '')))),
     time: Math.max(0, ...rows.map(({ node }) => (node.time ?? '').length)),
   };
-  return rows.flatMap((row) => renderRow(row, columns, layout));
+  return rows.flatMap((row) => [...renderRow(row, columns, layout), ...renderFacts(row, layout)]);
+}
+
+function renderFacts({ node, under }: Row, { style, width = Infinity }: TreeLayout): string[] {
+  return (node.facts ?? []).flatMap((fact) => {
+    const lines = width === Infinity ? [oneLine(fact)] : wrapText(oneLine(fact), width - under.length - 2);
+    return lines.map((line, index) => style.dim(`${under}${index === 0 ? '' : '  '}${line}`));
+  });
 }
 
 function flattenNode(node: TreeNode, stem: string, under: string, unicode: boolean): Row[] {

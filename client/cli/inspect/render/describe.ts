@@ -30,6 +30,7 @@ export function describeView(description: Description, options: ExplainOptions):
   const shown = new Set([
     view.message,
     ...[...steps, ...view.waits].map(({ message }) => message),
+    ...steps.flatMap(({ facts = [] }) => facts.map(({ value }) => value)),
     ...tables.flatMap(({ rows }) => rows.flatMap(({ cells }) => cells)),
   ]);
   const problems = view.problems

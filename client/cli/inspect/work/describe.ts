@@ -1,6 +1,6 @@
 import { toConditionTables, readConditions } from '../../../../api/core/view/conditions.js';
 import { toFacts } from '../../../../api/core/view/model.js';
-import { CHANGE_CAUSE } from '../../core/change-cause.js';
+import { CHANGE_CAUSE } from '../../../../api/core/group.js';
 import type { CommandContext } from '../../core/context.js';
 import type { Subject, KindDetails } from '../../core/kind-support.js';
 import { withoutManagedFields } from '../../core/output.js';

@@ -74,7 +74,7 @@ it('labels the failure settings with their field names', () => {
   const text = described({});
   expect(text).toMatch(/^Failure policy: +Stop$/m);
   expect(text).toMatch(/^On failure: +Pause$/m);
-  expect(text).toContain('failure policy Continue');
+  expect(text).toContain('Failure policy: Continue');
 });
 
 it('hides the password in a stored URL', () => {

@@ -6,6 +6,7 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import type { CancelKind } from '../../../../api/core/cancel.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { UNCANCELABLE_REASONS } from '../../../../api/plan/view/cancel-operations.js';
 import { requestCancel } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
@@ -108,9 +109,6 @@ const TERMINATION_STEPS = [
   ],
   ['then', 'the execution fails with RunTerminated, and the plan is unlocked'],
 ] as const;
-
-/** Reasons of the Progressing condition that mean a normal cancel cannot reach the run. */
-const UNCANCELABLE_REASONS: ReadonlySet<string> = new Set(['WorkflowTaskFailing', 'NoWorker', 'Settling']);
 
 function listTerminationWarnings({ metadata, spec, status }: DRPlanExecution): string[] {
   const reason = status?.conditions?.find(({ type }) => type === 'Progressing')?.reason ?? '';

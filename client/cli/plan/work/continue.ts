@@ -1,5 +1,5 @@
 import { printable } from '../../../../api/core/text.js';
-import { checkContinuable, needsOverride, OUTLINE_LABELS } from '../../../../api/plan/continuation.js';
+import { checkContinuable, needsOverride, splitOutline } from '../../../../api/plan/continuation.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { formatActions, listPlacedActions } from '../../../../api/plan/undo/revert-choices.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
@@ -69,15 +69,10 @@ export async function runContinueCommand(
 type Outline = Pick<ConfirmationPrompt, 'facts' | 'warnings'>;
 
 function readOutline(answers: readonly string[]): Outline | undefined {
-  const labelOf = (answer: string): string | undefined =>
-    OUTLINE_LABELS.find((label) => answer.startsWith(`${label}: `));
-  const facts = answers.flatMap((answer) => {
-    const label = labelOf(answer);
-    return label === undefined ? [] : [[label, answer.slice(`${label}: `.length)] as const];
-  });
-  return facts.length === 0
+  const { outline, warnings } = splitOutline(answers);
+  return outline.length === 0
     ? undefined
-    : { facts, warnings: answers.filter((answer) => labelOf(answer) === undefined) };
+    : { facts: outline.map(({ label, value }) => [label, value]), warnings };
 }
 
 function guessOutline({ status }: DRPlanExecution, answers: readonly string[]): Outline {

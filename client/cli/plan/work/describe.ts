@@ -7,13 +7,11 @@ import {
   buildPlanDetails,
   buildWorkflowDetails,
   buildPolicyDetails,
-  type WorkflowLookup,
 } from '../../../../api/plan/view/plan-details.js';
 import { buildRunDetails } from '../../../../api/plan/view/run-details.js';
-import type { KubeClient } from '../../../../kube/client.js';
+import { readPlanSources } from '../../../../api/plan/view/plan-sources.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
-import { keyFor } from '../resources.js';
 import type { PlanKind, PlanObjects } from '../resources.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
 import { resolveTemporalTarget } from '../../core/temporal.js';
@@ -30,32 +28,15 @@ export async function loadPlanDetails({
         webUi: cluster.local?.endpoints.temporalUi ?? undefined,
         state: await describeTemporalState(context, cluster, object as DRPlanExecution),
       });
-    case 'DRPlan':
-      return buildPlanDetails(object as DRPlan, await workflowLookup(cluster.kube, object as DRPlan));
+    case 'DRPlan': {
+      const { lookup, recentRuns } = await readPlanSources(object as DRPlan, (key) => cluster.kube.get(key));
+      return buildPlanDetails(object as DRPlan, lookup, recentRuns);
+    }
     case 'DRWorkflow':
       return buildWorkflowDetails(object as DRWorkflow);
     case 'DRPolicy':
       return buildPolicyDetails(object as DRPolicy);
   }
-}
-
-async function workflowLookup(kube: KubeClient, plan: DRPlan): Promise<WorkflowLookup> {
-  const namespacedName = (reference: { name: string; namespace?: string }): string =>
-    `${reference.namespace ?? plan.metadata.namespace ?? 'default'}/${reference.name}`;
-  const keys = new Set(
-    plan.spec.stages.flatMap((stage) =>
-      stage.workflows.map(({ workflowRef }) => namespacedName(workflowRef)),
-    ),
-  );
-  const found = new Map<string, DRWorkflow>();
-  await Promise.all(
-    [...keys].map(async (key) => {
-      const [namespace = '', name = ''] = key.split('/');
-      const workflow = await kube.get<DRWorkflow>(keyFor('DRWorkflow', namespace, name));
-      if (workflow !== undefined) found.set(key, workflow);
-    }),
-  );
-  return (reference) => found.get(namespacedName(reference));
 }
 
 /** For an active run, describes its state in Temporal and whether a worker is processing it. */

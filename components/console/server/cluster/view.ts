@@ -1,16 +1,84 @@
-import type { ViewModel } from '../../../../api/core/view/model.js';
-import { buildView, findResultConfigMapName } from '../../../../api/view-models.js';
+/** Builds the user's view of an object, with what its system needs besides the object. */
+import { API_VERSION, CHANGE_CAUSE } from '../../../../api/core/group.js';
+import { printable } from '../../../../api/core/text.js';
+import type { ViewModel, ViewOperation } from '../../../../api/core/view/model.js';
+import { optionalText, readTextInput } from '../../../../api/core/view/parts.js';
+import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
+import { readPlanSources } from '../../../../api/plan/view/plan-sources.js';
+import { buildRunbook } from '../../../../api/plan/view/runbook.js';
+import { buildStartForm } from '../../../../api/plan/view/start-form.js';
+import { withStepResults } from '../../../../api/plan/view/step-results.js';
+import {
+  buildView,
+  findResultConfigMapName,
+  hasViewFailed,
+  type ViewOptions,
+} from '../../../../api/view-models.js';
 import { KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { UserContext } from '../context.js';
+import { createObjectReader } from './read.js';
 
-/** Builds the user's view of an object, with what its system needs besides the object. */
-export async function loadView(
-  { api, kinds, session, flowGroups }: UserContext,
-  object: KubeObject,
+const isPlan = (object: KubeObject): object is KubeObject & DRPlan =>
+  object.apiVersion === API_VERSION && object.kind === 'DRPlan';
+
+const isExecution = (object: KubeObject): object is KubeObject & DRPlanExecution =>
+  object.apiVersion === API_VERSION && object.kind === 'DRPlanExecution';
+
+/** Another revert may have finished the work of one that has stopped. */
+const isStoppedRevert = (object: KubeObject): boolean =>
+  isExecution(object) &&
+  object.spec.operationType === 'Revert' &&
+  ['Failed', 'Cancelled'].includes(object.status?.phase ?? '');
+
+export const readsOtherObjects = (object: KubeObject): boolean => isPlan(object) || isStoppedRevert(object);
+
+export async function loadView(user: UserContext, object: KubeObject): Promise<ViewModel> {
+  const flowKinds = (await user.kinds.list(user.api)).filter(({ isTaskFlow }) => isTaskFlow);
+  const options = { user: user.session.user, flowGroups: user.flowGroups, flowKinds };
+  const view = await (isPlan(object)
+    ? loadPlanView(user, object, options)
+    : isExecution(object)
+      ? loadRunView(user, object, options)
+      : loadOtherView(user, object, options));
+  return { ...view, operations: view.operations.map(withReason) };
+}
+
+async function loadPlanView(user: UserContext, plan: DRPlan, options: ViewOptions): Promise<ViewModel> {
+  const alone = buildView(plan, options);
+  if (hasViewFailed(alone)) return alone;
+  const { lookup, recentRuns } = await readPlanSources(plan, createObjectReader(user));
+  const view = buildView(plan, { ...options, form: buildStartForm(plan, lookup), recentRuns });
+  return { ...view, steps: buildRunbook(plan, lookup, recentRuns) };
+}
+
+async function loadRunView(
+  user: UserContext,
+  run: KubeObject & DRPlanExecution,
+  options: ViewOptions,
 ): Promise<ViewModel> {
-  const flowKinds = (await kinds.list(api)).filter(({ isTaskFlow }) => isTaskFlow);
-  const options = { user: session.user, flowGroups, flowKinds };
+  const {
+    metadata: { namespace = '' },
+    spec: { revertExecutionRef: name = '' },
+  } = run;
+  // Without the target, the operations are offered, and admission decides.
+  const reverted = isStoppedRevert(run)
+    ? await createObjectReader(user)<DRPlanExecution>({
+        apiVersion: API_VERSION,
+        kind: 'DRPlanExecution',
+        namespace,
+        name,
+      }).catch(() => undefined)
+    : undefined;
+  const view = buildView(run, { ...options, reverted });
+  return hasViewFailed(view) ? view : { ...view, steps: withStepResults(view.steps, run) };
+}
+
+async function loadOtherView(
+  { api }: UserContext,
+  object: KubeObject,
+  options: ViewOptions,
+): Promise<ViewModel> {
   const name = findResultConfigMapName(object);
   if (name === undefined) return buildView(object, options);
   try {
@@ -28,4 +96,28 @@ export async function loadView(
     } as const;
     return { ...view, problems: [...view.problems, problem] };
   }
+}
+
+/** A request without a field for the reason stores it where the CLI does (O12.5). */
+function withReason(operation: ViewOperation): ViewOperation {
+  if (operation.inputs.some(({ name }) => name === 'reason' || name === 'comment')) return operation;
+  return {
+    ...operation,
+    inputs: [...operation.inputs, optionalText('reason')],
+    addInputs(inputs) {
+      const write = operation.addInputs?.(inputs) ?? operation.write;
+      const reason = readTextInput(inputs, 'reason');
+      if (reason === undefined) return write;
+      const cause = { [CHANGE_CAUSE]: `${operation.id}: ${printable(reason)}` };
+      if (write.kind === 'annotations') return { ...write, annotations: { ...write.annotations, ...cause } };
+      const { metadata } = write.object;
+      return {
+        ...write,
+        object: {
+          ...write.object,
+          metadata: { ...metadata, annotations: { ...metadata?.annotations, ...cause } },
+        },
+      };
+    },
+  };
 }

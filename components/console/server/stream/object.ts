@@ -3,9 +3,12 @@ import { diffFields } from '../../../../api/core/documents/json-diff.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { ObjectState, TopicMessage } from '../../protocol.js';
 import { followObject } from '../cluster/follow.js';
-import { loadView } from '../cluster/view.js';
+import { loadView, readsOtherObjects } from '../cluster/view.js';
 import type { UserContext } from '../context.js';
 import type { TopicRequest } from './source.js';
+
+/** A view that shows other objects too reads them again at this interval, which saves a watch on each. */
+const REREAD_MS = 10_000;
 
 export async function* streamObject({
   user,
@@ -14,17 +17,41 @@ export async function* streamObject({
   signal,
 }: TopicRequest): AsyncGenerator<TopicMessage> {
   let sent: ObjectState | undefined;
-  for await (const change of followObject<KubeObject>(user.api, location.collection, topic.name, signal)) {
-    if (change.kind === 'unavailable') {
+  let object: KubeObject | undefined;
+  const changes = followObject<KubeObject>(user.api, location.collection, topic.name, signal);
+  for await (const change of withTicks(changes, REREAD_MS)) {
+    if (change === 'tick') {
+      if (object === undefined || !readsOtherObjects(object)) continue;
+    } else if (change.kind === 'unavailable') {
+      object = undefined;
       yield { type: 'stale', message: change.message };
       continue;
+    } else {
+      object = change.kind === 'all' ? change.items[0] : change.kind === 'set' ? change.item : undefined;
     }
-    const object = change.kind === 'all' ? change.items[0] : change.kind === 'set' ? change.item : undefined;
-    const previous = change.kind === 'all' ? undefined : sent;
+    const previous = change !== 'tick' && change.kind === 'all' ? undefined : sent;
     sent = object && (await buildObjectState(user, object));
+    const operations = previous && sent && diffFields('', previous, sent);
     if (sent === undefined) yield { type: 'gone' };
-    else if (previous === undefined) yield { type: 'snapshot', state: sent };
-    else yield { type: 'patch', operations: diffFields('', previous, sent) };
+    else if (operations === undefined) yield { type: 'snapshot', state: sent };
+    else if (operations.length > 0) yield { type: 'patch', operations };
+  }
+}
+
+/** Also yields a tick whenever the source has been silent for this long. */
+async function* withTicks<T>(source: AsyncIterator<T>, intervalMs: number): AsyncGenerator<T | 'tick'> {
+  try {
+    for (let next = source.next(); ;) {
+      let timer: NodeJS.Timeout | undefined;
+      const tick = new Promise<'tick'>((resolve) => (timer = setTimeout(resolve, intervalMs, 'tick')));
+      const result = await Promise.race([next, tick]).finally(() => clearTimeout(timer));
+      if (result !== 'tick' && result.done === true) return;
+      yield result === 'tick' ? result : result.value;
+      if (result !== 'tick') next = source.next();
+    }
+  } finally {
+    // It may be waiting for an event, and then ends with its signal.
+    source.return?.().catch(() => undefined);
   }
 }
 
@@ -33,7 +60,10 @@ async function buildObjectState(user: UserContext, object: KubeObject): Promise<
   const { uid = '', creationTimestamp: created, deletionTimestamp } = object.metadata;
   return {
     ...view,
-    operations: view.operations.map(({ addInputs: _, ...offered }) => offered),
+    operations: view.operations.map(({ addInputs: _, preview, ...offered }) => ({
+      ...offered,
+      hasPreview: preview !== undefined,
+    })),
     uid,
     created,
     isDeleting: deletionTimestamp !== undefined,

@@ -8,19 +8,26 @@ import type { UserContext } from '../context.js';
 import { HttpError, toHttpError, type Exchange } from '../http.js';
 import { streamLog, streamPlanText } from '../terraform/topics.js';
 import { streamEvents } from './events.js';
+import { streamJobLog } from './job-log.js';
 import { streamList } from './list.js';
 import { streamMoves } from './moves.js';
 import { streamObject } from './object.js';
+import { streamRuns } from './runs.js';
+import { streamSite } from './site.js';
 import type { TopicSource } from './source.js';
 
 const SOURCES: Readonly<Record<TopicType, TopicSource>> = {
   list: streamList,
   moves: streamMoves,
+  runs: streamRuns,
+  site: streamSite,
   object: streamObject,
   events: streamEvents,
   plan: streamPlanText,
   log: streamLog,
+  'job-log': streamJobLog,
 };
+const NAMELESS_TYPES = new Set(['list', 'moves', 'runs', 'site']);
 
 /** The overview has a topic for each kind of each operator. */
 const MAX_TOPICS = 64;
@@ -96,7 +103,11 @@ async function pump(user: UserContext, name: string, { response, stop, ping }: C
 
 function parseTopic(text: string): Topic {
   const [type = '', group = '', plural = '', namespace = '', name = '', ...rest] = text.split('/');
-  if (!Object.hasOwn(SOURCES, type) || rest.length > 0 || (name === '') !== ['list', 'moves'].includes(type))
+  if (
+    !Object.hasOwn(SOURCES, type) ||
+    rest.length > 0 !== (type === 'job-log') ||
+    (name === '') !== NAMELESS_TYPES.has(type)
+  )
     throw new HttpError(404, 'NotFound', `${JSON.stringify(text)} is not a topic. Correct the address.`);
   return {
     type: type as TopicType,
@@ -104,5 +115,6 @@ function parseTopic(text: string): Topic {
     plural,
     namespace: namespace === '' ? undefined : namespace,
     name,
+    step: rest.join('/') || undefined,
   };
 }

@@ -1,5 +1,5 @@
 import type { Tone } from '../../../../api/core/view/model.js';
-import type { Problem } from '../../protocol.js';
+import type { JobLogGap, Problem } from '../../protocol.js';
 
 /** Reads only own entries, because the key can be a user's text, such as "constructor". */
 export const lookUp = (entries: Readonly<Record<string, string>>, key: string): string | undefined =>
@@ -29,6 +29,61 @@ const TERMS: Readonly<Record<string, string>> = {
   runMode: 'Run mode',
   target: 'Cluster',
   targetStatus: 'Status to reset to',
+  mode: 'Mode',
+  values: 'Values',
+  options: 'Options',
+  trigger: 'Trigger',
+  repeatActions: 'Actions to repeat, separated by commas',
+  skipActions: 'Actions to skip, separated by commas',
+  keptActions: 'Actions not to undo, separated by commas',
+  overwriteActions: 'Actions whose undo overwrites later changes, separated by commas',
+  kept: 'Kept',
+  runs: 'Runs',
+  unknown: 'Effect unknown',
+  repeats: 'Repeats',
+  skips: 'Skips',
+  'Run-Mode': 'Run mode',
+  'Recovery-Ready': 'Ready for a recovery',
+};
+
+const PHASES: Readonly<Record<string, string>> = {
+  apply_pending: 'Waiting for approval',
+  apply_unknown: 'Result of the apply unknown',
+  planned_and_finished: 'Planned, nothing applied',
+  needs_reconcile: 'Needs a reconcile',
+  WaitForUser: 'Waiting for a user',
+};
+
+/** Turns a name such as `FailingOver` or `saving_state` into words. */
+function toWords(name: string): string {
+  if (!/^\w+$/.test(name)) return name;
+  const words = name
+    .replaceAll('_', ' ')
+    .replaceAll(/(?<=[a-z])[A-Z](?=[a-z])/g, (letter) => ` ${letter.toLowerCase()}`);
+  return words.charAt(0).toUpperCase() + words.slice(1);
+}
+
+const KIND_NAMES: Readonly<Record<string, string>> = {
+  DRPlan: 'Plan',
+  DRPlanExecution: 'Run',
+  DRTrigger: 'Trigger',
+  TerraformRun: 'Terraform run',
+  DRPlacementControl: 'Placement',
+  ManagedClusterMigration: 'Migration',
+};
+
+/** The columns whose names would mislead beside the other numbers and states of a page. */
+const COLUMNS: Readonly<Record<string, string>> = {
+  'DRPlanExecution Progress': 'Actions ended',
+  'DRPlan Last': 'Last success',
+  'DRPlan Reason': 'Validation',
+};
+
+const EFFECTS: Readonly<Record<string, string>> = {
+  Done: 'It took effect',
+  None: 'It changed nothing',
+  Unknown: 'It may have taken effect',
+  Undone: 'It was undone',
 };
 
 /** An OIDC sign-in reports only its reason, so that a crafted address cannot put words on the page. */
@@ -51,6 +106,11 @@ export const ENGLISH = {
   kindTitle: (kind: string): string => lookUp(KINDS, kind) ?? kind,
   /** Translates a label or a phase that the server sent. An unknown one is shown as it is. */
   term: (text: string): string => lookUp(TERMS, text) ?? text,
+  phase: (text: string): string => lookUp(PHASES, text) ?? toWords(text),
+  kindName: (kind: string): string => lookUp(KIND_NAMES, kind) ?? kind,
+  column: (kind: string, name: string): string =>
+    lookUp(COLUMNS, `${kind} ${name}`) ?? lookUp(TERMS, name) ?? toWords(name),
+  effects: (effect: string): string => lookUp(EFFECTS, effect) ?? effect,
   problem: ({ reason, message }: Problem): string =>
     message ||
     (lookUp(OIDC_PROBLEMS, reason) ?? "The sign-in failed. Try again; the console's log has the cause."),
@@ -90,7 +150,9 @@ export const ENGLISH = {
   loading: 'Loading…',
   retrying: 'The page keeps trying.',
   stale: (age: string): string => `Not live for ${age}. Buttons are disabled until the connection is back.`,
-  chooseNamespace: 'If you have access to single namespaces, enter one at the top of the page.',
+  whichNamespace: 'Where are your plans?',
+  chooseNamespace: 'You may not list across namespaces. Enter the namespace that you work in.',
+  open: 'Open',
   showNamespace: (name: string): string => `Show namespace ${name}`,
   noSuchPage: 'This page does not exist',
   notInstalled: (resource: string): string =>
@@ -99,6 +161,13 @@ export const ENGLISH = {
   goneHint: 'It was deleted, or the address is wrong. It appears here if it is created.',
   crashed: 'The page cannot show this data. Read it with drover describe or kubectl.',
 
+  failures: 'Failed or half reverted',
+  noFailures: 'No failure is open.',
+  silent: (target: string, span: string): string => `The ${target} has not answered for ${span}.`,
+  standby: 'This installation is a standby, and starts no run.',
+  standbyHint: 'Use the active site. If that is lost, run:',
+  backupProblem: 'The continuous backup has a problem:',
+  siteUnknown: 'It is unknown whether this installation is a standby:',
   waitingForPeople: 'Waiting for a person',
   inProgress: 'In progress',
   movesFrom: (cluster: string): string => `Applications leaving ${cluster}`,
@@ -109,14 +178,18 @@ export const ENGLISH = {
   nextDrills: 'Next scheduled drills',
   nothingWaits: 'Nothing is waiting for a decision.',
   nothingRuns: 'Nothing is running.',
-  allReady: 'No plan has a problem.',
+  allReady: 'No plan is invalid or has failed a readiness check.',
   noDrills: 'No drill is scheduled. A DRTrigger schedules one.',
   incomplete: (kinds: string): string => `This may be incomplete, because these could not be read: ${kinds}.`,
-  notKnown: 'Unknown, because some lists could not be read.',
+  notKnown: 'Unknown, because the list could not be read.',
+  noneAmongRead: 'None in the lists that could be read.',
+  notPermitted: (kinds: string): string => `Not shown, because you may not list them: ${kinds}.`,
   proposals: 'Proposed runs',
   approvalActions: 'Approval actions',
   terraformPlans: 'Terraform plans',
-  nothingToApprove: 'Nothing is waiting for approval.',
+  noProposals: 'No proposed run is waiting.',
+  noApprovalActions: 'No action is waiting for approval.',
+  noTerraformPlans: 'No Terraform plan is waiting for approval.',
   more: (count: number): string => `and ${count} more`,
 
   name: 'Name',
@@ -162,6 +235,25 @@ export const ENGLISH = {
   tabs: 'Parts of this page',
   progress: 'Progress',
   stages: 'Stages',
+  runbook: 'Runbook',
+  print: 'Print the runbook',
+  stageNumber: (number: number): string => `Stage ${number}`,
+  showStep: 'Show the step',
+  earlierAttempts: 'Earlier attempts',
+  sameMessage: 'As in the next attempt',
+  logOf: (name: string): string => `Log of ${name}`,
+  emptyLog: 'The container has not written anything.',
+  logGaps: {
+    NoPod: 'No pod of this Job was found.',
+    PodGone:
+      "The Job's pod is gone, and its log with it. After a failure, the step's message has the last lines.",
+    OtherCluster: 'This Job runs in another cluster, which the console cannot read. Use kubectl there.',
+    NotStarted: 'No container of the pod has started.',
+    Unreadable: 'The log cannot be read:',
+    StartOmitted: 'Only the last 1,000 lines are shown.',
+    EndOmitted: 'The end of the log is missing, because its last lines exceed 32 MiB.',
+    LinesCut: 'Lines are cut after 2,000 characters.',
+  } satisfies Record<JobLogGap, string>,
   timeline: 'Timeline',
   criticalPath: 'Critical path',
   expand: (name: string): string => `Steps of ${name}`,
@@ -196,15 +288,31 @@ export const ENGLISH = {
   or: ' or ',
   close: 'Close',
   optional: 'optional',
+  required: 'required',
+  notSet: 'Not set',
+  defaultIs: (value: string): string => `Default: ${value}`,
+  secretInSpec: 'Users who may read the execution can read this value.',
+  mustBe: (expected: string): string => `It must be ${expected}.`,
+  act: (label: string, subject: string | undefined): string =>
+    subject === undefined ? label : `${label}: ${subject}`,
+  moreOptions: 'More options',
+  checking: 'Checking…',
+  previewValues: 'Preview with these values',
+  runAgain: 'Run again',
+  cannotRepeat: 'The plan cannot be started in the same way now. Its state below shows why.',
+  notCopied: (names: string): string =>
+    `These values are secret or looked up, so they were not copied: ${names}.`,
+  draftRestored: 'This form has the values that you typed before.',
+  changedSince: (object: string): string => `${object} has been changed since the run:`,
   typeToConfirm: (text: string): string => `Type ${text} to confirm`,
   addParameter: 'Add a parameter',
   parameterName: 'Parameter',
   parameterValue: 'Value',
   sending: 'Sending…',
-  notSentYet: 'Nothing was sent yet:',
+  warningsChanged: 'Nothing was sent, because there are new warnings. Read them, and confirm again.',
   continueAnyway: 'Continue anyway',
   noLongerOffered:
-    'The object has changed, and this is no longer possible as shown. Nothing was sent. Close this dialog and review the page.',
+    'This has changed since you opened the dialog. Nothing was sent. Close this dialog and review the page. What you typed is kept for your next try.',
   outcomeUnknown:
     'The connection was lost, so it is not known whether the request took effect. Check the page before you try again.',
   accepted: (label: string): string =>

@@ -1,9 +1,10 @@
-import { useMemo, useState, type ReactNode } from 'react';
+import { useMemo, type ReactNode } from 'react';
 import { Link } from 'wouter';
 import type { ConsoleKind, ListState } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
+import { useQueryValue } from '../ui/query.js';
 import { Empty } from '../ui/states.js';
-import { Status } from '../ui/status.js';
+import { Status, Tag } from '../ui/status.js';
 import { Value } from '../ui/text.js';
 import { RelativeTime } from '../ui/time.js';
 import { useWindowed } from '../ui/windowed.js';
@@ -13,6 +14,8 @@ import { findPhaseColumn, toRows, type Row } from './rows.js';
 const ROW_HEIGHT = 44;
 /** The columns of `-o wide` that are worth their width here. */
 const WIDE_COLUMNS = new Set(['Run-Mode', 'Waiting', 'Recovery-Ready', 'progression']);
+/** The badge of an execution shows these. */
+const BADGE_COLUMNS = new Set(['Operation', 'Run-Mode']);
 
 interface Props {
   kind: ConsoleKind;
@@ -24,7 +27,7 @@ interface Props {
 
 export function ListTable({ kind, state, showsNamespace, where }: Props): ReactNode {
   const t = useText();
-  const [filter, setFilter] = useState('');
+  const [filter, setFilter] = useQueryValue('filter');
   const all = useMemo(() => toRows(kind, state), [kind, state]).filter(
     ({ cells }) => where === undefined || cells[where.column] === where.value,
   );
@@ -35,7 +38,10 @@ export function ListTable({ kind, state, showsNamespace, where }: Props): ReactN
   const columns = state.columns
     .filter(
       ({ name, isWide }) =>
-        (!isWide || WIDE_COLUMNS.has(name)) && name !== phaseColumn && name !== where?.column,
+        (!isWide || WIDE_COLUMNS.has(name)) &&
+        name !== phaseColumn &&
+        name !== where?.column &&
+        !(kind.kind === 'DRPlanExecution' && BADGE_COLUMNS.has(name)),
     )
     .map(({ name }) => name)
     .filter((name) => all.some(({ cells }) => cells[name] !== undefined));
@@ -43,7 +49,7 @@ export function ListTable({ kind, state, showsNamespace, where }: Props): ReactN
     t.name,
     ...(phaseColumn === undefined ? [] : [t.term('Status')]),
     ...(showsNamespace ? [t.namespace] : []),
-    ...columns.map(t.term),
+    ...columns.map((name) => t.column(kind.kind, name)),
     t.created,
   ];
   return (
@@ -74,7 +80,8 @@ export function ListTable({ kind, state, showsNamespace, where }: Props): ReactN
                 <td>
                   <Link href={row.path} title={row.name}>
                     {row.name}
-                  </Link>
+                  </Link>{' '}
+                  <Tag text={row.badge} />
                 </td>
                 {phaseColumn !== undefined && (
                   <td>

@@ -1,8 +1,9 @@
 /** Derives the state of an object from its printer columns, so that lists need not read whole objects (O10.5). */
 import { consolePath } from '../../../../api/core/console-path.js';
 import type { Tone } from '../../../../api/core/view/model.js';
+import { describeLastRun } from '../../../../api/plan/view/last-run-words.js';
 import { HOLDS } from '../../../../api/task-flow/holds.js';
-import type { ConsoleKind, ListRow, ListState } from '../../protocol.js';
+import type { ConsoleKind, ListRow, ListState, RunSummary } from '../../protocol.js';
 
 export interface Row extends ListRow {
   kind: ConsoleKind;
@@ -10,6 +11,8 @@ export interface Row extends ListRow {
   path: string;
   phase: string;
   tone: Tone;
+  badge: string | undefined;
+  summary: RunSummary | undefined;
 }
 
 const PHASE_COLUMNS = ['phase', 'currentstate', 'status', 'state', 'active', 'ready', 'validated'];
@@ -49,18 +52,58 @@ function describePhase(column: string | undefined, cells: ListRow['cells']): str
   return value === 'False' ? `Not ${column?.toLowerCase()}` : value;
 }
 
+/** A green Ready or Succeeded must not hide a failed last run or a revert that has left something. */
+function describeAftermath(
+  { kind }: ConsoleKind,
+  cells: ListRow['cells'],
+  tone: Tone,
+): Pick<Row, 'phase' | 'tone'> | undefined {
+  const last =
+    kind === 'DRPlan' && tone === 'success'
+      ? describeLastRun({ operationType: cells['Newest-Operation'], phase: cells['Newest-Phase'] })
+      : cells.Operation === 'Revert'
+        ? describeLastRun({
+            operationType: 'Revert',
+            phase: cells.Phase,
+            fullyReverted: cells['Fully-Reverted'],
+          })
+        : undefined;
+  // A list of executions shows their own phases, which are what its filter and kubectl know.
+  const keepsPhase = kind !== 'DRPlan' && cells.Phase !== 'Succeeded';
+  return last && { phase: keepsPhase ? (cells.Phase ?? '') : last.headline, tone: last.tone };
+}
+
+function findBadge({ kind }: ConsoleKind, cells: ListRow['cells']): string | undefined {
+  if (kind !== 'DRPlanExecution') return undefined;
+  return cells.Operation === 'Revert'
+    ? 'Revert'
+    : cells['Run-Mode'] === 'Planned'
+      ? undefined
+      : cells['Run-Mode'];
+}
+
 /** Newest first. */
-export function toRows(kind: ConsoleKind, state: ListState): Row[] {
+export function toRows(
+  kind: ConsoleKind,
+  state: ListState,
+  summaries: Record<string, RunSummary> = {},
+): Row[] {
   const column = findPhaseColumn(state);
   return Object.entries(state.rows)
-    .map(([uid, row]) => ({
-      ...row,
-      kind,
-      uid,
-      path: consolePath({ ...kind, ...row }),
-      phase: describePhase(column, row.cells),
-      tone: toneOf(kind, row.cells[column ?? ''] ?? '', row.cells),
-    }))
+    .map(([uid, row]) => {
+      const tone = toneOf(kind, row.cells[column ?? ''] ?? '', row.cells);
+      return {
+        ...row,
+        kind,
+        uid,
+        path: consolePath({ ...kind, ...row }),
+        phase: describePhase(column, row.cells),
+        tone,
+        ...describeAftermath(kind, row.cells, tone),
+        badge: findBadge(kind, row.cells),
+        summary: summaries[uid],
+      };
+    })
     .sort((a, b) => compare(b.created ?? '', a.created ?? '') || compare(a.name, b.name));
 }
 

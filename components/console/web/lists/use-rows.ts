@@ -5,7 +5,8 @@ import { toRows, type Row } from './rows.js';
 
 export interface CombinedRows {
   rows: Row[];
-  isLoading: boolean;
+  kindCount: number;
+  loading: ConsoleKind[];
   refused: { kind: ConsoleKind; problem: Problem }[];
 }
 
@@ -24,11 +25,25 @@ export const listTopic = (
 export function useCombinedRows(kinds: readonly ConsoleKind[]): CombinedRows {
   const namespace = useNamespace();
   const lists = useLiveTopics(kinds.map((kind) => listTopic(kind, namespace)));
+  const runKinds = kinds.filter(({ kind }) => kind === 'DRPlanExecution');
+  const [runs] = useLiveTopics<'runs'>(
+    runKinds.map((kind) => ({ ...listTopic(kind, namespace), type: 'runs' })),
+  );
+  const summaries = runs?.status === 'ready' ? runs.state.rows : {};
+  // The executions are known only if both of their topics are.
+  const states = lists.map((live, index) =>
+    live.status === 'ready' && runKinds.includes(kinds[index]!) ? runs : live,
+  );
   return {
-    rows: lists.flatMap((live, index) => (live.status === 'ready' ? toRows(kinds[index]!, live.state) : [])),
-    isLoading: lists.some(({ status }) => status === 'loading'),
-    refused: lists.flatMap((live, index) =>
-      live.status === 'refused' ? { kind: kinds[index]!, problem: live.problem } : [],
+    rows: lists.flatMap((live, index) =>
+      live.status === 'ready' && states[index]?.status !== 'loading'
+        ? toRows(kinds[index]!, live.state, summaries)
+        : [],
+    ),
+    kindCount: kinds.length,
+    loading: kinds.filter((_, index) => states[index]?.status === 'loading'),
+    refused: states.flatMap((live, index) =>
+      live?.status === 'refused' ? { kind: kinds[index]!, problem: live.problem } : [],
     ),
   };
 }

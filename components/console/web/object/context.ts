@@ -1,5 +1,6 @@
 import { createContext, use } from 'react';
 import type { ObjectAddress } from '../../../../api/core/console-path.js';
+import type { ViewInputs } from '../../../../api/core/view/model.js';
 import type { AccessRules, ConsoleKind, ObjectState, OfferedOperation } from '../../protocol.js';
 
 /** The open object. */
@@ -10,7 +11,7 @@ export interface OpenObject {
   /** Undefined while the permissions are unknown. */
   access: AccessRules | undefined;
   isLive: boolean;
-  openDialog: (operation: OfferedOperation) => void;
+  openDialog: (operation: OfferedOperation, preset?: ViewInputs) => void;
 }
 
 export const ObjectContext = createContext<OpenObject | undefined>(undefined);

@@ -1,37 +1,23 @@
 /** What the user should look at first: the decisions that the object waits for, and its problems. */
-import { useState, type ReactNode } from 'react';
+import { createContext, use, useState, type ReactNode } from 'react';
+import { Link } from 'wouter';
+import { consolePath } from '../../../../api/core/console-path.js';
 import type { ViewProblem, ViewWait } from '../../../../api/core/view/model.js';
 import { toMs } from '../../../../api/plan/report/page/format.js';
-import type { ObjectState, OfferedOperation } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { OperationButtons } from '../operations/buttons.js';
 import { useNow } from '../state/clock.js';
 import { Notice } from '../ui/states.js';
 import { StatusIcon } from '../ui/status.js';
-import { LongText } from '../ui/text.js';
+import { LongText, ObjectLink } from '../ui/text.js';
 import { formatElapsed, Time } from '../ui/time.js';
 import { useObject } from './context.js';
+import { belongsTo, placeOperations } from './placement.js';
 
 const FIRST_ITEMS = 3;
-/** These stop a run. They are no answer to what it waits for. */
-const STOPPING = new Set(['pause', 'cancel', 'interrupt', 'kill']);
 
-/** Splits the operations into those that answer a wait and those of the whole object. A step shows the rest. */
-export function placeOperations({ operations, waits }: ObjectState): {
-  answersTo: (wait: ViewWait) => OfferedOperation[];
-  general: OfferedOperation[];
-} {
-  const answersTo = (wait: ViewWait): OfferedOperation[] =>
-    operations.filter(({ id, step }) => step === wait.step && (step !== undefined || !STOPPING.has(id)));
-  const answers = new Set(waits.flatMap(answersTo));
-  return {
-    answersTo,
-    general: operations.filter((operation) => operation.step === undefined && !answers.has(operation)),
-  };
-}
-
-const belongsTo = ({ step }: ViewProblem, wait: ViewWait): boolean =>
-  wait.step !== undefined && `${step}/`.startsWith(`${wait.step}/`);
+/** The messages that the open tab shows, which the top of the page then leaves out. */
+export const ShownBelow = createContext<ReadonlySet<string | undefined>>(new Set());
 
 function FirstItems<T>({
   items,
@@ -82,7 +68,7 @@ function Decision({ wait }: { wait: ViewWait }): ReactNode {
           <LongText text={wait.message} />
         </p>
         <FirstItems
-          items={view.problems.filter((problem) => belongsTo(problem, wait))}
+          items={view.problems.filter((problem) => belongsTo(problem, wait.step))}
           render={(problem, index) => (
             <p key={index} className="cause">
               <ProblemText problem={problem} />
@@ -100,28 +86,47 @@ function WaitingTime({ since }: { since: string }): ReactNode {
   return <small>{t.waitingFor(formatElapsed(useNow(1000) - toMs(since)))}</small>;
 }
 
-const ProblemText = ({
-  problem: { subject, reason, message, since },
+function ProblemText({
+  problem: { subject, step, reason, message, since, link },
 }: {
   problem: ViewProblem;
-}): ReactNode => (
-  <>
-    <strong>
-      <LongText text={`${subject}:`} />
-    </strong>
-    {reason !== undefined && <code>{reason}</code>} <LongText text={message} />{' '}
-    {since !== undefined && reason === 'Unreachable' && <WaitingTime since={since} />}
-  </>
-);
+}): ReactNode {
+  const t = useText();
+  const { address, view } = useObject();
+  const isShown = message !== '' && !use(ShownBelow).has(message);
+  const hasStep = view.steps.some(({ id }) => id === step);
+  return (
+    <>
+      <strong>
+        <LongText text={isShown ? `${subject}:` : subject} />
+      </strong>
+      {reason !== undefined && <code>{reason}</code>} {isShown && <LongText text={message} />}{' '}
+      {since !== undefined && reason === 'Unreachable' && <WaitingTime since={since} />}{' '}
+      {link !== undefined && <ObjectLink link={link} from={address} />}
+      {hasStep && (
+        <Link
+          href={`${consolePath(address, 'progress')}?step=${encodeURIComponent(step ?? '')}`}
+          replace
+          className="screen-only"
+        >
+          {t.showStep}
+        </Link>
+      )}
+    </>
+  );
+}
 
 export function Problems(): ReactNode {
-  const { problems, waits } = useObject().view;
+  const { problems, waits, operations } = useObject().view;
   return (
     <FirstItems
-      items={problems.filter((problem) => !waits.some((wait) => belongsTo(problem, wait)))}
+      items={problems.filter((problem) => !waits.some((wait) => belongsTo(problem, wait.step)))}
       render={(problem, index) => (
         <Notice key={index} tone={problem.tone}>
           <ProblemText problem={problem} />
+          <OperationButtons
+            operations={operations.filter(({ step }) => step !== undefined && step === problem.step)}
+          />
         </Notice>
       )}
     />

@@ -2,21 +2,25 @@
 import { useState, type ReactNode } from 'react';
 import { Link, useLocation } from 'wouter';
 import { consolePath, NO_NAMESPACE, type ObjectAddress } from '../../../../api/core/console-path.js';
+import type { ViewInputs } from '../../../../api/core/view/model.js';
 import type { ConsoleKind, OfferedOperation, OperationResult } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { listPath } from '../lists/rows.js';
 import { OperationButtons } from '../operations/buttons.js';
 import { OperationDialog } from '../operations/dialog.js';
+import { RepeatButton, RepeatedStart } from '../operations/repeat.js';
 import { RequestResult, type SentRequest } from '../operations/result.js';
+import type { OpenDialog } from '../operations/use-operation.js';
 import { useAccess } from '../state/access.js';
 import { useLive } from '../state/live.js';
 import { useKind } from '../state/session.js';
 import { PageTitle } from '../ui/layout.js';
 import { Empty, WhenReady } from '../ui/states.js';
-import { Status } from '../ui/status.js';
+import { Status, Tag } from '../ui/status.js';
 import { LongText } from '../ui/text.js';
 import { ObjectContext, useObject } from './context.js';
-import { Decisions, placeOperations, Problems } from './decisions.js';
+import { Decisions, Problems } from './decisions.js';
+import { placeOperations } from './placement.js';
 import { Summary } from './summary.js';
 import { Tabs } from './tabs.js';
 
@@ -54,39 +58,50 @@ function LiveObject({
   const [, navigate] = useLocation();
   const live = useLive({ ...address, type: 'object' });
   const reply = useAccess(address.namespace ?? 'default');
-  const [dialog, setDialog] = useState<{ operation: OfferedOperation; uid: string; auditLength: number }>();
+  const [dialog, setDialog] = useState<OpenDialog & { auditLength: number; omitted?: string[] }>();
   const [sent, setSent] = useState<SentRequest>();
   if (live.status === 'gone') return <Empty title={t.gone(address.name)}>{t.goneHint}</Empty>;
 
   const onSent = ({ created }: OperationResult): void => {
-    setSent(dialog && { label: dialog.operation.label, auditLength: dialog.auditLength, rescue: created });
+    // The effect of an operator's rescue object appears on this page, and so does that of a request.
+    const isRequest = dialog?.operation.isRequest === true;
+    setSent(
+      dialog && {
+        label: dialog.operation.label,
+        auditLength: dialog.auditLength,
+        rescue: isRequest ? undefined : created,
+      },
+    );
     setDialog(undefined);
-    // The effect of an operator's rescue object appears on this page.
-    if (created !== undefined && !kind.isTaskFlow) navigate(consolePath(created));
+    if (created !== undefined && !kind.isTaskFlow && !isRequest) navigate(consolePath(created));
   };
   return (
     <WhenReady live={live}>
-      {(view) => (
-        <ObjectContext
-          value={{
-            ...{ kind, address, view },
-            access: reply?.ok === true ? reply.value : undefined,
-            isLive: live.outage === undefined,
-            openDialog: (operation) =>
-              setDialog({ operation, uid: view.uid, auditLength: view.audit.length }),
-          }}
-        >
-          <Heading />
-          {sent !== undefined && <RequestResult sent={sent} onClose={() => setSent(undefined)} />}
-          <Decisions />
-          <Problems />
-          <Summary />
-          <Tabs selected={tab} />
-          {dialog !== undefined && (
-            <OperationDialog {...dialog} onSent={onSent} onClose={() => setDialog(undefined)} />
-          )}
-        </ObjectContext>
-      )}
+      {(view) => {
+        const openDialog = (operation: OfferedOperation, preset?: ViewInputs, omitted?: string[]): void =>
+          setDialog({ operation, preset, omitted, uid: view.uid, auditLength: view.audit.length });
+        return (
+          <ObjectContext
+            value={{
+              ...{ kind, address, view, openDialog },
+              access: reply?.ok === true ? reply.value : undefined,
+              isLive: live.outage === undefined,
+            }}
+          >
+            <Tabs selected={tab}>
+              <Heading />
+              <RepeatedStart open={openDialog} />
+              {sent !== undefined && <RequestResult sent={sent} onClose={() => setSent(undefined)} />}
+              <Decisions />
+              <Problems />
+              <Summary />
+            </Tabs>
+            {dialog !== undefined && (
+              <OperationDialog {...dialog} onSent={onSent} onClose={() => setDialog(undefined)} />
+            )}
+          </ObjectContext>
+        );
+      }}
     </WhenReady>
   );
 }
@@ -94,17 +109,22 @@ function LiveObject({
 function Heading(): ReactNode {
   const t = useText();
   const { address, view } = useObject();
-  const { message, waits, problems } = view;
-  const isRepeated = waits.length > 0 || problems.some((problem) => problem.message === message);
+  const { message, waits, problems, repeat } = view;
+  const isRepeated =
+    waits.length > 0 ||
+    problems.some((problem) => problem.message !== '' && message?.includes(problem.message));
   return (
     <div>
       <PageTitle title={address.name}>
-        <Status tone={view.tone} phase={view.phase} isBadge />
+        <Tag text={view.badge} />
+        <Status tone={view.tone} phase={view.headline ?? view.phase} isBadge />
         {view.isDeleting && <Status tone="warning" phase={t.deleting} isBadge />}
-        <OperationButtons operations={placeOperations(view).general} />
+        <OperationButtons operations={placeOperations(view).general}>
+          {repeat !== undefined && <RepeatButton repeat={repeat} />}
+        </OperationButtons>
       </PageTitle>
       {message !== undefined && !isRepeated && (
-        <p className="muted">
+        <p className="muted capitalized">
           <LongText text={message} />
         </p>
       )}

@@ -4,12 +4,15 @@ import { Link } from 'wouter';
 import { consolePath } from '../../../../api/core/console-path.js';
 import { useText } from '../i18n/language.js';
 import { Progress } from '../progress/progress.js';
+import { useSelectedStep } from '../progress/selection.js';
 import { useSession } from '../state/session.js';
 import { Card } from '../ui/layout.js';
 import { useObject } from './context.js';
+import { ShownBelow } from './decisions.js';
 import { Durations } from './durations.js';
 import { AuditTrail, Events, ViewTablePanel } from './records.js';
 import { RelatedList, ReportFiles, ReportOfRun } from './related.js';
+import { Runbook } from './runbook.js';
 import { LogPanel, PlanPanel } from './terraform.js';
 import { useCurrentLinkInView } from '../ui/current-link.js';
 
@@ -18,6 +21,8 @@ interface Tab {
   title: string;
   count?: number;
   content: ReactNode;
+  /** The messages that it shows. */
+  messages?: (string | undefined)[];
 }
 
 /** For a kind, the kinds that refer to it, and the printer column that has the reference. */
@@ -34,6 +39,7 @@ function useTabs(): Tab[] {
   const t = useText();
   const { kinds } = useSession();
   const { view, kind, address } = useObject();
+  const [selectedId] = useSelectedStep();
   const own = kind.isTaskFlow ? '' : kind.kind;
   const findKind = (wanted: string) =>
     kinds.find((each) => each.kind === wanted && each.group === kind.group);
@@ -41,12 +47,19 @@ function useTabs(): Tab[] {
   const tabs: (Tab | false | undefined)[] = [
     view.steps.length > 0 && {
       id: 'progress',
-      title: own === 'DRPlan' ? t.stages : t.progress,
+      title: own === 'DRPlan' ? t.runbook : t.progress,
       content: (
         <>
-          <Progress />
+          {own === 'DRPlan' ? <Runbook /> : <Progress />}
           <Durations />
         </>
+      ),
+      messages: view.steps.flatMap(({ id, parent, level, message, facts = [] }) =>
+        own === 'DRPlan'
+          ? facts.map(({ value }) => value)
+          : (level === 'attempt' ? parent : id) === selectedId
+            ? message
+            : [],
       ),
     },
     own === 'DRReport' && {
@@ -64,6 +77,7 @@ function useTabs(): Tab[] {
       title: t.term(table.title),
       count: table.rows.length,
       content: <ViewTablePanel table={table} />,
+      messages: table.rows.flatMap(({ cells }) => cells),
     })),
     own === 'TerraformRun' && { id: 'log', title: t.log, content: <LogPanel /> },
     ...(RELATED[own] ?? []).map(({ id, column, kind: name }) => {
@@ -88,7 +102,14 @@ function useTabs(): Tab[] {
   return tabs.filter((tab) => tab !== false && tab !== undefined);
 }
 
-export function Tabs({ selected }: { selected: string | undefined }): ReactNode {
+/** @param props.children the upper half of the page */
+export function Tabs({
+  selected,
+  children,
+}: {
+  selected: string | undefined;
+  children: ReactNode;
+}): ReactNode {
   const t = useText();
   const { address, view } = useObject();
   const tabs = useTabs();
@@ -98,6 +119,7 @@ export function Tabs({ selected }: { selected: string | undefined }): ReactNode 
   const nav = useCurrentLinkInView(current.id);
   return (
     <>
+      <ShownBelow value={new Set(current.messages)}>{children}</ShownBelow>
       <nav className="tabs" aria-label={t.tabs} ref={nav}>
         {tabs.map(({ id, title, count = 0 }) => (
           <Link

@@ -1,23 +1,12 @@
 /** The readable plan and the log of a Terraform run (O10.12). */
-import { useEffect, useMemo, useRef, type ReactNode } from 'react';
-import type { Tone } from '../../../../api/core/view/model.js';
+import { useMemo, type ReactNode } from 'react';
 import type { LogLine, PlanTextState } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { useLive } from '../state/live.js';
 import { Card } from '../ui/layout.js';
+import { Lines, type Line } from '../ui/lines.js';
 import { Empty, WhenReady } from '../ui/states.js';
-import { useWindowed } from '../ui/windowed.js';
 import { useObject } from './context.js';
-
-/** As in the style sheet. */
-const LINE_HEIGHT = 20;
-/** An approver searches a plan with the browser, which finds only rendered lines. */
-const MAX_WHOLE_LINES = 2000;
-
-interface Line {
-  text: string;
-  style?: Tone | 'heading' | undefined;
-}
 
 const PLAN_STYLES: readonly (readonly [RegExp, Line['style']])[] = [
   [/^ {2}# |^Plan: /, 'heading'],
@@ -25,44 +14,6 @@ const PLAN_STYLES: readonly (readonly [RegExp, Line['style']])[] = [
   [/^ *\+ /, 'success'],
   [/^ *~ /, 'warning'],
 ];
-
-function Lines({
-  label,
-  lines,
-  followsEnd = false,
-}: {
-  label: string;
-  lines: readonly Line[];
-  followsEnd?: boolean;
-}): ReactNode {
-  const { setScroller, visible, before, after, scrollTo } = useWindowed(lines, LINE_HEIGHT, MAX_WHOLE_LINES);
-  const isAtEnd = useRef(followsEnd);
-  const shown = useRef(0);
-  useEffect(() => {
-    if (isAtEnd.current && shown.current !== lines.length) scrollTo(lines.length - 1);
-  });
-  return (
-    <div
-      className="scroll lines"
-      ref={setScroller}
-      tabIndex={0}
-      role="group"
-      aria-label={label}
-      onScroll={({ currentTarget: { scrollTop, scrollHeight, clientHeight } }) => {
-        shown.current = lines.length;
-        isAtEnd.current = followsEnd && scrollHeight - scrollTop - clientHeight < 2 * LINE_HEIGHT;
-      }}
-    >
-      <div style={{ paddingTop: before, paddingBottom: after }}>
-        {visible.map(([{ text, style }, index]) => (
-          <div key={index} className={style}>
-            {text}
-          </div>
-        ))}
-      </div>
-    </div>
-  );
-}
 
 function ReadAs({ identity }: { identity: string | undefined }): ReactNode {
   const t = useText();

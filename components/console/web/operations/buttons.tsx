@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react';
+import type { ViewInputs } from '../../../../api/core/view/model.js';
 import { findMissingPermissions } from '../../permissions.js';
 import type { OfferedOperation } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
@@ -12,13 +13,18 @@ import { useObject } from '../object/context.js';
 export function OperationButtons({
   operations,
   hasPrimary = false,
+  preset,
+  children,
 }: {
+  /** The values that a dialog begins with, as far as it has such inputs. */
+  preset?: ViewInputs;
+  children?: ReactNode;
   operations: readonly OfferedOperation[];
   hasPrimary?: boolean;
 }): ReactNode {
   const t = useText();
   const { access, isLive, openDialog } = useObject();
-  if (operations.length === 0) return undefined;
+  if (operations.length === 0 && !children) return undefined;
   const obstacles = operations.map(({ permissions }) => {
     const [missing] = access === undefined ? [] : findMissingPermissions(access, permissions);
     return (
@@ -35,11 +41,12 @@ export function OperationButtons({
           className={hasPrimary && index === 0 ? 'primary' : undefined}
           disabled={!isLive || access === undefined || obstacles[index] !== undefined}
           title={obstacles[index]}
-          onClick={() => openDialog(operation)}
+          onClick={() => openDialog(operation, operation.step === undefined ? preset : undefined)}
         >
           {t.term(operation.label)}
         </button>
       ))}
+      {children}
       {/* A phone shows no tooltips. */}
       {hasPrimary && obstacles[0] !== undefined && <small>{obstacles[0]}</small>}
     </div>

@@ -1,134 +1,76 @@
-/** Confirms an operation, collects its inputs and sends it at most once (O10.8). */
+/** Confirms an operation and collects its inputs (O10.8). */
 import { useEffect, useRef, useState, type ReactNode } from 'react';
-import { sameJson } from '../../../../api/core/documents/json-diff.js';
-import { findInvalidInput } from '../../inputs.js';
-import type { OfferedOperation, OperationRequest, OperationResult, Problem } from '../../protocol.js';
+import type { ViewInput } from '../../../../api/core/view/model.js';
+import type { OfferedOperation, OperationResult } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { useObject } from '../object/context.js';
-import { postJson, UNREACHABLE } from '../state/api.js';
+import { belongsTo, placeOperations } from '../object/placement.js';
 import { useSession } from '../state/session.js';
-import { Facts } from '../ui/layout.js';
+import { Facts, Table } from '../ui/layout.js';
 import { Notice, ProblemNotice } from '../ui/states.js';
-import { InputField, toInputs, type Draft } from './fields.js';
 import { LongText } from '../ui/text.js';
+import { InputField } from './fields.js';
+import { Preview } from './preview.js';
+import { useOperationForm, type OpenDialog, type OperationForm } from './use-operation.js';
 
-interface Props {
-  /** The operation and the object's UID when the dialog opened. */
-  operation: OfferedOperation;
-  uid: string;
+interface Props extends OpenDialog {
+  /** The names of the parameters that the preset lacks. */
+  omitted?: readonly string[] | undefined;
   onSent: (result: OperationResult) => void;
   onClose: () => void;
 }
 
-type Attempt =
-  | { kind: 'none' | 'sending' }
-  /** Nothing was written, so the user may correct the inputs. */
-  | { kind: 'rejected'; problem: Problem }
-  | { kind: 'warned'; warning: string; isAccepted: boolean }
-  /** Something may have been written. */
-  | { kind: 'final'; problem: Problem };
-
-const FINAL_REASONS = new Set([
-  UNREACHABLE.reason,
-  'OutcomeUnknown',
-  'AlreadyCreated',
-  'NoLongerOffered',
-  'InternalError',
-]);
-
-/** Like the suffix of a generated name, it has no vowels. */
-const createNameSuffix = (): string =>
-  [...crypto.getRandomValues(new Uint8Array(5))]
-    .map((byte) => 'bcdfghjklmnpqrstvwxz2456789'[byte % 27])
-    .join('');
-
-export function OperationDialog({ operation, uid, onSent, onClose }: Props): ReactNode {
+export function OperationDialog({ omitted = [], onSent, onClose, ...open }: Props): ReactNode {
   const t = useText();
-  const { view, address, isLive } = useObject();
+  const { view, address } = useObject();
   const { cluster } = useSession();
   const dialog = useRef<HTMLDialogElement>(null);
-  const [nameSuffix] = useState(createNameSuffix);
-  const [draft, setDraft] = useState<Draft>({});
-  const [attempt, setAttempt] = useState<Attempt>({ kind: 'none' });
   useEffect(() => dialog.current?.showModal(), []);
-
-  const { id, step, write, inputs: fields } = operation;
-  const inputs = toInputs(draft);
-  const isOffered =
-    view.uid === uid &&
-    view.operations.some((each) => each.id === id && each.step === step && sameJson(each.write, write));
-  const isEditable = attempt.kind !== 'sending' && attempt.kind !== 'final';
-  const warned = attempt.kind === 'warned' ? attempt : undefined;
-  const isComplete = findInvalidInput(fields, inputs) === undefined && warned?.isAccepted !== false;
-  const canSend = isEditable && isOffered && isLive && isComplete;
-
-  function edit(changed: Draft): void {
-    setDraft(changed);
-    if (warned !== undefined) setAttempt({ kind: 'none' });
-  }
-
-  async function send(): Promise<void> {
-    setAttempt({ kind: 'sending' });
-    const request: OperationRequest = {
-      object: { ...address, uid },
-      operation: { id, step, write },
-      inputs,
-      nameSuffix,
-      acceptedWarning: warned?.warning,
-    };
-    const reply = await postJson<OperationResult>('/api/operations', request);
-    if (reply.ok) return onSent(reply.value);
-    if (reply.problem.reason === 'WarningNotAccepted')
-      return setAttempt({ kind: 'warned', warning: reply.problem.message, isAccepted: false });
-    const problem =
-      reply.problem === UNREACHABLE ? { reason: 'OutcomeUnknown', message: t.outcomeUnknown } : reply.problem;
-    setAttempt({ kind: FINAL_REASONS.has(problem.reason) ? 'final' : 'rejected', problem });
-  }
-
+  const form = useOperationForm(open);
+  const { operation, preset } = open;
+  const subject = operation.subject ?? view.steps.find(({ id }) => id === preset?.action)?.name;
+  const action = t.act(t.term(operation.label), subject);
   return (
     <dialog
       ref={dialog}
       aria-labelledby="operation"
-      onClose={onClose}
-      onCancel={(event) => attempt.kind === 'sending' && event.preventDefault()}
+      className={operation.table === undefined ? undefined : 'wide'}
+      onClose={() => {
+        form.abandon();
+        onClose();
+      }}
+      onCancel={(event) => form.isSending && event.preventDefault()}
     >
       <div className="fields">
         <h2 id="operation" tabIndex={-1} autoFocus>
-          {t.term(operation.label)}
+          {action}
         </h2>
+        <Question operation={operation} />
         {operation.description !== undefined && <p>{operation.description}</p>}
         <Facts
           facts={[
             [t.cluster, cluster],
             [t.namespace, address.namespace],
             [t.name, address.name],
-            [t.position, view.steps.find((each) => each.id === step)?.name],
           ]}
         />
-        {fields.map((input) => (
-          <InputField
-            key={input.name}
-            input={input}
-            value={draft[input.name]}
-            onChange={(value) => edit({ ...draft, [input.name]: value })}
-          />
-        ))}
-        {'problem' in attempt && <ProblemNotice problem={attempt.problem} />}
-        {warned !== undefined && (
-          <Warning {...warned} onChange={(isAccepted) => setAttempt({ ...warned, isAccepted })} />
-        )}
-        {!isOffered && isEditable && <Notice tone="warning">{t.noLongerOffered}</Notice>}
+        {form.isRestored && <Notice tone="idle">{t.draftRestored}</Notice>}
+        {omitted.length > 0 && <Notice tone="warning">{t.notCopied(omitted.join(', '))}</Notice>}
+        <Inputs inputs={operation.inputs} form={form} />
+        <Findings form={form} />
+        {operation.hasPreview && <Preview request={form.trial} />}
         <div className="operations">
-          <button type="button" disabled={attempt.kind === 'sending'} onClick={() => dialog.current?.close()}>
+          {form.isChecking && <small role="status">{t.checking}</small>}
+          <button type="button" disabled={form.isSending} onClick={() => dialog.current?.close()}>
             {t.close}
           </button>
           <button
             type="button"
             className={operation.isDangerous ? 'danger' : 'primary'}
-            disabled={!canSend}
-            onClick={() => void send()}
+            disabled={!form.canSend}
+            onClick={() => void form.send().then((result) => result && onSent(result))}
           >
-            {attempt.kind === 'sending' ? t.sending : t.term(operation.label)}
+            {form.isSending ? t.sending : action}
           </button>
         </div>
       </div>
@@ -136,23 +78,107 @@ export function OperationDialog({ operation, uid, onSent, onClose }: Props): Rea
   );
 }
 
-interface WarningProps {
-  warning: string;
-  isAccepted: boolean;
-  onChange: (isAccepted: boolean) => void;
-}
-
-function Warning({ warning, isAccepted, onChange }: WarningProps): ReactNode {
+/** What the operation answers, as it was when the dialog opened. The dialog hides the page that shows it. */
+function Question({ operation }: { operation: OfferedOperation }): ReactNode {
   const t = useText();
+  const { view } = useObject();
+  const { table, step } = operation;
+  const [texts] = useState(() => [
+    ...view.waits.filter((wait) => placeOperations(view).answersTo(wait).includes(operation)),
+    ...(table === undefined ? view.problems.filter((problem) => belongsTo(problem, step)) : []),
+  ]);
   return (
     <>
-      <Notice tone="warning">
-        <strong>{t.notSentYet}</strong> <LongText text={warning} />
-      </Notice>
-      <label className="choice">
-        <input type="checkbox" checked={isAccepted} onChange={({ target }) => onChange(target.checked)} />
-        <span>{t.continueAnyway}</span>
-      </label>
+      {texts.length > 0 && (
+        <blockquote>
+          {texts.map(({ message }, index) => (
+            <p key={index} className="capitalized">
+              <LongText text={message} />
+            </p>
+          ))}
+        </blockquote>
+      )}
+      {table !== undefined && (
+        <div className="comparison">
+          <p>{t.changedSince(table.title)}</p>
+          <Table
+            label={table.title}
+            columns={table.columns.map(t.term)}
+            rows={table.rows.map(({ cells }) => cells.map((cell, index) => <code key={index}>{cell}</code>))}
+          />
+          {table.note !== undefined && <small>{table.note}</small>}
+        </div>
+      )}
+    </>
+  );
+}
+
+function Inputs({
+  inputs,
+  form: { draft, errors, edit },
+}: {
+  inputs: readonly ViewInput[];
+  form: OperationForm;
+}): ReactNode {
+  const t = useText();
+  const advanced = inputs.filter(({ isAdvanced }) => isAdvanced === true);
+  // A value that is folded away would be sent unseen.
+  const [startsOpen] = useState(advanced.some(({ name }) => draft[name] !== undefined));
+  const render = (input: ViewInput): ReactNode => (
+    <InputField
+      key={input.name}
+      input={input}
+      value={draft[input.name]}
+      errors={errors}
+      onChange={(value) => edit(input.name, value)}
+    />
+  );
+  return (
+    <>
+      {inputs.filter((input) => !advanced.includes(input)).map(render)}
+      {advanced.length > 0 && (
+        <details open={startsOpen || advanced.some(({ name }) => errors.has(name))}>
+          <summary>{t.moreOptions}</summary>
+          <div className="fields">{advanced.map(render)}</div>
+        </details>
+      )}
+    </>
+  );
+}
+
+function Findings({
+  form: { problem, check, hasChanged, isAccepted, setAccepted },
+}: {
+  form: OperationForm;
+}): ReactNode {
+  const t = useText();
+  const { outline = [], warnings = [] } = check ?? {};
+  return (
+    <>
+      {outline.length > 0 && (
+        <Facts isList facts={outline.map(({ label, value }) => [t.term(label), value])} />
+      )}
+      {warnings.length > 0 && (
+        <>
+          <Notice tone="warning">
+            {warnings.map((warning, index) => (
+              <p key={index}>
+                <LongText text={warning} />
+              </p>
+            ))}
+          </Notice>
+          <label className="choice">
+            <input
+              type="checkbox"
+              checked={isAccepted}
+              onChange={({ target }) => setAccepted(target.checked)}
+            />
+            <span>{t.continueAnyway}</span>
+          </label>
+        </>
+      )}
+      {problem !== undefined && <ProblemNotice problem={problem} />}
+      {hasChanged && <Notice tone="warning">{t.noLongerOffered}</Notice>}
     </>
   );
 }

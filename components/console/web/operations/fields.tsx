@@ -1,91 +1,65 @@
 /** The form fields for the inputs of an operation. */
-import { useId, type ReactNode } from 'react';
-import type { ViewInput, ViewInputs } from '../../../../api/core/view/model.js';
+import type { ReactNode } from 'react';
+import type { ViewInput } from '../../../../api/core/view/model.js';
 import { useText } from '../i18n/language.js';
+import type { DraftValue } from './draft.js';
+import { Parameters } from './parameters.js';
+import { FieldError, TextField } from './text-field.js';
 
-type Pair = readonly [name: string, value: string];
-type DraftValue = { text: string } | { accepted: string[] } | { pairs: Pair[] };
-
-/** What the user has entered, by input name. */
-export type Draft = Readonly<Record<string, DraftValue>>;
-
-/** Leaves out what is empty. A value without a name stays, so that it blocks the request instead of being lost. */
-export function toInputs(draft: Draft): ViewInputs {
-  const entries = Object.entries(draft).map(
-    ([name, value]): readonly [string, NonNullable<ViewInputs[string]>] => {
-      if ('text' in value) return [name, value.text.trim()] as const;
-      if ('accepted' in value) return [name, value.accepted] as const;
-      const pairs = value.pairs
-        .map(([key, text]) => [key.trim(), text] as const)
-        .filter((pair) => pair.join('') !== '');
-      return [name, Object.fromEntries(pairs)] as const;
-    },
-  );
-  return Object.fromEntries(entries.filter(([, value]) => Object.keys(value).length > 0));
-}
-
-interface Props<Input = ViewInput> {
+export interface FieldProps<Input = ViewInput> {
   input: Input;
   value: DraftValue | undefined;
+  /** By the key of an input or field. */
+  errors: ReadonlyMap<string, string>;
   onChange: (value: DraftValue) => void;
 }
 
-export function InputField({ input, value, onChange }: Props): ReactNode {
+export function InputField({ input, value, errors, onChange }: FieldProps): ReactNode {
   const t = useText();
-  const title = (
-    <>
-      {input.type === 'confirmation' ? t.typeToConfirm(input.expected) : t.term(input.name)}{' '}
-      {!input.isRequired && <small>({t.optional})</small>}
-    </>
-  );
+  const name = input.type === 'confirmation' ? t.typeToConfirm(input.expected) : t.term(input.name);
   const text = value !== undefined && 'text' in value ? value.text : '';
+  const error = errors.get(input.name);
+  const group = (children: ReactNode): ReactNode => (
+    <fieldset>
+      <legend>{name}</legend>
+      {children}
+      <FieldError text={error} />
+    </fieldset>
+  );
   switch (input.type) {
+    case 'step':
+      return undefined;
     case 'text':
     case 'confirmation':
       return (
-        <label>
-          <span>{title}</span>
-          <input
-            value={text}
-            autoComplete="off"
-            required={input.isRequired}
-            onChange={({ target }) => onChange({ text: target.value })}
-          />
-        </label>
+        <TextField
+          label={name}
+          value={text}
+          isRequired={input.isRequired}
+          error={error}
+          onChange={(typed) => onChange({ text: typed })}
+        />
       );
     case 'choice':
-      return (
-        <fieldset>
-          <legend>{title}</legend>
-          {input.choices.map((choice) => (
-            <label key={choice.value} className="choice">
-              <input
-                type="radio"
-                name={input.name}
-                checked={text === choice.value}
-                onChange={() => onChange({ text: choice.value })}
-              />
-              <span>
-                <strong>{choice.value}</strong> {choice.description}
-              </span>
-            </label>
-          ))}
-        </fieldset>
+      return group(
+        [...(input.isRequired ? [] : [{ value: '', description: '' }]), ...input.choices].map((choice) => (
+          <label key={choice.value} className="choice">
+            <input
+              type="radio"
+              name={input.name}
+              checked={text === choice.value}
+              onChange={() => onChange({ text: choice.value })}
+            />
+            <span>
+              {choice.value === '' ? t.notSet : <strong>{choice.value}</strong>} {choice.description}
+            </span>
+          </label>
+        )),
       );
     case 'acknowledgements':
-      return (
-        <fieldset>
-          <legend>{title}</legend>
-          <Acknowledgements input={input} value={value} onChange={onChange} />
-        </fieldset>
-      );
+      return group(<Acknowledgements {...{ input, value, errors, onChange }} />);
     case 'params':
-      return (
-        <fieldset>
-          <legend>{title}</legend>
-          <Parameters input={input} value={value} onChange={onChange} />
-        </fieldset>
-      );
+      return group(<Parameters {...{ input, value, errors, onChange }} />);
   }
 }
 
@@ -93,7 +67,7 @@ function Acknowledgements({
   input,
   value,
   onChange,
-}: Props<Extract<ViewInput, { type: 'acknowledgements' }>>): ReactNode {
+}: FieldProps<Extract<ViewInput, { type: 'acknowledgements' }>>): ReactNode {
   const accepted = value !== undefined && 'accepted' in value ? value.accepted : [];
   return input.choices.map((choice) => (
     <label key={choice.value} className="choice">
@@ -113,41 +87,4 @@ function Acknowledgements({
       </span>
     </label>
   ));
-}
-
-function Parameters({ input, value, onChange }: Props<Extract<ViewInput, { type: 'params' }>>): ReactNode {
-  const t = useText();
-  const list = useId();
-  const pairs: Pair[] =
-    value !== undefined && 'pairs' in value ? value.pairs : input.isRequired ? [['', '']] : [];
-  const change = (index: number, pair: Pair): void => onChange({ pairs: pairs.with(index, pair) });
-  return (
-    <>
-      <datalist id={list}>
-        {input.names.map((name) => (
-          <option key={name} value={name} />
-        ))}
-      </datalist>
-      {pairs.map(([name, text], index) => (
-        <div key={index} className="pair">
-          <input
-            aria-label={t.parameterName}
-            placeholder={t.parameterName}
-            list={list}
-            value={name}
-            onChange={({ target }) => change(index, [target.value, text])}
-          />
-          <input
-            aria-label={t.parameterValue}
-            placeholder={t.parameterValue}
-            value={text}
-            onChange={({ target }) => change(index, [name, target.value])}
-          />
-        </div>
-      ))}
-      <button type="button" className="link" onClick={() => onChange({ pairs: [...pairs, ['', '']] })}>
-        {t.addParameter}
-      </button>
-    </>
-  );
 }

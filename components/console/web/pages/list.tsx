@@ -29,7 +29,7 @@ function KindList({ kind }: { kind: ConsoleKind }): ReactNode {
       <PageTitle title={t.kindTitle(kind.kind)} />
       <Evacuations kinds={[kind]} />
       {live.status === 'refused' ? (
-        <ListRefusal problem={live.problem} />
+        <ListRefusal key={namespace} problem={live.problem} />
       ) : (
         <Card>
           <WhenReady live={live}>

@@ -1,18 +1,28 @@
 import type { ReactNode } from 'react';
+import { Link } from 'wouter';
+import { toMs } from '../../../../api/plan/report/page/format.js';
 import type { ConsoleKind } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { Evacuations } from '../lists/evacuations.js';
-import { IncompleteNotice } from '../lists/refusal.js';
+import { selectFailures } from '../lists/failures.js';
+import { WhenListed } from '../lists/refusal.js';
 import { RowCard } from '../lists/row-card.js';
 import { compare, type Row } from '../lists/rows.js';
-import { useCombinedRows } from '../lists/use-rows.js';
+import { listTopic, useCombinedRows } from '../lists/use-rows.js';
+import { useNow } from '../state/clock.js';
+import { useLiveTopics } from '../state/live.js';
 import { useSession } from '../state/session.js';
 import { PageTitle } from '../ui/layout.js';
+import { Notice } from '../ui/states.js';
+import { formatElapsed } from '../ui/time.js';
 
 const RUN_KINDS = ['DRPlanExecution', 'TerraformRun', 'DRPlacementControl', 'ManagedClusterMigration'];
 
 const isRun = (kind: ConsoleKind): boolean => kind.isTaskFlow || RUN_KINDS.includes(kind.kind);
+const isPlan = ({ kind }: ConsoleKind): boolean => kind === 'DRPlan';
 const isLive = ({ tone, phase }: Row): boolean => tone === 'running' || /^pending$/i.test(phase);
+const isNotReady = ({ cells }: Row): boolean =>
+  cells.Phase === 'Invalid' || (cells.Phase === 'Ready' && cells['Recovery-Ready'] === 'False');
 const isScheduledDrill = ({ cells }: Row): boolean =>
   cells['Run-Mode'] === 'Drill' && cells.Next !== undefined;
 
@@ -21,44 +31,104 @@ export function OverviewPage(): ReactNode {
   const kinds = useSession().kinds.filter(({ kind, isTaskFlow, isRescue }) =>
     isTaskFlow ? !isRescue : [...RUN_KINDS, 'DRPlan', 'DRTrigger'].includes(kind),
   );
-  const { rows, isLoading, refused } = useCombinedRows(kinds);
-  /** An empty card claims that there is nothing only if all its lists were read. */
-  const ifRead = (text: string, shows: (kind: ConsoleKind) => boolean): string =>
-    refused.some(({ kind }) => shows(kind)) ? t.notKnown : text;
+  const lists = useCombinedRows(kinds);
+  const { rows } = lists;
+  const now = useNow(60_000);
+  const card = (
+    title: string,
+    empty: string,
+    shows: (kind: ConsoleKind) => boolean,
+    own: Row[],
+  ): ReactNode => <RowCard {...{ title, empty, lists }} kinds={kinds.filter(shows)} rows={own} />;
   const drills = rows
     .filter(isScheduledDrill)
     .sort((a, b) => compare(a.cells.Next ?? '', b.cells.Next ?? ''));
   return (
     <>
       <PageTitle title={t.overview} />
-      <IncompleteNotice refused={refused} />
-      <Evacuations kinds={kinds} />
-      <div className="columns">
-        <RowCard
-          title={t.waitingForPeople}
-          empty={ifRead(t.nothingWaits, () => true)}
-          isLoading={isLoading}
-          rows={rows.filter(({ tone }) => tone === 'waiting')}
-        />
-        <RowCard
-          title={t.inProgress}
-          empty={ifRead(t.nothingRuns, isRun)}
-          isLoading={isLoading}
-          rows={rows.filter((row) => isRun(row.kind) && isLive(row))}
-        />
-        <RowCard
-          title={t.notReady}
-          empty={ifRead(t.allReady, ({ kind }) => kind === 'DRPlan')}
-          isLoading={isLoading}
-          rows={rows.filter(({ kind, tone }) => kind.kind === 'DRPlan' && tone === 'failure')}
-        />
-        <RowCard
-          title={t.nextDrills}
-          empty={ifRead(t.noDrills, ({ kind }) => kind === 'DRTrigger')}
-          isLoading={isLoading}
-          rows={drills}
-        />
-      </div>
+      <SiteNotice plans={kinds.filter(isPlan)} />
+      <WhenListed lists={lists}>
+        <SilentTargets rows={rows} />
+        <div className="columns">
+          {card(t.failures, t.noFailures, isRun, selectFailures(rows, now))}
+          {card(
+            t.waitingForPeople,
+            t.nothingWaits,
+            isRun,
+            rows.filter(({ tone }) => tone === 'waiting'),
+          )}
+        </div>
+        <Evacuations kinds={kinds} />
+        {card(
+          t.inProgress,
+          t.nothingRuns,
+          isRun,
+          rows.filter((row) => isRun(row.kind) && isLive(row)),
+        )}
+        <div className="columns">
+          {card(
+            t.notReady,
+            t.allReady,
+            isPlan,
+            rows.filter((row) => isPlan(row.kind) && isNotReady(row)),
+          )}
+          {card(t.nextDrills, t.noDrills, ({ kind }) => kind === 'DRTrigger', drills)}
+        </div>
+      </WhenListed>
     </>
   );
+}
+
+function SiteNotice({ plans }: { plans: readonly ConsoleKind[] }): ReactNode {
+  const t = useText();
+  const [live] = useLiveTopics<'site'>(
+    plans.map((kind) => ({ ...listTopic(kind, undefined), type: 'site' })),
+  );
+  if (live?.status === 'refused')
+    return (
+      <p className="muted">
+        {t.siteUnknown} {live.problem.message}
+      </p>
+    );
+  const { isStandby = false, problem } = live?.status === 'ready' ? live.state : {};
+  return (
+    <>
+      {isStandby && (
+        <Notice tone="waiting">
+          <strong>{t.standby}</strong> {t.standbyHint} <code>drover takeover</code>
+        </Notice>
+      )}
+      {problem !== undefined && (
+        <Notice tone="warning">
+          <strong>{t.backupProblem}</strong> {problem}
+        </Notice>
+      )}
+    </>
+  );
+}
+
+const MAX_LINKED_RUNS = 5;
+
+function SilentTargets({ rows }: { rows: readonly Row[] }): ReactNode {
+  const t = useText();
+  const all = rows.flatMap((row) => (row.summary?.unreachable ?? []).map((one) => ({ ...one, row })));
+  const now = useNow(all.length === 0 ? undefined : 1000);
+  return [...new Set(all.map(({ target }) => target))].map((target) => {
+    const own = all.filter((one) => one.target === target);
+    return (
+      <Notice key={target} tone="failure">
+        <strong>
+          {t.silent(target, formatElapsed(now - Math.min(...own.map(({ since }) => toMs(since)))))}
+        </strong>
+        <span className="urls">
+          {own.slice(0, MAX_LINKED_RUNS).map(({ row }) => (
+            <Link key={row.uid} href={row.path}>
+              {row.name}
+            </Link>
+          ))}
+          {own.length > MAX_LINKED_RUNS && t.more(own.length - MAX_LINKED_RUNS)}
+        </span>
+      </Notice>
+    );
+  });
 }

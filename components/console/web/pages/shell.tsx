@@ -3,6 +3,7 @@ import type { ReactNode } from 'react';
 import { Link, useLocation } from 'wouter';
 import type { ConsoleKind } from '../../protocol.js';
 import { selectLanguage, useLanguage, useText } from '../i18n/language.js';
+import { useOwnNamespaces } from '../lists/refusal.js';
 import { listPath } from '../lists/rows.js';
 import { useNow } from '../state/clock.js';
 import { useOutage } from '../state/live.js';
@@ -109,17 +110,26 @@ function Navigation(): ReactNode {
 function NamespaceField(): ReactNode {
   const t = useText();
   const namespace = useNamespace() ?? '';
+  const own = useOwnNamespaces();
   return (
-    <input
-      key={namespace}
-      aria-label={t.namespace}
-      placeholder={t.allNamespaces}
-      defaultValue={namespace}
-      spellCheck={false}
-      autoCapitalize="none"
-      onBlur={({ target }) => selectNamespace(target.value.trim())}
-      onKeyDown={({ key, currentTarget }) => key === 'Enter' && currentTarget.blur()}
-    />
+    <>
+      <datalist id="namespaces">
+        {own.map((name) => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+      <input
+        key={namespace}
+        list="namespaces"
+        aria-label={t.namespace}
+        placeholder={t.allNamespaces}
+        defaultValue={namespace}
+        spellCheck={false}
+        autoCapitalize="none"
+        onBlur={({ target }) => selectNamespace(target.value.trim())}
+        onKeyDown={({ key, currentTarget }) => key === 'Enter' && currentTarget.blur()}
+      />
+    </>
   );
 }
 

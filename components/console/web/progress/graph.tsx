@@ -42,7 +42,7 @@ export function Graph({ steps, selectedId, onSelect }: Props): ReactNode {
         <svg {...size} aria-hidden>
           <path d={edges.join('')} />
         </svg>
-        {steps.map(({ id, name, tone, phase, start, end, message }) => (
+        {steps.map(({ id, name, tone, phase, start, end }) => (
           <button
             key={id}
             type="button"
@@ -56,8 +56,8 @@ export function Graph({ steps, selectedId, onSelect }: Props): ReactNode {
             <b>{name}</b>
             <small>
               {phase === ''
-                ? message
-                : [t.term(describeState({ tone, phase })), formatSpan(toMs(end) - toMs(start))]
+                ? t.stageNumber(Number(id) + 1)
+                : [t.phase(describeState({ tone, phase })), formatSpan(toMs(end) - toMs(start))]
                     .filter(Boolean)
                     .join(' · ')}
             </small>

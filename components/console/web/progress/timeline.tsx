@@ -25,7 +25,10 @@ interface Props {
 export function Timeline(props: Props): ReactNode {
   const t = useText();
   const { steps, criticalPath, clock } = useObject().view;
-  const rows = useMemo(() => listTreeRows(steps, props.toggled), [steps, props.toggled]);
+  const rows = useMemo(
+    () => listTreeRows(steps, props.toggled, props.selectedId),
+    [steps, props.toggled, props.selectedId],
+  );
   const scale = chooseScale(steps, useNow(steps.some(isUnderWay) ? 1000 : undefined), clock?.deadline);
   const critical = useMemo(() => withAncestors(steps, criticalPath ?? []), [steps, criticalPath]);
   const { setScroller, visible, before, after, scrollTo } = useWindowed(rows, ROW_HEIGHT, MAX_WHOLE_ROWS);
@@ -119,14 +122,14 @@ function StepRow({
           />
         )}
         <button type="button" className="step" title={step.name} onClick={() => onSelect(step.id)}>
-          <StatusIcon tone={step.tone} label={t.term(describeState(step))} />
+          <StatusIcon tone={step.tone} label={t.phase(describeState(step))} />
           <span>{step.name}</span>
           {step.retries > 0 && <small>{t.retries(step.retries)}</small>}
         </button>
       </span>
       <span className="track">
         {scale === undefined || Number.isNaN(start) ? (
-          <small>{t.term(describeState(step))}</small>
+          <small>{t.phase(describeState(step))}</small>
         ) : (
           <i
             className={`bar${isCritical ? ' critical' : ''}${isUnderWay(step) ? ' under-way' : ''}`}

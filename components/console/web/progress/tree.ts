@@ -12,7 +12,12 @@ export interface TreeRow {
 const MAX_OPEN_STEPS = 60;
 
 /** @param toggled the steps that the user has opened or closed */
-export function listTreeRows(steps: readonly ViewStep[], toggled: ReadonlyMap<string, boolean>): TreeRow[] {
+export function listTreeRows(
+  steps: readonly ViewStep[],
+  toggled: ReadonlyMap<string, boolean>,
+  selectedId?: string,
+): TreeRow[] {
+  const selected = selectedId === undefined ? undefined : withAncestors(steps, [selectedId]);
   const children = new Map<string | undefined, ViewStep[]>();
   for (const step of steps) {
     const siblings = children.get(step.parent) ?? [];
@@ -28,7 +33,9 @@ export function listTreeRows(steps: readonly ViewStep[], toggled: ReadonlyMap<st
   const visit = (step: ViewStep, depth: number): TreeRow[] => {
     const below = listChildren(step);
     if (below.length === 0) return [{ step, depth, isOpen: undefined }];
-    const isOpen = toggled.get(step.id) ?? (steps.length <= MAX_OPEN_STEPS || needsAttention(step));
+    const isOpen =
+      toggled.get(step.id) ??
+      (steps.length <= MAX_OPEN_STEPS || needsAttention(step) || selected?.has(step.id) === true);
     return [{ step, depth, isOpen }, ...(isOpen ? below.flatMap((child) => visit(child, depth + 1)) : [])];
   };
   return (children.get(undefined) ?? []).flatMap((step) => visit(step, 0));

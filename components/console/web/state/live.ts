@@ -70,6 +70,13 @@ function reconnect(): void {
   else onOutage({ reason: 'TabHidden', message: 'The tab was hidden.' });
 }
 
+/** Has the server send every topic again, for a page that has learned that it is outdated. */
+export function refreshTopics(): void {
+  stream?.stop.abort();
+  stream = undefined;
+  scheduleReconnect();
+}
+
 /** Waits until all components of a page have asked for their topics. */
 function scheduleReconnect(): void {
   clearTimeout(timer);

@@ -36,10 +36,13 @@ export const Card = ({
 /** Labelled values. Those without a value are left out. */
 export const Facts = ({
   facts,
+  isList = false,
 }: {
+  /** One below the other, for values that can be long. */
+  isList?: boolean;
   facts: readonly (readonly [label: string, value: ReactNode])[];
 }): ReactNode => (
-  <dl className="facts">
+  <dl className={isList ? 'fact-list' : 'facts'}>
     {facts.map(
       ([label, value], index) =>
         value !== undefined && (

@@ -40,7 +40,13 @@ export function Status({
   return (
     <span className={`status ${tone}${isBadge ? ' badge' : ''}`}>
       <StatusIcon tone={tone} />
-      <span>{t.term(describeState({ tone, phase })) || t.tones[tone]}</span>
+      <span>{t.phase(describeState({ tone, phase })) || t.tones[tone]}</span>
     </span>
   );
+}
+
+/** Marks a run that is not an ordinary one, so that a drill is never taken for a failover. */
+export function Tag({ text }: { text: string | undefined }): ReactNode {
+  const t = useText();
+  return text !== undefined && <span className={`tag ${text.toLowerCase()}`}>{t.term(text)}</span>;
 }

@@ -1,0 +1,94 @@
+/** The operations that continue a run (S9). Admission decides what is kept, and which actions need a decision. */
+import type { ViewInput, ViewInputs, ViewOperation } from '../../core/view/model.js';
+import { hasFlag, optionalFlags, optionalText, readNamesInput, requiredText } from '../../core/view/parts.js';
+import { buildContinuationSpec, checkContinuable, DECISION_NEEDED, PASSED_OVER } from '../continuation.js';
+import type { ActionStatus, DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
+import { isPassive } from '../undo/effects.js';
+import { listPlacedActions, type PlacedAction } from '../undo/placed-actions.js';
+import { isUnobserved } from '../undo/undo.js';
+import { describeNewExecution, readParamsInput, readRunAccount } from './new-execution.js';
+import { listChangeableParams } from './steering.js';
+
+/** Further actions can be named in the lists. */
+const MAX_DECISIONS = 20;
+const KEEPS = 'A new execution keeps the finished actions and runs the others';
+const FORCE = 'Continue although a lost run may have rolled back, or a finally stage has run.';
+
+export function listContinueOperations(execution: DRPlanExecution): ViewOperation[] {
+  const isLive = execution.status?.phase === 'Running';
+  if (checkContinuable(execution, { preempt: isLive }) !== undefined) return [];
+  const planned = buildContinuation(execution, {
+    id: 'continue',
+    label: 'Continue',
+    description: `${KEEPS}.`,
+  });
+  const emergency = buildContinuation(
+    execution,
+    {
+      id: 'continue-emergency',
+      label: 'Continue as an emergency',
+      description: `${isLive ? 'This run is stopped and undoes nothing. ' : ''}${KEEPS} with their emergency settings.`,
+    },
+    { runMode: 'Emergency', ...(isLive && { preempt: true }) },
+  );
+  if (isLive) return [emergency];
+  return execution.spec.runMode === 'Emergency' ? [planned] : [planned, emergency];
+}
+
+function buildContinuation(
+  execution: DRPlanExecution,
+  texts: Pick<ViewOperation, 'id' | 'label' | 'description'>,
+  fields: Partial<DRPlanExecutionSpec> = {},
+): ViewOperation {
+  const doubtful = listPlacedActions(execution.status?.stageStatuses ?? [])
+    .filter(({ status }) => isInDoubt(status))
+    .slice(0, MAX_DECISIONS);
+  const chosen = (inputs: ViewInputs, choice: 'repeat' | 'skip'): string[] => [
+    ...doubtful.filter((one) => inputs[toInputName(one)] === choice).map(({ position }) => position),
+    ...readNamesInput(inputs, `${choice}Actions`),
+  ];
+  const advanced: ViewInput[] = [
+    { name: 'params', type: 'params', isRequired: false, names: listChangeableParams(execution) },
+    optionalText('repeatActions'),
+    optionalText('skipActions'),
+    optionalFlags({ force: FORCE }),
+  ];
+  return {
+    ...texts,
+    inputs: [
+      ...doubtful.map(toDecisionInput),
+      requiredText('reason'),
+      ...advanced.map((input) => ({ ...input, isAdvanced: true })),
+    ],
+    isDangerous: true,
+    ...describeNewExecution({
+      spec: { ...buildContinuationSpec(execution), ...fields },
+      account: readRunAccount(execution),
+      readInputs: (inputs) => ({
+        ...readParamsInput(inputs),
+        ...(chosen(inputs, 'repeat').length > 0 && { repeatActions: chosen(inputs, 'repeat') }),
+        ...(hasFlag(inputs, 'force') && { force: true }),
+        skipActions: chosen(inputs, 'skip'),
+      }),
+    }),
+  };
+}
+
+function isInDoubt(action: ActionStatus): boolean {
+  const { phase, effect = 'None', reason } = action;
+  if (isPassive(action) || phase === 'Succeeded') return false;
+  if (phase === 'Skipped') return isUnobserved(action) || reason === PASSED_OVER;
+  return phase === 'Running' || (phase === 'Failed' && (effect !== 'None' || reason === DECISION_NEEDED));
+}
+
+const toInputName = ({ name, position }: PlacedAction): string => `${name} (${position})`;
+
+const toDecisionInput = (action: PlacedAction): ViewInput => ({
+  name: toInputName(action),
+  type: 'choice',
+  isRequired: false,
+  choices: [
+    { value: 'repeat', description: 'Run it again, although it may have taken effect.' },
+    { value: 'skip', description: 'Go on without it.' },
+  ],
+});

@@ -1,0 +1,38 @@
+import { isTerminalExecution } from '../../core/phase.js';
+import type { ViewRepeat } from '../../core/view/model.js';
+import { REDACTED_NAME } from '../template/secret-names.js';
+import type { DRPlanExecution, Parameter } from '../types.js';
+
+const OPERATIONS = { Planned: 'run', Emergency: 'emergency', Drill: 'drill', Preview: 'preview' };
+
+const isCopied = ({ name, valueFrom }: Parameter): boolean =>
+  valueFrom === undefined && !REDACTED_NAME.test(name);
+
+/** A continuation has only the changes to its parameters, so the first execution of its chain is the one to repeat. */
+export function describeRepeat({ spec, status }: DRPlanExecution): ViewRepeat | undefined {
+  const { operationType, continueExecutionRef, planRef, runMode = 'Planned', mode, params = [] } = spec;
+  if (
+    operationType !== 'Execute' ||
+    continueExecutionRef !== undefined ||
+    !isTerminalExecution(status?.phase)
+  )
+    return undefined;
+  const values = params
+    .filter(isCopied)
+    .flatMap(({ name, default: fallback, value = fallback }) =>
+      value === undefined ? [] : [[name, String(value)] as const],
+    );
+  return {
+    link: { label: 'Plan', kind: 'DRPlan', name: planRef },
+    // Without its approvers, a proposal would become a run that starts at once.
+    operation: spec.approval === undefined ? OPERATIONS[runMode] : 'propose',
+    inputs: {
+      params: Object.fromEntries(values),
+      mode,
+      runMode,
+      approvers: spec.approval?.approvers.users?.join(', '),
+      approverGroups: spec.approval?.approvers.groups?.join(', '),
+    },
+    omitted: params.filter((one) => !isCopied(one)).map(({ name }) => name),
+  };
+}

@@ -1,0 +1,162 @@
+/** The operations that revert a run, and that finish a revert which has stopped (S8.19). */
+import type { ViewInputs, ViewOperation, ViewTable } from '../../core/view/model.js';
+import {
+  findViewedCondition,
+  hasFlag,
+  optionalFlags,
+  optionalText,
+  readNamesInput,
+  requiredText,
+} from '../../core/view/parts.js';
+import type { UndoConflict } from '../schema/undo-conflict.js';
+import type { DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
+import { hasEffects, mayHaveUnobserved } from '../undo/effects.js';
+import { listPlacedActions, type PlacedAction } from '../undo/placed-actions.js';
+import { describeNewExecution, readRunAccount } from './new-execution.js';
+import { isFencedDrill } from './steering.js';
+
+const FLAGS = {
+  force: 'Revert although a newer run has not been reverted.',
+  undoUnknown: 'Also undo the actions that a restored or lost run may have taken.',
+};
+
+/** @param reverted for a revert, the execution that it undoes, if that was read */
+export function listRevertOperations(
+  execution: DRPlanExecution,
+  reverted: DRPlanExecution | undefined,
+): ViewOperation[] {
+  const { metadata, spec, status = {} } = execution;
+  if (spec.operationType === 'Revert')
+    return status.phase === 'Succeeded' || reverted?.status?.revertedBy !== undefined
+      ? []
+      : listResumptions(execution, reverted?.spec.runMode);
+  // A fenced drill can be reverted only if it has leftovers (O4.8).
+  const hasChanges = isFencedDrill(execution)
+    ? findViewedCondition(status, 'CleanedUp')?.status === 'False'
+    : hasEffects(status);
+  const isReverted = status.revertedBy !== undefined;
+  if (!hasChanges || (isReverted && !mayHaveUnobserved(status))) return [];
+  const revert = buildRevert(execution, spec.runMode, {
+    planRef: spec.planRef,
+    operationType: 'Revert',
+    revertExecutionRef: metadata.name,
+    ...(isReverted && { undoUnknown: true }),
+  });
+  return [
+    isReverted
+      ? { ...revert, id: 'undo-unknown', label: 'Undo unknown actions', description: FLAGS.undoUnknown }
+      : { ...revert, description: 'A new execution undoes the actions of this run, in reverse order.' },
+  ];
+}
+
+function buildRevert(
+  viewed: DRPlanExecution,
+  targetRunMode: string | undefined,
+  spec: DRPlanExecutionSpec,
+): ViewOperation {
+  const extend = (
+    inputs: ViewInputs,
+    field: 'skipActions' | 'overwriteActions',
+    name: string,
+  ): Partial<DRPlanExecutionSpec> => {
+    const added = readNamesInput(inputs, name);
+    return added.length === 0 ? {} : { [field]: [...(spec[field] ?? []), ...added] };
+  };
+  return {
+    id: 'revert',
+    label: 'Revert',
+    inputs: [
+      optionalText('reason'),
+      ...['keptActions', 'overwriteActions'].map((name) => ({ ...optionalText(name), isAdvanced: true })),
+      optionalFlags(FLAGS),
+    ],
+    isDangerous: true,
+    ...describeNewExecution({
+      spec,
+      account: readRunAccount(viewed),
+      targetRunMode,
+      readInputs: (inputs) => ({
+        ...extend(inputs, 'skipActions', 'keptActions'),
+        ...extend(inputs, 'overwriteActions', 'overwriteActions'),
+        ...Object.fromEntries(
+          Object.keys(FLAGS).flatMap((flag) => (hasFlag(inputs, flag) ? [[flag, true]] : [])),
+        ),
+      }),
+    }),
+  };
+}
+
+/** Each repeats the choices of the revert, because the next one would otherwise undo what the user has left out. */
+function listResumptions(revert: DRPlanExecution, targetRunMode: string | undefined): ViewOperation[] {
+  const { planRef, revertExecutionRef, params, force, undoUnknown, skipActions, overwriteActions } =
+    revert.spec;
+  const spec = {
+    planRef,
+    operationType: 'Revert',
+    revertExecutionRef,
+    params,
+    force,
+    undoUnknown,
+    skipActions,
+    overwriteActions,
+  } as const;
+  const choose = (action: PlacedAction, field: 'skipActions' | 'overwriteActions'): ViewOperation => {
+    const others = (entries: string[] = []): string[] =>
+      entries.filter((entry) => ![action.position, action.name, action.path].includes(entry));
+    const choices = { skipActions: others(skipActions), overwriteActions: others(overwriteActions) };
+    choices[field].push(action.position);
+    const conflict = action.status.outputs?.conflict;
+    return {
+      ...buildRevert(revert, targetRunMode, { ...spec, ...choices }),
+      ...CHOICES[field],
+      step: action.position,
+      subject: action.name,
+      table: conflict && toConflictTable(conflict),
+      inputs: [requiredText('reason')],
+    };
+  };
+  const failed = listPlacedActions(revert.status?.stageStatuses ?? []).filter(
+    ({ status }) => status.phase === 'Failed',
+  );
+  return [
+    {
+      ...buildRevert(revert, targetRunMode, spec),
+      id: 'revert-again',
+      label: 'Revert again',
+      description: `A new execution undoes what is left of "${revertExecutionRef}", with the same choices as this one.`,
+    },
+    ...failed.flatMap((action) => [
+      ...(canOverwrite(action) ? [choose(action, 'overwriteActions')] : []),
+      choose(action, 'skipActions'),
+    ]),
+  ];
+}
+
+const CHOICES = {
+  overwriteActions: {
+    id: 'overwrite',
+    label: 'Overwrite',
+    description: 'The values from before the run replace the later changes, and the revert goes on.',
+  },
+  skipActions: {
+    id: 'skip-undo',
+    label: 'Skip the undo',
+    description:
+      'Everything that this action did stays as it is, and the revert goes on with the other actions.',
+  },
+};
+
+/** A worker of an earlier release records no conflict, and admission then decides. */
+const canOverwrite = ({ status }: PlacedAction): boolean =>
+  status.reason === 'Conflict' && status.outputs?.conflict?.canOverwrite !== false;
+
+function toConflictTable({ object, fields = [], omitted }: UndoConflict): ViewTable | undefined {
+  if (fields.length === 0) return undefined;
+  return {
+    id: 'conflict',
+    title: object,
+    columns: ['Field', 'Before the run', 'Set by the run', 'Now'],
+    rows: fields.map(({ field, prior, written, found }) => ({ cells: [field, prior, written, found] })),
+    note: omitted === undefined ? undefined : `${omitted} more fields have changed too.`,
+  };
+}

@@ -1,0 +1,52 @@
+/** Finds where a user may work. Kubernetes has no request for that, so the console asks about each likely namespace. */
+import { GROUP, PLURALS } from '../../../../api/core/group.js';
+import { isForbidden } from '../../../../kube/error.js';
+import type { Transport } from '../../../../kube/transport.js';
+import type { NamespaceAccess } from '../../protocol.js';
+import type { UserContext } from '../context.js';
+
+/** Each costs one request. */
+const MAX_CANDIDATES = 200;
+
+export async function findNamespaceAccess({
+  api,
+  session,
+  defaultNamespace,
+  planNamespaces,
+}: UserContext): Promise<NamespaceAccess> {
+  if (await mayListExecutions(api, undefined)) return { hasAll: true, namespaces: [] };
+  const [, own] = /^system:serviceaccount:([^:]+):/.exec(session.user) ?? [];
+  const likely = [defaultNamespace ?? [], own ?? [], planNamespaces, await listNamespaces(api)].flat();
+  const candidates = [...new Set(likely)].slice(0, MAX_CANDIDATES);
+  const allowed = await Promise.all(candidates.map((namespace) => mayListExecutions(api, namespace)));
+  return { hasAll: false, namespaces: candidates.filter((_, index) => allowed[index]) };
+}
+
+async function mayListExecutions(api: Transport, namespace: string | undefined): Promise<boolean> {
+  const resourceAttributes = { namespace, verb: 'list', group: GROUP, resource: PLURALS.DRPlanExecution };
+  const { status } = await api.json<{ status: { allowed: boolean } }>({
+    method: 'POST',
+    path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
+    body: {
+      apiVersion: 'authorization.k8s.io/v1',
+      kind: 'SelfSubjectAccessReview',
+      spec: { resourceAttributes },
+    },
+  });
+  return status.allowed;
+}
+
+async function listNamespaces(api: Transport): Promise<string[]> {
+  try {
+    const query = { limit: MAX_CANDIDATES };
+    const { items } = await api.json<{ items: { metadata: { name: string } }[] }>({
+      method: 'GET',
+      path: '/api/v1/namespaces',
+      query,
+    });
+    return items.map(({ metadata }) => metadata.name);
+  } catch (error) {
+    if (isForbidden(error)) return [];
+    throw error;
+  }
+}
