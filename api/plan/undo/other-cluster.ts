@@ -5,18 +5,11 @@ import type { Action, StageStatus } from '../types.js';
 export const IN_OTHER_CLUSTER = 'InOtherCluster';
 export const LEFT_IN_OTHER_CLUSTER = 'LeftInOtherCluster';
 
-const WITHOUT_OBJECTS: readonly string[] = [
-  'HTTP',
-  'Exec',
-  'Wait',
-  'Notify',
-  'Approval',
-  'Plan',
-  'Terraform',
-];
+const WITHOUT_OBJECTS: readonly string[] = ['HTTP', 'Wait', 'Notify', 'Approval', 'Plan', 'Terraform'];
 
-export const writesToOwnCluster = ({ type, target }: Action): boolean =>
-  target === undefined && !WITHOUT_OBJECTS.includes(type);
+/** A command or a Service call changes a pod. */
+export const writesToOwnCluster = ({ type, target, http }: Action): boolean =>
+  target === undefined && (http?.service !== undefined || !WITHOUT_OBJECTS.includes(type));
 
 export const leftInOtherClusters = (clusters: readonly string[]): Refusal => ({
   reason: LEFT_IN_OTHER_CLUSTER,

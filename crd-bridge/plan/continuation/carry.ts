@@ -78,7 +78,8 @@ function withResume(
   const { input, status, treatment } = action;
   // It needs a new idempotency key, or its target would take it for the request that ended the last window.
   if (action.isInFinally === true) return input;
-  if (startsOver(action)) return input;
+  // A request keeps its key, because the Services of both clusters may share their data.
+  if (startsOver(action) && input.type !== 'HTTP') return input;
   const values = findUsedInputs(action, outline);
   if (values !== undefined) return { ...input, step: { kind: 'approval', values } };
   const effect = effectOf(action);
@@ -107,7 +108,8 @@ function carryAction(
   if (action.treatment === 'keep') return { carriedOver: predecessor.metadata.name, ...status };
   const effect = needsUndo(action) && !startsOver(action) ? effectOf(action) : 'None';
   if (status.phase === 'Failed') recordAttempt(status);
-  const { name, type, hookType, round, order, overrides, outputs, earlierAttempts, clusterStatuses } = status;
+  const { name, type, hookType, round, order, overrides, earlierAttempts, clusterStatuses } = status;
+  const outputs = withLostCommand(status);
   const lacksClusters =
     action.input.perCluster !== undefined && clusterStatuses === undefined && effect === 'Unknown';
   const reopened: ActionStatus = {
@@ -135,6 +137,12 @@ function carryAction(
     completionTime: status.completionTime,
   };
 }
+
+/** A command that was lost with its run may still be running, like one that was lost with its worker (S11.5). */
+const withLostCommand = ({ name, type, reason, outputs }: ActionStatus): ActionStatus['outputs'] =>
+  type === 'Exec' && reason === 'Interrupted'
+    ? { stopUnconfirmed: [`pod of action "${name}"`], ...outputs }
+    : outputs;
 
 function carryOtherClusters(action: OutlinedAction): Pick<ActionStatus, 'ranIn' | 'leftIn'> {
   const { ranIn, leftIn } = action.status;

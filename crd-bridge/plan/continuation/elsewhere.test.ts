@@ -12,9 +12,14 @@ import { compileContinuation } from './work.js';
 
 const manifest = '{ apiVersion: v1, kind: ConfigMap, metadata: { name: c } }';
 const WRITE = { type: 'KubernetesResource', resource: { operation: 'Apply', manifest } };
+const exec = { pod: { name: 'db' }, command: ['fence'] };
+const EXEC = { type: 'Exec', exec, rollback: { exec } };
+const http = { method: 'POST', service: { name: 'db', port: 80 } };
+const CALL = { type: 'HTTP', http, rollback: { http } };
 const PLAN = { type: 'Plan', plan: { name: 'inner' } };
 const APPROVAL = { type: 'Approval', approval: { message: 'Go?', approvers: { users: ['ana'] } } };
 const DONE = { phase: 'Succeeded', effect: 'Done', round: 0 };
+const LOST = { phase: 'Failed', reason: 'Interrupted', effect: 'Unknown', round: 0 };
 const FAILED = { phase: 'Failed', effect: 'None', round: 0 };
 
 /** A run of one action in cluster `old`. A name such as `e-x` is nested in `e`, as after a restore. */
@@ -97,6 +102,23 @@ describe('objects in another cluster [S10.7]', () => {
     { type: 'Job', job: { template: {} } },
   ])('are not those of %j', async (action) => {
     expect((await proceed([ran('e', action)])).carriedOver).toBe('e');
+  });
+
+  it.each([EXEC, CALL])('include the pod that %j has changed, which needs no decision', async (action) => {
+    const kept = await proceed([ran('e', action)]);
+    const next = ran('f', action, kept, IN_NEW);
+    expect(kept.carriedOver).toBe('e');
+    expect(compileWork(next.snapshot, next, {}, 'new').input.undo[0].steps[0].forward.ranIn).toBe('old');
+  });
+
+  it('do not include a pod that was only read', async () => {
+    const read = ran('e', { type: 'Exec', exec: { ...exec, readOnly: true } }, LOST);
+    expect((await proceed([read])).phase).toBe('Pending');
+  });
+
+  it('do not change the key of a repeated request', async () => {
+    const { resume, leftIn, round } = await proceed([ran('e', CALL, LOST)], REPEAT);
+    expect([resume.keepsKey, round, leftIn]).toEqual([true, 0, ['old']]);
   });
 
   it('keep their cluster after a skip, until Drover moves back', async () => {

@@ -58,12 +58,16 @@ export const needsUndo = (action: RecordedAction): boolean =>
 export const isFinished = ({ phase, reason }: Pick<ActionStatus, 'phase' | 'reason'>): boolean =>
   phase === 'Succeeded' || (phase === 'Skipped' && isIntentionalSkip(reason));
 
-/** The other cluster that has an action's objects, unless a user has accepted that. A finished Job has done its work. */
+/** Once finished, these have done their work, wherever they ran. */
+const ONE_TIME_TYPES: readonly (string | undefined)[] = ['Job', 'Exec', 'HTTP'];
+
+/** The other cluster that has an action's objects, unless a user has accepted that. */
 export function findClusterToDecide({
   status,
   nested,
 }: Pick<RecordedAction, 'status' | 'nested'>): string | undefined {
-  const isSettled = status.reason === 'SkippedByUser' || (status.type === 'Job' && isFinished(status));
+  const isSettled =
+    status.reason === 'SkippedByUser' || (ONE_TIME_TYPES.includes(status.type) && isFinished(status));
   return isSettled ? undefined : (status.ranIn ?? nested?.ranIn);
 }
 

@@ -1,4 +1,5 @@
 /** Finds the actions whose objects are in a cluster that Drover has left (S10.7). */
+import { changesNothing } from '../../../api/plan/actions/action-defaults.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
@@ -28,7 +29,7 @@ export function locateEffects(
     const written = resolveBody(snapshot, { stage, workflow, action }).action;
     const isCleanedUp = status.phase === 'Succeeded' && written.hookCleanup?.onSuccess === true;
     if (status.ranIn === here) delete status.ranIn;
-    else if (writesToOwnCluster(written) && !isCleanedUp) status.ranIn ??= other;
+    else if (writesToOwnCluster(written) && !changesNothing(written) && !isCleanedUp) status.ranIn ??= other;
   }
   return stages;
 }

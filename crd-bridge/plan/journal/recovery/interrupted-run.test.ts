@@ -3,6 +3,7 @@ import { checkContinuable } from '../../../../api/plan/continuation.js';
 import { executionStatusSchema } from '../../../../api/plan/schema/execution.js';
 import { takeSnapshot } from '../../../../api/plan/snapshot/snapshot.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { mayCommandRun } from '../../../../api/plan/undo/effects.js';
 import { listPlacedActions } from '../../../../api/plan/undo/revert-choices.js';
 import { compileContinuation } from '../../continuation/work.js';
 import { compileWork } from '../../start/work.js';
@@ -88,6 +89,7 @@ function lose(
       compileContinuation({ snapshot, predecessor: restored, spec })
         .warnings.join('; ')
         .replaceAll(/\S+ \(s\/w\/(\w+)\)/g, '$1'),
+    next: (spec = {}) => compileContinuation({ snapshot, predecessor: restored, spec }).statuses,
     undoes: (spec = {}) =>
       compileWork(snapshot, restored, spec).input.undo.flatMap((stage) =>
         stage.steps.map(({ input }) => input.name),
@@ -122,6 +124,12 @@ describe('with every record [S10.6]', () => {
 
   it('an attempt after a failure whose result was lost is in doubt again', () => {
     expect(lose(THREE, [...failed(0, 'None'), intent(0, { attempt: 2 })]).actions[0].effect).toBe('Unknown');
+  });
+
+  it('a command without a result holds back the rollback of a continuation that skips it [S11.5]', () => {
+    const command = { name: 'a', type: 'Exec', exec: { pod: { name: 'db' }, command: ['promote'] } };
+    const mayRun = (steps: Step[]) => mayCommandRun(lose([command], steps).next({ skipActions: ['a'] }));
+    expect([mayRun([intent(0)]), mayRun(failed(0, 'Unknown', {}, 'CommandFailed'))]).toEqual([true, false]);
   });
 
   it('a manual retry counts, with its parameters', () => {
