@@ -1,4 +1,6 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { ANNOTATIONS } from '../../../api/core/group.js';
+import { idempotencyKey } from '../../../api/plan/naming.js';
 import { undoObjectTasks } from '../actions/objects/object-undo-all.js';
 import { withOtherClusters } from './other-cluster.js';
 
@@ -14,28 +16,62 @@ const state = {
   after: [{ key, object: map('after') }],
 };
 
-it.each([
-  [undefined, { ranIn: 'old' }, 'InOtherCluster'],
-  ['before', { ranIn: 'old' }, 'InOtherCluster'],
-  ['other', { ranIn: 'old' }, 'InOtherCluster'],
-  ['after', { ranIn: 'old' }, 'succeeded'],
-  ['after', { leftIn: ['old'] }, 'LeftInOtherCluster'],
-  ['before', {}, 'succeeded'],
-  [undefined, {}, 'Conflict'],
-])('an undo that finds %s with %j ends with %s [S10.7]', async (found, where, expected) => {
+const at = { stage: 0, workflow: 0, action: 0 };
+const annotations = { [ANNOTATIONS.key]: idempotencyKey({ uid: 'r', at, direction: 'forward', round: 0 }) };
+const marked = (value: string) => ({ ...map(value), metadata: { name: 'c', uid: 'copy', annotations } });
+const namesake = (value: string) => ({ ...map(value), metadata: { name: 'c', uid: 'other' } });
+
+async function undo(found: object | undefined, where: object, recorded: object = state) {
+  const patch = vi.fn(() => Promise.resolve());
   const attempt = {
-    task: {
-      run: { name: 'r', uid: 'r' },
-      at: { stage: 0, workflow: 0, action: 0 },
-      prior: {},
-      forward: { phase: 'Succeeded', ...where },
-    },
+    task: { run: { name: 'r', uid: 'r' }, at, prior: {}, forward: { phase: 'Succeeded', ...where } },
     action: { type: 'KubernetesResource' },
     signal: new AbortController().signal,
-    priors: { find: () => ({ ok: true, state }) },
-    kube: { get: () => Promise.resolve(found && map(found)), patch: () => Promise.resolve() },
+    priors: { find: () => ({ ok: true, state: recorded }) },
+    kube: { get: () => Promise.resolve(found), patch, resolve: () => ({ subresources: ['scale'] }) },
     beforeEffect: () => undefined,
   };
   const result = withOtherClusters(await undoObjectTasks(attempt, { bounds: {} }), attempt);
-  expect('reason' in result ? result.reason : result.kind).toBe(expected);
+  return ['reason' in result ? result.reason : result.kind, patch.mock.calls.length];
+}
+
+it.each([
+  ['nothing', undefined, { ranIn: 'old' }, ['InOtherCluster', 0]],
+  ['the prior values', namesake('before'), { ranIn: 'old' }, ['InOtherCluster', 0]],
+  ['other values', namesake('other'), { ranIn: 'old' }, ['InOtherCluster', 0]],
+  ['the same values without a mark', namesake('after'), { ranIn: 'old' }, ['InOtherCluster', 0]],
+  ['a copy', marked('after'), { ranIn: 'old' }, ['succeeded', 1]],
+  ['its object', map('after'), { leftIn: ['old'] }, ['LeftInOtherCluster', 1]],
+  [
+    'its object from before a repeat',
+    marked('after'),
+    { ranIn: 'new', leftIn: ['old'] },
+    ['InOtherCluster', 0],
+  ],
+  ['the prior values', map('before'), {}, ['succeeded', 0]],
+  ['nothing', undefined, {}, ['Conflict', 0]],
+])('an undo that finds %s, case %# [S10.7]', async (_, found, where, expected) => {
+  expect(await undo(found, where)).toEqual(expected);
+});
+
+it('does not scale the Deployment of the same name in this cluster [S10.7]', async () => {
+  const [before, after] = [3, 0].map((replicas) => ({ spec: { replicas } }));
+  const part = { subresource: 'scale', value: before };
+  const recorded = {
+    documents: [{ key, operation: 'Patch', object: map('before'), intent: after, part }],
+    after: [{ key, part: after }],
+  };
+  const found = { ...namesake('before'), ...after };
+  expect(await undo(found, { ranIn: 'old' }, recorded)).toEqual(['InOtherCluster', 0]);
+  expect(await undo(found, {}, recorded)).toEqual(['succeeded', 1]);
+});
+
+it.each([
+  [{ type: 'Exec' }, 'skipped'],
+  [{ type: 'HTTP', http: { service: {} } }, 'skipped'],
+  [{ type: 'Exec', target: {} }, 'succeeded'],
+  [{ type: 'HTTP', http: { url: 'http://db/' } }, 'succeeded'],
+])('the rollback %j of an action in another cluster has %s [S10.7]', (action, kind) => {
+  const task = { run: { journal: {} }, forward: { ranIn: 'old' } };
+  expect(withOtherClusters({ kind: 'succeeded' }, { task, action, custom: true }).kind).toBe(kind);
 });

@@ -33,9 +33,13 @@ type Step = () => Promise<UndoEffect>;
 
 /** Undoes the forward run in reverse order, stopping at the first object that cannot be undone. */
 export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): Promise<AttemptResult> {
+  const { task } = attempt;
+  const { ranIn, leftIn } = task.forward ?? {};
+  // The objects from before a repeat have the same mark, but the prior state is that of the new ones.
+  if (ranIn !== undefined && leftIn !== undefined)
+    return inOtherCluster(ranIn, `nothing was changed, because it also ran in cluster ${leftIn.join(', ')}`);
   const recorded = await loadRecordedState(attempt);
   if (!recorded.ok) return refusalResult(recorded);
-  const { task } = attempt;
   const context: UndoContext = {
     attempt,
     forwardKey: idempotencyKey({
@@ -66,7 +70,6 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
     };
   }
   const result = await runUndoSteps(steps.reverse(), attempt);
-  const ranIn = task.forward?.ranIn;
   // An object that is created again here is still missing at the site that may come back.
   const staysDeleted =
     task.run.journal !== undefined &&

@@ -121,6 +121,8 @@ export async function restoreObject(
 ): Promise<UndoEffect> {
   if (await isSelectedAndGone(prior, after, context))
     return { kind: 'already', message: describeGoneObject(prior.key) };
+  if (await isNamesake(prior, context))
+    return { kind: 'skipped', message: `${describeKey(prior.key)} is another object` };
   if (await isReplacedSinceDrill(prior, context))
     return { kind: 'already', message: `${describeKey(prior.key)}, as the drill created it, is gone` };
   const effect = await (prior.part === undefined
@@ -129,6 +131,13 @@ export async function restoreObject(
   if (effect.kind !== 'undone' && effect.kind !== 'already') return effect;
   const note = await restoreFieldOwners(prior, context.attempt);
   return note === undefined ? effect : { ...effect, message: `${effect.message}; ${note}` };
+}
+
+/** After a takeover, this site's own object can have the same name and values. Only the mark shows a copy (S10.7). */
+async function isNamesake({ key }: RecordedObject, { attempt, forwardKey }: UndoContext): Promise<boolean> {
+  if (attempt.task.forward?.ranIn === undefined) return false;
+  const current = await getObjectIfServed(attempt.kube, key, attempt.signal);
+  return current !== undefined && !isMarkedBy(current, forwardKey);
 }
 
 /** A real run replaces what a drill created, and with it the drill's later changes (O4.10). */

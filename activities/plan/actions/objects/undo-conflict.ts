@@ -59,8 +59,6 @@ export function changedSinceEffect(
   context: UndoContext,
 ): UndoEffect {
   const isSame = isSameObject(prior, current, context);
-  if (context.attempt.task.forward?.ranIn !== undefined && !isMarkedBy(current, context.forwardKey))
-    return { kind: 'skipped', message: `${describeKey(prior.key)} is another object` };
   const how = isSame ? 'changed by another client' : 'replaced by another object, which is never overwritten';
   const problem = `${describeKey(prior.key)} has since been ${how}: ${describeRestoreConflicts(conflicts, prior.key.kind === 'Secret')}`;
   return conflictEffect(problem, context, { canOverwrite: isSame, remedy: 'set these fields manually' });
