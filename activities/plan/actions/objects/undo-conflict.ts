@@ -61,8 +61,6 @@ export function changedSinceEffect(
   context: UndoContext,
 ): UndoEffect {
   const isSame = isSameObject(prior, current, context);
-  if (context.attempt.task.forward?.ranIn !== undefined && !isMarkedBy(current, context.forwardKey))
-    return { kind: 'skipped', message: `${describeKey(prior.key)} is another object` };
   const how = isSame ? 'changed by another client' : 'replaced by another object, which is never overwritten';
   const show = prior.key.kind === 'Secret' ? () => 'a hidden value' : formatValue;
   const fields = conflicts.map((one) => ({
