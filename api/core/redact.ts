@@ -11,7 +11,7 @@ const MIN_BASE64_LENGTH = 6;
 
 /**
  * Collects the secret values that an attempt has read and redacts them from everything it reports. It matches the plain
- * value and its JSON, HTML, URL and base64 encodings, including base64 of a longer string that contains the value. It
+ * value and its JSON, HTML, XML, URL and base64 encodings, including base64 of a longer string that contains the value. It
  * also matches the part of a value on either side of an ellipsis, which is what remains in a shortened message.
  */
 export function createSecretRedactor(): { add: (value: string) => void; redact: Redactor } {
@@ -93,21 +93,32 @@ export function redactSecretFields(text: string, secretName: RegExp): string {
 }
 
 function listEncodings(value: string): string[] {
-  const json = JSON.stringify(value).slice(1, -1);
+  const json = escapeJson(value);
   const ascii = json.replaceAll(/[\u0080-\uffff]/g, toUnicodeEscape);
   const url = encodeURIComponent(value);
   const base64 = listBase64Encodings(Buffer.from(value));
+  const html = value.replaceAll(/[&<>"']/g, (character) => HTML[character] ?? character);
+  const escaped = [
+    ...[json, json.replaceAll('/', '\\/'), ascii, ascii.replaceAll('/', '\\/')],
+    escapeLikeGo(json),
+    html,
+    html.replaceAll('&#39;', '&apos;').replaceAll('\r', '&#13;'),
+  ];
   return [
     value,
-    ...[json, json.replaceAll('/', '\\/'), ascii, ascii.replaceAll('/', '\\/')],
-    // Go's JSON encoder escapes these characters.
-    json.replaceAll(/[<>&\u2028\u2029]/g, toUnicodeEscape),
-    value.replaceAll(/[&<>"']/g, (character) => HTML[character] ?? character),
+    ...escaped,
+    // A JSON string can quote a whole document, such as the body of a request.
+    ...escaped.map(escapeJson).flatMap((form) => [form, escapeLikeGo(form)]),
     ...[url, url.replaceAll(/%[0-9A-F]{2}/g, (code) => code.toLowerCase()), url.replaceAll('%20', '+')],
     ...base64,
     ...base64.map((form) => form.replaceAll('+', '-').replaceAll('/', '_')),
   ];
 }
+
+const escapeJson = (text: string): string => JSON.stringify(text).slice(1, -1);
+
+/** Go's JSON encoder also escapes these characters. */
+const escapeLikeGo = (json: string): string => json.replaceAll(/[<>&\u2028\u2029]/g, toUnicodeEscape);
 
 const toUnicodeEscape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
 

@@ -108,3 +108,40 @@ it('refuses a binary value [S11.10]', async () => {
   Object.assign(api.objects[0]?.data as object, { key: btoa('\x05\xff') });
   expect(await runStep(api.kube, login)).toMatchObject({ reason: 'InvalidCredentials' });
 });
+
+it.each([
+  ['application/json', '{"a": "{{ .secrets.pw }}"}'],
+  ['application/yaml', 'a: {{ .secrets.pw }}'],
+  ['text/xml', '<a>{{ .secrets.pw }}</a>'],
+])('redacts a secret from an echo of a body in %s [S11.10]', async (type, body) => {
+  const secret = { kind: 'Secret', metadata: { name: 'db' }, data: { key: btoa(`canary'"\\&`) } };
+  const { kube } = await servePodApi([secret], () => undefined);
+  const { url } = await serve((request, response) => {
+    const quoted = JSON.stringify(request.body);
+    response.end(request.body + quoted + quoted.replaceAll('&', '\\u0026'));
+  });
+  const result = await runStep(kube, {
+    name: 'echo',
+    type: 'HTTP',
+    secrets: { pw: { secretKeyRef: { name: 'db', key: 'key' } } },
+    http: { url, method: 'POST', headers: { 'Content-Type': type }, body },
+  });
+  expect(result.kind).toBe('succeeded');
+  expect(JSON.stringify(result)).not.toContain('canary');
+});
+
+it('stores no plain output that has a secret output as JSON text [S11.11]', async () => {
+  const { kube } = await servePodApi([runningPod('a')], (session) => {
+    session.send(1, JSON.stringify({ key: 'canary\nkey' }));
+    session.exit(0);
+  });
+  const result = await runStep(kube, {
+    name: 'issue',
+    type: 'Exec',
+    exec: { pod: { name: 'a' }, command: ['cli'] },
+    secretOutputs: { key: 'json.key' },
+    outputs: { all: 'stdout' },
+  });
+  expect(result).toMatchObject({ reason: 'OutputFailed' });
+  expect(JSON.stringify(result)).not.toContain('canary');
+});
