@@ -830,3 +830,44 @@ describe('the limits of an action [S3.69]', () => {
     });
   });
 });
+
+describe('a command that may still be running [S11.5]', () => {
+  const commandOf = (exec: object, part: Partial<ActionTask> = {}): ActionTask =>
+    taskOf({ type: 'Exec', ...part }, { type: 'Exec', exec: { pod: {}, command: ['cli'], ...exec } });
+  const exit = {
+    reason: 'CommandFailed',
+    effect: 'Done',
+    outputs: { exec: { pod: 'a', exitCode: 1 } },
+  } as const;
+  const exits = handlerOf(() => ({ kind: 'failed', message: '', ...exit }));
+  const UNNAMED = ['the command of action step'];
+  const placesOf = (outcome: ActionOutcome) =>
+    outcome.phase === 'Failed' ? outcome.outputs?.stopUnconfirmed : outcome.phase;
+
+  it.each([
+    ['its time is up', commandOf({}, { totalTimeoutMs: 0 }), UNNAMED],
+    ['a second copy fails', commandOf({ idempotent: true }), UNNAMED],
+    ['its marker has the result', commandOf({}), undefined],
+    ['it only reads', commandOf({ readOnly: true }, { totalTimeoutMs: 0 }), undefined],
+  ])('is judged after a lost attempt if %s', async (_, task, places) => {
+    const { environment } = attemptOn({ attempt: 2 });
+    expect(placesOf(await environment.run(runAction, task, exits, deps))).toEqual(places);
+  });
+
+  it('is reported if settling cannot find its result', async () => {
+    const outcome: ActionOutcome = await attemptOn().environment.run(
+      settleAction,
+      commandOf({}),
+      exits,
+      deps,
+    );
+    expect(placesOf(outcome)).toEqual(UNNAMED);
+  });
+
+  it('is not forgotten when its retries exit', async () => {
+    const results = [retry(exit), retry({ effect: 'Unknown', outputs: { stopUnconfirmed: ['pod a'] } })];
+    const handler = handlerOf(() => results.shift() ?? retry(exit));
+    const run = async () => placesOf((await runAttempts(commandOf({ idempotent: true }), handler)).outcome);
+    expect([await run(), await run()]).toEqual([['pod a'], undefined]);
+  });
+});

@@ -184,11 +184,12 @@ function conclude(state: State, result: AttemptResult, aborted: AbortReason | un
 }
 
 function failed(
-  { progress, lost }: State,
+  state: State,
   ending: { reason: string; message: string; effect: Effect; outputs?: ActionOutputs },
   retryCount: number,
 ): ActionOutcome {
-  const outputs = ending.outputs ?? progress.outputs;
+  const { progress, lost } = state;
+  const outputs = withRunningCommand(state, ending.outputs ?? progress.outputs, ending.effect);
   const effect = stronger(progress.effect ?? 'None', ending.effect);
   return {
     phase: 'Failed',
@@ -199,6 +200,23 @@ function failed(
     round: progress.round,
     retryCount,
   };
+}
+
+/** Nothing stops a command, so one without a result may still be running, however later attempts end (S11.5). */
+function withRunningCommand(
+  { task, progress, lost }: State,
+  outputs: ActionOutputs | undefined,
+  effect: Effect,
+): ActionOutputs | undefined {
+  const exec = task.body?.action.exec;
+  if (task.type !== 'Exec' || task.direction !== 'forward' || exec?.readOnly === true) return outputs;
+  const hasEnded = exec !== undefined && exec.idempotent !== true && outputs?.exec !== undefined;
+  const mayRun = effect === 'Unknown' || (lost && !hasEnded);
+  const stopUnconfirmed =
+    outputs?.stopUnconfirmed ??
+    progress.outputs?.stopUnconfirmed ??
+    (mayRun ? [`the command of action ${task.name}`] : undefined);
+  return stopUnconfirmed === undefined ? outputs : { ...outputs, stopUnconfirmed };
 }
 
 function cancelled(state: State, result: Result<'retry' | 'interrupted'>): ActionOutcome {
@@ -240,7 +258,8 @@ function countFailure(state: State, result: Result<'retry'>): ActionOutcome {
   progress.failures += 1;
   progress.effect = stronger(progress.effect ?? 'None', effectOf(result));
   progress.last = { reason: result.reason, message: truncateAttemptMessage(result.message) };
-  if (result.outputs !== undefined) progress.outputs = result.outputs;
+  const outputs = withRunningCommand(state, result.outputs ?? progress.outputs, effectOf(result));
+  if (outputs !== undefined) progress.outputs = outputs;
 
   if (Date.now() >= until) return totalTimeout(state);
   const { failures } = progress;

@@ -96,6 +96,22 @@ describe('a command', () => {
       effect: 'None',
     });
   });
+
+  it('may still be running after a poll only if it lost a result [S11.5]', async () => {
+    let count = 0;
+    const { kube } = await withPod((session) => ((count += 1) === 1 ? session.close() : session.exit(1)));
+    const poll = exec({
+      idempotent: true,
+      until: 'exitCode == 0',
+      failWhen: 'exitCode == 1',
+      interval: '200ms',
+    });
+    expect(await runStep(kube, poll)).toMatchObject({
+      effect: 'Unknown',
+      outputs: { stopUnconfirmed: ['pod plans/a on node'] },
+    });
+    expect(await runStep(kube, poll)).toMatchObject({ effect: 'Done' });
+  });
 });
 
 describe('the pod [S11.2]', () => {

@@ -73,7 +73,7 @@ async function pollCommand(
   const end = Date.now() + task.timeoutMs - elapsedMs;
   const report = createPacedReporter(attempt);
   const condition = quoteCondition(exec.until);
-  let effect: 'None' | 'Unknown' = 'None';
+  let known: Pick<CommandResult, 'outputs'> & { effect: 'None' | 'Done' | 'Unknown' } = { effect: 'None' };
   let last: string | undefined;
   do {
     const result = await run().catch((error: unknown): CommandResult => {
@@ -82,18 +82,19 @@ async function pollCommand(
       throw error;
     });
     if (result.kind === 'succeeded') return result;
-    if (hasEffect(result)) effect = 'Unknown';
-    if (result.kind === 'failed') return { ...result, effect };
+    if (result.outputs?.stopUnconfirmed !== undefined) known = { effect: 'Unknown', outputs: result.outputs };
+    else if (hasEffect(result) && known.effect === 'None') known = { effect: 'Done' };
+    if (result.kind === 'failed') return { ...result, ...known };
     // A command that the timeout cut short shows less than the one before it.
     if (result.kind === 'retry' || last === undefined) last = result.message ?? 'no result';
     report(`waiting for ${condition}; the last: ${last}`);
     await sleepUnlessAborted(Math.min(pollIntervalOf(exec), end - Date.now(), MAX_SLEEP_MS), signal);
   } while (Date.now() < end && !signal.aborted);
-  if (signal.aborted && signal.reason !== 'timeout') return { kind: 'interrupted', effect };
+  if (signal.aborted && signal.reason !== 'timeout') return { kind: 'interrupted', ...known };
   return {
     kind: 'failed',
     reason: 'Timeout',
     message: `${condition} did not hold within ${formatDuration(task.timeoutMs)}; the last: ${last}`,
-    effect,
+    ...known,
   };
 }
