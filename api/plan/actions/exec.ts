@@ -12,6 +12,7 @@ import { isTemplated } from '../validate/sample.js';
 import { checkSelector, summarizeSelector } from '../validate/selector.js';
 import type { ActionDescriptor } from './descriptor.js';
 import { checkPollInterval } from './poll.js';
+import { listShellCode } from './shell-code.js';
 
 const condition = (text: string) => z.string().min(1).max(4096).optional().describe(text);
 
@@ -152,35 +153,19 @@ function checkCommand(block: ExecAction, { secrets }: StepFields, path: string):
         `is ${formatFieldValue(program)}; must be a program, with each argument as an entry of its own`,
       ),
     );
-  const code = findShellCode(block);
-  if (code !== undefined && findPlaceholders(code.text, secrets).placeholders.length > 0)
+  const code = listShellCode(command, block.stdin).find(
+    ({ text }) => findPlaceholders(text, secrets).placeholders.length > 0,
+  );
+  if (code !== undefined)
     problems.push(
       error(
         `${path}.${code.field}`,
         'InvalidField',
-        `has a placeholder, whose value the shell would run as code; pass it as an argument, as in [sh, -c, 'echo "$1"', sh, VALUE]`,
+        `has a placeholder, whose value the shell would run as code; pass it as an argument, as in [sh, -c, 'echo "$1"', sh, VALUE], or in stdin to a command without placeholders`,
       ),
     );
 
   return problems;
-}
-
-/** Finds the text that a shell interprets, also behind a wrapper such as `env` or `su`. */
-function findShellCode({ command, stdin = '' }: ExecAction): { field: string; text: string } | undefined {
-  const shell = command.findIndex((entry) => /(^|\/)((ba|da|a|k|z)?sh|su|runuser)$/.test(entry));
-  if (shell < 0) return undefined;
-  const hasOption = (letter: string, end: number): boolean =>
-    command.slice(shell, end).some((entry) => /^-[a-z]+$/i.test(entry) && entry.includes(letter));
-  const isOperand = (entry: string, index: number): boolean =>
-    index > shell && !/^[-+]/.test(entry) && !/^[-+][a-z]*o$/i.test(command[index - 1] ?? '');
-  // The first operand of `su` is the user.
-  const isShell = command[shell]?.endsWith('sh') === true;
-  const operand = command.findIndex(
-    (entry, index) => isOperand(entry, index) && (isShell || hasOption('c', index)),
-  );
-  if (operand >= 0 && hasOption('c', operand))
-    return { field: `command[${operand}]`, text: command[operand] ?? '' };
-  return isShell && (operand < 0 || hasOption('s', operand)) ? { field: 'stdin', text: stdin } : undefined;
 }
 
 function checkRepetition(block: ExecAction, step: StepFields, path: string): Problem[] {

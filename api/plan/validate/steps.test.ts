@@ -105,3 +105,42 @@ it("keeps a script's values from the kubelet's expansion, and its secrets out of
     { name: 'X', value: '$$(PW) $$$$' },
   ]);
 });
+
+const withValue = (line: string) => line.split(' ').map((entry) => entry.replace('VALUE', '{{ .planName }}'));
+
+it.each([
+  ['command[3]', 'su postgres --command VALUE'],
+  ['command[2]', 'su postgres --command=VALUE'],
+  ['command[2]', 'su postgres -cVALUE'],
+  ['command[5]', 'runuser -s /bin/sh postgres --session-command VALUE'],
+  ['command[4]', 'su postgres -- -c VALUE'],
+  ['command[6]', 'runuser -u postgres -- sh -c VALUE'],
+  ['command[4]', 'bash --rcfile /rc -c VALUE'],
+  ['command[4]', 'bash -oc pipefail -- VALUE'],
+  ['command[3]', 'ssh host echo VALUE'],
+  ['command[7]', 'timeout 5 ssh -p 22 host -t VALUE'],
+  ['command[2]', 'ssh -o ProxyCommand=VALUE host true'],
+  ['stdin', 'su - postgres'],
+  ['stdin', 'su postgres -c bash'],
+  ['stdin', 'sudo -iu postgres'],
+  ['stdin', 'bash --init-file /rc'],
+  ['stdin', 'sh /dev/stdin a'],
+  ['stdin', 'ssh -i /key host'],
+  ['stdin', 'ssh host sudo bash -s'],
+])('refuses a value as shell code in %s of: %s [S11.1]', (field, line) => {
+  expect(list(exec({ command: withValue(line), stdin: OWN }))).toEqual([`exec.${field} InvalidField`]);
+});
+
+it.each([
+  'su VALUE -c psql',
+  'su postgres -c /promote sh VALUE',
+  'su postgres /promote.sh VALUE',
+  'runuser -u postgres -- psql -c VALUE',
+  'sudo -iu postgres psql -c VALUE',
+  'bash --rcfile /rc /promote.sh VALUE',
+  'ssh -p VALUE -o User=VALUE VALUE psql',
+  'systemctl restart ssh nginx VALUE',
+  'useradd -s /bin/bash -c VALUE ana',
+])('admits a value as data in: %s [S11.1]', (line) => {
+  expect(list(exec({ command: withValue(line), stdin: OWN }))).toEqual([]);
+});
