@@ -43,3 +43,6 @@ export const describeUnreachable = (target: Unreachable): string =>
 
 /** The entry of `stopUnconfirmed` for a Job whose name is not known. */
 export const unnamedJobOf = (action: string): string => `Job of action "${action}"`;
+
+/** The entry of `stopUnconfirmed` for a command whose pod is not known. */
+export const unnamedCommandOf = (action: string): string => `the command of action ${action}`;

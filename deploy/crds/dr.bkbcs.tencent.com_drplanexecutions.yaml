@@ -1164,7 +1164,7 @@ spec:
                                               - dryRun
                                               - skipped
                                           commandMayRun:
-                                            description: It has ended, but one of its commands may still be running.
+                                            description: One of its commands is not known to have ended.
                                             type: boolean
                                           ranNothing:
                                             description: It succeeded, but its actions were left out.

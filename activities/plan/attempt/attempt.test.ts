@@ -870,4 +870,37 @@ describe('a command that may still be running [S11.5]', () => {
     const run = async () => placesOf((await runAttempts(commandOf({ idempotent: true }), handler)).outcome);
     expect([await run(), await run()]).toEqual([['pod a'], undefined]);
   });
+
+  const succeed = (): AttemptResult => ({ kind: 'succeeded', outputs: { exec: { pod: 'a', exitCode: 0 } } });
+  const loseIn = (pod: string) => retry({ effect: 'Unknown', outputs: { stopUnconfirmed: [pod] } });
+
+  it('is not forgotten when a retry succeeds', async () => {
+    const results = [loseIn('pod a'), loseIn('pod b')];
+    const handler = handlerOf(() => results.shift() ?? succeed());
+    expect((await runAttempts(commandOf({ idempotent: true }), handler)).outcome).toMatchObject({
+      phase: 'Succeeded',
+      outputs: { exec: { exitCode: 0 }, stopUnconfirmed: ['pod a', 'pod b'] },
+    });
+  });
+
+  it.each([
+    [{ idempotent: true }, UNNAMED],
+    [{ readOnly: true }, undefined],
+    [{}, undefined],
+  ])('with %j, a success after a lost attempt reports %j', async (exec, stopUnconfirmed) => {
+    const { environment } = attemptOn({ attempt: 2 });
+    const outcome: ActionOutcome = await environment.run(
+      runAction,
+      commandOf(exec),
+      handlerOf(succeed),
+      deps,
+    );
+    expect(outcome.phase === 'Succeeded' && outcome.outputs?.stopUnconfirmed).toEqual(stopUnconfirmed);
+  });
+
+  it('has ended once the marker of its only start has a result', async () => {
+    const results = [retry({ reason: 'Conflict', round: 'Unclear' })];
+    const handler = handlerOf(() => results.shift() ?? { kind: 'failed', message: '', ...exit });
+    expect(placesOf((await runAttempts(commandOf({}), handler)).outcome)).toBeUndefined();
+  });
 });

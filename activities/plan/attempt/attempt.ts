@@ -256,7 +256,9 @@ async function runAttempt<T extends { kind: string }, Outcome extends object>(
         inheritedFromSeries(series),
         deps,
       );
-      return 'attempt' in prepared ? run(prepared.attempt) : prepared;
+      if (!('attempt' in prepared)) return prepared;
+      series.setAction(prepared.attempt.action);
+      return run(prepared.attempt);
     }).catch((error: unknown) => handleAttemptError(error, task, monitor, deps));
     const aborted = abortReason(monitor);
     if (result.kind === 'retry' || result.kind === 'interrupted') await limits.checkManagement();

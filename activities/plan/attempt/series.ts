@@ -2,9 +2,9 @@ import { activityInfo, ApplicationFailure, CancelledFailure, heartbeat } from '@
 import { truncateWithEllipsis, countOf } from '../../../api/core/text.js';
 import { DEFAULT_RETRY } from '../../../api/plan/actions/default-retry.js';
 import { formatDuration } from '../../../api/core/duration.js';
-import { retryDelayMs } from '../../../api/plan/outage.js';
+import { retryDelayMs, unnamedCommandOf } from '../../../api/plan/outage.js';
 import type { Retry } from '../../../api/plan/snapshot/run.js';
-import type { ActionOutputs, Unreachable } from '../../../api/plan/types.js';
+import type { Action, ActionOutputs, Unreachable } from '../../../api/plan/types.js';
 import { UNSETTLED } from '../../../workflows/plan/contract/tasks.js';
 import type { ActionOutcome, ActionTask, Spent } from '../../../workflows/plan/contract/tasks.js';
 import type { AbortReason } from '../../core/abort.js';
@@ -41,6 +41,8 @@ const MAX_REPORTED_FAILURES = 100;
 /** An attempt abandoned for a shutdown or pause is retried immediately. */
 const IMMEDIATE_RETRY_MS = 1;
 const MAX_MESSAGE = 1500;
+/** The limit of `outputs.stopUnconfirmed`. */
+const MAX_PLACES = 256;
 
 /**
  * The series of attempts of one activity. It counts failures and rounds, and converts an attempt's result into either
@@ -62,6 +64,8 @@ export interface AttemptSeries {
   /** What the action's next activity has to deduct from its limits, if anything. */
   spent(): { spent?: Spent };
   setUnreachable(target: Unreachable | undefined): void;
+  /** The task of a large run has no body, so its action is known only once the attempt has read the snapshot. */
+  setAction(action: Action): void;
   /** Creates the failure for an attempt that is repeated without being counted. */
   postpone(message: string): ApplicationFailure;
   remember(memo: Memo): void;
@@ -97,6 +101,7 @@ export function resumeAttemptSeries(task: ActionTask, notes: NoteSender): Attemp
   if (spentMs > (progress.spentMs ?? 0)) progress.spentMs = spentMs;
   const state: State = {
     task,
+    exec: task.body?.action.exec,
     retry: task.retry ?? DEFAULT_RETRY,
     notes,
     attempt,
@@ -120,6 +125,9 @@ export function resumeAttemptSeries(task: ActionTask, notes: NoteSender): Attemp
     setUnreachable(target) {
       progress.unreachable = target;
     },
+    setAction({ exec }) {
+      state.exec = exec;
+    },
     postpone(message) {
       notes.send({ at: task.at, message });
       return endAttempt(state, 'ManagementUnreachable', message);
@@ -136,6 +144,7 @@ export function resumeAttemptSeries(task: ActionTask, notes: NoteSender): Attemp
 /** The state of a series as one attempt sees it. */
 interface State {
   task: ActionTask;
+  exec: Action['exec'];
   retry: Readonly<Retry>;
   notes: NoteSender;
   /** The number of this attempt, starting at 1. */
@@ -159,14 +168,16 @@ function conclude(state: State, result: AttemptResult, aborted: AbortReason | un
   const { progress } = state;
   const counts = { round: progress.round, retryCount: progress.failures };
   switch (result.kind) {
-    case 'succeeded':
+    case 'succeeded': {
+      const outputs = withRunningCommand(state, result.outputs, 'Done');
       return {
         phase: 'Succeeded',
         ...(result.isUnproven && { reason: 'NoEvidence' }),
         ...(result.message !== undefined && { message: truncateAttemptMessage(result.message) }),
-        ...(result.outputs !== undefined && { outputs: result.outputs }),
+        ...(outputs !== undefined && { outputs }),
         ...counts,
       };
+    }
     case 'skipped':
       return {
         phase: 'Skipped',
@@ -204,19 +215,16 @@ function failed(
 
 /** Nothing stops a command, so one without a result may still be running, however later attempts end (S11.5). */
 function withRunningCommand(
-  { task, progress, lost }: State,
+  { task, exec, progress, lost }: State,
   outputs: ActionOutputs | undefined,
   effect: Effect,
 ): ActionOutputs | undefined {
-  const exec = task.body?.action.exec;
   if (task.type !== 'Exec' || task.direction !== 'forward' || exec?.readOnly === true) return outputs;
   const hasEnded = exec !== undefined && exec.idempotent !== true && outputs?.exec !== undefined;
-  const mayRun = effect === 'Unknown' || (lost && !hasEnded);
-  const stopUnconfirmed =
-    outputs?.stopUnconfirmed ??
-    progress.outputs?.stopUnconfirmed ??
-    (mayRun ? [`the command of action ${task.name}`] : undefined);
-  return stopUnconfirmed === undefined ? outputs : { ...outputs, stopUnconfirmed };
+  if (hasEnded) return outputs;
+  const places = new Set([progress.outputs, outputs].flatMap((one) => one?.stopUnconfirmed ?? []));
+  if (places.size === 0 && (effect === 'Unknown' || lost)) places.add(unnamedCommandOf(task.name));
+  return places.size === 0 ? outputs : { ...outputs, stopUnconfirmed: [...places].slice(0, MAX_PLACES) };
 }
 
 function cancelled(state: State, result: Result<'retry' | 'interrupted'>): ActionOutcome {

@@ -63,10 +63,7 @@ export const plan = {
         waitingFor: z.string().optional().describe('What the execution waits for, if it needs a user.'),
         waitingSince: z.string().optional().describe('When that wait began.'),
         coverage: drillCoverageSchema.optional(),
-        commandMayRun: z
-          .boolean()
-          .optional()
-          .describe('It has ended, but one of its commands may still be running.'),
+        commandMayRun: z.boolean().optional().describe('One of its commands is not known to have ended.'),
         ranNothing: z.boolean().optional().describe('It succeeded, but its actions were left out.'),
       })
       .optional()

@@ -1,3 +1,4 @@
+import { isTerminalItem } from '../../core/phase.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
 import { isUnobserved, positionOf } from './undo.js';
 import { withoutFinally } from '../progress.js';
@@ -77,3 +78,8 @@ export const mayCommandRun = (stages: readonly StageStatus[] | undefined): boole
       ? outputs?.stopUnconfirmed !== undefined
       : outputs?.planExecutionRef?.commandMayRun === true,
   ).length > 0;
+
+/** The same for a run that has not ended. Its status may lag, so a pending command counts too. */
+export const hasUnfinishedCommand = (stages: readonly StageStatus[] | undefined): boolean =>
+  mayCommandRun(stages) ||
+  listEffectPositions(stages, [], ({ type, phase }) => type === 'Exec' && !isTerminalItem(phase)).length > 0;

@@ -2,7 +2,7 @@
 import { CancellationScope, condition } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { traitsOf } from '../../../api/plan/actions/traits.js';
-import { STOP_GRACE_MS, unnamedJobOf } from '../../../api/plan/outage.js';
+import { STOP_GRACE_MS, unnamedCommandOf, unnamedJobOf } from '../../../api/plan/outage.js';
 import type { ActionOutputs, ActionStatus } from '../../../api/plan/types.js';
 import { markSkipped } from '../../core/outcome.js';
 import type { ActionOutcome } from '../contract/tasks.js';
@@ -58,7 +58,7 @@ export function withUnconfirmedWork(
   const { planExecutionRef, run, stopUnconfirmed = [] } = outputs ?? {};
   const places = [
     ...(traitsOf(type).lingers === true ? [unnamedJobOf(name)] : []),
-    ...(type === 'Exec' ? [`the command of action ${name}`] : []),
+    ...(type === 'Exec' ? [unnamedCommandOf(name)] : []),
     ...(planExecutionRef === undefined ? [] : [`execution ${planExecutionRef.name}`]),
     ...(run === undefined ? [] : [`Terraform run ${run.name}`]),
   ];

@@ -89,9 +89,10 @@ export async function runNestedStep(series: SeriesSetup, step: NestedStep): Prom
         clock.cancel();
         return { ...attributeToStop(found.outcome, requestedStop, timeoutMs), ...counts };
       }
-      // The message includes the name and phase, so comparing messages is enough.
+      // The message includes the name and phase, but not whether a command may be running.
+      const hasCommandChanged = 'ref' in found && found.ref.commandMayRun !== known.known?.commandMayRun;
       const outputs = 'run' in found ? { run: found.run } : { planExecutionRef: found.ref };
-      if (lastMessage !== found.message)
+      if (lastMessage !== found.message || hasCommandChanged)
         report?.(found.message, outputs, 'run' in found ? undefined : found.unreachable);
       lastMessage = found.message;
       known = 'run' in found ? { knownRun: found.run } : { known: found.ref };

@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
-import { applyOutcome, closeWorkflow, failedOnItsOwn, checkDependencies, skipWorkflow } from './outcome.js';
+import {
+  applyOutcome,
+  closeWorkflow,
+  failedOnItsOwn,
+  checkDependencies,
+  skipWorkflow,
+  withLostCommand,
+} from './outcome.js';
 
 const workflow = (
   ...actions: { phase: string; reason?: string; message?: string }[]
@@ -111,4 +118,17 @@ describe('checkDependencies', () => {
   it('continues after a failure in list order', () => {
     expect(held(false, item('Failed'), item('Skipped', 'FailFast'))).toBeUndefined();
   });
+});
+
+it.each([
+  [{ type: 'Exec' }, { effect: 'Unknown' }, ['the command of action a']],
+  [{ type: 'Exec' }, { effect: 'Unknown', outputs: { stopUnconfirmed: ['pod a'] } }, ['pod a']],
+  [{ type: 'Exec' }, { effect: 'Done' }, undefined],
+  [{ type: 'Exec', harmless: true }, { effect: 'Unknown' }, undefined],
+  [{ type: 'HTTP' }, { effect: 'Unknown' }, undefined],
+])('a failure of %j with %j may still run in %j [S11.5]', (action, known, places) => {
+  const status: ActionStatus = { name: 'a', phase: 'Running' };
+  const outcome = { phase: 'Failed', reason: 'Interrupted', message: '', round: 0, retryCount: 0, ...known };
+  applyOutcome(status, withLostCommand({ name: 'a', ...action }, outcome));
+  expect(status.outputs?.stopUnconfirmed).toEqual(places);
 });

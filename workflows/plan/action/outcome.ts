@@ -1,7 +1,9 @@
 /** Writes outcomes to the status of actions and workflows, and determines their effect on dependents. */
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
+import { unnamedCommandOf } from '../../../api/plan/outage.js';
 import { formatElapsed, progressOf, isIntentionalSkip } from '../../../api/plan/progress.js';
+import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import type { ScheduleDecision } from '../../core/concurrency.js';
 import { now, markSkipped, writeOutcome } from '../../core/outcome.js';
@@ -58,6 +60,17 @@ export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void
     status.unreachable = outcome.unreachable;
   else if (!isCancelled) delete status.unreachable;
   if (outcome.phase !== 'Skipped' && outcome.outputs !== undefined) status.outputs = outcome.outputs;
+}
+
+/** An Exec with an unknown effect may have left its command running, even if no worker could report that (S11.5). */
+export function withLostCommand(
+  action: Pick<ActionInput, 'name' | 'type' | 'harmless'> | undefined,
+  outcome: ActionOutcome,
+): ActionOutcome {
+  if (action?.type !== 'Exec' || action.harmless === true) return outcome;
+  if (outcome.phase !== 'Failed' || outcome.effect !== 'Unknown') return outcome;
+  const { stopUnconfirmed = [unnamedCommandOf(action.name)] } = outcome.outputs ?? {};
+  return { ...outcome, outputs: { ...outcome.outputs, stopUnconfirmed } };
 }
 
 /** Turns an action's own failure into a skip. The action keeps its effect and outputs, so that a revert undoes it. */

@@ -18,7 +18,7 @@ import type { RunBounds, RunIdentity } from '../contract.js';
 import type { ActionOutcome, ActionTask } from '../contract/tasks.js';
 import { abandonedOutcome, cancelOrAbandon, detachStatus } from './give-up.js';
 import { showUnreachable } from './notes.js';
-import { applyOutcome, tolerateFailure } from './outcome.js';
+import { applyOutcome, tolerateFailure, withLostCommand } from './outcome.js';
 import type { SealStore } from '../seals/seal-store.js';
 import type { ActionControls } from './series.js';
 import type { ActionSteering } from '../stage/steering.js';
@@ -209,7 +209,7 @@ function finishAction(
   if (own === undefined) throw new Error(`no action ${index}`);
   // It was abandoned, and has only now stopped.
   if (isTerminalItem(own.phase)) return;
-  applyOutcome(own, outcome);
+  applyOutcome(own, withLostCommand(runner.input.actions[index], outcome));
   keepBodyOutOfStatus(runner, index, own);
   if (own.phase === 'Failed' && own.reason === 'Cancelled') own.reason = interruption().reason;
   const userSkip = own.phase === 'Failed' ? findUserSkip(runner, index) : undefined;

@@ -112,6 +112,16 @@ describe('a command', () => {
     });
     expect(await runStep(kube, poll)).toMatchObject({ effect: 'Done' });
   });
+
+  it('may still be running after a poll that lost a result and then succeeded [S11.5]', async () => {
+    let count = 0;
+    const { kube } = await withPod((session) => ((count += 1) === 1 ? session.close() : session.exit(0)));
+    const poll = exec({ idempotent: true, until: 'exitCode == 0', interval: '200ms' });
+    expect(await runStep(kube, poll)).toMatchObject({
+      kind: 'succeeded',
+      outputs: { exec: { exitCode: 0 }, stopUnconfirmed: ['pod plans/a on node'] },
+    });
+  });
 });
 
 describe('the pod [S11.2]', () => {

@@ -74,6 +74,7 @@ async function pollCommand(
   const report = createPacedReporter(attempt);
   const condition = quoteCondition(exec.until);
   let known: Pick<CommandResult, 'outputs'> & { effect: 'None' | 'Done' | 'Unknown' } = { effect: 'None' };
+  const lostIn = new Set<string>();
   let last: string | undefined;
   do {
     const result = await run().catch((error: unknown): CommandResult => {
@@ -81,8 +82,9 @@ async function pollCommand(
       if (error instanceof KubeError) return fromKubeError(error, { identity, effect: 'None' });
       throw error;
     });
-    if (result.kind === 'succeeded') return result;
-    if (result.outputs?.stopUnconfirmed !== undefined) known = { effect: 'Unknown', outputs: result.outputs };
+    if (result.kind === 'succeeded') return { ...result, outputs: { ...result.outputs, ...known.outputs } };
+    for (const place of result.outputs?.stopUnconfirmed ?? []) lostIn.add(place);
+    if (lostIn.size > 0) known = { effect: 'Unknown', outputs: { stopUnconfirmed: [...lostIn] } };
     else if (hasEffect(result) && known.effect === 'None') known = { effect: 'Done' };
     if (result.kind === 'failed') return { ...result, ...known };
     // A command that the timeout cut short shows less than the one before it.
