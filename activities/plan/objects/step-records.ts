@@ -23,7 +23,7 @@ export type StepRecord<T> =
   | { kind: 'sealed'; value: T; version: string }
   | { kind: 'untrusted'; why: string };
 
-/** Both methods throw KubeError. */
+/** `read` and `write` throw KubeError. */
 export interface StepRecords {
   read<T>(key: StepRecordKey, signal: AbortSignal): Promise<StepRecord<T>>;
   /**
@@ -36,6 +36,8 @@ export interface StepRecords {
     record: { value: unknown; version?: string | undefined },
     signal: AbortSignal,
   ): Promise<string | undefined>;
+  /** Identifies a secret value without storing it. */
+  digits: Sealer['digits'];
 }
 
 /** @param subject identifies the record among those of the execution with this UID */
@@ -52,6 +54,7 @@ const secretKeyOf = ({ run, name }: StepRecordKey): ObjectKey => ({
 /** @param deps.kube has the controller's identity */
 export function createStepRecords({ kube, sealer }: { kube: KubeClient; sealer: Sealer }): StepRecords {
   return {
+    digits: (value) => sealer.digits(value),
     async read<T>(key: StepRecordKey, signal: AbortSignal): Promise<StepRecord<T>> {
       const secret = await kube.get<PriorSecret>(secretKeyOf(key), { signal });
       if (secret === undefined) return { kind: 'absent' };

@@ -24,7 +24,13 @@ import { fromKubeError } from '../../../core/kube-errors.js';
 import { fieldValidationFor } from '../objects/object-write.js';
 import { addObjectContext } from '../objects/object-errors.js';
 import type { SecretVariables } from './script-secrets.js';
-import { createScriptSecret, readSecretVariables, withScriptSecrets } from './script-secrets.js';
+import {
+  checkScriptSecret,
+  createScriptSecret,
+  readSecretVariables,
+  withScriptSecrets,
+  withSecretDigest,
+} from './script-secrets.js';
 
 /** Timeout for the create request. */
 const CREATE_MS = 15_000;
@@ -81,8 +87,7 @@ async function run(attempt: Attempt, secrets: SecretVariables): Promise<AttemptR
   const refused = attempt.policy.refuseObject(plan.job, 'Create');
   if (refused !== undefined)
     return { kind: 'failed', reason: 'PolicyRefused', message: refused, effect: 'None' };
-  await createScriptSecret(plan.job, secrets, attempt);
-  const created = await createOrAdopt(plan, attempt);
+  const created = await createOrAdopt(plan, secrets, attempt);
   if ('kind' in created) return created;
   const { job } = created;
   attempt.remember({ jobUid: job.metadata.uid ?? '' });
@@ -141,6 +146,7 @@ async function leftovers(attempt: Attempt): Promise<Leftover[]> {
 
 async function createOrAdopt(
   { job: wanted, ttlSeconds }: JobPlan,
+  secrets: SecretVariables,
   attempt: Attempt,
 ): Promise<{ job: Job } | Ended> {
   const { kube, signal } = attempt;
@@ -163,11 +169,14 @@ async function createOrAdopt(
       ? adoptJob(earlier, attempt)
       : { kind: 'failed', ...decisionNeeded(attempt.task, cause), effect: 'None' };
   }
+  const conflict = await checkScriptSecret(wanted, secrets, attempt);
+  if (conflict !== undefined) return conflict;
+  const marked = withSecretDigest(wanted, secrets, attempt);
   attempt.beforeEffect();
   try {
     // Cancellation does not abort this request, because a Job that may or may not exist could not be stopped.
     const fieldValidation = fieldValidationFor({}, attempt.task.direction);
-    return { job: await kube.create<Job>(wanted, { timeoutMs: CREATE_MS, fieldValidation }) };
+    return { job: await kube.create<Job>(marked, { timeoutMs: CREATE_MS, fieldValidation }) };
   } catch (error) {
     if (!isAlreadyExists(error)) {
       if (!(error instanceof KubeError) || isRetryable(error)) throw error;

@@ -1,17 +1,20 @@
 /** Passes secrets to a script in a Secret that its Job owns, so that no pod spec has them (S11.7). */
-import { ANNOTATIONS } from '../../../../api/core/group.js';
+import { ANNOTATIONS, GROUP } from '../../../../api/core/group.js';
 import type { Redactor } from '../../../../api/core/redact.js';
 import { createSecretRedactor } from '../../../../api/core/redact.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import { listSecretVariables } from '../../../../api/plan/template/secret-uses.js';
-import { isAlreadyExists, KubeError } from '../../../../kube/error.js';
+import { isAlreadyExists } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { PermanentFailure } from '../../../core/attempt-failure.js';
+import { failedWithoutEffect } from '../../../core/attempt-failure.js';
 import { A_POD } from '../../../core/secrets.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { throwIfRefused } from '../../attempt/policies.js';
 import { readActionSecrets } from '../../secrets/action-secrets.js';
 import { findActionJobs } from './job-find.js';
+import { keyOfJob } from './job-state.js';
+import type { Job } from './job-state.js';
 
 /** The variables that have secrets, with their values. Empty for most Jobs. */
 export type SecretVariables = Record<string, string>;
@@ -32,42 +35,54 @@ export async function readSecretVariables(
 
 type Work = (attempt: Attempt, variables: SecretVariables) => Promise<AttemptResult>;
 
+/** On a Job: a keyed digest of the variables that it was created with. */
+const DIGEST_ANNOTATION = `${GROUP}/script-secrets`;
+
 const HIDDEN = {
   variables: {},
-  redact: () => "the details are hidden, because the script's secrets cannot be read to redact them",
+  redact: () =>
+    "the details are hidden, because the script's secrets have changed or cannot be read; use kubectl to read its Job",
 };
 
-/** Messages quote the script's log, so they are redacted. */
+/** Messages quote the script's log and termination message, so they are redacted. */
 export async function withScriptSecrets(
   attempt: Attempt,
   method: 'run' | 'settle',
   work: Work,
 ): Promise<AttemptResult> {
   if (listSecretVariables(attempt.action).length === 0) return work(attempt, {});
-  if (method === 'run' && !(await hasJob(attempt))) {
+  const job = await findEarlierJob(attempt, method);
+  if (method === 'run' && job === undefined) {
     const read = await readSecretVariables(attempt);
     return 'kind' in read ? read : runRedacted(attempt, read, work);
   }
   // A Job that exists must be followed or stopped, even if its secrets have changed or are gone.
   const read = await readSecretVariables(attempt).catch(() => undefined);
-  const text = (): Promise<never> =>
-    Promise.reject(
-      new KubeError('it may have secrets that have changed since; use kubectl logs', {
-        code: 400,
-        reason: 'SecretRefused',
-      }),
-    );
-  return runRedacted(
-    { ...attempt, kube: { ...attempt.kube, text } },
-    read === undefined || 'kind' in read ? HIDDEN : read,
-    work,
-  );
+  if (read === undefined || 'kind' in read) return runRedacted(attempt, HIDDEN, work);
+  const digest = job?.metadata.annotations?.[DIGEST_ANNOTATION] ?? '';
+  const isCurrent = job === undefined || listDigests(job, read.variables, attempt).includes(digest);
+  // The worker may have been lost before it created the Job's Secret.
+  return runRedacted(attempt, isCurrent ? read : { ...HIDDEN, variables: read.variables }, work);
 }
 
-async function hasJob(attempt: Attempt): Promise<boolean> {
-  if (!attempt.isRepeated && attempt.task.resume === undefined) return false;
+async function findEarlierJob(attempt: Attempt, method: 'run' | 'settle'): Promise<Job | undefined> {
+  if (method === 'run' && !attempt.isRepeated && attempt.task.resume === undefined) return undefined;
   const jobs = await findActionJobs(attempt, attempt.task.direction);
-  return jobs.some(({ metadata }) => metadata.annotations?.[ANNOTATIONS.key] === attempt.key);
+  return method === 'settle'
+    ? jobs.at(-1)
+    : jobs.find(({ metadata }) => metadata.annotations?.[ANNOTATIONS.key] === attempt.key);
+}
+
+/** Returns one digest for each seal key, newest first. */
+const listDigests = ({ metadata }: Job, variables: SecretVariables, { stores }: Attempt): string[] =>
+  stores?.records.digits({ script: metadata.annotations?.[ANNOTATIONS.key], variables }) ?? [];
+
+/** Lets a later attempt verify that the values which it would redact are those that the script has. */
+export function withSecretDigest(job: Job, variables: SecretVariables, attempt: Attempt): Job {
+  const [digest] = Object.keys(variables).length === 0 ? [] : listDigests(job, variables, attempt);
+  if (digest === undefined) return job;
+  const annotations = { ...job.metadata.annotations, [DIGEST_ANNOTATION]: digest };
+  return { ...job, metadata: { ...job.metadata, annotations } };
 }
 
 async function runRedacted(
@@ -80,9 +95,29 @@ async function runRedacted(
     variables,
   );
   const clean = result.message === undefined ? result : { ...result, message: redact(result.message) };
-  return clean.kind === 'succeeded' && clean.source !== undefined
-    ? { ...clean, source: { ...clean.source, redact } }
-    : clean;
+  if (clean.kind !== 'succeeded' || clean.source === undefined) return clean;
+  const { source, ...succeeded } = clean;
+  return redact === HIDDEN.redact ? succeeded : { ...succeeded, source: { ...source, redact } };
+}
+
+/**
+ * Checks that a Job can get its Secret, before the Job is created. A pod would read any Secret of that name, and the
+ * plan's account need not be allowed to read its owner.
+ *
+ * @throws KubeError
+ */
+export async function checkScriptSecret(
+  job: Job,
+  variables: SecretVariables,
+  attempt: Attempt,
+): Promise<PermanentFailure | undefined> {
+  if ((await createScriptSecret(job, variables, attempt)) !== 'exists') return undefined;
+  const key = keyOfJob(job);
+  if ((await attempt.kube.get(key, { signal: attempt.signal })) !== undefined) return undefined;
+  return failedWithoutEffect(
+    'NotOurs',
+    `Secret ${key.namespace}/${key.name} already exists without this action's Job, so the script would get its values; delete it`,
+  );
 }
 
 /**
@@ -94,8 +129,8 @@ export async function createScriptSecret(
   { metadata: { name, namespace, uid } }: KubeObject,
   variables: SecretVariables,
   { kube, policy }: Attempt,
-): Promise<void> {
-  if (Object.keys(variables).length === 0) return;
+): Promise<'exists' | undefined> {
+  if (Object.keys(variables).length === 0) return undefined;
   const ownerReferences = uid === undefined ? [] : [{ apiVersion: 'batch/v1', kind: 'Job', name, uid }];
   const secret = {
     apiVersion: 'v1',
@@ -105,8 +140,12 @@ export async function createScriptSecret(
     stringData: variables,
   };
   throwIfRefused(policy.refuseObject(secret, 'Create'));
-  // A cancel does not abort this request, so that the caller goes on to stop the Job.
-  await kube.create(secret, { dryRun: uid === undefined }).catch((error: unknown) => {
+  try {
+    // A cancel does not abort this request, so that the caller goes on to stop the Job.
+    await kube.create(secret, { dryRun: uid === undefined });
+    return undefined;
+  } catch (error) {
     if (!isAlreadyExists(error)) throw error;
-  });
+    return 'exists';
+  }
 }
