@@ -104,3 +104,17 @@ it.each([
     expect((await runStep(kube, call())).kind).toBe(kind);
   },
 );
+
+it.each([
+  ['breakConnection', 'retry'],
+  ['close', 'succeeded'],
+] as const)('after %s in an HTTPS body without a length, the result is %s [S11.9]', async (end, kind) => {
+  const url = await serveTls(({ socket }) =>
+    socket.write('HTTP/1.1 200 OK\r\nconnection: close\r\n\r\nhalf', () =>
+      setTimeout(() => (end === 'close' ? socket.end() : sessions[0]?.breakConnection()), 50),
+    ),
+  );
+  const { kube, sessions } = await withService(forwardTo(url));
+  const request = call({ service: { name: 'api', scheme: 'https' }, insecureSkipVerify: true });
+  expect((await runStep(kube, request)).kind).toBe(kind);
+});
