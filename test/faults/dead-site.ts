@@ -50,6 +50,7 @@ const callService = (name: string, path: string) => ({
   http: { service: { namespace: 'default', name }, method: 'POST', path },
 });
 const data = { role: 'changed' };
+const PASSWORD = 'canary-password';
 
 export const hangingJob = (id: string) => ({
   type: 'Job',
@@ -78,6 +79,14 @@ const ACTIONS = {
     ),
   Delete: (id: string) => resource('Delete', configMap(id)),
   Job: hangingJob,
+  Script: (id: string) => ({
+    type: 'Job',
+    secrets: { password: { secretKeyRef: { name: id, key: 'password' } } },
+    job: {
+      namespace: 'default',
+      script: { image: 'busybox', source: 'true', env: { PASSWORD: '{{ .secrets.password }}' } },
+    },
+  }),
   Wait: (id: string) => ({
     type: 'Wait',
     wait: {
@@ -130,6 +139,10 @@ export async function runDeadSiteCase(
   const readTarget = async () => {
     const recorder = host ?? inPod;
     if (recorder !== undefined) return recorder.of('/do').length > 0 && recorder.of('/undo').length === 0;
+    if (type === 'Script') {
+      const jobs = await site.kube.list({ apiVersion: 'batch/v1', kind: 'Job' }, { namespace: 'default' });
+      return jobs.items.map(({ metadata }) => metadata.name).filter((name) => name.startsWith(`${id}-`));
+    }
     const kind = type === 'Job' ? { apiVersion: 'batch/v1', kind: 'Job' } : configMap(id);
     const { items } = await site.kube.list(kind, { namespace: 'default', labelSelector: `id=${id}` });
     return items.map((item) => [item.metadata.name, item.data]);
@@ -142,7 +155,10 @@ export async function runDeadSiteCase(
       target: host ? undefined : { kubeconfigSecretRef: { name: id } },
     } as Action;
     await site.kube.create({ ...configMap(id), data: { role: 'original' } });
-    await create('Secret', id, { apiVersion: 'v1', stringData: { kubeconfig: relay.kubeconfig } });
+    await create('Secret', id, {
+      apiVersion: 'v1',
+      stringData: { kubeconfig: relay.kubeconfig, password: PASSWORD },
+    });
     await create('DRWorkflow', id, { spec: { actions: [action] } });
     await create('DRPlan', id, {
       spec: { stages: [{ name: 'only', workflows: [{ workflowRef: { name: id } }] }] },
@@ -173,7 +189,8 @@ export async function runDeadSiteCase(
       !hasEffect && step.phase === 'Succeeded' && 'it succeeded without an effect',
       !answers && step.unreachable?.name !== new URL(relay.url).host && 'the target is not named',
       type === 'Exec' && inPod.of('/do').length > 1 && 'the command ran twice',
-      (type === 'Job' || (type === 'Exec' && step.phase !== 'Succeeded')) &&
+      JSON.stringify(status).includes(PASSWORD) && 'the status has a secret',
+      (type === 'Job' || (['Exec', 'Script'].includes(type) && step.phase !== 'Succeeded')) &&
         hasEffect &&
         !status.conditions.some((one) => one.type === 'StopUnconfirmed') &&
         'it runs on unreported',

@@ -36,7 +36,7 @@ it.each(DEAD_SITE_TYPES)(
   },
 );
 
-it.each(['Apply', 'Job', 'Exec'] as const)(
+it.each(['Apply', 'Job', 'Script', 'Exec'] as const)(
   'a planned %s counts a dead target against its timeout and retries [S3.69]',
   async (type) => {
     expect(await findViolations(type, 'Planned')).toEqual([]);

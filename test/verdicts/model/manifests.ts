@@ -108,10 +108,19 @@ export function toManifests(generated: Case, places: Places) {
     default: 'none',
     valueFrom: { stageOutput: { stage: 's0', action: source, name: 'ticket' } },
   };
+  const login = {
+    name: 'login',
+    type: 'HTTP',
+    http: { url: `${url}/login/token/{{ .executionName }}` },
+    secretOutputs: { token: 'response.body' },
+  };
   const close = {
     name: 'close',
     type: 'HTTP',
-    http: { url: `${url}/close/{{ .runPhase }}/{{ .executionName }}` },
+    http: {
+      url: `${url}/close/{{ .runPhase }}/{{ .executionName }}`,
+      headers: { 'X-Token': '{{ .outputs.login.secrets.token }}' },
+    },
   };
   const last = generated.hasFinally
     ? [{ name: 'z', finally: true, workflows: [{ workflowRef: { name: `${id}-z` } }] }]
@@ -140,7 +149,7 @@ export function toManifests(generated: Case, places: Places) {
   return {
     workflows: [
       ...[...own, ...nested].map((stage) => [`${id}-${stage.name}`, toWorkflow(stage, places, source)]),
-      ...last.map(() => [`${id}-z`, { actions: [close] }]),
+      ...last.map(() => [`${id}-z`, { actions: [login, close] }]),
     ],
     plans: [
       ...nested.map(() => [`${id}-n`, toPlan(nested)]),

@@ -16,7 +16,7 @@ export interface Fact {
     | 'issued'
     | 'undone'
     | 'closed';
-  /** A ticket or, for `closed`, the phase that the finally stage read. */
+  /** A ticket or, for `closed`, the phase that the finally stage read, unless it sent a wrong token. */
   value?: string;
   /** `zone-step-item`. */
   thing: string;
@@ -193,6 +193,11 @@ const RULES: Record<string, (context: Context) => string[]> = {
       .filter((step) => has(later, 'arrived', step))
       .map(({ id }) => `ran ${id} after its finally stage`);
   },
+
+  secret: ({ family, copies }) =>
+    JSON.stringify([family.executions, family.report, copies]).includes('canary-')
+      ? ['shows a secret output']
+      : [],
 
   success(context) {
     if (context.family.executions[0].status.phase !== 'Succeeded' || context.family.runMode === 'Drill')

@@ -86,10 +86,15 @@ export async function startTargets(generated: Case, kube: KubeClient, id: string
   const hooks = { onSlow: (_by: string) => Promise.resolve() };
   async function answer({ url, headers }: IncomingMessage, response: ServerResponse) {
     const [, verb, thing, run] = url.split('/');
+    if (verb === 'login') {
+      response.end(`canary-${run}`);
+      return;
+    }
     if (verb === 'close') {
       await look();
-      facts.push({ what: 'closed', thing: '', by: run, value: thing });
-      response.end();
+      const token = String(headers['x-token']);
+      facts.push({ what: 'closed', thing: '', by: run, value: token === `canary-${run}` ? thing : token });
+      response.end(token);
       return;
     }
     const value = String(headers['x-ticket']);
