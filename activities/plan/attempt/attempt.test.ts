@@ -830,3 +830,77 @@ describe('the limits of an action [S3.69]', () => {
     });
   });
 });
+
+describe('a command that may still be running [S11.5]', () => {
+  const commandOf = (exec: object, part: Partial<ActionTask> = {}): ActionTask =>
+    taskOf({ type: 'Exec', ...part }, { type: 'Exec', exec: { pod: {}, command: ['cli'], ...exec } });
+  const exit = {
+    reason: 'CommandFailed',
+    effect: 'Done',
+    outputs: { exec: { pod: 'a', exitCode: 1 } },
+  } as const;
+  const exits = handlerOf(() => ({ kind: 'failed', message: '', ...exit }));
+  const UNNAMED = ['the command of action step'];
+  const placesOf = (outcome: ActionOutcome) =>
+    outcome.phase === 'Failed' ? outcome.outputs?.stopUnconfirmed : outcome.phase;
+
+  it.each([
+    ['its time is up', commandOf({}, { totalTimeoutMs: 0 }), UNNAMED],
+    ['a second copy fails', commandOf({ idempotent: true }), UNNAMED],
+    ['its marker has the result', commandOf({}), undefined],
+    ['it only reads', commandOf({ readOnly: true }, { totalTimeoutMs: 0 }), undefined],
+  ])('is judged after a lost attempt if %s', async (_, task, places) => {
+    const { environment } = attemptOn({ attempt: 2 });
+    expect(placesOf(await environment.run(runAction, task, exits, deps))).toEqual(places);
+  });
+
+  it('is reported if settling cannot find its result', async () => {
+    const outcome: ActionOutcome = await attemptOn().environment.run(
+      settleAction,
+      commandOf({}),
+      exits,
+      deps,
+    );
+    expect(placesOf(outcome)).toEqual(UNNAMED);
+  });
+
+  it('is not forgotten when its retries exit', async () => {
+    const results = [retry(exit), retry({ effect: 'Unknown', outputs: { stopUnconfirmed: ['pod a'] } })];
+    const handler = handlerOf(() => results.shift() ?? retry(exit));
+    const run = async () => placesOf((await runAttempts(commandOf({ idempotent: true }), handler)).outcome);
+    expect([await run(), await run()]).toEqual([['pod a'], undefined]);
+  });
+
+  const succeed = (): AttemptResult => ({ kind: 'succeeded', outputs: { exec: { pod: 'a', exitCode: 0 } } });
+  const loseIn = (pod: string) => retry({ effect: 'Unknown', outputs: { stopUnconfirmed: [pod] } });
+
+  it('is not forgotten when a retry succeeds', async () => {
+    const results = [loseIn('pod a'), loseIn('pod b')];
+    const handler = handlerOf(() => results.shift() ?? succeed());
+    expect((await runAttempts(commandOf({ idempotent: true }), handler)).outcome).toMatchObject({
+      phase: 'Succeeded',
+      outputs: { exec: { exitCode: 0 }, stopUnconfirmed: ['pod a', 'pod b'] },
+    });
+  });
+
+  it.each([
+    [{ idempotent: true }, UNNAMED],
+    [{ readOnly: true }, undefined],
+    [{}, undefined],
+  ])('with %j, a success after a lost attempt reports %j', async (exec, stopUnconfirmed) => {
+    const { environment } = attemptOn({ attempt: 2 });
+    const outcome: ActionOutcome = await environment.run(
+      runAction,
+      commandOf(exec),
+      handlerOf(succeed),
+      deps,
+    );
+    expect(outcome.phase === 'Succeeded' && outcome.outputs?.stopUnconfirmed).toEqual(stopUnconfirmed);
+  });
+
+  it('has ended once the marker of its only start has a result', async () => {
+    const results = [retry({ reason: 'Conflict', round: 'Unclear' })];
+    const handler = handlerOf(() => results.shift() ?? { kind: 'failed', message: '', ...exit });
+    expect(placesOf((await runAttempts(commandOf({}), handler)).outcome)).toBeUndefined();
+  });
+});

@@ -73,7 +73,8 @@ async function pollCommand(
   const end = Date.now() + task.timeoutMs - elapsedMs;
   const report = createPacedReporter(attempt);
   const condition = quoteCondition(exec.until);
-  let effect: 'None' | 'Unknown' = 'None';
+  let known: Pick<CommandResult, 'outputs'> & { effect: 'None' | 'Done' | 'Unknown' } = { effect: 'None' };
+  const lostIn = new Set<string>();
   let last: string | undefined;
   do {
     const result = await run().catch((error: unknown): CommandResult => {
@@ -81,19 +82,21 @@ async function pollCommand(
       if (error instanceof KubeError) return fromKubeError(error, { identity, effect: 'None' });
       throw error;
     });
-    if (result.kind === 'succeeded') return result;
-    if (hasEffect(result)) effect = 'Unknown';
-    if (result.kind === 'failed') return { ...result, effect };
+    if (result.kind === 'succeeded') return { ...result, outputs: { ...result.outputs, ...known.outputs } };
+    for (const place of result.outputs?.stopUnconfirmed ?? []) lostIn.add(place);
+    if (lostIn.size > 0) known = { effect: 'Unknown', outputs: { stopUnconfirmed: [...lostIn] } };
+    else if (hasEffect(result) && known.effect === 'None') known = { effect: 'Done' };
+    if (result.kind === 'failed') return { ...result, ...known };
     // A command that the timeout cut short shows less than the one before it.
     if (result.kind === 'retry' || last === undefined) last = result.message ?? 'no result';
     report(`waiting for ${condition}; the last: ${last}`);
     await sleepUnlessAborted(Math.min(pollIntervalOf(exec), end - Date.now(), MAX_SLEEP_MS), signal);
   } while (Date.now() < end && !signal.aborted);
-  if (signal.aborted && signal.reason !== 'timeout') return { kind: 'interrupted', effect };
+  if (signal.aborted && signal.reason !== 'timeout') return { kind: 'interrupted', ...known };
   return {
     kind: 'failed',
     reason: 'Timeout',
     message: `${condition} did not hold within ${formatDuration(task.timeoutMs)}; the last: ${last}`,
-    effect,
+    ...known,
   };
 }
