@@ -96,6 +96,7 @@ export const ALLOWED_IMPORTS = {
     'api/core',
     'api/task-flow/holds.ts',
     'components/console/inputs.ts',
+    'components/console/token-refresh.ts',
     'components/console/permissions.ts',
     'components/console/protocol.ts',
     'api/plan/report/page/format.ts',

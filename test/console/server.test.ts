@@ -152,7 +152,7 @@ describe('a session [O10.2]', () => {
 
   it.each([
     [jwt({ exp: 1 }), 'TokenExpired', 'Create a new one'],
-    ['x'.repeat(4000), 'TokenTooLarge', 'fewer claims'],
+    ['x'.repeat(16_000), 'TokenTooLarge', 'fewer claims'],
     ['Bearer x\r\nImpersonate-User: admin', 'InvalidToken', 'Paste only the token'],
   ])('does not start with a bad token, which is not sent on (%#)', async (token, reason, advice) => {
     expect(await signIn(token)).toMatchObject({ reason, message: expect.stringContaining(advice) });

@@ -6,7 +6,7 @@ import { serveHealth } from '../../../runtime/health-server.js';
 import { createComponentMetrics } from '../../../runtime/metrics/program-metrics.js';
 import { runComponent, type ComponentContext } from '../../../runtime/run-program.js';
 import { createRandomKey } from './auth/cipher.js';
-import type { OidcSettings } from './auth/oidc.js';
+import type { OidcSettings } from './auth/issuer.js';
 import { CONSOLE, type ConsoleConfig } from './options.js';
 import { serveConsole } from './serve.js';
 import { createStateServerAccess } from './terraform/access.js';
@@ -67,7 +67,10 @@ async function readOidcSettings(config: ConsoleConfig): Promise<OidcSettings | u
     issuer,
     clientId,
     clientSecret: (await readOptional(config['oidc-client-secret']))?.trim(),
+    clientAuth: config['oidc-client-auth'],
     scopes: config['oidc-scopes'],
+    parameters: config['oidc-parameters'],
+    token: config['oidc-token'],
     ca: await readOptional(config['oidc-ca']),
   };
 }

@@ -77,7 +77,20 @@ const OPTIONS = {
       description: 'file with the OIDC client secret',
       otherwise: 'a public client',
     }),
-    'oidc-scopes': setting(listOf(text), 'openid,email,profile', { description: 'OIDC scopes to request' }),
+    'oidc-client-auth': optional(oneOf('client_secret_basic', 'client_secret_post'), {
+      description: 'how the client secret is sent to the issuer',
+      otherwise: 'client_secret_basic, unless the issuer offers only client_secret_post',
+    }),
+    'oidc-scopes': setting(listOf(text), 'openid,email,profile', {
+      description: 'OIDC scopes to request; many issuers need offline_access for a refresh token',
+    }),
+    'oidc-parameters': setting(listOf(matching('name=value', 'NAME=VALUE', /^[\w.-]+=.+$/)), '', {
+      description: 'further parameters of the authorization request, such as prompt=consent',
+    }),
+    'oidc-token': setting(oneOf('id', 'access'), 'id', {
+      description: 'which OIDC token is sent to the API server; AKS needs access',
+      see: SEE,
+    }),
     'oidc-ca': optional(path, {
       description: "file with the issuer's CA",
       otherwise: 'the system trust store',
@@ -136,6 +149,10 @@ function checkConfig(config: ConsoleConfig): string[] {
     [
       !methods.includes('oidc') && config['oidc-issuer'] !== undefined,
       '--oidc-issuer is set but not used: add oidc to --sign-in',
+    ],
+    [
+      config['oidc-client-auth'] !== undefined && config['oidc-client-secret'] === undefined,
+      '--oidc-client-auth is set but not used: set --oidc-client-secret',
     ],
     [
       config.kubeconfig === undefined && config['api-ca'] === undefined,

@@ -4,6 +4,7 @@ import { requestUrl } from '../../../runtime/http-server.js';
 import type { Problem, SessionInfo } from '../protocol.js';
 import { sendAsset, type Assets } from './assets.js';
 import { OIDC_CALLBACK_PATH, OIDC_START_PATH } from './auth/oidc.js';
+import { rejectRefresh, type Refresher } from './auth/refresh.js';
 import { signInWithLink, signInWithToken } from './auth/sign-in.js';
 import { reviewIdentity, reviewRules } from './cluster/identity.js';
 import type { ConsoleContext, UserContext } from './context.js';
@@ -22,7 +23,7 @@ const PAGE_PATH = /^\/($|approvals$|account$|lists\/|objects\/)/;
 export function createRouter(
   context: ConsoleContext,
   assets: Assets,
-  oidc: { start: Handler; finish: Handler } | undefined,
+  oidc: ({ start: Handler; finish: Handler } & Refresher) | undefined,
 ): RequestListener {
   const asUser =
     (handle: (user: UserContext, exchange: Exchange) => ReturnType<Handler>): Handler =>
@@ -36,7 +37,8 @@ export function createRouter(
     ['POST /api/sign-in/link', (exchange) => signInWithLink(context, exchange)],
     [`GET ${OIDC_START_PATH}`, oidc?.start],
     [`GET ${OIDC_CALLBACK_PATH}`, oidc?.finish],
-    ['POST /api/sign-out', (exchange) => signOut(context, exchange)],
+    ['POST /api/refresh', oidc?.refresh ?? ((exchange) => rejectRefresh(context, exchange))],
+    ['POST /api/sign-out', (exchange) => signOut(context, exchange, oidc)],
     ['GET /api/session', asUser(describeSession)],
     ['GET /api/access', asUser(({ api }, { query }) => reviewRules(api, query.get('namespace') ?? ''))],
     ['GET /api/stream', asUser(createStreamHandler())],
@@ -68,8 +70,9 @@ export function createRouter(
   };
 }
 
-function signOut({ sessions }: ConsoleContext, exchange: Exchange): object {
-  sessions.end(exchange);
+function signOut({ sessions }: ConsoleContext, exchange: Exchange, oidc: Refresher | undefined): object {
+  const session = sessions.end(exchange);
+  if (session !== undefined) oidc?.revoke(session);
   return {};
 }
 

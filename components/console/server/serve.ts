@@ -8,7 +8,9 @@ import { packageRoot } from '../../../runtime/package-root.js';
 import type { SignInMethod } from '../protocol.js';
 import { loadAssets } from './assets.js';
 import { createCipher } from './auth/cipher.js';
-import { createOidcFlow, type OidcSettings } from './auth/oidc.js';
+import { connectIssuer, type OidcSettings } from './auth/issuer.js';
+import { createOidcFlow } from './auth/oidc.js';
+import { createRefresher } from './auth/refresh.js';
 import { createSessions } from './auth/sessions.js';
 import { createConnector } from './cluster/connect.js';
 import { createKindCatalog } from './cluster/kinds.js';
@@ -42,13 +44,16 @@ export interface RunningConsole {
   close(): Promise<void>;
 }
 
+/** Node's default of 16 KiB is less than the cookies of the largest session. */
+const MAX_HEADER_BYTES = 64 * 1024;
+
 /** @throws Error if the key is too short, the pages are not built or the port cannot be bound */
 export async function serveConsole(settings: ConsoleSettings): Promise<RunningConsole> {
   const { host, kubeConfig, flowGroups, oidc, now = Date.now } = settings;
   const cipher = createCipher(settings.key);
   const assets = await loadAssets(join(packageRoot(), 'dist', 'console'));
   const connect = createConnector(kubeConfig, settings.onExchange);
-  const server = createHttpServer();
+  const server = createHttpServer(undefined, { maxHeaderSize: MAX_HEADER_BYTES });
   await listen(server, { host, port: settings.port, setting: '--port' });
   const { port } = server.address() as AddressInfo;
   const url = new URL(settings.url ?? `http://${host.includes(':') ? `[${host}]` : host}:${port}`);
@@ -67,13 +72,18 @@ export async function serveConsole(settings: ConsoleSettings): Promise<RunningCo
     log: settings.log,
     now,
   };
-  server.on(
-    'request',
-    createRouter(context, assets, oidc && createOidcFlow(context, { settings: oidc, cipher })),
-  );
+  const issuer = oidc && connectIssuer(oidc);
+  const signOn = issuer && {
+    ...createOidcFlow(context, { issuer, cipher }),
+    ...createRefresher(context, issuer),
+  };
+  server.on('request', createRouter(context, assets, signOn));
   return {
     url: url.origin,
-    // Streams never end by themselves. Their pages reconnect.
-    close: () => closeServer(server),
+    async close() {
+      await signOn?.drain();
+      // Streams never end by themselves. Their pages reconnect.
+      await closeServer(server);
+    },
   };
 }

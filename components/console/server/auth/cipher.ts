@@ -1,8 +1,9 @@
 /** Encrypts and authenticates the values that a browser keeps for the server (O10.2). */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
+import { packJson, unpackJson } from './pack.js';
 
 /** A value that was sealed for one purpose does not open for another. */
-type Purpose = 'session' | 'link' | 'oidc';
+type Purpose = 'session' | 'activity' | 'link' | 'oidc';
 
 export interface Cipher {
   seal(purpose: Purpose, value: object): string;
@@ -29,7 +30,7 @@ export function createCipher(secret: string): Cipher {
     seal(purpose, value) {
       const iv = randomBytes(IV_BYTES);
       const cipher = createCipheriv(ALGORITHM, key, iv).setAAD(Buffer.from(purpose));
-      const encrypted = [cipher.update(JSON.stringify(value)), cipher.final()];
+      const encrypted = [cipher.update(packJson(value)), cipher.final()];
       return Buffer.concat([iv, cipher.getAuthTag(), ...encrypted]).toString('base64url');
     },
     open<T>(purpose: Purpose, text: string) {
@@ -40,7 +41,7 @@ export function createCipher(secret: string): Cipher {
         });
         decipher.setAAD(Buffer.from(purpose)).setAuthTag(bytes.subarray(IV_BYTES, IV_BYTES + TAG_BYTES));
         const plain = [decipher.update(bytes.subarray(IV_BYTES + TAG_BYTES)), decipher.final()];
-        return JSON.parse(Buffer.concat(plain).toString()) as T;
+        return unpackJson(Buffer.concat(plain)) as T;
       } catch {
         return undefined;
       }

@@ -5,11 +5,7 @@ export interface Cookie {
   /** @param value base64url text */
   write(response: ServerResponse, value: string, seconds: number): void;
   clear(response: ServerResponse): void;
-  /** Whether browsers store a value. They silently drop a larger one. */
-  fits(value: string): boolean;
 }
-
-const MAX_COOKIE_BYTES = 4096;
 
 export function defineCookie(url: URL, purpose: string, sameSite: 'Strict' | 'Lax'): Cookie {
   const isSecure = url.protocol === 'https:';
@@ -27,6 +23,5 @@ export function defineCookie(url: URL, purpose: string, sameSite: 'Strict' | 'La
         ?.slice(name.length + 1),
     write,
     clear: (response) => write(response, '', 0),
-    fits: (value) => name.length + value.length < MAX_COOKIE_BYTES,
   };
 }

@@ -4,7 +4,7 @@ import type { SignInMethod } from '../../protocol.js';
 import { reviewIdentity } from '../cluster/identity.js';
 import type { ConsoleContext } from '../context.js';
 import { HttpError, notFound, readJsonBody, type Exchange } from '../http.js';
-import type { Credential } from './sessions.js';
+import type { Credential, Grant } from './sessions.js';
 
 const LINK_PROBLEMS = {
   invalid: ['InvalidLink', 'The sign-in link is incomplete or belongs to another console.'],
@@ -17,16 +17,19 @@ export async function startSession(
   context: ConsoleContext,
   exchange: Exchange,
   credential: Credential,
+  grant?: Grant,
 ): Promise<void> {
   // An expired or oversized token gets its own message, which the API server's would not be.
-  context.sessions.prepare(credential, '');
+  context.sessions.prepare(credential, '', grant);
   const { user } = await reviewIdentity(context.connect(credential)).catch((error: unknown) => {
     if (!(error instanceof KubeError) || error.code !== 401) throw error;
     const advice = 'Check that it is for this cluster, and that its audience is the API server.';
     throw new HttpError(401, 'TokenRejected', `The API server does not accept the token. ${advice}`);
   });
-  context.sessions.store(exchange, context.sessions.prepare(credential, user));
-  context.log.info({ user, method: credential.method }, 'a user signed in');
+  const session = context.sessions.prepare(credential, user, grant);
+  context.sessions.store(exchange, session);
+  const canRefresh = session.refresh !== undefined;
+  context.log.info({ user, method: credential.method, canRefresh }, 'a user signed in');
 }
 
 function requireMethod({ methods }: ConsoleContext, method: SignInMethod): void {

@@ -6,8 +6,15 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   IssuerRefused: '身份提供方拒绝了登录。请重试；原因见控制台日志。',
   SignInExpired: '登录超时，或是在另一个浏览器中发起的。请重试。',
   TokenRejected: 'API 服务器不接受此令牌。请确认它属于本集群，且其签发方和受众受 API 服务器信任。',
-  TokenTooLarge: '令牌超过 Cookie 的 4 KiB 上限。请减少其中的组，或运行 "drover console"。',
+  TokenTooLarge: '令牌超过会话的 15 KiB 上限。请减少其中的组，或运行 "drover console"。',
   TokenExpired: '令牌已过期。请创建新令牌。',
+  RefreshNeeded: '令牌已过期，因此没有向集群发送任何内容。请在控制台中重试。',
+  RefreshPending: '令牌已过期，控制台正在等待身份提供方续期。',
+  RefreshFailed:
+    '令牌已过期，身份提供方未能续期。续期成功后本页会自动恢复。如需以其他方式登录，请重新加载页面或运行 "drover console"。',
+  RefreshPaused:
+    '令牌已过期，身份提供方未能续期。续期成功后会话会自动恢复。在此之前，请以其他方式登录或运行 "drover console"。',
+  RefreshRefused: '身份提供方已结束或撤销你的会话。请重新登录。',
   InvalidToken: '令牌不能包含空格。请只粘贴令牌本身。',
   InvalidSession: '会话 Cookie 无效。请重新登录。',
   SessionEnded: '会话已结束。请重新登录。',

@@ -40,9 +40,10 @@ const OIDC_PROBLEMS: Readonly<Record<string, string>> = {
   TokenRejected:
     "The API server does not accept your identity provider's token. An administrator must configure it to trust the issuer and the client ID.",
   TokenTooLarge:
-    'Your ID token does not fit in a cookie of 4 KiB. Ask for fewer groups in it, or run "drover console".',
-  TokenExpired:
-    'The ID token has expired already. Check the clocks of the console and the identity provider.',
+    'Your token is larger than the 15 KiB that a session holds. Ask for fewer groups in it, or run "drover console".',
+  TokenExpired: 'The token has expired already. Check the clocks of the console and the identity provider.',
+  RefreshPaused:
+    'Your token has expired, and the identity provider does not renew it. Your session resumes when it does. Until then, sign in another way or run "drover console".',
   ClusterUnavailable: 'The API server is unavailable. Try again when it is back.',
 };
 

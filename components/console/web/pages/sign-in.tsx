@@ -2,6 +2,7 @@ import { useEffect, useState, type ReactNode } from 'react';
 import type { Problem, SignInMethod } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { getJson, postJson, type Reply } from '../state/api.js';
+import { withSessionLock } from '../state/refresh.js';
 import { refreshSession } from '../state/session.js';
 import { PageTitle } from '../ui/layout.js';
 import { Loading, ProblemNotice } from '../ui/states.js';
@@ -31,7 +32,10 @@ export function SignInPage({ problem: cause }: { problem: Problem | undefined })
       {problem !== undefined && <ProblemNotice problem={problem} />}
       {offer === undefined && <Loading />}
       {methods.includes('oidc') && (
-        <a className="button primary" href={`/auth/oidc?next=${encodeURIComponent(location.pathname)}`}>
+        <a
+          className="button primary"
+          href={`/auth/oidc?next=${encodeURIComponent(location.pathname + location.search)}`}
+        >
           {t.signInWithOidc}
         </a>
       )}
@@ -52,7 +56,7 @@ function TokenForm({ onFailure }: { onFailure: (problem: Problem) => void }): Re
   const [isSending, setSending] = useState(false);
   const submit = async (): Promise<void> => {
     setSending(true);
-    const reply = await postJson('/api/sign-in/token', { token: token.trim() });
+    const reply = await withSessionLock(() => postJson('/api/sign-in/token', { token: token.trim() }));
     if (reply.ok) await refreshSession();
     else onFailure(reply.problem);
     setSending(false);

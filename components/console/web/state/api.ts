@@ -1,34 +1,21 @@
-/** Calls to the console's server. Nothing here repeats a request. */
-import { WRITE_HEADER, type Problem } from '../../protocol.js';
+/** Calls to the console's server. Nothing here repeats a write. */
+import { isRepairedByRefresh, refreshToken } from './refresh.js';
+import { buildPost, sendRequest, UNREACHABLE, type Reply } from './request.js';
 
-export type Reply<T> = { ok: true; value: T } | { ok: false; status: number; problem: Problem };
+export { readProblem, UNREACHABLE, type Reply } from './request.js';
 
-export const UNREACHABLE: Problem = {
-  reason: 'ConsoleUnreachable',
-  message: "The console's server does not respond.",
-};
-
-/** A proxy in front of the console responds in its own format. */
-export async function readProblem(response: Response): Promise<Problem> {
-  const { reason, message } = (await response.json().catch(() => ({}))) as Partial<Problem>;
-  return reason === undefined || message === undefined ? UNREACHABLE : { reason, message };
+export async function getJson<T>(path: string): Promise<Reply<T>> {
+  const reply = await sendRequest<T>(path);
+  if (reply.ok || !isRepairedByRefresh(reply.problem)) return reply;
+  const refreshed = await refreshToken();
+  return refreshed.ok ? sendRequest(path) : refreshed;
 }
 
-async function send<T>(path: string, init?: RequestInit): Promise<Reply<T>> {
-  try {
-    const response = await fetch(path, init);
-    if (response.ok) return { ok: true, value: (await response.json()) as T };
-    return { ok: false, status: response.status, problem: await readProblem(response) };
-  } catch {
-    return { ok: false, status: 0, problem: UNREACHABLE };
-  }
+/** A live page keeps its token valid. If it has expired all the same, the user sends the write again. */
+export async function postJson<T>(path: string, body: object): Promise<Reply<T>> {
+  const reply = await sendRequest<T>(path, buildPost(body));
+  if (reply.ok || !isRepairedByRefresh(reply.problem)) return reply;
+  const refreshed = await refreshToken();
+  // To the caller, UNREACHABLE would mean that the write may have taken effect.
+  return refreshed.ok || refreshed.problem === UNREACHABLE ? reply : refreshed;
 }
-
-export const getJson = <T>(path: string): Promise<Reply<T>> => send(path);
-
-export const postJson = <T>(path: string, body: object): Promise<Reply<T>> =>
-  send(path, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', [WRITE_HEADER]: '1' },
-    body: JSON.stringify(body),
-  });

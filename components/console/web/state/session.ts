@@ -2,6 +2,7 @@
 import { createContext, use } from 'react';
 import type { ConsoleKind, Problem, SessionInfo } from '../../protocol.js';
 import { getJson, postJson } from './api.js';
+import { withSessionLock } from './refresh.js';
 import { createPreference, createStore, useStore } from './store.js';
 
 type SessionState =
@@ -14,6 +15,7 @@ const RETRY_MS = 2000;
 const KEEP_ALIVE_MS = 300_000;
 
 const session = createStore<SessionState>({ kind: 'loading' });
+let retry: ReturnType<typeof setTimeout> | undefined;
 export const useSessionState = (): SessionState => useStore(session);
 
 export const SessionContext = createContext<SessionInfo | undefined>(undefined);
@@ -32,8 +34,17 @@ export async function refreshSession(cause?: Problem): Promise<void> {
   if (reply.ok) return session.set({ kind: 'signedIn', info: reply.value });
   if (reply.status === 401) return showSignIn(cause ?? reply.problem);
   if (session.get().kind === 'signedIn') return;
-  session.set({ kind: 'loading', problem: reply.problem });
-  setTimeout(() => void refreshSession(cause), RETRY_MS);
+  // While the issuer is down, the user may sign in another way or wait for the session to resume.
+  if (reply.problem.reason === 'RefreshFailed') showSignIn(cause ?? { reason: 'RefreshPaused', message: '' });
+  else session.set({ kind: 'loading', problem: reply.problem });
+  clearTimeout(retry);
+  retry = setTimeout(() => whenVisible(() => void refreshSession(cause)), RETRY_MS);
+}
+
+/** A hidden tab must not keep the session alive. */
+function whenVisible(action: () => void): void {
+  if (document.hidden) document.addEventListener('visibilitychange', action, { once: true });
+  else action();
 }
 
 /** Uses up the code of a sign-in link or the result of an OIDC sign-in, and removes it from the address. */
@@ -58,7 +69,7 @@ export function loadSession(): Promise<void> {
 
 /** @returns the problem, if the user is still signed in */
 export async function signOut(): Promise<Problem | undefined> {
-  const reply = await postJson('/api/sign-out', {});
+  const reply = await withSessionLock(() => postJson('/api/sign-out', {}));
   if (!reply.ok) return reply.problem;
   showSignIn();
   return undefined;
