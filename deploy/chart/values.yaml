@@ -280,7 +280,14 @@ console:
     clientId: ''
     # Secret with the client secret under the key `client-secret`. If empty, the console is a public client.
     clientSecret: ''
+    # client_secret_basic or client_secret_post. If empty, the first is used unless the issuer offers only the second.
+    clientAuth: ''
+    # Most issuers other than Keycloak return a refresh token only with the scope offline_access.
     scopes: [openid, email, profile]
+    # Further parameters of the authorization request, such as [prompt=consent].
+    parameters: []
+    # The token that is sent to the API server: id or access. AKS needs access.
+    token: id
     # Secret with the issuer's CA under the key `ca.crt`. If empty, the image's CAs are used.
     caSecret: ''
   # The cluster's name on every page. Defaults to the host of the URL.
@@ -293,6 +300,7 @@ console:
   ingress:
     enabled: false
     className: ''
+    # The chart adds ingress-nginx's proxy-buffer-size and proxy-busy-buffers-size for large tokens, unless either is set here.
     annotations: {}
     # Secret with the certificate. If empty, the ingress controller's default certificate is used.
     tlsSecret: ''

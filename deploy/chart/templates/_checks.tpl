@@ -109,8 +109,11 @@ console.oidc.issuer is set, but console.oidc.clientId is empty: set it to a clie
 {{- if not (has "openid" .oidc.scopes) }}
 console.oidc.scopes lacks openid, so the issuer would return no ID token: add it
 {{- end }}
+{{- if and .oidc.clientAuth (not .oidc.clientSecret) }}
+console.oidc.clientAuth is set, but has no effect without a client secret: set console.oidc.clientSecret, or leave it empty
+{{- end }}
 {{- else }}
-{{- range list "clientId" "clientSecret" "caSecret" }}
+{{- range list "clientId" "clientSecret" "clientAuth" "parameters" "caSecret" }}
 {{- if index $.oidc . }}
 console.oidc.{{ . }} is set, but has no effect without an issuer: set console.oidc.issuer, or leave it empty
 {{- end }}

@@ -54,6 +54,9 @@ repository:
 scope:
   pattern: '^[^\s,]+$'
   write: one scope, without spaces or commas
+parameter:
+  pattern: '^[\w.-]+=[^,]+$'
+  write: NAME=VALUE, without commas
 secureOrigin:
   pattern: '^https://[^\s,/@]+$'
   write: https:// and a host without a path, such as https://drover.example.com
@@ -160,6 +163,7 @@ variable:
 ) }}
 {{- $lists = concat $lists (list
   (dict "at" "console.oidc.scopes" "texts" $console.oidc.scopes "form" "scope")
+  (dict "at" "console.oidc.parameters" "texts" ($console.oidc.parameters | default list) "form" "parameter")
   (dict "at" "console.flowGroups" "texts" $console.flowGroups "form" "group")
 ) }}
 {{- end }}

@@ -16,6 +16,15 @@
 {{- if $oidc.clientSecret }}
 - { name: DROVER_CONSOLE_OIDC_CLIENT_SECRET, value: /etc/drover/console/oidc-client-secret }
 {{- end }}
+{{- with $oidc.clientAuth }}
+- { name: DROVER_CONSOLE_OIDC_CLIENT_AUTH, value: {{ . | quote }} }
+{{- end }}
+{{- with $oidc.parameters }}
+- { name: DROVER_CONSOLE_OIDC_PARAMETERS, value: {{ join "," . | quote }} }
+{{- end }}
+{{- if eq ($oidc.token | default "id") "access" }}
+- { name: DROVER_CONSOLE_OIDC_TOKEN, value: access }
+{{- end }}
 {{- if $oidc.caSecret }}
 - { name: DROVER_CONSOLE_OIDC_CA, value: /etc/drover/console/oidc-ca.crt }
 {{- end }}
@@ -40,6 +49,16 @@
 {{- /* "true" if users' tokens may go to drover-server. Without the opt-in, the console does not even know its address. */}}
 {{- define "drover.console.readsLogs" -}}
 {{- if and .Values.server.enabled .Values.server.logApiTokens }}true{{ end -}}
+{{- end }}
+{{- /*
+The Ingress's annotations. The response to a sign-in has up to 21 KB of cookies, and nginx allows 4 KB (O10.2). nginx does not
+start unless the two sizes agree, so a user who sets one of them keeps control of both.
+*/}}
+{{- define "drover.console.annotations" }}
+{{- $size := "nginx.ingress.kubernetes.io/proxy-buffer-size" }}
+{{- $busy := "nginx.ingress.kubernetes.io/proxy-busy-buffers-size" }}
+{{- $buffers := ternary dict (dict $size "32k" $busy "32k") (or (hasKey . $size) (hasKey . $busy)) }}
+{{- toYaml (merge $buffers .) }}
 {{- end }}
 {{- define "drover.console.volumes" }}
 {{- $console := .Values.console }}
@@ -95,10 +114,8 @@ metadata:
   namespace: {{ $namespace }}
   labels:
     {{- $labels | nindent 4 }}
-  {{- with .annotations }}
   annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+    {{- include "drover.console.annotations" (.annotations | default dict) | nindent 4 }}
 spec:
   {{- with .className }}
   ingressClassName: {{ . | quote }}

@@ -78,7 +78,10 @@ console:
     issuer: https://login.example.com:8443/realms/ops
     clientId: drover
     clientSecret: console-oidc
+    clientAuth: client_secret_post
     scopes: [openid, email, groups]
+    parameters: [prompt=consent]
+    token: access
     caSecret: login-ca
   clusterName: Production
   flowGroups: [oceanbase.oceanbase.com]

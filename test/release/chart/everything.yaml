@@ -2586,6 +2586,9 @@ spec:
             - { name: DROVER_CONSOLE_OIDC_CLIENT_ID, value: "drover" }
             - { name: DROVER_CONSOLE_OIDC_SCOPES, value: "openid,email,groups" }
             - { name: DROVER_CONSOLE_OIDC_CLIENT_SECRET, value: /etc/drover/console/oidc-client-secret }
+            - { name: DROVER_CONSOLE_OIDC_CLIENT_AUTH, value: "client_secret_post" }
+            - { name: DROVER_CONSOLE_OIDC_PARAMETERS, value: "prompt=consent" }
+            - { name: DROVER_CONSOLE_OIDC_TOKEN, value: access }
             - { name: DROVER_CONSOLE_OIDC_CA, value: /etc/drover/console/oidc-ca.crt }
             - { name: DROVER_CONSOLE_IAC_SERVER_URL, value: "https://drover-server.drover-system.svc:8444" }
             - { name: DROVER_CONSOLE_IAC_SERVER_CA, value: /etc/drover/console/server-ca.crt }
@@ -3305,6 +3308,8 @@ metadata:
     team: resilience
   annotations:
     cert-manager.io/cluster-issuer: internal
+    nginx.ingress.kubernetes.io/proxy-buffer-size: 32k
+    nginx.ingress.kubernetes.io/proxy-busy-buffers-size: 32k
 spec:
   ingressClassName: "internal"
   tls:
