@@ -1,8 +1,8 @@
 /** A real OIDC provider on loopback, at which any name signs in. */
 import { generateKeyPairSync } from 'node:crypto';
-import { once } from 'node:events';
+import { once, type EventEmitter } from 'node:events';
 import { mkdtemp, writeFile } from 'node:fs/promises';
-import type { RequestListener } from 'node:http';
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -13,9 +13,19 @@ import { CertificateAuthority } from '../../../local/control-plane/certificates.
 const CLIENT = { client_id: 'drover-console', client_secret: 'a secret of this test' };
 
 /** The package has no types. */
-type Provider = new (issuer: string, configuration: object) => { callback(): RequestListener };
+type Provider = new (issuer: string, configuration: object) => EventEmitter & { callback(): RequestListener };
 
-export async function startIssuer(consoleUrl: string) {
+export interface IssuerOptions {
+  /** Added to the client's registration. */
+  client?: object;
+  /** Added to the configuration of `oidc-provider`. */
+  configuration?: object;
+  /** Sees every request first, and may pass it on by calling `next`. */
+  intercept?: (request: IncomingMessage, response: ServerResponse, next: () => void) => void;
+}
+
+export async function startIssuer(consoleUrl: string, options: IssuerOptions = {}) {
+  const { client, configuration, intercept = (_request, _response, next) => next() } = options;
   const folder = await mkdtemp(join(tmpdir(), 'issuer-'));
   const authority = await CertificateAuthority.open(folder, 'ca');
   const server = createServer(
@@ -26,14 +36,17 @@ export async function startIssuer(consoleUrl: string) {
   const { default: OidcProvider } = (await import('oidc-provider')) as { default: Provider };
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const provider = new OidcProvider(url, {
-    clients: [{ ...CLIENT, redirect_uris: [`${consoleUrl}/auth/callback`] }],
+    clients: [{ ...CLIENT, redirect_uris: [`${consoleUrl}/auth/callback`], ...client }],
     jwks: { keys: [privateKey.export({ format: 'jwk' })] },
     cookies: { keys: ['a key of this test'] },
     pkce: { required: () => true },
+    ...configuration,
   });
-  server.on('request', provider.callback());
+  const serve = provider.callback();
+  server.on('request', (request, response) => intercept(request, response, () => serve(request, response)));
   await writeFile(join(folder, 'secret'), CLIENT.client_secret);
   return {
+    provider,
     /** For the console. */
     flags: {
       'oidc-issuer': url,
