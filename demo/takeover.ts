@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import type { ObjectAddress } from '../api/core/console-path.js';
 import type { ActionStatus, DRPlanExecution } from '../api/plan/types.js';
-import { listPlacedActions } from '../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../api/plan/undo/placed-actions.js';
 import { EXIT } from '../client/cli/core/exit-codes.js';
 import { EXECUTION_TYPE } from '../client/shared/executions.js';
 import type { KubeClient } from '../kube/client.js';

@@ -218,3 +218,20 @@ describe('the view of a workspace', () => {
     ).toEqual(['resolve']);
   });
 });
+
+it('switches a run trigger until the state is saved [O10.17] [T12.3]', () => {
+  const triggers = [
+    { name: 'to-app', target: 'app', status: 'pending' as const },
+    { name: 'to-dns', target: 'dns', status: 'pending' as const, temporarilyDisabled: true },
+  ];
+  const view = runView({ phase: 'applying', stage: 'applying', triggers });
+  expect(permissionsOf(view, 'trigger-off')[1]).toMatch(/^trigger workspaces/);
+  expect(view.operations.slice(-2).map(({ inputs }) => inputs[0])).toMatchObject([
+    { choices: [{ value: 'to-app' }] },
+    { choices: [{ value: 'to-dns' }] },
+  ]);
+  expect(
+    parseIacRequest('trigger', annotationValueOf(view, 'trigger-off', { trigger: 'to-app' })),
+  ).toMatchObject({ request: { name: 'to-app', isOn: false } });
+  expect(operationIds(runView({ phase: 'applying', stage: 'post_apply_run_tasks', triggers }))).toEqual([]);
+});

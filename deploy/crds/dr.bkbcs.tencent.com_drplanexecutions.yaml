@@ -84,6 +84,11 @@ spec:
           jsonPath: .status.waitingFor
           description: What the run waits for
           priority: 1
+        - name: Fully-Reverted
+          type: string
+          jsonPath: .status.conditions[?(@.type=="FullyReverted")].status
+          description: Whether a revert undid everything
+          priority: 1
       selectableFields:
         - jsonPath: .spec.planRef
         - jsonPath: .status.phase
@@ -1256,6 +1261,48 @@ spec:
                                           - name
                                           - key
                                           - digest
+                                      conflict:
+                                        description: "Revert: the conflict at which the undo stopped."
+                                        type: object
+                                        properties:
+                                          object:
+                                            description: Kind, namespace and name of the object.
+                                            type: string
+                                          canOverwrite:
+                                            description: Whether spec.overwriteActions gets a revert past it.
+                                            type: boolean
+                                          fields:
+                                            description: The first fields that another client has changed.
+                                            maxItems: 5
+                                            type: array
+                                            items:
+                                              description: A changed field. Values are shortened JSON, and a Secret's are hidden.
+                                              type: object
+                                              properties:
+                                                field:
+                                                  description: Path of the field.
+                                                  type: string
+                                                prior:
+                                                  description: Its value before the action.
+                                                  type: string
+                                                written:
+                                                  description: Its value after the action.
+                                                  type: string
+                                                found:
+                                                  description: Its value when the undo read it.
+                                                  type: string
+                                              required:
+                                                - field
+                                                - prior
+                                                - written
+                                                - found
+                                          omitted:
+                                            description: Number of further fields.
+                                            type: integer
+                                            format: int64
+                                        required:
+                                          - object
+                                          - canOverwrite
                                       values:
                                         description: The outputs that the action declares, by name.
                                         x-kubernetes-preserve-unknown-fields: true

@@ -61,6 +61,16 @@ spec:
           jsonPath: .status.conditions[?(@.type=="RecoveryReady")].status
           description: Result of the readiness checks
           priority: 1
+        - name: Newest-Operation
+          type: string
+          jsonPath: .status.executionHistory[0].operationType
+          description: Operation of the newest execution
+          priority: 1
+        - name: Newest-Phase
+          type: string
+          jsonPath: .status.executionHistory[0].phase
+          description: Phase of the newest execution
+          priority: 1
       selectableFields:
         - jsonPath: .status.phase
       schema:

@@ -38,7 +38,8 @@ it('lists more than one page, repeats writes and deletions, and gives up on sile
   expect(await findWritingClaim(store, ['000001-a'])).toBe('000001-a');
 
   const [name] = names;
-  await Promise.all(Array.from({ length: 8 }, () => store.write(name, { name })));
+  // One after the other, because rclone fails simultaneous writes of one key and removes its file.
+  for (let count = 0; count < 8; count += 1) await store.write(name, { name });
   expect(await store.read(name)).toEqual({ name });
   await store.remove(name);
   await store.remove(name);

@@ -20,7 +20,7 @@ import { positionOf } from '../undo/undo.js';
 import { evaluateWhen } from '../when/when.js';
 import { drillModeOf, drillSpecOf } from './fenced.js';
 import { isPassive } from '../undo/effects.js';
-import { listPlacedActions } from '../undo/revert-choices.js';
+import { listPlacedActions } from '../undo/placed-actions.js';
 
 export interface ComparedRun {
   name: string;

@@ -3,7 +3,7 @@ import { ANNOTATIONS, API_VERSION, LABELS } from '../../core/group.js';
 import { oldestFirst, failuresFirst } from '../../core/view/parts.js';
 import { MAX_NESTING, readNesting } from '../order/nesting.js';
 import type { DRPlanExecution } from '../types.js';
-import { listPlacedActions } from '../undo/revert-choices.js';
+import { listPlacedActions } from '../undo/placed-actions.js';
 import type { RunReport } from './document.js';
 
 /** The part of a Kubernetes client that finds executions. */

@@ -7,8 +7,6 @@ import type { DRPlanExecutionSpec, StageStatus } from '../types.js';
 import { listPlacedActions, type PlacedAction } from './placed-actions.js';
 import type { RevertChoices } from './undo.js';
 
-export { listPlacedActions, type PlacedAction };
-
 const MAX_LISTED = 10;
 
 /** @param stages the status of the execution to undo */

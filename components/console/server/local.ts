@@ -12,6 +12,8 @@ export interface LocalConsoleOptions {
   port: number;
   /** The namespace that a user who may not list across namespaces starts in. */
   namespace?: string | undefined;
+  /** The namespace in which Drover is installed. */
+  systemNamespace?: string | undefined;
   flowGroups: readonly string[];
   temporalUiUrl?: string | undefined;
   /** Called whenever a page opens a Terraform plan or log. The page shows the message of its error. */

@@ -26,6 +26,8 @@ async function run({ config, log, stopped }: ComponentContext<ConsoleConfig>): P
     kubeConfig,
     clusterName: config['cluster-name'] ?? (config.kubeconfig && kubeConfig.getCurrentContext()),
     key: (await readOptional(config['session-key'])) ?? createRandomKey(),
+    planNamespaces: config['plan-namespaces'],
+    systemNamespace: config['system-namespace'],
     methods: config['sign-in'],
     oidc: await readOidcSettings(config),
     flowGroups: config['flow-groups'],

@@ -23,6 +23,7 @@ const urlType = (form: string, accepts: (url: URL) => boolean) =>
     URL.canParse(value) && accepts(new URL(value)) ? value : undefined,
   );
 
+const namespaceName = matching('namespace', 'the name of a namespace', /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/);
 const confidentialUrl = urlType('an https URL, or an http URL on loopback', isConfidentialUrl);
 
 const { 'health-host': healthHost, 'health-port': healthPort, 'log-level': logLevel } = probeOptions('none');
@@ -53,6 +54,14 @@ const OPTIONS = {
     'cluster-name': optional(text, {
       description: 'name of the cluster, which every page shows',
       otherwise: "the kubeconfig's context, or the host of --url",
+    }),
+    'plan-namespaces': setting(listOf(namespaceName), '', {
+      description:
+        'namespaces with plans; a user who may not list across namespaces starts in the first that they may read',
+    }),
+    'system-namespace': optional(namespaceName, {
+      description: 'namespace in which Drover is installed, where the console reads whether it is a standby',
+      otherwise: 'drover-system',
     }),
     'flow-groups': setting(
       listOf(matching('group', 'an API group with a dot', /^[a-z0-9-]+(\.[a-z0-9-]+)+$/)),

@@ -9,7 +9,7 @@ import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import { renderBody, renderString, renderUrl } from '../../../api/plan/template/render.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
-import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { concludeInterruptedRun } from '../journal/recovery/interrupted-run.js';
 import { pollNestedExecute } from '../nested/execute.js';
 import { compileWork } from '../start/work.js';

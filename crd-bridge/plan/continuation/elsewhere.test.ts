@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
-import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { buildRevertReport } from '../../../api/plan/undo/undo.js';
 import { compileWork } from '../start/work.js';
 import { applyRevertToTarget } from '../status/revert-end.js';

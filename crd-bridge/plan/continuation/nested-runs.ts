@@ -4,7 +4,7 @@ import { readNesting } from '../../../api/plan/order/nesting.js';
 import { withoutFinally } from '../../../api/plan/progress.js';
 import { findParentReference } from '../../../api/plan/related-executions.js';
 import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
-import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { readSnapshot } from '../start/work.js';
 import { findOtherCluster, locateEffects } from '../status/locate-effects.js';
 import { expandStages } from '../status/size-guard.js';

@@ -9,12 +9,8 @@ import { readsAnyAction } from '../../../api/plan/snapshot/views.js';
 import { usesParameter } from '../../../api/plan/steering/params.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
-import {
-  findPlacedAction,
-  formatActions,
-  listPlacedActions,
-  type PlacedAction,
-} from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
+import { findPlacedAction, formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { problemsToRefusal, rejectStart, StartRejectedError } from '../start/start-rejected.js';
 import { locateEffects } from '../status/locate-effects.js';
 import { hasUnknownEnd } from '../status/unobserved.js';

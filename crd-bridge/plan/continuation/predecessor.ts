@@ -5,7 +5,7 @@ import { checkContinuable } from '../../../api/plan/continuation.js';
 import { MAX_EARLIER_PARTS } from '../../../api/plan/schema/continuation.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { isFencedDrill } from '../drill/result.js';
 import { checkTargetNotTerminating, listOpenReverts, findFamily } from '../start/revert-target.js';
 import { rejectStart, StartRejectedError } from '../start/start-rejected.js';

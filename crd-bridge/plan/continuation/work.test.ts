@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { closeStage } from '../../../api/plan/progress.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
-import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { planUndo } from '../../../api/plan/undo/undo.js';
 import { compileWork } from '../start/work.js';
 import { compileContinuation } from './work.js';

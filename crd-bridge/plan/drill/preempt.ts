@@ -1,7 +1,7 @@
 import { findOverlaps, type ComparedRun } from '../../../api/plan/drill/overlap.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { readComparedRun } from './real-runs.js';
 import { API_VERSION } from '../../../api/core/group.js';

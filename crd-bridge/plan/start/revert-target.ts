@@ -6,7 +6,8 @@ import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.j
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
 import { listUnobservedPositions, mayHaveUnobserved, hasEffects } from '../../../api/plan/undo/effects.js';
-import { formatActions, listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
+import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 
 /** Checks the rules that need only the two objects. The caller must determine what is left to undo. */
 export function checkRevertTarget(

@@ -1,7 +1,7 @@
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionStatus, Intervention } from '../../../api/plan/types.js';
-import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import type { CancelTrust } from '../steering/cancel.js';
 import { withInterventions } from '../steering/projection.js';
 import { parseRecordedAnswers } from './answers.js';

@@ -6,7 +6,7 @@ import { parsePosition } from '../../../api/plan/steering/request.js';
 import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
 import { mayHaveEffect } from '../../../api/plan/undo/effects.js';
 import { writesToOwnCluster } from '../../../api/plan/undo/other-cluster.js';
-import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { expandStages } from './size-guard.js';
 
 /** The ID of the cluster in which an execution ran, unless it is this one. */

@@ -4,7 +4,7 @@ import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
 import { setCondition } from '../../core/status/conditions.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
-import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { withParentCleanUp } from '../drill/result.js';
 import { awaitsOtherCluster } from '../../../api/plan/undo/other-cluster.js';
 

@@ -36,6 +36,12 @@
 {{- with $console.clusterName }}
 - { name: DROVER_CONSOLE_CLUSTER_NAME, value: {{ . | quote }} }
 {{- end }}
+- { name: DROVER_CONSOLE_SYSTEM_NAMESPACE, value: {{ .Release.Namespace | quote }} }
+{{- $planNamespaces := list }}
+{{- range .Values.planNamespaces }}{{ $planNamespaces = append $planNamespaces .name }}{{ end }}
+{{- with $planNamespaces }}
+- { name: DROVER_CONSOLE_PLAN_NAMESPACES, value: {{ join "," . | quote }} }
+{{- end }}
 {{- with $console.flowGroups }}
 - { name: DROVER_CONSOLE_FLOW_GROUPS, value: {{ join "," . | quote }} }
 {{- end }}

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { readJournalState } from '../../../kube/journal-state.js';
 import { applyObject } from '../../../local/apply.js';
 import { destroyEnvironment } from '../../../local/lose-site.js';

@@ -2593,6 +2593,8 @@ spec:
             - { name: DROVER_CONSOLE_IAC_SERVER_URL, value: "https://drover-server.drover-system.svc:8444" }
             - { name: DROVER_CONSOLE_IAC_SERVER_CA, value: /etc/drover/console/server-ca.crt }
             - { name: DROVER_CONSOLE_CLUSTER_NAME, value: "Production" }
+            - { name: DROVER_CONSOLE_SYSTEM_NAMESPACE, value: "drover-system" }
+            - { name: DROVER_CONSOLE_PLAN_NAMESPACES, value: "shop,bank" }
             - { name: DROVER_CONSOLE_FLOW_GROUPS, value: "oceanbase.oceanbase.com" }
             - { name: DROVER_CONSOLE_TEMPORAL_UI_URL, value: "https://temporal.example.com" }
             - { name: DROVER_CONSOLE_LOG_LEVEL, value: debug }

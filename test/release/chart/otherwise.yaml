@@ -1198,6 +1198,7 @@ spec:
             - { name: DROVER_CONSOLE_API_CA, value: /etc/drover/console/api-ca.crt }
             - { name: DROVER_CONSOLE_SESSION_KEY, value: /etc/drover/console/session.key }
             - { name: DROVER_CONSOLE_SIGN_IN, value: "token" }
+            - { name: DROVER_CONSOLE_SYSTEM_NAMESPACE, value: "drover-system" }
             - { name: DROVER_CONSOLE_LOG_LEVEL, value: info }
             - { name: DROVER_CONSOLE_HEALTH_HOST, value: '::' }
             - { name: DROVER_CONSOLE_HEALTH_PORT, value: '8081' }

@@ -9,6 +9,7 @@ import type { BrowserContextOptions } from 'playwright-core';
 import { afterAll, expect, it } from 'vitest';
 import { SAMPLE_NOW } from '../../../api/testing/sample-objects.js';
 import { useBrowser } from '../../console/support/browser.js';
+import { sampleWorkflows } from '../../console/support/incident-samples.js';
 import { serveSampleConsole } from '../../console/support/sample-api.js';
 import { createSamples, listSamplePages } from '../../console/support/samples.js';
 
@@ -21,7 +22,7 @@ const VARIANTS: Record<string, BrowserContextOptions> = {
 };
 
 const openPage = useBrowser();
-const site = await serveSampleConsole(Object.values(createSamples()));
+const site = await serveSampleConsole([...Object.values(createSamples()), ...sampleWorkflows()]);
 afterAll(() => site.close());
 
 /** Returns the size of the smallest file. */

@@ -43,6 +43,7 @@ export async function runConsoleCommand(context: CommandContext, flags: ConsoleF
     kubeConfig: await loadKubeconfig(source, options.context, environment.env),
     port: settings.port ?? 0,
     namespace: cluster.namespace,
+    systemNamespace: environment.env['DROVER_NAMESPACE'] || undefined,
     flowGroups: settings.flowGroups ?? (local && (await readState(local.paths.state)))?.flowGroups ?? [],
     temporalUiUrl: settings.temporalUiUrl ?? local?.endpoints.temporalUi ?? undefined,
     stateServer: () => resolveAccessForPage(context, cluster, flags),

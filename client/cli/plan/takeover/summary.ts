@@ -5,7 +5,8 @@ import { checkContinuable, PASSED_OVER } from '../../../../api/plan/continuation
 import { parentNameOf } from '../../../../api/plan/related-executions.js';
 import type { ActionStatus, DRPlanExecution } from '../../../../api/plan/types.js';
 import { hasEffects, isPassive, mayHaveEffect } from '../../../../api/plan/undo/effects.js';
-import { formatActions, listPlacedActions } from '../../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
+import { formatActions } from '../../../../api/plan/undo/revert-choices.js';
 import type { JournalHeartbeat } from '../../../../runtime/journal/heartbeat.js';
 import type { ConfirmationPrompt } from '../../core/confirm.js';
 import { inNamespace, type CommandContext } from '../../core/context.js';

@@ -1,7 +1,8 @@
 import { printable } from '../../../../api/core/text.js';
 import { checkContinuable, needsOverride, splitOutline } from '../../../../api/plan/continuation.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { formatActions, listPlacedActions } from '../../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
+import { formatActions } from '../../../../api/plan/undo/revert-choices.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
 import { buildContinueSpec, type ContinueRequest } from '../../../shared/executions.js';
 import { CliError, usageError } from '../../core/cli-error.js';

@@ -16,7 +16,8 @@ import { getObject } from '../resources.js';
 import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
 import { parseExecutionArgument } from '../name-argument.js';
 import { describeProblems } from '../../../../api/core/problem.js';
-import { listPlacedActions, resolveRevertChoices } from '../../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
+import { resolveRevertChoices } from '../../../../api/plan/undo/revert-choices.js';
 import { EXIT } from '../../core/exit-codes.js';
 
 /** Options of `drover revert`. */

@@ -40,13 +40,6 @@ export async function* streamJobLog(request: TopicRequest): AsyncGenerator<Topic
   let finished: string | undefined;
 
   async function readState(previous: JobLogState | undefined): Promise<JobLogState> {
-    // The lines of a pod that is gone are its only trace, so they stay.
-    const withGap = (gap: JobLogGap, cause?: string): JobLogState => ({
-      source: previous?.source,
-      lines: previous?.lines ?? [],
-      gaps: [gap, ...(previous?.gaps ?? []).filter((one) => SIZE_GAPS.has(one))],
-      cause,
-    });
     const run = await read<DRPlanExecution>(key);
     const status = findActionStatus(run?.status?.stageStatuses ?? [], at);
     if (run === undefined || status === undefined) throw notFound('The execution has no such action.');
@@ -55,10 +48,7 @@ export async function* streamJobLog(request: TopicRequest): AsyncGenerator<Topic
     const namespace = status.outputs?.jobRef?.namespace ?? job.namespace;
     try {
       const pod = await findNewestPod(request, { run, at, namespace });
-      if (pod === undefined)
-        return withGap(
-          previous?.source === undefined && status.outputs?.jobRef === undefined ? 'NoPod' : 'PodGone',
-        );
+      if (pod === undefined) return withGap(status.outputs?.jobRef === undefined ? 'NoPod' : 'PodGone');
       const version = `${pod.metadata.uid}/${pod.metadata.resourceVersion}`;
       if (previous !== undefined && version === finished) return previous;
       const state = await readPodLog(request, pod);
@@ -74,7 +64,7 @@ export async function* streamJobLog(request: TopicRequest): AsyncGenerator<Topic
   yield* pollState(readState, POLL_MS, signal);
 }
 
-const SIZE_GAPS = new Set<JobLogGap>(['StartOmitted', 'EndOmitted', 'LinesCut']);
+const withGap = (gap: JobLogGap, cause?: string): JobLogState => ({ lines: [], gaps: [gap], cause });
 
 async function findNewestPod(
   { user, signal }: TopicRequest,

@@ -245,7 +245,7 @@ export const ENGLISH = {
   logOf: (name: string): string => `Log of ${name}`,
   emptyLog: 'The container has not written anything.',
   logGaps: {
-    NoPod: 'No pod of this Job was found.',
+    NoPod: 'No pod of this Job exists at the moment.',
     PodGone:
       "The Job's pod is gone, and its log with it. After a failure, the step's message has the last lines.",
     OtherCluster: 'This Job runs in another cluster, which the console cannot read. Use kubectl there.',

@@ -1,5 +1,6 @@
-import type { ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import type { ViewStep } from '../../../../api/core/view/model.js';
+import type { JobLogState } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { useObject } from '../object/context.js';
 import { useLive } from '../state/live.js';
@@ -15,24 +16,34 @@ export function JobLog({ step }: { step: ViewStep }): ReactNode {
   const live = useLive({ ...useObject().address, type: 'job-log', step: step.id });
   return (
     <Card title={t.logOf(step.name)}>
-      <WhenReady live={live}>
-        {({ source, lines, gaps, cause = '' }) => (
-          <>
-            {lines.length > 0 && <Lines label={t.log} lines={lines.map((text) => ({ text }))} followsEnd />}
-            {lines.length + gaps.length === 0 && <Empty>{t.emptyLog}</Empty>}
-            {gaps.length > 0 && (
-              <p className="padded">
-                {gaps.map((gap) => t.logGaps[gap]).join(' ')} {cause}
-              </p>
-            )}
-            {source !== undefined && (
-              <p className="footnote">
-                <code>{`kubectl logs -n ${source.namespace} ${source.pod} -c ${source.container}`}</code>
-              </p>
-            )}
-          </>
-        )}
-      </WhenReady>
+      <WhenReady live={live}>{(state) => <Log state={state} />}</WhenReady>
     </Card>
+  );
+}
+
+function Log({ state }: { state: JobLogState }): ReactNode {
+  const t = useText();
+  // The lines of a pod that is gone are its only trace, so they stay.
+  const [read, setRead] = useState<JobLogState>();
+  if (state.source !== undefined && state !== read) setRead(state);
+  const { source, lines } = read ?? state;
+  const gaps = [...new Set([...state.gaps, ...(read?.gaps ?? [])])];
+  return (
+    <>
+      {lines.length > 0 && <Lines label={t.log} lines={lines.map((text) => ({ text }))} followsEnd />}
+      {lines.length + gaps.length === 0 && <Empty>{t.emptyLog}</Empty>}
+      {gaps.length > 0 && (
+        <p className="padded">
+          {gaps
+            .map((gap) => (gap === 'Unreadable' ? `${t.logGaps[gap]} ${state.cause}` : t.logGaps[gap]))
+            .join(' ')}
+        </p>
+      )}
+      {source !== undefined && (
+        <p className="footnote">
+          <code>{`kubectl logs -n ${source.namespace} ${source.pod} -c ${source.container}`}</code>
+        </p>
+      )}
+    </>
   );
 }

@@ -4,7 +4,7 @@ import { executionStatusSchema } from '../../../../api/plan/schema/execution.js'
 import { takeSnapshot } from '../../../../api/plan/snapshot/snapshot.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { mayCommandRun } from '../../../../api/plan/undo/effects.js';
-import { listPlacedActions } from '../../../../api/plan/undo/revert-choices.js';
+import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { compileContinuation } from '../../continuation/work.js';
 import { compileWork } from '../../start/work.js';
 import { applyToEarlierRun, concludeInterruptedRun } from './interrupted-run.js';
