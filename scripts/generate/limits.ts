@@ -231,8 +231,9 @@ const TEXT = `The admission webhook applies further [input limits](../plans/admi
 - **Schedules need a [DRTrigger](../plans/triggers.md).** The \`trigger\` annotation of bcs-drplan-controller starts nothing, and Drover emits an Event when it is set.
 - **Drover does not monitor sites.** It does not detect an outage or decide to fail over. A user or a pipeline creates the execution,
   or an alert proposes it.
-- **Drover does not survive the loss of its own cluster.** Run the bridge, the worker, Temporal and its database outside the site that
-  they protect. You can [restore from a backup](../operate/backup.md), but there is no automatic takeover by a second region.
+- **There is no automatic takeover.** If Drover's own site is lost, a person [takes over](../operate/takeover.md) at a standby, which needs
+  an S3 bucket and covers DR plans only. Without one, [restore from a backup](../operate/backup.md).
+- **The [console](../operate/console.md) shows the last 1,000 lines of a Job's log**, only for its own cluster, and only while the pod exists.
 - **Payloads are readable in Temporal** unless you enable [encryption](../operate/encryption.md). See
   [what access to Temporal allows](../operate/security.md#what-access-to-temporal-allows).
 - **A single short run is slower** than with a controller that does not persist its progress. See the

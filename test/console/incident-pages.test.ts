@@ -171,7 +171,7 @@ it('shows a log as text, and a sentence for one that is huge, forbidden or gone 
 it('lists what has failed, every wait, silent targets and the standby state first [O10.5]', async () => {
   const report = {
     time: new Date(SAMPLE_NOW).toISOString(),
-    settings: {},
+    settings: { url: 'https://s3.example.com/dr' },
     newestRecord: '2026-01-01T00:00:00Z',
   };
   const data = { 'state.json': JSON.stringify({ site: { phase: 'Standby' }, report }) };

@@ -261,7 +261,7 @@ it('checks readiness again, and shows the clock of a proposal [O10.17] [O10.5]',
   await poll(readReadiness, ({ request }) => request === `after ${evaluatedAt}`);
   expect(nameIn(page)).toBe(name);
 
-  await operate(page, 'Propose', { Approvers: 'colleague' });
+  await operate(page, 'Propose', { Approvers: 'first, second' });
   await see(page, /\d+m.* left/, '.clock');
   await page.getByRole('link', { name: 'Overview' }).click();
   await see(page, /the proposal needs 1 approval[^]*RTO: \d+m.* left/);

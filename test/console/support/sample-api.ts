@@ -114,6 +114,7 @@ export async function serveSampleConsole(initial: object[], settings: Partial<Co
   function answer(request: IncomingMessage, response: ServerResponse): unknown {
     const url = new URL(request.url, 'http://mock');
     const { pathname: path } = url;
+    if (path === '/readyz') return 'ok';
     if (path === '/apis')
       return {
         groups: [

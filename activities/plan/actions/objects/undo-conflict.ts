@@ -12,6 +12,7 @@ import { isMarkedBy } from '../../objects/marks.js';
 import { isMarkWrittenBy } from './managed-fields.js';
 import type { RestoreConflict } from './restore.js';
 import type { RecordedObject } from './written-fields.js';
+import { CONFLICT_ADVICE } from '../../../../api/plan/undo/conflict-advice.js';
 import { listRevertFlags } from '../../../../api/plan/undo/revert-choices.js';
 
 /** The result of undoing one object. `KubeError`s are thrown instead. */
@@ -133,7 +134,7 @@ export function conflictEffect(
   return {
     kind: 'failed',
     reason: 'Conflict',
-    message: `${problem}. It was not restored: ${choices.join('; ')}`,
+    message: `${problem}${CONFLICT_ADVICE}${choices.join('; ')}`,
     conflict: {
       object: describeKey(key),
       canOverwrite,

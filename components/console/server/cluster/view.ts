@@ -4,6 +4,7 @@ import { printable } from '../../../../api/core/text.js';
 import type { ViewModel, ViewOperation } from '../../../../api/core/view/model.js';
 import { optionalText, readTextInput } from '../../../../api/core/view/parts.js';
 import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
+import { withoutConflictAdvice } from '../../../../api/plan/undo/conflict-advice.js';
 import { readPlanSources } from '../../../../api/plan/view/plan-sources.js';
 import { buildRunbook } from '../../../../api/plan/view/runbook.js';
 import { buildStartForm } from '../../../../api/plan/view/start-form.js';
@@ -71,7 +72,9 @@ async function loadRunView(
       }).catch(() => undefined)
     : undefined;
   const view = buildView(run, { ...options, reverted });
-  return hasViewFailed(view) ? view : { ...view, steps: withStepResults(view.steps, run) };
+  if (hasViewFailed(view)) return view;
+  const problems = view.problems.map((one) => ({ ...one, message: withoutConflictAdvice(one.message) }));
+  return { ...view, problems, steps: withStepResults(view.steps, run) };
 }
 
 async function loadOtherView(

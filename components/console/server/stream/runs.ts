@@ -4,6 +4,7 @@ import { cutText } from '../../../../api/core/text.js';
 import { findViewedCondition } from '../../../../api/core/view/parts.js';
 import { describeTarget } from '../../../../api/plan/outage.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { withoutConflictAdvice } from '../../../../api/plan/undo/conflict-advice.js';
 import { hasEffects } from '../../../../api/plan/undo/effects.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { readClock } from '../../../../api/plan/view-model.js';
@@ -37,7 +38,7 @@ function toRow(run: DRPlanExecution): [string, RunSummary] {
       })),
       clock: hasEnded ? undefined : readClock(status),
       progress: progressCell(status),
-      cause: hasEnded && cause !== undefined ? shorten(cause) : undefined,
+      cause: hasEnded && cause !== undefined ? shorten(withoutConflictAdvice(cause)) : undefined,
       hasEffects: hasRemainingEffects(run),
       isHandled: (status.revertedBy ?? status.continuedBy) !== undefined,
       ended: status.completionTime,

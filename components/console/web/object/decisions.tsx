@@ -12,12 +12,12 @@ import { StatusIcon } from '../ui/status.js';
 import { LongText, ObjectLink } from '../ui/text.js';
 import { formatElapsed, Time } from '../ui/time.js';
 import { useObject } from './context.js';
-import { belongsTo, placeOperations } from './placement.js';
+import { belongsTo, listCauses, placeOperations } from './placement.js';
 
 const FIRST_ITEMS = 3;
 
 /** The messages that the open tab shows, which the top of the page then leaves out. */
-export const ShownBelow = createContext<ReadonlySet<string | undefined>>(new Set());
+export const ShownBelow = createContext<readonly (string | undefined)[]>([]);
 
 function FirstItems<T>({
   items,
@@ -68,7 +68,7 @@ function Decision({ wait }: { wait: ViewWait }): ReactNode {
           <LongText text={wait.message} />
         </p>
         <FirstItems
-          items={view.problems.filter((problem) => belongsTo(problem, wait.step))}
+          items={listCauses(view, wait.step)}
           render={(problem, index) => (
             <p key={index} className="cause">
               <ProblemText problem={problem} />
@@ -93,7 +93,7 @@ function ProblemText({
 }): ReactNode {
   const t = useText();
   const { address, view } = useObject();
-  const isShown = message !== '' && !use(ShownBelow).has(message);
+  const isShown = message !== '' && !use(ShownBelow).some((shown) => shown?.startsWith(message));
   const hasStep = view.steps.some(({ id }) => id === step);
   return (
     <>
@@ -102,7 +102,11 @@ function ProblemText({
       </strong>
       {reason !== undefined && <code>{reason}</code>} {isShown && <LongText text={message} />}{' '}
       {since !== undefined && reason === 'Unreachable' && <WaitingTime since={since} />}{' '}
-      {link !== undefined && <ObjectLink link={link} from={address} />}
+      {link !== undefined && (
+        <>
+          · <ObjectLink link={link} from={address} />
+        </>
+      )}
       {hasStep && (
         <Link
           href={`${consolePath(address, 'progress')}?step=${encodeURIComponent(step ?? '')}`}

@@ -34,3 +34,11 @@ export function listStepOperations({ operations }: ObjectState, step: ViewStep):
 
 export const belongsTo = ({ step }: ViewProblem, parent: string | undefined): boolean =>
   parent !== undefined && `${step}/`.startsWith(`${parent}/`);
+
+/** The problems at or below a step. Earlier attempts belong to its details. */
+export function listCauses({ problems, steps }: ObjectState, parent: string | undefined): ViewProblem[] {
+  const attempts = new Set<string | undefined>(
+    steps.filter(({ level }) => level === 'attempt').map(({ id }) => id),
+  );
+  return problems.filter((problem) => belongsTo(problem, parent) && !attempts.has(problem.step));
+}

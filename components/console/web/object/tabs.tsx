@@ -119,7 +119,7 @@ export function Tabs({
   const nav = useCurrentLinkInView(current.id);
   return (
     <>
-      <ShownBelow value={new Set(current.messages)}>{children}</ShownBelow>
+      <ShownBelow value={current.messages ?? []}>{children}</ShownBelow>
       <nav className="tabs" aria-label={t.tabs} ref={nav}>
         {tabs.map(({ id, title, count = 0 }) => (
           <Link

@@ -4,7 +4,7 @@ import type { ViewInput } from '../../../../api/core/view/model.js';
 import type { OfferedOperation, OperationResult } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { useObject } from '../object/context.js';
-import { belongsTo, placeOperations } from '../object/placement.js';
+import { listCauses, placeOperations } from '../object/placement.js';
 import { useSession } from '../state/session.js';
 import { Facts, Table } from '../ui/layout.js';
 import { Notice, ProblemNotice } from '../ui/states.js';
@@ -85,7 +85,7 @@ function Question({ operation }: { operation: OfferedOperation }): ReactNode {
   const { table, step } = operation;
   const [texts] = useState(() => [
     ...view.waits.filter((wait) => placeOperations(view).answersTo(wait).includes(operation)),
-    ...(table === undefined ? view.problems.filter((problem) => belongsTo(problem, step)) : []),
+    ...(table === undefined ? listCauses(view, step) : []),
   ]);
   return (
     <>

@@ -51,7 +51,7 @@ export function RequestResult({ sent, onClose }: { sent: SentRequest; onClose: (
         text={
           outcome === undefined
             ? t.accepted(label)
-            : `${label}: ${t.phase(outcome.phase)}. ${outcome.message ?? ''}`
+            : `${label}: ${t.phase(outcome.phase)}${outcome.message ? ` (${outcome.message})` : ''} `
         }
       />
       <button type="button" className="link" onClick={onClose}>

@@ -27,7 +27,9 @@ function Log({ state }: { state: JobLogState }): ReactNode {
   const [read, setRead] = useState<JobLogState>();
   if (state.source !== undefined && state !== read) setRead(state);
   const { source, lines } = read ?? state;
-  const gaps = [...new Set([...state.gaps, ...(read?.gaps ?? [])])];
+  const gaps = [...new Set([...state.gaps, ...(read?.gaps ?? [])])].map((gap) =>
+    gap === 'NoPod' && read !== undefined ? 'PodGone' : gap,
+  );
   return (
     <>
       {lines.length > 0 && <Lines label={t.log} lines={lines.map((text) => ({ text }))} followsEnd />}

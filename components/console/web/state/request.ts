@@ -10,8 +10,8 @@ export const UNREACHABLE: Problem = {
 
 /** A proxy in front of the console responds in its own format. */
 export async function readProblem(response: Response): Promise<Problem> {
-  const { reason, message } = (await response.json().catch(() => ({}))) as Partial<Problem>;
-  return reason === undefined || message === undefined ? UNREACHABLE : { reason, message };
+  const { reason, message, fields } = (await response.json().catch(() => ({}))) as Partial<Problem>;
+  return reason === undefined || message === undefined ? UNREACHABLE : { reason, message, fields };
 }
 
 export async function sendRequest<T>(path: string, init?: RequestInit): Promise<Reply<T>> {

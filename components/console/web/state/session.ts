@@ -51,7 +51,8 @@ function whenVisible(action: () => void): void {
 async function signInFromAddress(): Promise<void> {
   const code = new URLSearchParams(location.hash.slice(1)).get('code');
   const reason = new URLSearchParams(location.search).get('problem');
-  if (code !== null || reason !== null) history.replaceState(null, '', location.pathname);
+  if (code !== null || reason !== null)
+    history.replaceState(null, '', location.pathname + (reason === null ? location.search : ''));
   if (code === null) return refreshSession(reason === null ? undefined : { reason, message: '' });
   const reply = await postJson('/api/sign-in/link', { code });
   return refreshSession(reply.ok ? undefined : reply.problem);

@@ -1,0 +1,6 @@
+/** In the message of a conflict, this precedes the commands that get a revert past it. */
+export const CONFLICT_ADVICE = '. It was not restored: ';
+
+/** The console has buttons in place of those commands. */
+export const withoutConflictAdvice = (message: string): string =>
+  message.split(CONFLICT_ADVICE)[0] ?? message;
