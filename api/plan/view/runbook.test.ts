@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { ViewStep } from '../../core/view/model.js';
 import { operationOf, writtenBy } from '../../testing/view-checks.js';
 import { sampleAction, sampleExecution, sampleStage } from '../testing/sample-runs.js';
 import type { Action, DRPlan, DRWorkflowSpec } from '../types.js';
@@ -18,7 +19,7 @@ const lookupOf = (spec: Partial<DRWorkflowSpec>, generation = 1) => {
   return () => workflow;
 };
 const post = { name: 'promote', type: 'HTTP', http: { method: 'POST', url: 'https://db/promote' } };
-const factsOf = ({ facts }) => Object.fromEntries(facts.map(({ label, value }) => [label, value]));
+const factsOf = ({ facts }: ViewStep) => Object.fromEntries(facts.map(({ label, value }) => [label, value]));
 const stepOf = (action: object, plan = planOf(), runs = []) =>
   buildRunbook(plan, lookupOf({ actions: [{ name: 'promote', ...action } as Action] }), runs)[2];
 

@@ -33,7 +33,7 @@ export function testIncident(): void {
       // As a proxy, the forwarded port receives the requests with the console's own host name.
       const page = await openPage({ proxy: { server: `http://127.0.0.1:${port}` } });
       await signInWithToken(page, CONSOLE, site.operator.token);
-      await see(page, 'Waiting for a person');
+      await see(page, 'No drill is scheduled');
       expect(await page.getByLabel('Namespace').inputValue()).toBe(SHOP);
       await saveScreenshots(page, 'operator-overview');
 

@@ -153,6 +153,11 @@ function Findings({
 }): ReactNode {
   const t = useText();
   const { outline = [], warnings = [] } = check ?? {};
+  // The buttons stay in view in a long form, so what stops them must come into view too.
+  const obstacle = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    obstacle.current?.scrollIntoView({ block: 'nearest' });
+  }, [problem?.message, hasChanged]);
   return (
     <>
       {outline.length > 0 && (
@@ -177,8 +182,15 @@ function Findings({
           </label>
         </>
       )}
-      {problem !== undefined && <ProblemNotice problem={problem} />}
-      {hasChanged && <Notice tone="warning">{t.noLongerOffered}</Notice>}
+      {(problem !== undefined || hasChanged) && (
+        <div ref={obstacle}>
+          {problem === undefined ? (
+            <Notice tone="warning">{t.noLongerOffered}</Notice>
+          ) : (
+            <ProblemNotice problem={problem} />
+          )}
+        </div>
+      )}
     </>
   );
 }

@@ -2,7 +2,7 @@
 import { isRepairedByRefresh, refreshToken } from './refresh.js';
 import { buildPost, sendRequest, UNREACHABLE, type Reply } from './request.js';
 
-export { readProblem, UNREACHABLE, type Reply } from './request.js';
+export { UNREACHABLE, type Reply } from './request.js';
 
 export async function getJson<T>(path: string): Promise<Reply<T>> {
   const reply = await sendRequest<T>(path);
