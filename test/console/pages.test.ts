@@ -30,6 +30,9 @@ async function open(path: string, options = {}) {
 }
 const countNodes = 'document.querySelectorAll("*").length';
 const overflows = 'document.documentElement.scrollWidth > innerWidth';
+const listCutTexts = `[...document.querySelectorAll('#app *')]
+  .filter((one) => one.scrollWidth > one.clientWidth && (getComputedStyle(one).textOverflow === 'ellipsis' || one.matches('.list')))
+  .map((one) => one.innerText.slice(0, 80))`;
 
 it.each([
   ['light', 1440, 'en-GB'],
@@ -48,6 +51,8 @@ it.each([
       for (const { id, impact, nodes } of violations)
         if (impact === 'serious' || impact === 'critical') findings.push(`${name}: ${id}: ${nodes[0].html}`);
       if (await page.evaluate(overflows)) findings.push(`${name}: wider than the window`);
+      const cut = width < 1440 ? [] : await page.evaluate<string[]>(listCutTexts);
+      findings.push(...cut.map((text) => `${name}: cut off: ${text}`));
     }
     expect(findings).toEqual([]);
   },

@@ -13,8 +13,13 @@ import { useText } from '../i18n/language.js';
 import { describeState, StatusIcon } from '../ui/status.js';
 import { needsAttention } from './tree.js';
 
-const NODE = { width: 168, height: 52 };
-const PITCH = { x: 204, y: 64 };
+const GAP = { x: 36, y: 12 };
+
+/** The nodes are as wide as the longest name needs, at a generous width for each character. */
+function measureNode(steps: readonly ViewStep[]): { width: number; height: number } {
+  const longest = Math.max(0, ...steps.map(({ name }) => name.length));
+  return { width: Math.min(620, Math.max(188, 48 + 9 * longest)), height: 52 };
+}
 
 interface Props {
   steps: readonly ViewStep[];
@@ -24,18 +29,19 @@ interface Props {
 
 export function Graph({ steps, selectedId, onSelect }: Props): ReactNode {
   const t = useText();
-  const places = placeAcross(computeLayers(steps), PITCH);
+  const node = measureNode(steps);
+  const places = placeAcross(computeLayers(steps), { x: node.width + GAP.x, y: node.height + GAP.y });
   const placeOf = (id: string): Point => places.get(id) ?? { x: 0, y: 0 };
-  const size = measureGraph(places, NODE);
+  const size = measureGraph(places, node);
   const edges = listDirectEdges(steps).map(([from, to]) =>
-    describeEdge(placeOf(from), placeOf(to), 'across', NODE),
+    describeEdge(placeOf(from), placeOf(to), 'across', node),
   );
   const scroller = useRef<HTMLDivElement>(null);
   const activeX = placeOf(steps.find(needsAttention)?.id ?? '').x;
   useEffect(() => {
     const box = scroller.current;
-    box?.scrollTo({ left: activeX + NODE.width / 2 - box.clientWidth / 2 });
-  }, [activeX]);
+    box?.scrollTo({ left: activeX + node.width / 2 - box.clientWidth / 2 });
+  }, [activeX, node.width]);
   return (
     <div className="scroll graph" ref={scroller}>
       <div style={size}>
@@ -47,7 +53,7 @@ export function Graph({ steps, selectedId, onSelect }: Props): ReactNode {
             key={id}
             type="button"
             className={`node ${tone}`}
-            style={{ ...NODE, left: placeOf(id).x, top: placeOf(id).y }}
+            style={{ ...node, left: placeOf(id).x, top: placeOf(id).y }}
             title={name}
             aria-pressed={id === selectedId}
             onClick={() => onSelect(id)}
