@@ -25,7 +25,7 @@ import type { AttemptMonitor } from '../../core/attempt-monitor.js';
 import { truncateAttemptMessage, resumeAttemptSeries, createRetryFailure } from './series.js';
 import type { AttemptSeries } from './series.js';
 import { SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
-import { withOtherClusters } from './other-cluster.js';
+import { runInThisCluster } from './other-cluster.js';
 
 /** Timeout for one capture or settle attempt. Temporal's own timeout is one minute. */
 const HELPER_TIMEOUT_MS = 45_000;
@@ -281,7 +281,7 @@ async function runHandler(
   method: 'act' | 'settle',
   prepared: Attempt,
 ): Promise<AttemptResult> {
-  const result = withOtherClusters(await dispatchToHandler(handler, method, prepared), prepared);
+  const result = await runInThisCluster(prepared, (one) => dispatchToHandler(handler, method, one));
   const { kind } = result;
   const attempt = activityInfo().attempt;
   prepared.log.debug(

@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { idempotencyKey } from '../../../api/plan/naming.js';
 import { undoObjectTasks } from '../actions/objects/object-undo-all.js';
-import { withOtherClusters } from './other-cluster.js';
+import { runInThisCluster, withOtherClusters } from './other-cluster.js';
 
 const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'n', name: 'c' };
 const map = (value: string) => ({
@@ -67,11 +67,27 @@ it('does not scale the Deployment of the same name in this cluster [S10.7]', asy
 });
 
 it.each([
-  [{ type: 'Exec' }, 'skipped'],
-  [{ type: 'HTTP', http: { service: {} } }, 'skipped'],
-  [{ type: 'Exec', target: {} }, 'succeeded'],
-  [{ type: 'HTTP', http: { url: 'http://db/' } }, 'succeeded'],
-])('the rollback %j of an action in another cluster has %s [S10.7]', (action, kind) => {
-  const task = { run: { journal: {} }, forward: { ranIn: 'old' } };
-  expect(withOtherClusters({ kind: 'succeeded' }, { task, action, custom: true }).kind).toBe(kind);
+  [{ type: 'Exec' }, {}, ['skipped', 0]],
+  [{ type: 'Exec' }, { outputs: { jobRef: {} } }, ['skipped', 0]],
+  [{ type: 'HTTP', http: { service: {} } }, {}, ['skipped', 0]],
+  [{ type: 'KubernetesResource' }, {}, ['skipped', 1]],
+  [{ type: 'Exec' }, { ranIn: undefined }, ['succeeded', 1]],
+  [{ type: 'Exec', target: {} }, {}, ['succeeded', 1]],
+  [{ type: 'HTTP', http: { url: 'http://db/' } }, {}, ['succeeded', 1]],
+])('the rollback %j of an action in another cluster, case %# [S10.7]', async (action, forward, expected) => {
+  const task = { run: { journal: {} }, forward: { ranIn: 'old', ...forward } };
+  const run = vi.fn(() => Promise.resolve({ kind: 'succeeded' }));
+  const { kind } = await runInThisCluster({ task, action, custom: true }, run);
+  expect([kind, run.mock.calls.length]).toEqual(expected);
 });
+
+it.each([true, false])(
+  'ignores the old cluster without a journal, with custom %s [S10.7]',
+  async (custom) => {
+    const task = { run: {}, forward: { phase: 'Skipped', ranIn: 'old' } };
+    const run = vi.fn(() => Promise.resolve({ kind: 'skipped', reason: 'NothingToUndo' }));
+    const { reason } = await runInThisCluster({ task, action: { type: 'Exec' }, custom }, run);
+    expect(reason).toBe('NothingToUndo');
+    expect(run.mock.calls[0]).toHaveProperty('0.task.forward', { phase: 'Skipped' });
+  },
+);

@@ -13,6 +13,23 @@ export const inOtherCluster = (cluster: string, here: string | undefined): Attem
   message: `not undone in cluster ${cluster}, where it ran; revert again after moving back${here ? `; in this cluster: ${here}` : ''}`,
 });
 
+/** Calls the handler, unless it would send a rollback to this cluster's pod instead of the one that the action changed. */
+export async function runInThisCluster(
+  attempt: Attempt,
+  run: (attempt: Attempt) => Promise<AttemptResult>,
+): Promise<AttemptResult> {
+  const { task, action, custom } = attempt;
+  if (task.forward?.ranIn === undefined) return withOtherClusters(await run(attempt), attempt);
+  const { ranIn, ...forward } = task.forward;
+  // Without a journal, a restored cluster replaces the old one.
+  if (task.run.journal === undefined)
+    return runInThisCluster({ ...attempt, task: { ...task, forward } }, run);
+  const reachesPod = action.type === 'Exec' || action.http?.service !== undefined;
+  return custom === true && reachesPod && writesToOwnCluster(action)
+    ? inOtherCluster(ranIn, 'its rollback was not run')
+    : withOtherClusters(await run(attempt), attempt);
+}
+
 /** Corrects the result of an undo whose action has objects in another cluster. */
 export function withOtherClusters(result: AttemptResult, { task, action, custom }: Attempt): AttemptResult {
   const { ranIn, leftIn, outputs } = task.forward ?? {};
