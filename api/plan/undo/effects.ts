@@ -1,4 +1,5 @@
 import { isTerminalItem } from '../../core/phase.js';
+import { PASSED_OVER } from '../continuation.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
 import { isUnobserved, positionOf } from './undo.js';
 import { withoutFinally } from '../progress.js';
@@ -8,11 +9,8 @@ export const hasEffects = (status: DRPlanExecutionStatus = {}): boolean =>
   // The last execution of a chain has the effects of all.
   status.continuedBy === undefined &&
   ((status.unfinishedHooks ?? []).length > 0 ||
-    listEffectPositions(
-      listUndoableStages(status),
-      status.undone,
-      (action) => mayHaveEffect(action) || action.leftIn !== undefined,
-    ).length > 0);
+    listEffectPositions(listUndoableStages(status), status.undone).length > 0 ||
+    listEffectPositions(listUndoableStages(status), [], ({ leftIn }) => leftIn !== undefined).length > 0);
 
 /** Only a fenced drill undoes its `finally` stages (S12.8). */
 const listUndoableStages = ({ stageStatuses = [], drillCoverage }: DRPlanExecutionStatus): StageStatus[] =>
@@ -83,3 +81,16 @@ export const mayCommandRun = (stages: readonly StageStatus[] | undefined): boole
 export const hasUnfinishedCommand = (stages: readonly StageStatus[] | undefined): boolean =>
   mayCommandRun(stages) ||
   listEffectPositions(stages, [], ({ type, phase }) => type === 'Exec' && !isTerminalItem(phase)).length > 0;
+
+/** The same for a run that was lost or terminated, so that no worker may have reported how its commands ended. */
+export const hasLostCommand = (stages: readonly StageStatus[] | undefined): boolean =>
+  mayCommandRun(stages) ||
+  listEffectPositions(
+    stages,
+    [],
+    (action) =>
+      action.type === 'Exec' &&
+      (action.reason === 'Interrupted' || action.reason === PASSED_OVER || isUnobserved(action)) &&
+      action.effect !== 'Done' &&
+      mayHaveEffect(action),
+  ).length > 0;

@@ -213,11 +213,12 @@ function skipReason(
   if (action?.harmless === true && !hasRollback) {
     return { reason: 'NothingToUndo', message: 'the action changed nothing' };
   }
-  if (isUndone) return { reason: 'AlreadyUndone', message: 'an earlier revert has undone this action' };
+  const left = forward.leftIn && leftInOtherClusters(forward.leftIn);
+  if (isUndone)
+    return left ?? { reason: 'AlreadyUndone', message: 'an earlier revert has undone this action' };
   if (isLost && action !== undefined && lacksClusters(action, forward)) return CLUSTERS_UNKNOWN;
   if (action !== undefined && isUnobserved(forward)) return skipUnobserved(action, forward, undoUnknown);
   const wasAttempted = forward.effect !== undefined && forward.effect !== 'None';
-  const left = forward.leftIn && leftInOtherClusters(forward.leftIn);
   // A failed action that a user skipped may still have taken effect.
   if (forward.phase === 'Pending' || (forward.phase === 'Skipped' && !wasAttempted))
     return left ?? NOT_EXECUTED;
@@ -368,9 +369,14 @@ function positions(
   );
 }
 
-/** Positions in a stage that this revert or an earlier one has undone. */
+/** Positions in a stage that this revert or an earlier one has undone, as far as any revert can. */
 export const listUndonePositions = (index: number, status: StageStatus): string[] =>
-  positions(index, status, (action) => action.phase === 'Succeeded' || action.reason === 'AlreadyUndone');
+  positions(
+    index,
+    status,
+    ({ phase, reason }) =>
+      phase === 'Succeeded' || reason === 'AlreadyUndone' || reason === LEFT_IN_OTHER_CLUSTER,
+  );
 
 /** Positions in a stage whose effect remains. */
 export const listUnrevertedPositions = (index: number, status: StageStatus): string[] =>

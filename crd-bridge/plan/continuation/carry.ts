@@ -1,5 +1,6 @@
 /** Builds the stages of a continuation, each with the status from which it starts (S9.3). Pure. */
 import { resolveDependencies } from '../../../api/core/graph.js';
+import { PASSED_OVER } from '../../../api/plan/continuation.js';
 import { progressOf } from '../../../api/plan/progress.js';
 import type { ActionInput, StageInput } from '../../../api/plan/snapshot/run.js';
 import { recordAttempt } from '../../../api/plan/steering/attempts.js';
@@ -109,7 +110,7 @@ function carryAction(
   const effect = needsUndo(action) && !startsOver(action) ? effectOf(action) : 'None';
   if (status.phase === 'Failed') recordAttempt(status);
   const { name, type, hookType, round, order, overrides, earlierAttempts, clusterStatuses } = status;
-  const outputs = withLostCommand(status);
+  const outputs = withLostCommand(action);
   const lacksClusters =
     action.input.perCluster !== undefined && clusterStatuses === undefined && effect === 'Unknown';
   const reopened: ActionStatus = {
@@ -139,10 +140,16 @@ function carryAction(
 }
 
 /** A command that was lost with its run may still be running, like one that was lost with its worker (S11.5). */
-const withLostCommand = ({ name, type, reason, outputs }: ActionStatus): ActionStatus['outputs'] =>
-  type === 'Exec' && reason === 'Interrupted'
+function withLostCommand(action: OutlinedAction): ActionStatus['outputs'] {
+  const { name, type, reason, outputs } = action.status;
+  const ref = action.nested?.withCommand;
+  if (ref !== undefined)
+    return { ...outputs, planExecutionRef: { ...(outputs?.planExecutionRef ?? ref), commandMayRun: true } };
+  const isLost = reason === 'Interrupted' || reason === PASSED_OVER;
+  return type === 'Exec' && isLost && !isHarmless(action) && effectOf(action) === 'Unknown'
     ? { stopUnconfirmed: [`pod of action "${name}"`], ...outputs }
     : outputs;
+}
 
 function carryOtherClusters(action: OutlinedAction): Pick<ActionStatus, 'ranIn' | 'leftIn'> {
   const { ranIn, leftIn } = action.status;

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
+import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { buildRevertReport } from '../../../api/plan/undo/undo.js';
+import { nestedExecuteOutcome } from '../nested/outcome.js';
 import { compileWork } from '../start/work.js';
 import { applyRevertToTarget } from '../status/revert-end.js';
 import { trimExecution } from '../status/stub.js';
@@ -142,6 +144,15 @@ describe('objects in another cluster [S10.7]', () => {
     ]);
   });
 
+  it('are named by every revert, which runs the rollback of a repeat only once', () => {
+    const first = ran('r', EXEC, { phase: 'Skipped', reason: 'LeftInOtherCluster' }).status.stageStatuses;
+    const { undone } = buildRevertReport(first);
+    const target = ran('f', EXEC, { ...DONE, leftIn: ['old'] }, { ...IN_NEW, undone });
+    const { input, statuses } = compileWork(target.snapshot, target, {}, 'new');
+    expect(input.undo.flatMap(({ steps }) => steps)).toEqual([]);
+    expect([buildRevertReport(statuses).unreverted, hasEffects(target.status)]).toEqual([['0/0/0'], true]);
+  });
+
   it('leave their run revertible', () => {
     const stages = ran('r', WRITE, { phase: 'Skipped', reason: 'InOtherCluster' }).status.stageStatuses;
     const end = { run: { name: 'r' }, phase: 'Succeeded', ...buildRevertReport(stages) };
@@ -162,6 +173,35 @@ describe('nested plans [S9.6]', () => {
     expect(check([{ type: 'FullyReverted', status: 'False' }]).message).toContain(
       '"e-x-x" that has been undone',
     );
+  });
+
+  it('are kept although an earlier attempt inside them was rolled back', () => {
+    const predecessor = ran('e', PLAN, { ...DONE, outputs: { planExecutionRef: { uid: 'e-x' } } });
+    const runs = [
+      ran('e-x', PLAN),
+      ran('e-x-x', PLAN, FAILED, { conditions: [{ type: 'RolledBack', status: 'True' }] }),
+      ran('e-x-x-x', WRITE, DONE, { conditions: [{ type: 'FullyReverted', status: 'True' }] }),
+      ran('e-x-y', PLAN),
+    ];
+    const succession = {
+      predecessor,
+      execution: { metadata: {}, spec: {} },
+      plan: { metadata: { name: 'e' } },
+    };
+    expect(checkPredecessor({ caches: cachesOf(runs) }, succession)).toBeUndefined();
+  });
+
+  it.each([
+    [LOST, true],
+    [{ ...LOST, reason: 'PassedOver' }, true],
+    [{ ...LOST, effect: 'None' }, undefined],
+    [{ ...FAILED, effect: 'Done' }, undefined],
+  ])('report whether their command with %j may be running [S11.5]', async (outcome, mayRun) => {
+    const runs = [ran('e', PLAN, LOST), ran('e-x', PLAN, LOST), ran('e-x-x', EXEC, outcome)];
+    expect((await proceed(runs, SKIP)).outputs?.planExecutionRef.commandMayRun).toBe(mayRun);
+    expect(JSON.stringify(nestedExecuteOutcome(runs[2])).includes('commandMayRun')).toBe(mayRun === true);
+    const own = await proceed([ran('e', EXEC, outcome)], SKIP);
+    expect(own.outputs?.stopUnconfirmed !== undefined).toBe(mayRun === true);
   });
 
   it.each([false, true])('are not skipped without their approval, with preempt %s', async (preempt) => {

@@ -4,7 +4,9 @@ import { readNesting } from '../../../api/plan/order/nesting.js';
 import { withoutFinally } from '../../../api/plan/progress.js';
 import { findParentReference } from '../../../api/plan/related-executions.js';
 import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
+import { hasLostCommand } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
+import { nestedExecutionRef } from '../nested/outcome.js';
 import { readSnapshot } from '../start/work.js';
 import { findOtherCluster, locateEffects } from '../status/locate-effects.js';
 import { expandStages } from '../status/size-guard.js';
@@ -68,8 +70,12 @@ async function summarize(deps: Deps, execution: DRPlanExecution): Promise<Nested
   const kept = hasSucceeded
     ? listPlacedActions(withoutFinally(await readLocatedStages(deps, execution)))
     : [];
+  const mayRun =
+    hasLostCommand(expandStages(execution)) ||
+    [...inner.values()].some((one) => one.withCommand !== undefined);
   return {
     name: execution.metadata.name,
+    withCommand: mayRun ? nestedExecutionRef(execution) : undefined,
     hasSucceeded,
     ranIn: kept.flatMap(
       ({ position, status }) => findClusterToDecide({ status, nested: inner.get(position) }) ?? [],

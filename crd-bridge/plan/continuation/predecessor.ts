@@ -142,8 +142,18 @@ function checkNestedRuns(
     kept.includes(metadata.uid ?? '') ? (status?.continues?.parts ?? []) : [],
   );
   const family = findFamily([...kept, ...earlierParts.map(({ uid }) => uid)], all);
+  // The success does not rest on an attempt that failed and was rolled back, or on what that attempt contains.
+  const rolledBack = all.filter(
+    ({ metadata, status, stub }) =>
+      family.has(metadata.uid) && status?.phase !== 'Succeeded' && stub?.hasUndoBegun === true,
+  );
+  const discarded = findFamily(
+    rolledBack.map(({ metadata }) => metadata.uid),
+    all,
+  );
   const undone = all
-    .filter((one) => one.status?.phase === 'Succeeded' && family.has(one.metadata.uid))
+    .filter(({ metadata: { uid } }) => family.has(uid) && !discarded.has(uid))
+    .filter((one) => one.status?.phase === 'Succeeded')
     .find((one) => one.stub?.hasUndoBegun === true || listOpenReverts(one, all).length > 0);
   return (
     undone &&

@@ -6,6 +6,7 @@ import type { ActionStatus } from '../../../api/plan/types.js';
 import { isPassive } from '../../../api/plan/undo/effects.js';
 import { isUnobserved } from '../../../api/plan/undo/undo.js';
 import { DECISION_NEEDED, PASSED_OVER } from '../../../api/plan/continuation.js';
+import type { NestedRef } from '../../../workflows/plan/contract/bridge.js';
 
 export type Choice = 'repeat' | 'skip';
 
@@ -19,6 +20,8 @@ export interface NestedRun {
   /** Another cluster that has objects of it. Set only if it has succeeded. */
   ranIn: string | undefined;
   approvals: ActionStatus[];
+  /** The reference to it, if one of its commands is not known to have ended. */
+  withCommand?: NestedRef | undefined;
 }
 
 export interface RecordedAction {

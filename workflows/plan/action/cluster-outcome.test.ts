@@ -140,3 +140,8 @@ it('a per-cluster undo is not done while one part is in another cluster [S10.7]'
   const parts = [{ phase: 'Succeeded' }, { phase: 'Skipped', reason: 'InOtherCluster' }];
   expect(concludeClusterUndo(parts, 0)).toMatchObject(parts[1]);
 });
+
+it('a per-cluster undo reports first what another revert can still undo [S10.7]', () => {
+  const parts = ['LeftInOtherCluster', 'ConflictSkipped'].map((reason) => ({ phase: 'Skipped', reason }));
+  expect(concludeClusterUndo(parts, 0)).toMatchObject(parts[1]);
+});

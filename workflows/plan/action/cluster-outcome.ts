@@ -134,7 +134,8 @@ export function concludeClusterUndo(clusters: readonly ClusterActionStatus[], ro
   const left = clusters.filter(({ reason = '' }) =>
     ['MayHaveRun', 'ConflictSkipped', IN_OTHER_CLUSTER, LEFT_IN_OTHER_CLUSTER].includes(reason),
   );
-  const [first] = left;
+  // With this reason, the action counts as undone, and no revert returns to it.
+  const first = left.find(({ reason }) => reason !== LEFT_IN_OTHER_CLUSTER) ?? left[0];
   if (outcome.phase === 'Failed' || first?.reason === undefined) return outcome;
   return {
     phase: 'Skipped',

@@ -80,10 +80,23 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
 }
 
 /** Undoing the steps around such an action could lift a fence while a promotion stays (S9.5, S11.5). */
-function findRollbackDoubt({ input, stages }: RunContext): string | undefined {
+export function findRollbackDoubt({
+  input,
+  stages,
+}: Pick<RunContext, 'input' | 'stages'>): string | undefined {
   if (input.run.chain?.lost === true && mayHaveUnobserved({ stageStatuses: stages }))
     return 'an action of the lost run may have taken effect';
-  return mayCommandRun(stages) ? 'a command may still be running' : undefined;
+  // The run does not know how far a terminated stage got.
+  const mayBeCutOff = input.stages.some(
+    ({ workflows }, index) =>
+      stages[index]?.reason === 'StageTerminated' &&
+      workflows.some(({ actions }) =>
+        actions.some(
+          ({ type, harmless, skip }) => type === 'Exec' && harmless !== true && skip === undefined,
+        ),
+      ),
+  );
+  return mayBeCutOff || mayCommandRun(stages) ? 'a command may still be running' : undefined;
 }
 
 /** After a reset, cancels the stages that started before it and that this run never reached. */

@@ -1,0 +1,12 @@
+import { expect, it } from 'vitest';
+import { findRollbackDoubt } from './execution.js';
+
+it.each([
+  ['StageTerminated', { type: 'Exec' }, 'a command may still be running'],
+  ['StageTerminated', { type: 'Exec', harmless: true }, undefined],
+  ['StageTerminated', { type: 'HTTP' }, undefined],
+  ['ActionFailed', { type: 'Exec' }, undefined],
+])('a stage with %s and the action %j raises the doubt %s [S11.5]', (reason, action, doubt) => {
+  const input = { run: {}, stages: [{ workflows: [{ actions: [action] }] }] };
+  expect(findRollbackDoubt({ input, stages: [{ phase: 'Failed', reason }] })).toBe(doubt);
+});
