@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
-import { button, operate, see, useBrowser } from './support/browser.js';
+import { button, confirmButton, operate, see, useBrowser } from './support/browser.js';
 import { signInWithOidc } from './support/issuer.js';
 import { createSamples, pathOf } from './support/samples.js';
 import { createGroups, readClaims, startSignOn, type SignOn, type SignOnOptions } from './support/sign-on.js';
@@ -131,7 +131,7 @@ describe('a refresh [O10.14]', () => {
     await awaitRefreshes(site, site.countRefreshes() + 3);
     await seeUpdate(site, ...pages);
     expect(await Promise.all(interruptions.map((read) => read()))).toEqual([[], [], []]);
-    await first.getByRole('dialog').getByRole('button', { name: 'Skip', exact: true }).click();
+    await confirmButton(first).click();
     await pollFor('the write', () => site.listWrites().length > 0);
     await awaitRefreshes(site, site.countRefreshes() + 1);
     expect(site.listWrites()).toMatchObject([{ body: expect.stringContaining('done by hand') }]);
@@ -192,7 +192,7 @@ describe('a refresh [O10.14]', () => {
     await operate(page, 'Skip', { Reason: 'done by hand' });
     await see(page, 'Your token had expired, so nothing was sent', 'dialog');
     expect(site.listWrites()).toEqual([]);
-    await page.getByRole('dialog').getByRole('button', { name: 'Skip', exact: true }).click();
+    await confirmButton(page).click();
     await expect.poll(site.listWrites, { timeout: 60_000 }).toHaveLength(1);
   });
 

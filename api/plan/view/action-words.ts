@@ -1,7 +1,7 @@
 /** Describes an action for a reader who does not know its YAML. This file loads the action schemas. */
 import { stringify } from 'yaml';
 import { isObject } from '../../core/json.js';
-import { REDACTED, redactSecretFields, redactUrlPasswords } from '../../core/redact.js';
+import { REDACTED } from '../../core/redact.js';
 import { formatTruncatedList } from '../../core/text.js';
 import type { ViewFact } from '../../core/view/model.js';
 import { toFacts } from '../../core/view/model.js';
@@ -16,6 +16,7 @@ import { REDACTED_NAME } from '../template/secret-names.js';
 import type { Action, ActionType } from '../types.js';
 import { isPassive } from '../undo/effects.js';
 import { namingScope } from '../validate/sample.js';
+import { hideSecretArguments, hideSecretText } from './secret-text.js';
 
 const MAX_NAMED_OBJECTS = 5;
 
@@ -60,7 +61,7 @@ const SENTENCES: Record<ActionType, (action: Action, summary: string) => string>
 export function describeAction(action: Action): string {
   const [descriptor, block] = [findDescriptor(action.type), blockOf(action)];
   if (descriptor === undefined || block === undefined) return `An action of type ${action.type}`;
-  return SENTENCES[action.type as ActionType](action, descriptor.summary?.(block) ?? '');
+  return SENTENCES[action.type as ActionType](action, hideSecretText(descriptor.summary?.(block) ?? ''));
 }
 
 function listImages(template: unknown): string {
@@ -151,7 +152,8 @@ function formatBlock(action: Action | undefined): string | undefined {
 
 /** Hides the values of parameters and environment variables with telling names, and secrets inside text. */
 function hideSecrets(_: unknown, value: unknown): unknown {
-  if (typeof value === 'string') return redactUrlPasswords(redactSecretFields(value, REDACTED_NAME));
+  if (typeof value === 'string') return hideSecretText(value);
+  if (Array.isArray(value)) return hideSecretArguments(value);
   const isSecretPair =
     isObject(value) && typeof value.name === 'string' && REDACTED_NAME.test(value.name) && 'value' in value;
   return isSecretPair ? { ...value, value: REDACTED } : value;

@@ -4,12 +4,13 @@ import type { ViewTable } from '../../core/view/model.js';
 import { toTables } from '../../core/view/parts.js';
 import { REDACTED_NAME } from '../template/secret-names.js';
 import type { DRPlanExecution, Parameter } from '../types.js';
+import { hideSecretText } from './secret-text.js';
 
 const TABLE = { id: 'parameters', title: 'Parameters' };
 
 export function showValue(name: string, value: unknown): string {
   if (REDACTED_NAME.test(name)) return REDACTED;
-  return typeof value === 'string' ? value : JSON.stringify(value);
+  return hideSecretText(typeof value === 'string' ? value : JSON.stringify(value));
 }
 
 export function describeParameter({ name, value, default: fallback, valueFrom }: Parameter): string {

@@ -1,6 +1,13 @@
 /** The operations that start a plan. One that admission would reject because of the plan's state is not offered. */
 import type { ViewField, ViewInput, ViewInputs, ViewOperation } from '../../core/view/model.js';
-import { optionalText, readNamesInput, readTextInput, requiredText } from '../../core/view/parts.js';
+import {
+  hasFlag,
+  optionalFlags,
+  optionalText,
+  readNamesInput,
+  readTextInput,
+  requiredText,
+} from '../../core/view/parts.js';
 import type { Mode } from '../order/hooks.js';
 import { CHECK_READINESS_ANNOTATION, findRecoveryReady } from '../readiness/names.js';
 import type { DRPlan, DRPlanExecutionSpec } from '../types.js';
@@ -11,6 +18,7 @@ export interface StartForm {
   fields: ViewField[];
   /** The same with the values of `drill.params`. */
   drillFields: ViewField[];
+  /** Whether the plan reads the mode, or may. */
   readsMode: boolean;
   version: string;
 }
@@ -75,6 +83,11 @@ const PROPOSE: Start = {
         { value: 'Emergency', description: EMERGENCY_EFFECT },
       ],
     },
+    ...['quorum', 'approvalMessage', 'approvalTimeout'].map((name) => ({
+      ...optionalText(name),
+      isAdvanced: true,
+    })),
+    optionalFlags({ selfApproval: 'The user who proposes the run may approve it.' }),
   ],
   readInputs: readProposal,
 };
@@ -82,8 +95,18 @@ const PROPOSE: Start = {
 /** `approval` is always set, so that admission rejects a proposal without approvers instead of starting it. */
 function readProposal(inputs: ViewInputs): SpecFields {
   const [users, groups] = [readNamesInput(inputs, 'approvers'), readNamesInput(inputs, 'approverGroups')];
+  const [quorum, message, timeout] = ['quorum', 'approvalMessage', 'approvalTimeout'].map((name) =>
+    readTextInput(inputs, name),
+  );
   return {
-    approval: { approvers: { ...(users.length > 0 && { users }), ...(groups.length > 0 && { groups }) } },
+    approval: {
+      approvers: { ...(users.length > 0 && { users }), ...(groups.length > 0 && { groups }) },
+      // Text that is no number becomes 0, which admission rejects. NaN would be sent as null, which means the default.
+      ...(quorum !== undefined && { quorum: /^\d{1,9}$/.test(quorum) ? Number(quorum) : 0 }),
+      ...(message !== undefined && { message }),
+      ...(timeout !== undefined && { timeout }),
+      ...(hasFlag(inputs, 'selfApproval') && { excludeRequester: false }),
+    },
     ...(readTextInput(inputs, 'runMode') === 'Emergency' && { runMode: 'Emergency' }),
   };
 }
@@ -109,7 +132,8 @@ const preempt = (planName: string, holder: string): Start => ({
 const MODE_EFFECTS: Record<Mode, string> = {
   Install: 'Runs the install hooks.',
   Upgrade: 'Runs the upgrade hooks.',
-  Delete: 'Removes what the plan writes, and runs the delete hooks.',
+  Delete:
+    'Runs the delete hooks and the actions whose `when` names this mode. Clusternet actions without `when` delete their objects.',
   Rollback: 'Runs the plan forward with the rollback hooks. It undoes no earlier run.',
 };
 
@@ -173,7 +197,8 @@ function toOperation(
         names: [],
         fields: start === DRILL ? form?.drillFields : form?.fields,
       },
-      ...(form?.readsMode === true ? [MODE] : []),
+      // Always an input, because a run that is repeated without its mode runs the actions of all modes.
+      { ...MODE, isAdvanced: form?.readsMode !== true },
       fields.preempt === true ? requiredText('reason') : optionalText('reason'),
       ...(isRerun ? [acknowledgeRerun(status.executedBy?.name ?? status.lastExecutionRef)] : []),
       ...inputs,

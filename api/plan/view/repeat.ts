@@ -32,6 +32,10 @@ export function describeRepeat({ spec, status }: DRPlanExecution): ViewRepeat | 
       runMode,
       approvers: spec.approval?.approvers.users?.join(', '),
       approverGroups: spec.approval?.approvers.groups?.join(', '),
+      quorum: spec.approval?.quorum?.toString(),
+      approvalMessage: spec.approval?.message,
+      approvalTimeout: spec.approval?.timeout,
+      options: spec.approval?.excludeRequester === false ? ['selfApproval'] : undefined,
     },
     omitted: params.filter((one) => !isCopied(one)).map(({ name }) => name),
   };

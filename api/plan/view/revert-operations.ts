@@ -109,6 +109,7 @@ function listResumptions(revert: DRPlanExecution, targetRunMode: string | undefi
     return {
       ...buildRevert(revert, targetRunMode, { ...spec, ...choices }),
       ...CHOICES[field],
+      ...(action.type === 'Plan' && { description: NESTED_SKIP }),
       step: action.position,
       subject: action.name,
       table: conflict && toConflictTable(conflict),
@@ -131,6 +132,9 @@ function listResumptions(revert: DRPlanExecution, targetRunMode: string | undefi
     ]),
   ];
 }
+
+const NESTED_SKIP =
+  'Everything that the nested run did stays as it is. To decide for single actions, finish the revert of the nested run, and then choose Revert again here.';
 
 const CHOICES = {
   overwriteActions: {

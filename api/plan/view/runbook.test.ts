@@ -3,6 +3,7 @@ import type { ViewStep } from '../../core/view/model.js';
 import { operationOf, writtenBy } from '../../testing/view-checks.js';
 import { sampleAction, sampleExecution, sampleStage } from '../testing/sample-runs.js';
 import type { Action, DRPlan, DRWorkflowSpec } from '../types.js';
+import { buildExecutionView } from '../view-model.js';
 import { buildPlanView } from './plan.js';
 import { readPlanSources } from './plan-sources.js';
 import { buildRunbook } from './runbook.js';
@@ -161,6 +162,8 @@ describe('the start form of a plan', () => {
 
   it.each([
     [{ when: 'mode == "install"' }, true],
+    [{ type: 'Plan' }, true],
+    [{ type: 'HelmChart' }, true],
     [{ hookType: 'pre-upgrade' }, true],
     [{ http: { url: 'https://db/{{ .mode }}' } }, true],
     [{ hookType: 'pre-rollback', when: 'runMode == "Planned"' }, false],
@@ -183,4 +186,46 @@ describe('the start form of a plan', () => {
       object: { spec: { ...values, runMode: 'Preview', previewOf: 'Emergency' } },
     });
   });
+});
+
+it.each([
+  { type: 'HTTP', http: { method: 'POST', url: 'https://db/x?token=hunter2' } },
+  { type: 'Exec', exec: { pod: { name: 'db' }, command: ['sh', '-c', 'su -c "vault --token hunter2"'] } },
+  { type: 'Exec', exec: { pod: { name: 'db' }, command: ['mysql', '--password=hunter2'] } },
+  { type: 'Exec', exec: { pod: { name: 'db' }, command: ['vault', '-v', '--token', 'hunter2'] } },
+  {
+    type: 'Job',
+    job: {
+      template: { spec: { template: { spec: { containers: [{ args: ['--password', 'hunter2'] }] } } } },
+    },
+  },
+])('keeps the secret of %j out of the runbook [O10.15]', (action) => {
+  expect(JSON.stringify(stepOf(action))).toContain('[redacted]');
+  expect(JSON.stringify(stepOf(action))).not.toContain('hunter2');
+});
+
+it('never offers a default with a password as a value to edit [O10.15]', () => {
+  const parameters = [{ name: 'url', default: 'postgres://u:hunter2@db/x' }];
+  expect(buildStartForm(planOf(), lookupOf({ parameters })).fields).toMatchObject([
+    { default: undefined, source: 'postgres://u:[redacted]@db/x' },
+  ]);
+});
+
+it('repeats the mode and every term of a proposal, whatever the plan is known to read [O10.15]', () => {
+  const approval = {
+    approvers: { users: ['a', 'b'] },
+    quorum: 2,
+    message: 'go?',
+    timeout: '1h',
+    excludeRequester: false,
+  };
+  const { repeat } = buildExecutionView(
+    sampleExecution({ phase: 'Cancelled' }, { mode: 'Upgrade', approval }),
+  );
+  const view = buildPlanView(planOf());
+  // A dialog sends only the values that it has an input for.
+  const names = operationOf(view, 'propose').inputs.map(({ name }) => name);
+  const inputs = Object.fromEntries(Object.entries(repeat.inputs).filter(([name]) => names.includes(name)));
+  expect(writtenBy(view, 'propose', inputs)).toMatchObject({ mode: 'Upgrade', approval });
+  expect(writtenBy(view, 'propose', { ...inputs, quorum: 'two' }).approval.quorum).toBe(0);
 });

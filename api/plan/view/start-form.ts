@@ -1,4 +1,5 @@
 /** Derives the form that starts a plan from the plan and its workflows (O10.15). This file loads the expression parser. */
+import { REDACTED } from '../../core/redact.js';
 import { sha256 } from '../../core/sha256.js';
 import { formatTruncatedList } from '../../core/text.js';
 import type { ViewField } from '../../core/view/model.js';
@@ -44,7 +45,11 @@ export function buildStartForm(plan: DRPlan, lookup: WorkflowLookup): StartForm 
   };
 }
 
+/** A nested plan inherits the mode, and Delete turns the write of a Clusternet action into a deletion. */
+const MODAL_TYPES = ['Plan', 'Localization', 'Globalization', 'HelmChart', 'Subscription'];
+
 const dependsOnMode = (action: Action): boolean =>
+  MODAL_TYPES.includes(action.type) ||
   (hookOf(action) !== undefined && !isRollbackHook(action)) ||
   (action.when !== undefined && readsMode(action.when)) ||
   collectStrings(action).some((text) =>
@@ -79,7 +84,10 @@ function toField(name: string, uses: readonly Parameter[][]): ViewField {
   const texts = [...new Set(winners.map((winner) => winner && describeParameter(winner)))];
   const isSecret = REDACTED_NAME.test(name);
   const isLiteral =
-    texts.length === 1 && !isSecret && winners.every((winner) => winner?.valueFrom === undefined);
+    texts.length === 1 &&
+    !isSecret &&
+    texts[0]?.includes(REDACTED) !== true &&
+    winners.every((winner) => winner?.valueFrom === undefined);
   const known = texts.filter((text) => text !== undefined);
   return {
     name,

@@ -63,6 +63,9 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   params: '参数',
   acknowledgements: '请逐项确认',
   approvers: '审批人（以逗号分隔）',
+  quorum: '所需审批数（默认 1）',
+  approvalMessage: '给审批人的说明',
+  approvalTimeout: '审批时限（默认 30m）',
   approverGroups: '审批组（以逗号分隔）',
   runMode: '执行模式',
 

@@ -45,7 +45,9 @@ export function selectFailures(rows: readonly Row[], now: number): Row[] {
       phase === 'Half reverted' &&
       !runs.some((run) => run.namespace === namespace && run.cells.Plan === name),
   );
-  return [...runs, ...plans];
+  // The Overview shows only the first rows, so what has left effects comes first.
+  const isHarmless = ({ summary }: Row): number => Number(summary?.hasEffects === false);
+  return [...runs, ...plans].sort((a, b) => isHarmless(a) - isHarmless(b));
 }
 
 function isOpenFailure(

@@ -111,7 +111,7 @@ function ProblemText({
         <Link
           href={`${consolePath(address, 'progress')}?step=${encodeURIComponent(step ?? '')}`}
           replace
-          className="screen-only"
+          className="screen-only in-text"
         >
           {t.showStep}
         </Link>

@@ -1,0 +1,27 @@
+/** Hides what looks like a secret in text that a user wrote into a plan. A runbook gets printed. */
+import { REDACTED, redactSecretFields, redactUrlPasswords } from '../../core/redact.js';
+import { REDACTED_NAME } from '../template/secret-names.js';
+
+const FLAG = /(?<![\w-])(--?[\w-]{1,64})(=| +)(?!-)("[^"]*"|'[^']*'|\S+)/g;
+
+const isSecretFlag = (word: unknown): boolean =>
+  typeof word === 'string' && /^--?[\w-]+$/.test(word) && REDACTED_NAME.test(word.replace(/^-+/, ''));
+
+/** The value of another flag may be a whole command, as with `sh -c`. */
+const hideSecretFlags = (text: string): string =>
+  text.replaceAll(
+    FLAG,
+    (_, flag: string, separator: string, value: string) =>
+      flag +
+      separator +
+      (isSecretFlag(flag) ? REDACTED : /^["']/.test(value) ? hideSecretFlags(value) : value),
+  );
+
+export const hideSecretText = (text: string): string =>
+  hideSecretFlags(redactUrlPasswords(redactSecretFields(text, REDACTED_NAME)));
+
+/** Hides each argument that follows a flag such as `--password`. */
+export const hideSecretArguments = (words: readonly unknown[]): unknown[] =>
+  words.map((word, index) =>
+    isSecretFlag(words[index - 1]) && !String(word).startsWith('-') ? REDACTED : word,
+  );
