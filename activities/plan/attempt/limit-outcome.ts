@@ -105,11 +105,15 @@ function withFindings(
   outcome: ActionOutcome,
   { task, unreachable, isOverLimit }: EndedAttempt,
 ): ActionOutcome {
-  if (outcome.phase !== 'Failed' || (unreachable === undefined && !isOverLimit)) return outcome;
-  const { outputs, effect, message } = outcome;
+  if (outcome.phase !== 'Failed') return outcome;
+  const { outputs, effect, message, reason } = outcome;
+  // A target that answers slowly can use up the time before the attempt has seen the Job that an earlier one created.
+  const isUnseen = outputs === undefined && (reason === 'Timeout' || reason === 'TotalTimeout');
+  if (unreachable === undefined && !isOverLimit && !(isUnseen && traitsOf(task.type).lingers === true))
+    return outcome;
   const { jobRef, stopUnconfirmed } = outputs ?? {};
   const job = jobRef === undefined ? unnamedJobOf(task.name) : `Job ${jobRef.namespace}/${jobRef.name}`;
-  const mayRun = traitsOf(task.type).lingers === true && effect !== 'None' && outcome.reason !== 'JobFailed';
+  const mayRun = traitsOf(task.type).lingers === true && effect !== 'None' && reason !== 'JobFailed';
   // The messages of HTTP and mail already name their host and its fault.
   const cause = unreachable?.kind === 'Cluster' ? describeUnreachable(unreachable) : '';
   return {

@@ -133,7 +133,7 @@ const MODE_EFFECTS: Record<Mode, string> = {
   Install: 'Runs the install hooks.',
   Upgrade: 'Runs the upgrade hooks.',
   Delete:
-    'Runs the delete hooks and the actions whose `when` names this mode. Clusternet actions without `when` delete their objects.',
+    'Deletes the Clusternet objects of the plan, and runs the delete hooks and the actions for this mode. Admission names what it skips.',
   Rollback: 'Runs the plan forward with the rollback hooks. It undoes no earlier run.',
 };
 
