@@ -61,7 +61,10 @@ const SENTENCES: Record<ActionType, (action: Action, summary: string) => string>
 export function describeAction(action: Action): string {
   const [descriptor, block] = [findDescriptor(action.type), blockOf(action)];
   if (descriptor === undefined || block === undefined) return `An action of type ${action.type}`;
-  return SENTENCES[action.type as ActionType](action, hideSecretText(descriptor.summary?.(block) ?? ''));
+  // Once the words of a command are joined, nothing shows where a secret ends.
+  const { command } = block as { command?: unknown };
+  const shown = Array.isArray(command) ? { ...block, command: hideSecretArguments(command) } : block;
+  return SENTENCES[action.type as ActionType](action, hideSecretText(descriptor.summary?.(shown) ?? ''));
 }
 
 function listImages(template: unknown): string {

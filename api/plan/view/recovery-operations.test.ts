@@ -101,3 +101,23 @@ it('repeats a proposal as a proposal [O10.15]', () => {
     inputs: { runMode: 'Emergency', approverGroups: 'leads' },
   });
 });
+
+it('resumes a revert in its run mode, and as a proposal unless it was approved [O10.17]', () => {
+  const spec = { ...REVERT, runMode: 'Emergency', approval: { approvers: { users: ['lead'] } } };
+  const resume = (approved: string) =>
+    writtenBy(
+      buildExecutionView(
+        sampleExecution({ phase: 'Failed', conditions: [sampleCondition('Approved', approved)] }, spec),
+      ),
+      'revert-again',
+    );
+  expect(resume('False')).toEqual({ planRef: 'shop', ...spec });
+  expect(resume('True')).toEqual({ planRef: 'shop', ...REVERT, runMode: 'Emergency' });
+});
+
+it('repeats nothing that the form would change, and no password [O10.15]', () => {
+  const repeatOf = (spec: object) => buildExecutionView(sampleExecution({ phase: 'Failed' }, spec)).repeat;
+  expect(repeatOf({ runMode: 'Preview', previewOf: 'Emergency' })).toBeUndefined();
+  expect(repeatOf({ approval: { approvers: { groups: ['cn=dr,ou=g'] } } })).toBeUndefined();
+  expect(repeatOf({ params: [{ name: 'db', value: 'postgres://u:hunter2@db/x' }] }).omitted).toEqual(['db']);
+});

@@ -1,12 +1,23 @@
 import { isTerminalExecution } from '../../core/phase.js';
 import type { ViewRepeat } from '../../core/view/model.js';
 import { REDACTED_NAME } from '../template/secret-names.js';
-import type { DRPlanExecution, Parameter } from '../types.js';
+import type { DRPlanExecution, DRPlanExecutionSpec, Parameter } from '../types.js';
+import { hideSecretText } from './secret-text.js';
 
 const OPERATIONS = { Planned: 'run', Emergency: 'emergency', Drill: 'drill', Preview: 'preview' };
 
-const isCopied = ({ name, valueFrom }: Parameter): boolean =>
-  valueFrom === undefined && !REDACTED_NAME.test(name);
+function isCopied({ name, valueFrom, default: fallback, value = fallback }: Parameter): boolean {
+  const text = String(value);
+  return valueFrom === undefined && !REDACTED_NAME.test(name) && hideSecretText(text) === text;
+}
+
+/** The form has no field for a forecast, and separates approvers by commas. */
+const fitsForm = ({ previewOf, assumeDown, approval }: DRPlanExecutionSpec): boolean =>
+  previewOf !== 'Emergency' &&
+  assumeDown === undefined &&
+  ![...(approval?.approvers.users ?? []), ...(approval?.approvers.groups ?? [])].some((name) =>
+    name.includes(','),
+  );
 
 /** A continuation has only the changes to its parameters, so the first execution of its chain is the one to repeat. */
 export function describeRepeat({ spec, status }: DRPlanExecution): ViewRepeat | undefined {
@@ -14,6 +25,7 @@ export function describeRepeat({ spec, status }: DRPlanExecution): ViewRepeat | 
   if (
     operationType !== 'Execute' ||
     continueExecutionRef !== undefined ||
+    !fitsForm(spec) ||
     !isTerminalExecution(status?.phase)
   )
     return undefined;

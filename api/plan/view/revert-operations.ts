@@ -88,12 +88,16 @@ function buildRevert(
 
 /** Each repeats the choices of the revert, because the next one would otherwise undo what the user has left out. */
 function listResumptions(revert: DRPlanExecution, targetRunMode: string | undefined): ViewOperation[] {
-  const { planRef, revertExecutionRef, params, force, undoUnknown, skipActions, overwriteActions } =
+  const { planRef, revertExecutionRef, params, force, undoUnknown, skipActions, overwriteActions, runMode } =
     revert.spec;
+  const isApproved = findViewedCondition(revert.status ?? {}, 'Approved')?.status === 'True';
   const spec = {
     planRef,
     operationType: 'Revert',
     revertExecutionRef,
+    runMode,
+    // A revert that was rejected, or never approved, must not start at once.
+    approval: isApproved ? undefined : revert.spec.approval,
     params,
     force,
     undoUnknown,

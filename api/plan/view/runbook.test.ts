@@ -189,6 +189,11 @@ describe('the start form of a plan', () => {
 });
 
 it.each([
+  ...[
+    ['env', 'VAULT_TOKEN=hunter2'],
+    ['curl', '-H', 'Authorization: Bearer hunter2'],
+    ['x', '--password', 'a hunter2'],
+  ].map((command) => ({ type: 'Exec', exec: { pod: { name: 'db' }, command } })),
   { type: 'HTTP', http: { method: 'POST', url: 'https://db/x?token=hunter2' } },
   { type: 'Exec', exec: { pod: { name: 'db' }, command: ['sh', '-c', 'su -c "vault --token hunter2"'] } },
   { type: 'Exec', exec: { pod: { name: 'db' }, command: ['mysql', '--password=hunter2'] } },

@@ -17,8 +17,18 @@ const hideSecretFlags = (text: string): string =>
       (isSecretFlag(flag) ? REDACTED : /^["']/.test(value) ? hideSecretFlags(value) : value),
   );
 
+/** An environment variable or a header. A header's value may start with its scheme. */
+const ASSIGNMENT = /(?<![\w.-])([\w-]{1,64})(=|: +(?:(?:Bearer|Basic) +)?)("[^"]*"|'[^']*'|[^\s"'&;]+)?/gi;
+
+const hideAssignments = (text: string): string =>
+  text.replaceAll(ASSIGNMENT, (all, name: string, separator: string, value: string | undefined) => {
+    if (value === undefined) return all;
+    const isSecret = (REDACTED_NAME.test(name) || /^authorization$/i.test(name)) && !/^["']?\{\{/.test(value);
+    return name + separator + (isSecret ? REDACTED : /^["']/.test(value) ? hideAssignments(value) : value);
+  });
+
 export const hideSecretText = (text: string): string =>
-  hideSecretFlags(redactUrlPasswords(redactSecretFields(text, REDACTED_NAME)));
+  hideAssignments(hideSecretFlags(redactUrlPasswords(redactSecretFields(text, REDACTED_NAME))));
 
 /** Hides each argument that follows a flag such as `--password`. */
 export const hideSecretArguments = (words: readonly unknown[]): unknown[] =>

@@ -10,6 +10,8 @@ export interface ParamsDraft {
   fields: Pair[];
   /** Those that the user has added. */
   pairs: Pair[];
+  /** A repeated run set these to their defaults. They are sent too, because a stage's condition sees no default. */
+  pinned?: string[];
 }
 
 export type DraftValue = { text: string } | { accepted: string[] } | ParamsDraft;
@@ -33,7 +35,9 @@ export function toInputs(inputs: readonly ViewInput[], draft: Draft): ViewInputs
     if ('text' in value) return [input.name, value.text.trim()];
     if ('accepted' in value) return [input.name, value.accepted];
     const defaults = new Map(listFields(input).map((field) => [field.name, field.default]));
-    const changed = value.fields.filter(([name, text]) => text !== (defaults.get(name) ?? ''));
+    const changed = value.fields.filter(
+      ([name, text]) => text !== (defaults.get(name) ?? '') || value.pinned?.includes(name) === true,
+    );
     const added = value.pairs
       .map(([name, text]) => [name.trim(), text] as const)
       .filter((pair) => pair.join('') !== '');
@@ -53,10 +57,16 @@ export function toDraft(inputs: readonly ViewInput[], values: ViewInputs): Draft
       if (value === undefined) return [];
       if (typeof value === 'string') return [[input.name, { text: value }]];
       return [
-        [input.name, Array.isArray(value) ? { accepted: value } : placeParams(input, Object.entries(value))],
+        [input.name, Array.isArray(value) ? { accepted: value } : presetParams(input, Object.entries(value))],
       ];
     }),
   );
+}
+
+function presetParams(input: ViewInput, all: readonly Pair[]): ParamsDraft {
+  const isDefault = ([name, text]: Pair): boolean =>
+    listFields(input).some((field) => field.name === name && text === (field.default ?? ''));
+  return { ...placeParams(input, all), pinned: all.filter(isDefault).map(([name]) => name) };
 }
 
 function placeParams(input: ViewInput, all: readonly Pair[]): ParamsDraft {
@@ -90,7 +100,12 @@ export function restoreDraft(key: string, inputs: readonly ViewInput[]): KeptDra
   const values = inputs.flatMap((input): [string, DraftValue][] => {
     const value = kept.values[input.name];
     if (value === undefined || (isConsent(input) && input.type !== 'text')) return [];
-    return [[input.name, 'pairs' in value ? placeParams(input, [...value.fields, ...value.pairs]) : value]];
+    return [
+      [
+        input.name,
+        'pairs' in value ? { ...value, ...placeParams(input, [...value.fields, ...value.pairs]) } : value,
+      ],
+    ];
   });
   return { ...kept, values: Object.fromEntries(values) };
 }
