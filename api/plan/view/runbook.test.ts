@@ -232,5 +232,5 @@ it('repeats the mode and every term of a proposal, whatever the plan is known to
   const names = operationOf(view, 'propose').inputs.map(({ name }) => name);
   const inputs = Object.fromEntries(Object.entries(repeat.inputs).filter(([name]) => names.includes(name)));
   expect(writtenBy(view, 'propose', inputs)).toMatchObject({ mode: 'Upgrade', approval });
-  expect(writtenBy(view, 'propose', { ...inputs, quorum: 'two' }).approval.quorum).toBe(0);
+  expect(writtenBy(view, 'propose', { ...inputs, quorum: 'two' })).toMatchObject({ approval: { quorum: 0 } });
 });
