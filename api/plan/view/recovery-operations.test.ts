@@ -4,6 +4,7 @@ import { operationIds, permissionsOf, writtenBy } from '../../testing/view-check
 import { sampleAction, sampleCondition, sampleExecution, sampleStage } from '../testing/sample-runs.js';
 import { validateNewExecutionSpec } from '../validate/execution.js';
 import { buildExecutionView } from '../view-model.js';
+import { listRunSteps } from './steps.js';
 
 const stageOf = (failure: object) => [
   sampleStage('a', [
@@ -120,4 +121,9 @@ it('repeats nothing that the form would change, and no password [O10.15]', () =>
   expect(repeatOf({ runMode: 'Preview', previewOf: 'Emergency' })).toBeUndefined();
   expect(repeatOf({ approval: { approvers: { groups: ['cn=dr,ou=g'] } } })).toBeUndefined();
   expect(repeatOf({ params: [{ name: 'db', value: 'postgres://u:hunter2@db/x' }] }).omitted).toEqual(['db']);
+});
+
+it('does not call an action undone whose objects are left in another cluster [O10.16]', () => {
+  const status = { stageStatuses: stageOf({ effect: 'Done', leftIn: ['east'] }), undone: ['0/0/0', '0/0/1'] };
+  expect(listRunSteps(status).slice(-2)).toMatchObject([{ effect: 'Undone' }, { effect: 'Done' }]);
 });

@@ -113,7 +113,8 @@ function listWorkflowSteps(
           message: [`carried over from ${action.carriedOver}`, action.message ?? []].flat().join(': '),
         }),
         ...(isAsking && { tone: 'waiting' }),
-        ...(undone.has(id) && { effect: 'Undone' }),
+        // No revert reaches what an action has left in another cluster.
+        ...(undone.has(id) && action.leftIn === undefined && { effect: 'Undone' }),
       },
       ...listAttemptSteps(action, id),
       ...(action.clusterStatuses ?? []).map((one) =>
