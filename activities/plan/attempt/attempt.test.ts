@@ -376,6 +376,19 @@ describe('totalTimeout', () => {
     expect(outcome).toMatchObject({ reason: 'TotalTimeout', effect: 'Unknown' });
     expect(run).not.toHaveBeenCalled();
   });
+
+  it.each([
+    [1, undefined],
+    [2, [expect.stringContaining('Job of action')]],
+  ])(
+    'reports a Job as possibly running only if an attempt before attempt %i was lost',
+    async (attempt, places) => {
+      const { environment } = attemptOn({ attempt, scheduledTimestampMs: Date.now() - 11_000 });
+      const task = taskOf({ type: 'Job', totalTimeoutMs: 10_000 });
+      const outcome: ActionOutcome = await environment.run(runAction, task, handlerOf(vi.fn()), deps);
+      expect(outcome.outputs?.stopUnconfirmed).toEqual(places);
+    },
+  );
 });
 
 describe('interruptions', () => {

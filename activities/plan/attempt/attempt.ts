@@ -17,7 +17,13 @@ import type { AbortReason } from '../../core/abort.js';
 import type { Attempt, AttemptResult, Handler } from './handler.js';
 import { dispatchToHandler, exceptionToResult, prepareAttempt } from './prepare.js';
 import type { AttemptDeps, HandlerMethod, InheritedAttemptState } from './prepare.js';
-import { concludeEffect, concludeHelper, describeOverLimit, keepsSettling } from './limit-outcome.js';
+import {
+  concludeEffect,
+  concludeHelper,
+  describeOverLimit,
+  keepsSettling,
+  withUnseenJob,
+} from './limit-outcome.js';
 import type { EndedAttempt } from './limit-outcome.js';
 import { startAttemptLimits } from './limits.js';
 import { startAttemptMonitor } from '../../core/attempt-monitor.js';
@@ -39,12 +45,15 @@ export async function runAction(
   deps: AttemptDeps,
 ): Promise<ActionOutcome> {
   const series = resumeAttemptSeries(task, deps.notes);
-  if (series.timeLeft() <= 0) return series.totalTimeout();
+  if (series.timeLeft() <= 0) return withUnseenJob(series.totalTimeout(), task);
   const timeoutMs = Math.min(task.timeoutMs, series.timeLeft(), series.limitLeft() + PREPARATION_MS);
   if (timeoutMs <= 0)
-    return series.conclude(
-      { kind: 'failed', reason: 'Timeout', message: describeOverLimit(task), effect: 'None' },
-      undefined,
+    return withUnseenJob(
+      series.conclude(
+        { kind: 'failed', reason: 'Timeout', message: describeOverLimit(task), effect: 'None' },
+        undefined,
+      ),
+      task,
     );
   return runAttempt(
     { method: 'act', timeoutMs, task, deps, series },

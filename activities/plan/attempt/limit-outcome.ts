@@ -55,7 +55,23 @@ export function concludeEffect(given: AttemptResult, ended: EndedAttempt): Actio
       ended,
     );
   }
-  return withFindings(series.conclude(result, aborted), ended);
+  const outcome = series.conclude(result, aborted);
+  const hasSeenWork = 'outputs' in result && result.outputs !== undefined;
+  return withFindings(hasSeenWork ? outcome : withUnseenJob(outcome, ended.task), ended);
+}
+
+/**
+ * The time can run out before an attempt has seen the Job that an earlier one created. That Job is not named, because
+ * the outputs may be those of an earlier round.
+ */
+export function withUnseenJob(outcome: ActionOutcome, { type, name }: ActionTask): ActionOutcome {
+  if (outcome.phase !== 'Failed' || traitsOf(type).lingers !== true) return outcome;
+  const { reason, effect, outputs } = outcome;
+  if (effect === 'None' || (reason !== 'Timeout' && reason !== 'TotalTimeout')) return outcome;
+  return {
+    ...outcome,
+    outputs: { ...outputs, stopUnconfirmed: outputs?.stopUnconfirmed ?? [unnamedJobOf(name)] },
+  };
 }
 
 /**
@@ -105,12 +121,8 @@ function withFindings(
   outcome: ActionOutcome,
   { task, unreachable, isOverLimit }: EndedAttempt,
 ): ActionOutcome {
-  if (outcome.phase !== 'Failed') return outcome;
+  if (outcome.phase !== 'Failed' || (unreachable === undefined && !isOverLimit)) return outcome;
   const { outputs, effect, message, reason } = outcome;
-  // A target that answers slowly can use up the time before the attempt has seen the Job that an earlier one created.
-  const isUnseen = outputs === undefined && (reason === 'Timeout' || reason === 'TotalTimeout');
-  if (unreachable === undefined && !isOverLimit && !(isUnseen && traitsOf(task.type).lingers === true))
-    return outcome;
   const { jobRef, stopUnconfirmed } = outputs ?? {};
   const job = jobRef === undefined ? unnamedJobOf(task.name) : `Job ${jobRef.namespace}/${jobRef.name}`;
   const mayRun = traitsOf(task.type).lingers === true && effect !== 'None' && reason !== 'JobFailed';
