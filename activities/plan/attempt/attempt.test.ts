@@ -386,7 +386,7 @@ describe('totalTimeout', () => {
       const { environment } = attemptOn({ attempt, scheduledTimestampMs: Date.now() - 11_000 });
       const task = taskOf({ type: 'Job', totalTimeoutMs: 10_000 });
       const outcome: ActionOutcome = await environment.run(runAction, task, handlerOf(vi.fn()), deps);
-      expect(outcome.outputs?.stopUnconfirmed).toEqual(places);
+      expect(outcome.outputs).toEqual(places && { stopUnconfirmed: places });
     },
   );
 });
