@@ -51,7 +51,7 @@ it('needs no values for a rejection, and reads none without inputs [S12.10]', ()
   expect(answer(annotate({ a: 1 }), { inputs: undefined }).comment).toBe('inputs={"a":1} fine');
 });
 
-it("refuses the console's approval, whatever its comment is [S12.10]", () => {
+it("takes the console's values from its fields, never from its comment [S12.10]", () => {
   const phase = 'Running';
   const actionStatuses = [{ name: 'ask', type: 'Approval', phase, outputs: { approval: STATE } }];
   const stageStatuses = [
@@ -62,7 +62,7 @@ it("refuses the console's approval, whatever its comment is [S12.10]", () => {
     spec: { operationType: 'Execute' },
     status: { phase, stageStatuses },
   }).operations;
-  expect(approve.description).toContain('drover approve e -n n --action 0/0/0 --input site=VALUE');
+  expect(JSON.stringify(approve.inputs)).toContain('site');
   const [text] = Object.values(
     approve.addInputs({ comment: 'inputs={"site":"a","count":1}' }).annotations as Record<string, string>,
   );

@@ -84,7 +84,7 @@ it('hides the password in a stored URL', () => {
   });
   const shown = (url: string): string =>
     describeObject(of(url), buildConditionsView(of(url)), buildWorkflowDetails(of(url))).join('\n');
-  expect(shown('http://admin:canary@host.example/x')).toContain('GET http://[hidden]@host.example/x');
+  expect(shown('http://admin:canary@host.example/x')).toContain('GET http://[redacted]@host.example/x');
   expect(shown('http://host.example/a@b')).toContain('GET http://host.example/a@b');
 });
 
