@@ -1,5 +1,6 @@
 /** Commands and the values between actions on a real stack. The kubelet is a stand-in. */
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { poll } from '../support/poll.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { openStack, unique, type Stack } from '../support/stack.js';
 import { startStandInPod } from '../support/stand-in-pod.js';
@@ -16,31 +17,51 @@ const post = (path: string, body?: string) => ({
   http: { method: 'POST', url: recorder.url + path, body },
 });
 
-async function createPlan(actions: object[]) {
+/** Each list of actions is a stage. */
+async function createPlan(...stages: object[][]) {
   const name = unique('plan');
-  await stack.workflow(name, { actions: actions.map((action, index) => ({ name: `a${index}`, ...action })) });
+  for (const [stage, actions] of stages.entries())
+    await stack.workflow(`${name}-${stage}`, {
+      actions: actions.map((action, index) => ({ name: `a${index}`, ...action })),
+    });
   await stack.plan(name, {
     onFailure: 'Rollback',
-    stages: [{ name: 's', workflows: [{ workflowRef: { name } }] }],
+    stages: stages.map((_, stage) => ({
+      name: `s${stage}`,
+      workflows: [{ workflowRef: { name: `${name}-${stage}` } }],
+    })),
   });
   return name;
 }
 
-it('lifts no fence, in a run or its parent, while a command may still be running [S11.5]', async () => {
+/** An Exec whose request gets no answer before its timeout. */
+async function hangingCommand(path: string) {
   const name = unique('pod');
   onTestFinished(
     (await startStandInPod(stack.kube, { namespace: stack.namespace, name }, recorder.url)).close,
   );
+  return { type: 'Exec', timeout: '15s', exec: { pod: { name }, command: ['post', `${path}?held`] } };
+}
+
+it('lifts no fence, in a run or its parent, while a command may still be running [S11.5]', async () => {
   const fence = { ...post('/fence'), rollback: post('/unfence') };
-  const inner = await createPlan([
-    fence,
-    { type: 'Exec', timeout: '15s', exec: { pod: { name }, command: ['post', '/promote?held'] } },
-  ]);
+  const inner = await createPlan([fence, await hangingCommand('/promote')]);
   const { status } = await stack.ended(
     await stack.execute(await createPlan([fence, { type: 'Plan', plan: { name: inner } }])),
   );
   expect(status.phase).toBe('Failed');
   expect(['/fence', '/promote', '/unfence'].map((path) => recorder.of(path).length)).toEqual([2, 1, 0]);
+});
+
+it('lifts no fence after the stage of a nested plan with a running command is terminated [S11.5]', async () => {
+  const inner = await createPlan([await hangingCommand('/switch')]);
+  const fence = { ...post('/close'), rollback: post('/open') };
+  const run = await stack.execute(await createPlan([fence], [{ type: 'Plan', plan: { name: inner } }]));
+  await poll(() => recorder.of('/switch').length > 0);
+  const { workflowId } = (await stack.get(run)).status.temporal;
+  await stack.temporal.workflow.getHandle(`${workflowId}/s1`).terminate('test');
+  expect((await stack.ended(run)).status.message).toContain('a command may still be running');
+  expect(recorder.of('/open')).toEqual([]);
 });
 
 it('follows a relative location, and reverts with a saved list and a secret output [S11.11] [S11.13] [S11.14]', async () => {

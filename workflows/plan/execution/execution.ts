@@ -83,7 +83,8 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
 export function findRollbackDoubt({
   input,
   stages,
-}: Pick<RunContext, 'input' | 'stages'>): string | undefined {
+  settled,
+}: Pick<RunContext, 'input' | 'stages' | 'settled'>): string | undefined {
   if (input.run.chain?.lost === true && mayHaveUnobserved({ stageStatuses: stages }))
     return 'an action of the lost run may have taken effect';
   // The run does not know how far a terminated stage got.
@@ -96,7 +97,12 @@ export function findRollbackDoubt({
         ),
       ),
   );
-  return mayBeCutOff || mayCommandRun(stages) ? 'a command may still be running' : undefined;
+  const isLostInNested = settled.some(
+    ({ outcome }) => outcome.phase !== 'Skipped' && outcome.outputs?.planExecutionRef?.commandMayRun === true,
+  );
+  return mayBeCutOff || isLostInNested || mayCommandRun(stages)
+    ? 'a command may still be running'
+    : undefined;
 }
 
 /** After a reset, cancels the stages that started before it and that this run never reached. */

@@ -119,6 +119,7 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
       mirror.touch();
     },
     vouchers: new Map(),
+    settled: [],
     nextOrder: () => (order += 1),
     announce,
     settle,
