@@ -17,13 +17,7 @@ import type { AbortReason } from '../../core/abort.js';
 import type { Attempt, AttemptResult, Handler } from './handler.js';
 import { dispatchToHandler, exceptionToResult, prepareAttempt } from './prepare.js';
 import type { AttemptDeps, HandlerMethod, InheritedAttemptState } from './prepare.js';
-import {
-  concludeEffect,
-  concludeHelper,
-  describeOverLimit,
-  keepsSettling,
-  withUnseenJob,
-} from './limit-outcome.js';
+import { concludeEffect, concludeHelper, describeOverLimit, keepsSettling } from './limit-outcome.js';
 import type { EndedAttempt } from './limit-outcome.js';
 import { startAttemptLimits } from './limits.js';
 import { startAttemptMonitor } from '../../core/attempt-monitor.js';
@@ -31,6 +25,7 @@ import type { AttemptMonitor } from '../../core/attempt-monitor.js';
 import { truncateAttemptMessage, resumeAttemptSeries, createRetryFailure } from './series.js';
 import type { AttemptSeries } from './series.js';
 import { SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
+import { withRunningJob, withUnseenJob } from './running-work.js';
 import { runInThisCluster } from './other-cluster.js';
 
 /** Timeout for one capture or settle attempt. Temporal's own timeout is one minute. */
@@ -126,7 +121,7 @@ function settleLater(
       kind: 'failed',
       reason,
       message: `could not determine whether it has stopped: ${result.message}`,
-      outputs: { ...outputs, stopUnconfirmed: outputs?.stopUnconfirmed ?? [unnamedJobOf(task.name)] },
+      outputs: withRunningJob(outputs, unnamedJobOf(task.name)),
       effect: 'Unknown',
     },
     undefined,

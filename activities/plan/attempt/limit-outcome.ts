@@ -1,12 +1,12 @@
 /** Decides how an attempt ends in the light of what its limits observed. */
 import { formatDuration } from '../../../api/core/duration.js';
-import { traitsOf } from '../../../api/plan/actions/traits.js';
-import { describeUnreachable, STOP_GRACE_MS, unnamedJobOf } from '../../../api/plan/outage.js';
+import { describeUnreachable, STOP_GRACE_MS } from '../../../api/plan/outage.js';
 import type { ActionOutcome, ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import type { AbortReason } from '../../core/abort.js';
 import type { AttemptResult } from './handler.js';
 import type { LimitFindings } from './limits.js';
 import { PROBE_TIMEOUT_MS } from './management-probe.js';
+import { withUnseenJob, withUnstoppedJob } from './running-work.js';
 import { createRetryFailure, truncateAttemptMessage } from './series.js';
 import type { AttemptSeries } from './series.js';
 
@@ -61,20 +61,6 @@ export function concludeEffect(given: AttemptResult, ended: EndedAttempt): Actio
 }
 
 /**
- * The time can run out before an attempt has seen the Job that an earlier one created. That Job is not named, because
- * the outputs may be those of an earlier round.
- */
-export function withUnseenJob(outcome: ActionOutcome, { type, name }: ActionTask): ActionOutcome {
-  if (outcome.phase !== 'Failed' || traitsOf(type).lingers !== true) return outcome;
-  const { reason, effect, outputs } = outcome;
-  if (effect === 'None' || (reason !== 'Timeout' && reason !== 'TotalTimeout')) return outcome;
-  return {
-    ...outcome,
-    outputs: { ...outputs, stopUnconfirmed: outputs?.stopUnconfirmed ?? [unnamedJobOf(name)] },
-  };
-}
-
-/**
  * Counts the attempt of a helper against the action's limits if its target did not answer or the time is up.
  *
  * @returns the action's outcome if that ends it, or undefined if the helper's own budget applies
@@ -122,16 +108,9 @@ function withFindings(
   { task, unreachable, isOverLimit }: EndedAttempt,
 ): ActionOutcome {
   if (outcome.phase !== 'Failed' || (unreachable === undefined && !isOverLimit)) return outcome;
-  const { outputs, effect, message, reason } = outcome;
-  const { jobRef, stopUnconfirmed } = outputs ?? {};
-  const job = jobRef === undefined ? unnamedJobOf(task.name) : `Job ${jobRef.namespace}/${jobRef.name}`;
-  const mayRun = traitsOf(task.type).lingers === true && effect !== 'None' && reason !== 'JobFailed';
+  const { message } = outcome;
   // The messages of HTTP and mail already name their host and its fault.
   const cause = unreachable?.kind === 'Cluster' ? describeUnreachable(unreachable) : '';
-  return {
-    ...outcome,
-    unreachable,
-    message: message.includes(cause) ? message : truncateAttemptMessage(`${cause}; ${message}`),
-    ...(mayRun && { outputs: { ...outputs, stopUnconfirmed: stopUnconfirmed ?? [job] } }),
-  };
+  const explained = message.includes(cause) ? message : truncateAttemptMessage(`${cause}; ${message}`);
+  return withUnstoppedJob({ ...outcome, unreachable, message: explained }, task);
 }

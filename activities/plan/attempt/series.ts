@@ -2,7 +2,7 @@ import { activityInfo, ApplicationFailure, CancelledFailure, heartbeat } from '@
 import { truncateWithEllipsis, countOf } from '../../../api/core/text.js';
 import { DEFAULT_RETRY } from '../../../api/plan/actions/default-retry.js';
 import { formatDuration } from '../../../api/core/duration.js';
-import { retryDelayMs, unnamedCommandOf } from '../../../api/plan/outage.js';
+import { retryDelayMs } from '../../../api/plan/outage.js';
 import type { Retry } from '../../../api/plan/snapshot/run.js';
 import type { Action, ActionOutputs, Unreachable } from '../../../api/plan/types.js';
 import { UNSETTLED } from '../../../workflows/plan/contract/tasks.js';
@@ -10,6 +10,7 @@ import type { ActionOutcome, ActionTask, Spent } from '../../../workflows/plan/c
 import type { AbortReason } from '../../core/abort.js';
 import type { AttemptResult, Memo } from './handler.js';
 import type { NoteSender } from './notes.js';
+import { withRunningCommand } from './running-work.js';
 
 type Effect = 'Done' | 'None' | 'Unknown';
 type Result<Kind extends AttemptResult['kind']> = Extract<AttemptResult, { kind: Kind }>;
@@ -41,8 +42,6 @@ const MAX_REPORTED_FAILURES = 100;
 /** An attempt abandoned for a shutdown or pause is retried immediately. */
 const IMMEDIATE_RETRY_MS = 1;
 const MAX_MESSAGE = 1500;
-/** The limit of `outputs.stopUnconfirmed`. */
-const MAX_PLACES = 256;
 
 /**
  * The series of attempts of one activity. It counts failures and rounds, and converts an attempt's result into either
@@ -211,20 +210,6 @@ function failed(
     round: progress.round,
     retryCount,
   };
-}
-
-/** Nothing stops a command, so one without a result may still be running, however later attempts end (S11.5). */
-function withRunningCommand(
-  { task, exec, progress, lost }: State,
-  outputs: ActionOutputs | undefined,
-  effect: Effect,
-): ActionOutputs | undefined {
-  if (task.type !== 'Exec' || task.direction !== 'forward' || exec?.readOnly === true) return outputs;
-  const hasEnded = exec !== undefined && exec.idempotent !== true && outputs?.exec !== undefined;
-  if (hasEnded) return outputs;
-  const places = new Set([progress.outputs, outputs].flatMap((one) => one?.stopUnconfirmed ?? []));
-  if (places.size === 0 && (effect === 'Unknown' || lost)) places.add(unnamedCommandOf(task.name));
-  return places.size === 0 ? outputs : { ...outputs, stopUnconfirmed: [...places].slice(0, MAX_PLACES) };
 }
 
 function cancelled(state: State, result: Result<'retry' | 'interrupted'>): ActionOutcome {

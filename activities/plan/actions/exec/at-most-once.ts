@@ -8,6 +8,7 @@
  * | after Kubernetes has refused the command | `released` | runs the command |
  * | after the result is stored | `ended` | returns that result |
  */
+import { MAX_RUNNING_PLACES } from '../../../../api/plan/outage.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import type { PermanentFailure } from '../../../core/attempt-failure.js';
@@ -26,8 +27,6 @@ type Marker =
   | { state: 'ended'; result: AttemptResult };
 
 const RESULT_WRITE_MS = 5000;
-/** The limit of `outputs.stopUnconfirmed`. */
-const MAX_PLACES = 256;
 
 const RACE_LOST: AttemptResult = {
   kind: 'retry',
@@ -45,7 +44,7 @@ export async function runAtMostOnce(
   if ('kind' in found) return found;
   const prepared = await prepare();
   if ('kind' in prepared) return prepared;
-  const places = prepared.containers.slice(0, MAX_PLACES).map(describeContainerPlace);
+  const places = prepared.containers.slice(0, MAX_RUNNING_PLACES).map(describeContainerPlace);
   const version = await marker.write({ state: 'started', places }, found.version);
   if (version === undefined) return RACE_LOST;
 
