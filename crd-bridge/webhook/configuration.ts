@@ -1,4 +1,5 @@
 /** The webhook configurations (docs/plans/admission.md#admission-webhooks). */
+import { groupBy } from '../../api/core/group-by.js';
 import { LABELS } from '../../api/core/group.js';
 import type { AdmissionGuard, KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeObject } from '../../kube/object.js';
@@ -59,7 +60,7 @@ export function webhookConfigurations(
 ): WebhookConfiguration[] {
   const metadata = { name: WEBHOOK_CONFIGURATION_NAME, labels: { 'app.kubernetes.io/name': 'drover' } };
   const reviewed = kinds.filter((kind) => kind.reviewed);
-  const groups = groupBy(reviewed, ({ group }) => group);
+  const groups = [...groupBy(reviewed, ({ group }) => group)];
   return [
     {
       apiVersion: TYPE,
@@ -241,7 +242,7 @@ export function buildWebhook(
 
 /** Namespaced and cluster-scoped kinds get separate rules, because a rule's scope applies to all its resources. */
 function rulesFor(kinds: readonly Reviewed[], operations: string[]): object[] {
-  return groupBy(kinds, ({ scope, version }) => `${scope} ${version}`).flatMap(([, own]) =>
+  return [...groupBy(kinds, ({ scope, version }) => `${scope} ${version}`).values()].flatMap((own) =>
     own.slice(0, 1).map(({ group, version, scope }) => ({
       apiGroups: [group],
       apiVersions: [version],
@@ -250,10 +251,4 @@ function rulesFor(kinds: readonly Reviewed[], operations: string[]): object[] {
       scope,
     })),
   );
-}
-
-/** Groups are ordered by the first occurrence of their key. */
-function groupBy<K>(kinds: readonly K[], keyOf: (kind: K) => string): [string, K[]][] {
-  const keys = [...new Set(kinds.map(keyOf))];
-  return keys.map((key) => [key, kinds.filter((kind) => keyOf(kind) === key)]);
 }

@@ -1,8 +1,10 @@
 /** Derives the form that starts a plan from the plan and its workflows (O10.15). This file loads the expression parser. */
+import { groupBy } from '../../core/group-by.js';
 import { REDACTED } from '../../core/redact.js';
 import { sha256 } from '../../core/sha256.js';
 import { formatTruncatedList } from '../../core/text.js';
 import type { ViewField } from '../../core/view/model.js';
+import { findDescriptor } from '../actions/table.js';
 import { hookOf, isRollbackHook } from '../order/hooks.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import { REDACTED_NAME } from '../template/secret-names.js';
@@ -46,10 +48,9 @@ export function buildStartForm(plan: DRPlan, lookup: WorkflowLookup): StartForm 
 }
 
 /** A nested plan inherits the mode, and Delete turns the write of a Clusternet action into a deletion. */
-const MODAL_TYPES = ['Plan', 'Localization', 'Globalization', 'HelmChart', 'Subscription'];
-
 const dependsOnMode = (action: Action): boolean =>
-  MODAL_TYPES.includes(action.type) ||
+  action.type === 'Plan' ||
+  findDescriptor(action.type)?.deletion === 'derived' ||
   (hookOf(action) !== undefined && !isRollbackHook(action)) ||
   (action.when !== undefined && readsMode(action.when)) ||
   collectStrings(action).some((text) =>
@@ -60,13 +61,13 @@ const dependsOnMode = (action: Action): boolean =>
 
 /** @param uses for each use of a workflow, its entries from the lowest precedence to the highest (S2.1) */
 function toFields(uses: readonly Parameter[][]): ViewField[] {
-  const byName = new Map<string, Parameter[][]>();
-  for (const entries of uses)
-    for (const name of new Set(entries.map((entry) => entry.name))) {
-      const own = entries.filter((entry) => entry.name === name);
-      if (byName.get(name)?.push(own) === undefined) byName.set(name, [own]);
-    }
-  return [...byName].map(([name, own]) => toField(name, own));
+  const byUse = uses.flatMap((entries) => [...groupBy(entries, ({ name }) => name)]);
+  return [...groupBy(byUse, ([name]) => name)].map(([name, own]) =>
+    toField(
+      name,
+      own.map(([, entries]) => entries),
+    ),
+  );
 }
 
 const setsValue = ({ value, default: fallback, valueFrom }: Parameter): boolean =>

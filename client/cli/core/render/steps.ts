@@ -1,4 +1,5 @@
 /** Turns the steps of a view model into a tree. */
+import { groupBy } from '../../../../api/core/group-by.js';
 import type { ViewStep, Tone } from '../../../../api/core/view/model.js';
 import { joinParts } from '../../../../api/core/view/parts.js';
 import { withoutRepeats } from './repeats.js';
@@ -14,9 +15,10 @@ export interface StepNode {
 
 /** Earlier attempts are left out, because a view lists them as problems. */
 export function nestSteps(steps: readonly ViewStep[]): StepNode[] {
-  const byParent = new Map<string | undefined, ViewStep[]>();
-  for (const step of steps.filter(({ level }) => level !== 'attempt'))
-    if (byParent.get(step.parent)?.push(step) === undefined) byParent.set(step.parent, [step]);
+  const byParent = groupBy(
+    steps.filter(({ level }) => level !== 'attempt'),
+    ({ parent }) => parent,
+  );
   const toNode = (step: ViewStep): StepNode => {
     const children = (byParent.get(step.id) ?? []).map(toNode);
     const message = step.message && withoutRepeats(step.message, children.flatMap(listActionMessages));

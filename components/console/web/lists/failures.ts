@@ -1,4 +1,5 @@
 /** Selects the runs whose failure still matters, for the Overview (O10.5). */
+import { groupBy } from '../../../../api/core/group-by.js';
 import type { Row } from './rows.js';
 
 const DAY_MS = 86_400_000;
@@ -18,9 +19,10 @@ const toSeries = ({ kind, namespace, name, cells }: Row): string =>
 
 /** @param rows of any kinds, newest first within each */
 export function selectFailures(rows: readonly Row[], now: number): Row[] {
-  const series = new Map<string, Row[]>();
-  for (const row of rows.filter(({ cells }) => cells['Run-Mode'] !== 'Preview'))
-    if (series.get(toSeries(row))?.push(row) === undefined) series.set(toSeries(row), [row]);
+  const series = groupBy(
+    rows.filter(({ cells }) => cells['Run-Mode'] !== 'Preview'),
+    toSeries,
+  );
   const reverted = new Set(
     rows.flatMap((row) => (row.cells.Target === undefined ? [] : `${row.namespace}/${row.cells.Target}`)),
   );

@@ -1,4 +1,5 @@
 /** Applies the records of a run to the last status that is known of it (S10.6). */
+import { groupBy } from '../../../../api/core/group-by.js';
 import { isTerminalItem } from '../../../../api/core/phase.js';
 import { progressOf, findActionStatus } from '../../../../api/plan/progress.js';
 import { withBodyExcerpt } from '../../../../api/plan/snapshot/body-excerpt.js';
@@ -35,9 +36,7 @@ export function replayRecords(
   { records, inputs, forward = [], initial }: Replay,
 ): StageStatus[] {
   const stages = structuredClone([...known]);
-  const byPosition = new Map<string, AttemptRecord[]>();
-  for (const record of records.toSorted(compareRecords))
-    byPosition.set(positionOf(record.at), [...(byPosition.get(positionOf(record.at)) ?? []), record]);
+  const byPosition = groupBy(records.toSorted(compareRecords), ({ at }) => positionOf(at));
 
   for (const [stage, stageStatus] of stages.entries()) {
     const { workflowExecutions = [] } = stageStatus;
