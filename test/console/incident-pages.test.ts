@@ -124,6 +124,8 @@ it('runs again with the earlier values, and names those that it cannot copy [O10
   await see(page, 'Drill', '.page-title .tag');
   await button(page, 'Run again').click();
   await see(page, 'were not copied: apiToken', 'dialog');
+  expect(await confirmButton(page).isDisabled()).toBe(true);
+  await page.getByLabel('Start without the earlier values of apiToken').check();
   await confirmButton(page).click();
   await page.waitForURL(/drplanexecutions/);
   expect(createdSpecs()).toMatchObject([{ runMode: 'Drill', requireFence: true, params: [params[0]] }]);

@@ -9,6 +9,8 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   DRPlacementControl: '应用放置',
   ManagedClusterMigration: '集群迁移',
 
+  True: '是',
+  False: '否',
   Pending: '待开始',
   Running: '运行中',
   Waiting: '等待中',

@@ -221,6 +221,7 @@ export const CHINESE: Dictionary = {
   previewValues: '用这些值预览',
   runAgain: '再次执行',
   cannotRepeat: '现在无法以相同方式启动此预案。原因见下方的状态。',
+  startWithout: (names) => `不使用 ${names} 之前的值，直接启动`,
   notCopied: (names) => `以下值是机密或需要查询，因此未复制：${names}。`,
   draftRestored: '表单中是你之前输入的值。',
   changedSince: (object) => `${object} 在执行之后被修改过：`,

@@ -17,6 +17,8 @@ const KINDS: Readonly<Record<string, string>> = {
 };
 
 const TERMS: Readonly<Record<string, string>> = {
+  True: 'Yes',
+  False: 'No',
   OnTrack: 'On track',
   AtRisk: 'At risk',
   NotMeasured: 'Not measured',
@@ -304,6 +306,7 @@ export const ENGLISH = {
   previewValues: 'Preview with these values',
   runAgain: 'Run again',
   cannotRepeat: 'The plan cannot be started in the same way now. Its state below shows why.',
+  startWithout: (names: string): string => `Start without the earlier values of ${names}`,
   notCopied: (names: string): string =>
     `These values are secret or looked up, so they were not copied: ${names}.`,
   draftRestored: 'This form has the values that you typed before.',

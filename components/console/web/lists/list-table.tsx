@@ -91,7 +91,7 @@ export function ListTable({ kind, state, showsNamespace, where }: Props): ReactN
                 {showsNamespace && <td>{row.namespace}</td>}
                 {columns.map((name) => (
                   <td key={name} title={row.cells[name]}>
-                    <Value text={row.cells[name] ?? ''} />
+                    <Cell text={row.cells[name] ?? ''} />
                   </td>
                 ))}
                 <td className="muted">{row.created !== undefined && <RelativeTime at={row.created} />}</td>
@@ -104,6 +104,12 @@ export function ListTable({ kind, state, showsNamespace, where }: Props): ReactN
       </div>
     </>
   );
+}
+
+/** A printer column shows a condition as its status. */
+function Cell({ text }: { text: string }): ReactNode {
+  const t = useText();
+  return <Value text={text === 'True' || text === 'False' ? t.term(text) : text} />;
 }
 
 function matches({ name, namespace, phase, cells }: Row, filter: string): boolean {

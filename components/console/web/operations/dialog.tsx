@@ -29,6 +29,9 @@ export function OperationDialog({ omitted = [], onSent, onClose, ...open }: Prop
   const form = useOperationForm(open);
   const { operation, preset } = open;
   const subject = operation.subject ?? view.steps.find(({ id }) => id === preset?.action)?.name;
+  // The plan's default would take the place of such a value, and may mean another target.
+  const missing = omitted.filter((name) => !Object.keys(form.inputs.params ?? {}).includes(name));
+  const [isWaived, setWaived] = useState(false);
   const action = t.act(t.term(operation.label), subject);
   return (
     <dialog
@@ -57,6 +60,9 @@ export function OperationDialog({ omitted = [], onSent, onClose, ...open }: Prop
         {form.isRestored && <Notice tone="idle">{t.draftRestored}</Notice>}
         {omitted.length > 0 && <Notice tone="warning">{t.notCopied(omitted.join(', '))}</Notice>}
         <Inputs inputs={operation.inputs} form={form} />
+        {missing.length > 0 && (
+          <Consent text={t.startWithout(missing.join(', '))} isGiven={isWaived} onChange={setWaived} />
+        )}
         <Findings form={form} />
         {operation.hasPreview && <Preview request={form.trial} />}
         <div className="operations">
@@ -67,7 +73,7 @@ export function OperationDialog({ omitted = [], onSent, onClose, ...open }: Prop
           <button
             type="button"
             className={operation.isDangerous ? 'danger' : 'primary'}
-            disabled={!form.canSend}
+            disabled={!form.canSend || (missing.length > 0 && !isWaived)}
             onClick={() => void form.send().then((result) => result && onSent(result))}
           >
             {form.isSending ? t.sending : action}
@@ -172,14 +178,7 @@ function Findings({
               </p>
             ))}
           </Notice>
-          <label className="choice">
-            <input
-              type="checkbox"
-              checked={isAccepted}
-              onChange={({ target }) => setAccepted(target.checked)}
-            />
-            <span>{t.continueAnyway}</span>
-          </label>
+          <Consent text={t.continueAnyway} isGiven={isAccepted} onChange={setAccepted} />
         </>
       )}
       {(problem !== undefined || hasChanged) && (
@@ -192,5 +191,22 @@ function Findings({
         </div>
       )}
     </>
+  );
+}
+
+function Consent({
+  text,
+  isGiven,
+  onChange,
+}: {
+  text: string;
+  isGiven: boolean;
+  onChange: (isGiven: boolean) => void;
+}): ReactNode {
+  return (
+    <label className="choice">
+      <input type="checkbox" checked={isGiven} onChange={({ target }) => onChange(target.checked)} />
+      <span>{text}</span>
+    </label>
   );
 }

@@ -47,6 +47,8 @@ export interface OperationForm {
   draft: Draft;
   isRestored: boolean;
   edit: (name: string, value: DraftValue) => void;
+  /** The values as they would be sent. */
+  inputs: ViewInputs;
   /** By the key of an input or field. */
   errors: ReadonlyMap<string, string>;
   /** A problem that belongs to no field. */
@@ -149,6 +151,7 @@ export function useOperationForm({ operation, uid, preset }: OpenDialog): Operat
     problem: hasChanged || problem?.fields !== undefined ? undefined : problem,
     check,
     isChecking: isPending,
+    inputs,
     trial,
     isAccepted,
     setAccepted: (is) => setAccepted(is ? check?.acceptance : undefined),
