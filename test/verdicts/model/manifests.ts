@@ -114,6 +114,14 @@ export function toManifests(generated: Case, places: Places) {
     http: { url: `${url}/login/token/{{ .executionName }}` },
     secretOutputs: { token: 'response.body' },
   };
+  const script = {
+    name: 'script',
+    type: 'Job',
+    job: {
+      namespace: objects,
+      script: { image: 'busybox', source: 'true', env: { TOKEN: '{{ .outputs.login.secrets.token }}' } },
+    },
+  };
   const close = {
     name: 'close',
     type: 'HTTP',
@@ -149,7 +157,7 @@ export function toManifests(generated: Case, places: Places) {
   return {
     workflows: [
       ...[...own, ...nested].map((stage) => [`${id}-${stage.name}`, toWorkflow(stage, places, source)]),
-      ...last.map(() => [`${id}-z`, { actions: [login, close] }]),
+      ...last.map(() => [`${id}-z`, { actions: [login, script, close] }]),
     ],
     plans: [
       ...nested.map(() => [`${id}-n`, toPlan(nested)]),

@@ -16,7 +16,7 @@ export interface Fact {
     | 'issued'
     | 'undone'
     | 'closed';
-  /** A ticket or, for `closed`, the phase that the finally stage read, unless it sent a wrong token. */
+  /** A ticket or, for `closed`, the phase that the finally stage read, unless its token or its script was wrong. */
   value?: string;
   /** `zone-step-item`. */
   thing: string;

@@ -13,6 +13,20 @@ const SLOW_MS = 3000;
 
 export type Targets = Awaited<ReturnType<typeof startTargets>>;
 
+/** The script before the last request must have succeeded, and must have had its token only from a Secret. */
+async function findScriptFlaw(kube: KubeClient, namespace: string, token: string) {
+  const list = async <T>(apiVersion: string, kind: string) =>
+    (await kube.list<KubeObject & T>({ apiVersion, kind }, { namespace })).items;
+  const secrets = await list<{ data?: { TOKEN?: string } }>('v1', 'Secret');
+  const jobs = await list<{ status: { succeeded?: number } }>('batch/v1', 'Job');
+  if (JSON.stringify(jobs).includes(token)) return 'a Job with the token in its spec';
+  const owners = secrets
+    .filter(({ data }) => data?.TOKEN === btoa(token))
+    .map(({ metadata }) => metadata.ownerReferences?.[0].uid);
+  const hasRun = jobs.some(({ metadata, status }) => owners.includes(metadata.uid) && status.succeeded === 1);
+  return hasRun ? undefined : 'no successful script with the token';
+}
+
 export async function startTargets(generated: Case, kube: KubeClient, id: string, namespace: string) {
   const stages = nameStages(generated);
   const steps = stages.flatMap((stage) => stage.steps.map((step) => ({ ...step, items: stage.items })));
@@ -93,7 +107,8 @@ export async function startTargets(generated: Case, kube: KubeClient, id: string
     if (verb === 'close') {
       await look();
       const token = String(headers['x-token']);
-      facts.push({ what: 'closed', thing: '', by: run, value: token === `canary-${run}` ? thing : token });
+      const flaw = token === `canary-${run}` ? await findScriptFlaw(kube, namespace, token) : token;
+      facts.push({ what: 'closed', thing: '', by: run, value: flaw ?? thing });
       response.end(token);
       return;
     }
