@@ -129,7 +129,8 @@ function finishCommands(id: string, lost: DRPlanExecution) {
     .map(({ name }) => name);
   const skipActions = doubts.filter((name) => name !== 'login' && countOf(id, name) > 0);
   const repeatActions = doubts.filter((name) => !skipActions.includes(name));
-  return loss.laptop.run(id, { ...continuing(lost.metadata.name), skipActions, repeatActions });
+  const force = countOf(id, 'close') > 0;
+  return loss.laptop.run(id, { ...continuing(lost.metadata.name), skipActions, repeatActions, force });
 }
 
 it.concurrent.for(COMMANDS)(
@@ -157,7 +158,7 @@ it.concurrent.for(COMMANDS)(
     expect(countOf(id, 'undo-command')).toBe(1);
     for (const name of ['undo-call', 'undo-login']) expect(recorder.effects(`/${id}/${name}`), name).toBe(1);
     const calls = [...recorder.of(`/${id}/call`), ...recorder.of(`/${id}/undo-call`)];
-    expect(new Set(calls.map(({ body }) => body))).toEqual(new Set([TOKEN]));
+    expect(new Set(calls.map(({ body }) => body))).toEqual(new Set([`x-token: ${TOKEN}`]));
     expect(JSON.stringify([lost, last, revert])).not.toContain(TOKEN);
   },
 );
@@ -170,7 +171,7 @@ it.concurrent.for(ROLLOUTS)(
     const listSubscriptions = () => listUids(laptop.kube, APPS, 'Subscription', NAMESPACE, `${id}--`);
     const hasBegun = heldAt > 3;
     const spec = heldAt === 1 ? {} : continuing(lostRunOf(boundary));
-    if (hasBegun) await expect(laptop.start(id, spec)).rejects.toThrow('took effect in cluster');
+    if (hasBegun) await expect(laptop.start(id, spec)).rejects.toThrow('taken effect in cluster');
     const last = await laptop.run(id, { ...spec, ...(hasBegun && { repeatActions: ['rollout'] }) });
     expect(last.status.phase, last.status.message).toBe('Succeeded');
     expect(await listSubscriptions()).toHaveLength(2);
