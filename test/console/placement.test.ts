@@ -21,7 +21,7 @@ it('shows a failover live, and abandons the lost cluster [O10.13]', { timeout: 5
   await env.east.kill('agents', 's3');
   await app.failOver('west');
   await app.waitForCondition('Progressing', 'WaitingForOldHome');
-  await seePhase(page, 'FailedOver');
+  await seePhase(page, 'Failed over');
   expect(await page.locator('.timeline .success .bar').count()).toBeGreaterThan(1);
   await operate(page, 'Abandon');
   await app.waitForCondition('Progressing', 'Idle');

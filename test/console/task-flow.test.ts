@@ -40,7 +40,7 @@ it(
     await held.hit();
     await see(page, 'bootstrap', '.timeline .running');
     await held.clear();
-    await seePhase(page, 'running');
+    await seePhase(page, 'Running');
 
     await operate(page, 'Protect');
     await see(page, 'Protect: Successful');

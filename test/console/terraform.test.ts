@@ -48,5 +48,5 @@ it('an approver reads the plan, approves it and follows the log [O10.12] [O10.13
   await see(page, 'Plan: 2 to add', '.lines');
   await operate(page, 'Approve');
   await see(page, 'Apply complete!', '.lines');
-  await seePhase(page, 'applied');
+  await seePhase(page, 'Applied');
 });
