@@ -159,9 +159,15 @@ it('sees Events in the console, which claims nothing about lists that it could n
   onTestFinished(() => site.kill());
   const page = await openPage();
   await signInWithToken(page, site.url, token);
-  await see(page, /(Unknown, because some lists could not be read[^]*){4}/, '.columns');
-  await page.goto(`${site.url}/approvals`);
-  await see(page, /(Unknown, because some lists could not be read[^]*){3}/);
+  await see(page, 'long-run');
+  expect(await page.getByLabel('Namespace').inputValue()).toBe(stack.namespace);
+  await page.getByLabel('Namespace').fill('kube-system');
+  await page.getByLabel('Namespace').blur();
+  for (const path of ['/', '/approvals']) {
+    await page.goto(site.url + path);
+    await see(page, /forbidden/i, '.notice');
+    expect(await page.locator('main').innerText()).not.toMatch(/^(No|Nothing) /m);
+  }
   await page.goto(site.url + pathOf(run, 'events'));
   await see(page, 'ExecutionStarted');
   await cli('cancel long-run --yes');
