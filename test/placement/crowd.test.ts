@@ -50,7 +50,8 @@ it(
     for (const app of apps) await app.waitForCondition('Progressing', 'WaitingForOldHome');
 
     const [cheapest] = (await Promise.all(apps.map(countUntilDecision))).sort((a, b) => a.events - b.events);
-    const { addedWaits, events, workflowTasks, activities, statuses } = cheapest;
+    const { events, workflowTasks, activities, statuses } = cheapest;
+    const addedWaits = Number(cheapest.addedWaits);
     expect(addedWaits).toBeLessThanOrEqual(2);
     expect(events).toBeLessThanOrEqual(45 + 14 * addedWaits);
     expect(workflowTasks).toBeLessThanOrEqual(7 + 2 * addedWaits);
