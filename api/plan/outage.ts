@@ -41,9 +41,6 @@ export const describeTarget = ({ kind, name, secret }: Omit<Unreachable, 'since'
 export const describeUnreachable = (target: Unreachable): string =>
   `${describeTarget(target)} has not answered since ${target.since}: ${target.cause}`;
 
-/** The limit of `outputs.stopUnconfirmed`. */
-export const MAX_RUNNING_PLACES = 256;
-
 /** The entry of `stopUnconfirmed` for a Job whose name is not known. */
 export const unnamedJobOf = (action: string): string => `Job of action "${action}"`;
 

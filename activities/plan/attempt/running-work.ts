@@ -1,6 +1,7 @@
 /** Decides when an action's Job or command may outlive the action, and names it in `outputs.stopUnconfirmed`. */
 import { traitsOf } from '../../../api/plan/actions/traits.js';
-import { MAX_RUNNING_PLACES, unnamedCommandOf, unnamedJobOf } from '../../../api/plan/outage.js';
+import { unnamedCommandOf, unnamedJobOf } from '../../../api/plan/outage.js';
+import { MAX_UNCONFIRMED_STOPS } from '../../../api/plan/schema/outage.js';
 import type { Action, ActionOutputs } from '../../../api/plan/types.js';
 import type { ActionOutcome, ActionTask } from '../../../workflows/plan/contract/tasks.js';
 
@@ -52,5 +53,5 @@ export function withRunningCommand(
   if (places.size === 0 && (effect === 'Unknown' || lost)) places.add(unnamedCommandOf(task.name));
   return places.size === 0
     ? outputs
-    : { ...outputs, stopUnconfirmed: [...places].slice(0, MAX_RUNNING_PLACES) };
+    : { ...outputs, stopUnconfirmed: [...places].slice(0, MAX_UNCONFIRMED_STOPS) };
 }

@@ -3,13 +3,12 @@ import type { ActionDescriptor } from '../actions/descriptor.js';
 import { descriptorOf, filterActionTypes } from '../actions/table.js';
 import type { ACTIONS, ActionType } from '../actions/table.js';
 import { MODES } from '../order/hooks.js';
-import { MAX_RUNNING_PLACES } from '../outage.js';
 import { cel, conditionsSchema, objectReferenceSchema, PRESERVE, time } from '../../core/schema.js';
 import { parameterSchema } from './common.js';
 import { continuationStatusFields, MAX_EARLIER_PARTS } from './continuation.js';
 import { proposalSpecSchema, proposalStatusSchema } from './proposal.js';
 import { objectivesStatusSchema } from './objectives.js';
-import { assumeDownSchema, outageStatusFields, unreachableSchema } from './outage.js';
+import { assumeDownSchema, MAX_UNCONFIRMED_STOPS, outageStatusFields, unreachableSchema } from './outage.js';
 import { preflightReportSchema } from './preflight.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { drillStatusFields } from './drill.js';
@@ -162,7 +161,7 @@ export const actionOutputsSchema = z
       .describe('Objects that did not exist before; a revert deletes only these.'),
     stopUnconfirmed: z
       .array(z.string())
-      .max(MAX_RUNNING_PLACES)
+      .max(MAX_UNCONFIRMED_STOPS)
       .optional()
       .describe(
         'Member clusters (namespace/name) and pods (`pod namespace/name on node`) where deleted workloads may still be running.',

@@ -8,7 +8,7 @@
  * | after Kubernetes has refused the command | `released` | runs the command |
  * | after the result is stored | `ended` | returns that result |
  */
-import { MAX_RUNNING_PLACES } from '../../../../api/plan/outage.js';
+import { MAX_UNCONFIRMED_STOPS } from '../../../../api/plan/schema/outage.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import type { PermanentFailure } from '../../../core/attempt-failure.js';
@@ -44,7 +44,7 @@ export async function runAtMostOnce(
   if ('kind' in found) return found;
   const prepared = await prepare();
   if ('kind' in prepared) return prepared;
-  const places = prepared.containers.slice(0, MAX_RUNNING_PLACES).map(describeContainerPlace);
+  const places = prepared.containers.slice(0, MAX_UNCONFIRMED_STOPS).map(describeContainerPlace);
   const version = await marker.write({ state: 'started', places }, found.version);
   if (version === undefined) return RACE_LOST;
 
