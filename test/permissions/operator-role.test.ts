@@ -53,15 +53,18 @@ beforeAll(async () => {
     roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: 'drover-operator' },
     subjects: [{ kind: 'ServiceAccount', namespace, name: 'oncall' }],
   });
-  const path = `/api/v1/namespaces/${namespace}/serviceaccounts/oncall/token`;
-  ({ token } = (
-    await kube.raw<{ status: { token: string } }>({ method: 'POST', path, body: { spec: {} } })
-  ).status);
+  token = await issueToken('oncall');
   const config = loadKubeConfig({ file: servers.kubeconfig });
   config.users = config.users.map(({ name }) => ({ name, token }));
   await writeFile(join(folder, 'kubeconfig'), config.exportConfig());
 });
 afterAll(() => Promise.all([stack.close(), rm(folder, { recursive: true })]));
+
+async function issueToken(account: string) {
+  const path = `/api/v1/namespaces/${stack.namespace}/serviceaccounts/${account}/token`;
+  const issued = await stack.kube.raw<{ status: { token: string } }>({ method: 'POST', path, body: { spec: {} } });
+  return issued.status.token;
+}
 
 /** Runs a command as the on-call user, checks its exit code, and returns its output. */
 async function cli(command: string, expected = 0): Promise<string> {
@@ -172,6 +175,19 @@ it('sees Events in the console, which claims nothing about lists that it could n
   await see(page, 'ExecutionStarted');
   await cli('cancel long-run --yes');
   expect((await stack.ended(run)).status?.phase).toBe('Cancelled');
+});
+
+it('does not call the plans ready on the Overview of a user who may list only runs', async () => {
+  await createAccount(stack.kube, { namespace: stack.namespace, name: 'runs-only' }, [
+    { apiGroups: [GROUP], resources: ['drplanexecutions'], verbs: ['get', 'list', 'watch'] },
+  ]);
+  const site = await startConsole(servers.kubeconfig, { 'sign-in': 'token' });
+  onTestFinished(() => site.kill());
+  const page = await openPage();
+  await signInWithToken(page, site.url, await issueToken('runs-only'));
+  await see(page, 'Unknown, because the list could not be read.');
+  await see(page, 'None in the lists that could be read.');
+  expect(await page.locator('main').innerText()).not.toMatch(/^(No|Nothing|All) /m);
 });
 
 it("reads Terraform logs and plans with the kubeconfig's token, only if the installation allows it [O10.12]", async () => {

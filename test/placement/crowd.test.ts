@@ -56,6 +56,7 @@ it(
     expect(events).toBeLessThanOrEqual(45 + 14 * addedWaits);
     expect(workflowTasks).toBeLessThanOrEqual(7 + 2 * addedWaits);
     expect(activities).toBeLessThanOrEqual(5 + addedWaits);
+    expect(statuses).toBeGreaterThan(0);
     expect(statuses).toBeLessThanOrEqual(1 + addedWaits);
 
     await env.reset();

@@ -69,12 +69,13 @@ export function mayHaveEffect(
   );
 }
 
+export const mayNestedCommandRun = (outputs: ActionStatus['outputs']): boolean =>
+  outputs?.planExecutionRef?.commandMayRun === true;
+
 /** Whether an Exec of the run, or of a nested run, has ended without its command (S11.5). */
 export const mayCommandRun = (stages: readonly StageStatus[] | undefined): boolean =>
   listEffectPositions(stages, [], ({ type, outputs }) =>
-    type === 'Exec'
-      ? outputs?.stopUnconfirmed !== undefined
-      : outputs?.planExecutionRef?.commandMayRun === true,
+    type === 'Exec' ? outputs?.stopUnconfirmed !== undefined : mayNestedCommandRun(outputs),
   ).length > 0;
 
 /** The same for a run that has not ended. Its status may lag, so a pending command counts too. */

@@ -1,5 +1,6 @@
 /** The layout of help texts (O12.7). */
 import { type Command, Help, type HelpConfiguration } from 'commander';
+import { groupBy } from '../../../api/core/group-by.js';
 import { EXIT_CODE_HELP } from './exit-codes.js';
 import { shippedArgument } from './shipped-argument.js';
 
@@ -22,15 +23,14 @@ export const HELP_CONFIGURATION: HelpConfiguration = {
 /** `drover --help`: the names of all commands by task, in 24 lines of 80 columns. */
 function formatOverview(program: Command, helper: Help): string {
   const name = program.name();
-  const groups = new Map<string, string[]>();
-  for (const command of helper.visibleCommands(program))
-    groups.set(command.helpGroup(), [...(groups.get(command.helpGroup()) ?? []), command.name()]);
+  const groups = groupBy(helper.visibleCommands(program), (command) => command.helpGroup());
   const indent = Math.max(...[...groups.keys()].map(({ length }) => length)) + 1;
   return `Usage: ${name} COMMAND [options]
 Durable disaster recovery and infrastructure runs for Kubernetes.
 
 ${[...groups]
-  .map(([title, names]) => {
+  .map(([title, commands]) => {
+    const names = commands.map((command) => command.name());
     const lines = helper.boxWrap(names.join(', '), WIDTH - indent).split('\n');
     return title.padEnd(indent) + lines.join(`\n${' '.repeat(indent)}`);
   })

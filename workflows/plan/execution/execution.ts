@@ -2,7 +2,7 @@ import { CancellationScope, upsertSearchAttributes, workflowInfo } from '@tempor
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 
-import { mayHaveUnobserved, mayCommandRun } from '../../../api/plan/undo/effects.js';
+import { mayHaveUnobserved, mayCommandRun, mayNestedCommandRun } from '../../../api/plan/undo/effects.js';
 import { buildRevertReport } from '../../../api/plan/undo/undo.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { now } from '../../core/outcome.js';
@@ -98,7 +98,7 @@ export function findRollbackDoubt({
       ),
   );
   const isLostInNested = settled.some(
-    ({ outcome }) => outcome.phase !== 'Skipped' && outcome.outputs?.planExecutionRef?.commandMayRun === true,
+    ({ outcome }) => outcome.phase !== 'Skipped' && mayNestedCommandRun(outcome.outputs),
   );
   return mayBeCutOff || isLostInNested || mayCommandRun(stages)
     ? 'a command may still be running'

@@ -1,5 +1,6 @@
 /** Parses field ownership conflicts reported by server-side apply. */
 import { FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
+import { groupBy } from '../../../../api/core/group-by.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import { KubeError } from '../../../../kube/error.js';
 import { MARK_ANNOTATIONS } from '../../objects/marks.js';
@@ -43,11 +44,10 @@ const NAMED_FIELDS = 8;
 
 /** Formats conflicts for a message, grouped by manager. */
 export function describeConflicts(conflicts: readonly OwnershipConflict[]): string {
-  const byManager = new Map<string, string[]>();
-  for (const { manager, field } of conflicts) {
-    byManager.set(manager, [...(byManager.get(manager) ?? []), field]);
-  }
-  return [...byManager]
-    .map(([manager, fields]) => `"${manager}" owns ${formatTruncatedList(fields, NAMED_FIELDS)}`)
+  return [...groupBy(conflicts, ({ manager }) => manager)]
+    .map(([manager, owned]) => {
+      const fields = owned.map(({ field }) => field);
+      return `"${manager}" owns ${formatTruncatedList(fields, NAMED_FIELDS)}`;
+    })
     .join('; ');
 }

@@ -1,4 +1,5 @@
 /** Pure logic that decides whether an upgrade or downgrade is safe now, given the components, CRDs and runs. */
+import { groupBy } from '../../../../api/core/group-by.js';
 import type { CrdDifference } from '../../../../api/core/schemas/crd-diff.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import { compareVersions, parseVersion } from '../../../../local/binaries/program-version.js';
@@ -78,13 +79,11 @@ export function assessUpgrade(upgradeState: UpgradeState): UpgradeAssessment {
 
 /** Finds runs that are pinned to a build that will have no workers after the change. */
 function findPinnedRuns({ target, kept, runs }: UpgradeState): UpgradeBlocker[] {
-  const builds = new Map<string, LiveRun[]>();
-  for (const run of runs) {
-    const { build } = run;
-    if (build?.isPinned !== true || kept.includes(build.buildId) || isTargetBuild(build.buildId, target))
-      continue;
-    builds.set(build.buildId, [...(builds.get(build.buildId) ?? []), run]);
-  }
+  const stranded = runs.filter(
+    ({ build }) =>
+      build?.isPinned === true && !kept.includes(build.buildId) && !isTargetBuild(build.buildId, target),
+  );
+  const builds = groupBy(stranded, ({ build }) => build?.buildId ?? '');
   return [...builds].map(([build, affected]) => ({
     reason: 'pinned',
     what: `${formatCount(affected, 'run is', 'runs are')} pinned to build "${build}", which will have no workers afterward (${namesOf(affected)})`,
