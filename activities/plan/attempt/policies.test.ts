@@ -42,6 +42,15 @@ it('uses cached policies while the API server is unavailable, and fails if there
   await expect(policies.forNamespace('a')).rejects.toBe(forbidden);
 });
 
+it('waits only briefly for a silent API server if it has policies to fall back on', async () => {
+  const list = vi.fn().mockResolvedValue({ items: [] });
+  const policies = createPolicyCache({ list } as unknown as KubeClient);
+  await policies.forNamespace('a');
+  policies.invalidate();
+  await policies.forNamespace('a');
+  expect(list.mock.calls.map(([, options]) => options?.timeoutMs)).toEqual([undefined, 3000]);
+});
+
 it('applies no policies if the DRPolicy CRD is not installed', async () => {
   const list = vi.fn().mockRejectedValue(new KubeError('?', { code: 404, reason: 'KindNotFound' }));
   const policy = await createPolicyCache({ list } as unknown as KubeClient).forNamespace('a');

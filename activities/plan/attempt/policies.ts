@@ -21,6 +21,8 @@ export interface PolicyCache {
 
 /** Maximum time before a policy change takes effect. */
 const CACHE_TTL_MS = 5000;
+/** What a silent API server costs an action, once there are policies to fall back on. */
+const REFRESH_MS = 3000;
 
 /** Reads policies with the controller's own permissions. */
 export function createPolicyCache(kube: KubeClient): PolicyCache {
@@ -28,7 +30,10 @@ export function createPolicyCache(kube: KubeClient): PolicyCache {
   let last: DRPolicySpec[] | undefined;
   async function read(): Promise<DRPolicySpec[]> {
     try {
-      const { items } = await kube.list<DRPolicy>({ apiVersion: API_VERSION, kind: 'DRPolicy' });
+      const { items } = await kube.list<DRPolicy>(
+        { apiVersion: API_VERSION, kind: 'DRPolicy' },
+        last && { timeoutMs: REFRESH_MS },
+      );
       last = items.map(({ spec }) => spec);
       return last;
     } catch (error) {
