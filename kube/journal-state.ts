@@ -16,11 +16,11 @@ export interface SiteState {
   claim?: string;
   /** The ID of the journal that it belongs to. */
   journal?: string;
-  /** For a standby that never held a claim: where it found that journal. */
+  /** Where it found that journal. */
   url?: string;
   /** While `Restoring`: the UIDs of the executions that are whole already. */
   restored?: string[];
-  /** The record IDs of the executions that `--allow-partial` has left out. */
+  /** The record IDs of what `--allow-partial` has left out. */
   leftOut?: string[];
   /** Identifies the `drover takeover` that may write. */
   owner?: string;

@@ -12,6 +12,7 @@ import { createKubeClient } from '../kube/kubeconfig-client.js';
 import type { KubeClient } from '../kube/client.js';
 import { readClusterUid } from '../kube/cluster-id.js';
 import { loadKubeConfig } from '../kube/config.js';
+import { readJournalState } from '../kube/journal-state.js';
 import { ownNamespace } from '../kube/own-namespace.js';
 import { createSealSecretReader } from '../kube/seal-secret.js';
 import { createClaimNote } from '../runtime/claim/note.js';
@@ -91,7 +92,9 @@ export async function connectWorker(
     onWait,
   });
   metrics.watchSealKeyring(sealKeyring, ({ id }) => sealKeyTime(id));
-  const journal = await openJournal(config, { signal, log });
+  const readHeartbeats = async (): Promise<number> =>
+    (await readJournalState(kube, installation)).heartbeats ?? 0;
+  const journal = await openJournal(config, { signal, log, readHeartbeats });
   if (journal !== undefined) void pollClaims(journal, signal);
   return {
     kube,

@@ -575,7 +575,8 @@ rules:
     resourceNames: [drover-journal, drover-report-keys, drover-server, drover-version]
     verbs: [get]
 ---
-# The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
+# The seal keys, which the worker uses to reject forged payloads, and this installation's claims on its cluster ID
+# and on the journal.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -593,7 +594,7 @@ rules:
     verbs: [get]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim]
+    resourceNames: [drover-claim, drover-journal]
     verbs: [get]
 ---
 # Permissions that the bridge needs to serve the admission webhook, in addition to deploy/rbac/bridge.yaml: it manages

@@ -72,7 +72,8 @@ subjects:
     name: drover-worker
     namespace: drover-system
 ---
-# The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
+# The seal keys, which the worker uses to reject forged payloads, and this installation's claims on its cluster ID
+# and on the journal.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -85,7 +86,7 @@ rules:
     verbs: [get]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim]
+    resourceNames: [drover-claim, drover-journal]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -74,18 +74,19 @@ export async function chooseSystems(
 }
 
 /**
- * Records the journal's settings, so that a start from another shell cannot bypass the claims. An empty URL removes
- * them. Components with other settings are stopped, so that they are restarted.
+ * Records the journal's settings, so that a start from another shell cannot bypass the claims. A URL replaces
+ * them all, and an empty one removes them. Components with other settings are stopped, so that they are restarted.
  */
 export async function chooseJournal(state: LocalState, env: NodeJS.ProcessEnv): Promise<void> {
   const url = env['DROVER_JOURNAL_URL'];
-  if (url === undefined) return;
+  if (url === undefined && state.journal === undefined) return;
   const settings = Object.entries(env).flatMap(([name, value]) =>
     value && /^DROVER_(JOURNAL_|STANDBY$)/.test(name)
       ? [[name, /_(KEYS|CREDENTIALS)$/.test(name) ? resolve(value) : value] as const]
       : [],
   );
-  const journal = url === '' ? undefined : Object.fromEntries(settings);
+  const journal =
+    url === '' ? undefined : { ...(url === undefined && state.journal), ...Object.fromEntries(settings) };
   if (isDeepStrictEqual(journal, state.journal)) return;
   await Promise.all(
     [state.processes.bridge, state.processes.worker].map((one) => stopProcess(one, RESTART_GRACE_MS)),

@@ -1,4 +1,5 @@
 /** The record with which the active bridge shows how current the journal is, even while nothing changes. */
+import { parseRecordName } from './names.js';
 import type { JournalMode } from './settings.js';
 import type { JournalStore } from './store.js';
 
@@ -19,4 +20,9 @@ export async function readJournalHeartbeat(
   };
   // The bridge may have replaced it between the two calls.
   return (await read()) ?? read();
+}
+
+export async function countJournalHeartbeats(store: JournalStore, claim: string): Promise<number> {
+  const names = await store.list(`${claim}/heartbeat/`);
+  return Math.max(0, ...names.map((name) => Number(parseRecordName(name)?.version ?? 0)));
 }

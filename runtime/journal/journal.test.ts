@@ -6,11 +6,11 @@ import { createMemoryStore } from './testing/memory-store.js';
 const MODES = ['BestEffort', 'Required'] as const;
 afterEach(() => vi.useRealTimers());
 
-function open(mode: JournalMode, own = mode) {
+function open(mode: JournalMode, own = mode, heartbeats = 0) {
   const store = createMemoryStore(new Map([['claims/000001-a', {}]]));
   const ending = new AbortController();
   onTestFinished(() => ending.abort());
-  const journal = createJournal(store, own, ending.signal);
+  const journal = createJournal(store, own, ending.signal, () => Promise.resolve(heartbeats));
   return {
     store,
     journal,
@@ -25,6 +25,17 @@ it.each(MODES)('%s finds a claim that was written just before its intent [S10.4]
   store.before = (verb) => void (verb === 'write' && store.records.set('claims/000002-b', {}));
   expect(await attempt()).toEqual({ kind: 'superseded', message: 'cluster b has taken over with claim 2' });
   expect(fence.aborted).toBe(true);
+});
+
+it.each(MODES)('%s neither acts nor writes in a cluster that has gone back in time [S10.5]', async (mode) => {
+  const [behind, current] = [open(mode, mode, 6), open(mode, mode, 7)];
+  for (const { store } of [behind, current]) store.records.set('000001-a/heartbeat/bridge.07', {});
+  expect(await behind.attempt()).toEqual({
+    kind: 'superseded',
+    message: 'the journal is newer than this cluster',
+  });
+  expect(behind.store.records.has('intent')).toBe(false);
+  expect(await current.attempt()).toEqual({ kind: 'stored' });
 });
 
 it.each(MODES)("%s waits at another installation's bucket, and does not step down", async (mode) => {

@@ -6,6 +6,7 @@ import { sleepUnlessAborted } from '../poll.js';
 import { findS3Credentials } from '../s3/credentials.js';
 import { createBreaker, findFailure } from './breaker.js';
 import { describeTakeover, findNewerClaim, listClaims } from './claims.js';
+import { countJournalHeartbeats } from './heartbeat.js';
 import type { JournalMode, JournalSettings } from './settings.js';
 import { openJournalStore, type JournalStore } from './store.js';
 
@@ -42,9 +43,22 @@ export interface Journal {
 /** Every process then knows of an outage within two seconds, however many of them a run visits. */
 export const CLAIM_POLL_MS = 1_000;
 
+export const CLUSTER_IS_BEHIND = 'the journal is newer than this cluster';
+
+/** Reads how many heartbeats the cluster has counted. */
+type HeartbeatReader = () => Promise<number>;
+
 export async function openJournal(
   settings: JournalSettings,
-  { signal, log }: { signal: AbortSignal; log: { error(fields: object, message: string): void } },
+  {
+    signal,
+    log,
+    readHeartbeats,
+  }: {
+    signal: AbortSignal;
+    log: { error(fields: object, message: string): void };
+    readHeartbeats?: HeartbeatReader;
+  },
 ): Promise<Journal | undefined> {
   const { 'journal-url': url, 'journal-keys': folder, 'journal-credentials': directory } = settings;
   if (url === undefined || folder === undefined) return undefined;
@@ -57,14 +71,21 @@ export async function openJournal(
     findCredentials: (address) => findS3Credentials(address, { directory, flag: '--journal-credentials' }),
   });
   signal.addEventListener('abort', () => store.close(), { once: true });
-  return createJournal(store, settings['journal-mode'], signal);
+  return createJournal(store, settings['journal-mode'], signal, readHeartbeats);
 }
 
-export function createJournal(store: JournalStore, mode: JournalMode, signal: AbortSignal): Journal {
+/** @param readHeartbeats for a worker, which may get a task of a restored Temporal before any bridge has started */
+export function createJournal(
+  store: JournalStore,
+  mode: JournalMode,
+  signal: AbortSignal,
+  readHeartbeats?: HeartbeatReader,
+): Journal {
   const silence = `the journal at ${store.url} does not answer`;
   const reads = createBreaker({ silence, signal });
   const writes = createBreaker({ silence, signal, upstream: reads });
-  const { refresh, whenSuperseded } = trackClaims(store);
+  const { refresh, whenSuperseded, supersede } = trackClaims(store);
+  const compareWithCluster = createClusterComparison(store, readHeartbeats, supersede);
 
   function decide(terms: JournalTerms, message: string | undefined): JournalVerdict {
     const fence = whenSuperseded(terms.claim);
@@ -79,15 +100,21 @@ export function createJournal(store: JournalStore, mode: JournalMode, signal: Ab
     terms: JournalTerms,
     call: (() => Promise<void>) | undefined,
   ): Promise<string | undefined> {
-    if (call === undefined || whenSuperseded(terms.claim).aborted) return undefined;
-    return terms.mode === 'Required'
-      ? (reads.problem() ?? findFailure(call))
-      : writes.run(async () => (whenSuperseded(terms.claim).aborted ? undefined : call()));
+    const fence = whenSuperseded(terms.claim);
+    if (call === undefined || fence.aborted) return undefined;
+    const send = async (): Promise<void> => {
+      await compareWithCluster(terms.claim);
+      if (!fence.aborted) await call();
+    };
+    return terms.mode === 'Required' ? (reads.problem() ?? findFailure(send)) : writes.run(send);
   }
 
   async function checkClaim(terms: JournalTerms, unwritten: string | undefined): Promise<JournalVerdict> {
     let claims: string[] = [];
-    const read = async (): Promise<void> => void (claims = await refresh());
+    const read = async (): Promise<void> => {
+      await compareWithCluster(terms.claim);
+      claims = await refresh();
+    };
     const unread = await (terms.mode === 'Required' ? (unwritten ?? findFailure(read)) : reads.run(read));
     if (unread !== undefined || claims.includes(terms.claim)) return decide(terms, unwritten ?? unread);
     const message = describeMissingClaim(store, terms.claim);
@@ -104,10 +131,36 @@ export function createJournal(store: JournalStore, mode: JournalMode, signal: Ab
     beforeEffect: async (terms, call) => checkClaim(terms, await write(terms, call)),
     afterEffect: async (terms, call) => decide(terms, await write(terms, call)),
     async readClaims() {
-      let claims: string[] | undefined;
+      let claims = undefined as string[] | undefined;
       await reads.run(async () => void (claims = await refresh()));
+      for (const newest of claims?.slice(-1) ?? []) void findFailure(() => compareWithCluster(newest));
       return claims;
     },
+  };
+}
+
+/** Compares once for each claim, so that actions do not depend on the API server. Later, the bridge notices. */
+function createClusterComparison(
+  store: JournalStore,
+  readHeartbeats: HeartbeatReader | undefined,
+  supersede: (claim: string, why: string) => void,
+): (claim: string) => Promise<void> {
+  if (readHeartbeats === undefined) return () => Promise.resolve();
+  const comparisons = new Map<string, Promise<void>>();
+  const compare = async (claim: string): Promise<void> => {
+    try {
+      // The cluster counts a heartbeat before the bucket has it.
+      if ((await countJournalHeartbeats(store, claim)) > (await readHeartbeats()))
+        supersede(claim, CLUSTER_IS_BEHIND);
+    } catch (error) {
+      comparisons.delete(claim);
+      throw error;
+    }
+  };
+  return (claim) => {
+    const comparison = comparisons.get(claim) ?? compare(claim);
+    comparisons.set(claim, comparison);
+    return comparison;
   };
 }
 
@@ -125,6 +178,7 @@ export const describeMissingClaim = ({ url }: JournalStore, claim: string): stri
 function trackClaims(store: JournalStore): {
   refresh: () => Promise<string[]>;
   whenSuperseded: (claim: string) => AbortSignal;
+  supersede: (claim: string, why: string) => void;
 } {
   const fences = new Map<string, AbortController>();
   let known: string[] = [];
@@ -139,6 +193,10 @@ function trackClaims(store: JournalStore): {
   }
   return {
     whenSuperseded,
+    supersede(claim, why) {
+      whenSuperseded(claim);
+      fences.get(claim)?.abort(why);
+    },
     async refresh() {
       const claims = await listClaims(store);
       known = [...new Set([...known, ...claims])].sort();

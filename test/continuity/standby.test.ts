@@ -8,7 +8,6 @@ import { dataPaths } from '../../local/data/paths.js';
 import { isRecordedProcessAlive, readState } from '../../local/data/state.js';
 import { startJournalBucket, type JournalBucket } from '../../local/journal-bucket.js';
 import { destroyEnvironment, signalEnvironment } from '../../local/lose-site.js';
-import { openS3Bucket } from '../../runtime/s3/bucket.js';
 import { poll } from '../support/poll.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { startBucketGate } from './support/bucket-gate.js';
@@ -19,6 +18,7 @@ import {
   createFolder,
   destroySites,
   post,
+  replaceRecord,
   reverting,
   startSite,
   type Site,
@@ -41,21 +41,6 @@ afterAll(() => Promise.all([destroySites(), recorder.close()]).then(() => gate.c
 const step = (name: string, query = '') => post(recorder.url, name, query);
 const count = (name: string) => recorder.of(`/${name}`).length;
 const arrived = (name: string) => poll(() => count(name) > 0);
-/** rclone does not serve a file that was changed in its folder after it had read it. */
-async function replaceRecord(name: string, body: Buffer) {
-  const { DROVER_JOURNAL_URL: url, DROVER_JOURNAL_CREDENTIALS: credentials } = bucket.env;
-  const s3 = await openS3Bucket(
-    { endpoint: new URL(url).origin, name: 'journal', region: 'us-east-1' },
-    {
-      accessKeyId: 'drover',
-      secretAccessKey: await readFile(join(credentials, 'AWS_SECRET_ACCESS_KEY'), 'utf8'),
-    },
-  );
-  const signal = AbortSignal.timeout(30_000);
-  await s3.remove(name, signal);
-  await s3.put(name, { body, contentType: 'application/octet-stream' }, signal);
-  s3.close();
-}
 async function takeOver(site: Site) {
   const result = await site.cli('takeover', '--yes');
   expect(result.code, result.err).toBe(0);
@@ -98,9 +83,9 @@ it('claims nothing with a wrong key, an empty prefix or an altered record', asyn
     name.includes('/seal-ring/'),
   )!;
   const intact = await readFile(join(bucket.folder, record));
-  await replaceRecord(record, Buffer.from(intact).fill(0, intact.length - 8));
+  await replaceRecord(bucket, record, Buffer.from(intact).fill(0, intact.length - 8));
   expect(await refusal()).toContain('was truncated, altered or renamed');
-  await replaceRecord(record, intact);
+  await replaceRecord(bucket, record, intact);
   expect(await readdir(join(bucket.folder, 'claims'))).toHaveLength(1);
 });
 

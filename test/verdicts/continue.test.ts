@@ -426,3 +426,43 @@ describe.concurrent('a continuation', () => {
     expect(condition(await revert(third, { skipActions: ['k-old'] }), 'FullyReverted').status).toBe('False');
   });
 });
+
+it('continues and reverts one item of a forEach over a nested plan, although another ran later [S9.6]', async ({
+  expect,
+}) => {
+  const [inner, outer] = [unique('inner'), unique('outer')];
+  const call = (path: string) => ({
+    http: { method: 'POST', url: `${recorder.url}/${path}-{{ .params.item }}` },
+  });
+  const parameters = [{ name: 'item' }];
+  await putMap('item-y');
+  await stack.workflow(inner, {
+    parameters,
+    actions: [
+      { name: 'call', type: 'HTTP', ...call('item'), rollback: call('undo-item') },
+      { ...write('item-{{ .params.item }}', 'Replace'), name: 'write' },
+    ],
+  });
+  await stack.plan(inner, { stages: [{ name: 's', workflows: [{ workflowRef: { name: inner } }] }] });
+  const params = [{ name: 'item', value: '{{ .params.item }}' }];
+  await stack.workflow(outer, {
+    parameters,
+    actions: [{ name: 'n', type: 'Plan', plan: { name: inner, rerun: 'Allowed', params } }],
+  });
+  const forEach = { param: 'item', items: ['x', 'y'] };
+  await stack.plan(outer, {
+    failurePolicy: 'Continue',
+    stages: [{ name: 's', workflows: [{ workflowRef: { name: outer }, forEach }] }],
+  });
+  const first = await stack.ended(await stack.execute(outer));
+  expect([first.status.phase, sent('item-y').length]).toEqual(['Failed', 1]);
+
+  await putMap('item-x');
+  const second = await finish(first);
+  expect(second.status.phase, second.status.message).toBe('Succeeded');
+  expect(await isFull(second)).toBe('True');
+  expect(['item-x', 'item-y', 'undo-item-x', 'undo-item-y'].map((name) => sent(name).length)).toEqual([
+    1, 1, 1, 1,
+  ]);
+  expect([await writerOf('item-x'), await writerOf('item-y')]).toEqual(['before', 'before']);
+});

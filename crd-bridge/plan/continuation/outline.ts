@@ -109,7 +109,8 @@ const locateActions = (
     const { phase, reason } = placed.status;
     const use = predecessor.status?.stageStatuses?.[stage]?.workflowExecutions?.[workflow];
     const wasLostOpen = hasUnknownEnd(predecessor.status?.reason ?? '') && use?.reason === 'Interrupted';
-    const mayBeRetried = wasLostOpen && phase === 'Failed' && reason !== 'Interrupted';
+    const mayBeRetried =
+      (wasLostOpen || placed.status.unobserved === true) && phase === 'Failed' && reason !== 'Interrupted';
     return input?.name === placed.name
       ? {
           ...placed,
@@ -140,7 +141,11 @@ const hasFinallyRunInChain = (actions: readonly LocatedAction[]): boolean =>
   );
 
 const describeFinally = (started: readonly LocatedAction[]): string =>
-  `a finally stage may have ended what the remaining steps rely on, such as a maintenance window: ${formatActions(started)}`;
+  `a finally stage may have ended what the remaining steps rely on, such as a maintenance window: ${formatActions(started)}${
+    started.some(({ status }) => status.outputs?.stopUnconfirmed !== undefined)
+      ? '; it may still be running, and starts again'
+      : ''
+  }`;
 
 function assertMayFollowFinally(
   { spec, predecessor }: ContinuationRequest,

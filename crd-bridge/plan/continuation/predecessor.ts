@@ -7,6 +7,7 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { isFencedDrill } from '../drill/result.js';
+import { findSiblings } from '../nested/siblings.js';
 import { checkTargetNotTerminating, listOpenReverts, findFamily } from '../start/revert-target.js';
 import { rejectStart, StartRejectedError } from '../start/start-rejected.js';
 import { hasOmittedOutcomes } from '../status/size-guard.js';
@@ -99,14 +100,25 @@ function checkIsNewest(
   const present = executions
     .filter(({ metadata, spec }) => metadata.namespace === namespace && spec.planRef === plan.metadata.name)
     .filter(({ spec, status }) => spec.runMode !== 'Preview' && !isFencedDrill(status))
-    .map(({ metadata, status }) => ({ ...metadata, startTime: status?.startTime }));
-  // A plan that was created again has lost its history.
+    .map(({ metadata, spec, status }) => ({
+      ...metadata,
+      startTime: status?.startTime,
+      mayLackEntry:
+        status?.journal !== undefined &&
+        (spec.operationType === 'Execute' || spec.revertExecutionRef === name),
+    }));
   const since = Date.parse(predecessor.status?.startTime ?? '');
+  const isLater = ({ startTime = '' }: { startTime?: string | undefined }): boolean =>
+    Date.parse(startTime) > since;
+  // A plan that was created again has lost its history, and a takeover can bring one that lacks runs of this site.
   const later =
     place >= 0
-      ? history.slice(0, place)
-      : [...history, ...present].filter(({ startTime = '' }) => Date.parse(startTime) > since);
-  const newest = later.find((entry) => entry.uid !== execution.metadata.uid);
+      ? [...history.slice(0, place), ...present.filter((one) => one.mayLackEntry && isLater(one))]
+      : [...history, ...present].filter(isLater);
+  const siblings = findSiblings(predecessor, executions).uids;
+  // The clock of another site can make an earlier part look later.
+  const own = [execution.metadata, ...(predecessor.status?.continues?.parts ?? [])].map((one) => one.uid);
+  const newest = later.find((entry) => !own.includes(entry.uid) && !siblings.has(entry.uid));
   return (
     newest && {
       reason: 'NotNewest',

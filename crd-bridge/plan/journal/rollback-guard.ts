@@ -1,7 +1,7 @@
 /** Keeps a cluster that has gone back in time from replacing the journal with its older objects (S10.5). */
 import { readJournalState, updateJournalState } from '../../../kube/journal-state.js';
-import type { JournalHeartbeat } from '../../../runtime/journal/heartbeat.js';
-import { parseRecordName } from '../../../runtime/journal/names.js';
+import { countJournalHeartbeats, type JournalHeartbeat } from '../../../runtime/journal/heartbeat.js';
+import { CLUSTER_IS_BEHIND } from '../../../runtime/journal/journal.js';
 import type { RecordIndex } from './record-index.js';
 import type { Site } from './site.js';
 
@@ -13,18 +13,15 @@ export async function assertClusterIsCurrent(
   index: RecordIndex,
 ): Promise<void> {
   const known = index.versionsOf(HEARTBEAT);
-  const found =
+  const stored =
     known.length > 0
-      ? known
-      : (await journal.store.list(`${index.claim}/heartbeat/`)).flatMap(
-          (name) => parseRecordName(name) ?? [],
-        );
-  const stored = Math.max(0, ...found.map(({ version }) => Number(version)));
+      ? Math.max(...known.map(({ version }) => Number(version)))
+      : await countJournalHeartbeats(journal.store, index.claim);
   if (((await readJournalState(kube, namespace)).heartbeats ?? 0) >= stored) return;
   await updateJournalState(kube, namespace, ({ site }) =>
     site.claim === index.claim ? { site: { ...site, phase: 'Standby' } } : {},
   );
-  throw new Error('the journal is newer than this cluster');
+  throw new Error(CLUSTER_IS_BEHIND);
 }
 
 export async function writeHeartbeat(

@@ -114,9 +114,15 @@ async function advance(deps: SiteDeps, state: SiteState, claims: readonly string
   if (claim === undefined) return join(deps, state, claims);
   if (phase === 'Standby' || deps.journal.whenSuperseded(claim).aborted)
     return { phase: 'Standby', claim, journal };
-  // The bucket has been replaced by an empty one.
-  if (claims.length === 0 && phase !== 'Claimed') await placeClaim(store, claim, { journal });
-  else if (!claims.includes(claim)) throw new Error(describeMissingClaim(store, claim));
+  if (claims.includes(claim)) return { ...state, url: store.url };
+  if (claims.length > 0 || phase === 'Claimed') throw new Error(describeMissingClaim(store, claim));
+  // A standby at the earlier URL could take over without stopping this site.
+  if ((state.url ?? store.url) !== store.url)
+    throw new Error(
+      `${store.url} is empty, and this installation's journal is at ${state.url}; correct --journal-url or, to begin a new journal, run "drover takeover" here`,
+    );
+  // The bucket has been emptied, or a user has confirmed the move.
+  await placeClaim(store, claim, { journal });
   return state;
 }
 
@@ -127,7 +133,7 @@ async function join(deps: SiteDeps, state: SiteState, claims: readonly string[])
   if (role.kind === 'active') {
     const { claim } = role;
     const rivals = await placeClaim(store, claim, { journal: deps.cluster });
-    return rivals.length === 0 ? { phase: 'Active', claim, journal: deps.cluster } : state;
+    return rivals.length === 0 ? { phase: 'Active', claim, journal: deps.cluster, url: store.url } : state;
   }
   const newest = claims.at(-1);
   if (newest === undefined || state.journal !== undefined) return state;

@@ -76,7 +76,7 @@ export async function reconcileForRole(
   if (!isSuperseded(await site.readRole(), execution)) return reconcile();
 
   const message =
-    'another site has taken over, so the run was stopped here and nothing was undone; continue or revert it at the active site';
+    'this site has lost its claim on the journal, so the run was stopped here and nothing was undone; continue or revert it at the site that takes over';
   // A cancel would stop Jobs that the other site has adopted. The stages go first, because the run's end cancels them.
   const stages = (status.stageStatuses ?? []).flatMap((_, index) => [
     stageWorkflowId(workflowId, index),

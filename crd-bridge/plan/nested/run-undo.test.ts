@@ -47,3 +47,25 @@ it('destroys what the run that it waited for has applied [T14.3]', async () => {
 it('fails if the run that it waited for is deleted [T14.3]', async () => {
   expect(await pollTwice(undefined)).toMatchObject({ outcome: { phase: 'Failed', reason: 'RunDeleted' } });
 });
+
+it.each([
+  [undefined, { phase: 'Succeeded' }],
+  [true, { phase: 'Skipped', reason: 'RunGone' }],
+])('after a destroy, a first round that was lost (%s) gives %j [T14.3]', async (restored, outcome) => {
+  const applied = {
+    metadata: { name: 'any' },
+    spec: { workspaceRef: { name: 'net' } },
+    status: { phase: 'applied' },
+  };
+  const objects = {
+    find: (_namespace: string, wanted: { name: string }) => ({
+      run: wanted.name === name ? undefined : applied,
+    }),
+    workspace: () => ({}),
+  };
+  const chain = { name: run.name, uid: run.uid, restored };
+  const repeated = { ...task, run: { ...run, chain }, forward: { round: 1, phase: 'Succeeded' } };
+  expect(
+    await pollTerraformActionUndo(objects, { task: repeated }, { terraform: { undo: 'Destroy' } }),
+  ).toMatchObject({ outcome });
+});

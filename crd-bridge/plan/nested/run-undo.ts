@@ -36,8 +36,10 @@ export async function pollTerraformActionUndo(
   const key = idempotencyKey({ uid: run.uid, at: task.at, direction: 'undo', round: task.round });
   const name = nestedExecutionName({ executionName: run.name, actionName: task.name, key });
   const own = await objects.find(run.namespace, { name, key }, run);
-  if (own.run !== undefined)
-    return evaluateDestroy(objects, await followTerraformRun(objects, run, own.run, stop), own.run);
+  if (own.run !== undefined) {
+    const state = await followTerraformRun(objects, run, own.run, stop);
+    return state.kind === 'waiting' ? state : evaluateDestroy(objects, own.run, forwardRuns.gone);
+  }
   // The run that the last poll waited for may be a forward run, which has finished since.
   const { knownRun } = request;
   if (knownRun?.uid !== undefined && !forwardRuns.runs.some(({ metadata }) => metadata.uid === knownRun.uid))
@@ -112,13 +114,12 @@ const skipped = (reason: string, message: string): NestedState => ({
 const keepWaiting = (state: NestedState, live: TerraformRun): NestedState =>
   state.kind === 'waiting' ? state : terraformWaitingState(live, { stop: true });
 
-/** Maps the state of the destroy run to the state of the undo. */
+/** Maps the end of the destroy run to the state of the undo. */
 async function evaluateDestroy(
   objects: NestedRunObjects,
-  state: NestedState,
   run: TerraformRun,
+  gone: string | undefined,
 ): Promise<NestedState> {
-  if (state.kind === 'waiting') return state;
   const outcome = terraformRunOutcome(run);
   if (outcome.phase === 'Failed') {
     return terraformFailedState(
@@ -128,6 +129,11 @@ async function evaluateDestroy(
     );
   }
   // Resources that are not in the Terraform state were not destroyed.
+  if (gone !== undefined)
+    return skipped(
+      'RunGone',
+      `${outcome.message ?? ''}; run "${gone}" no longer exists, and the state may lack what it created`,
+    );
   const { name } = run.spec.workspaceRef;
   const workspace = await objects.workspace(run.metadata.namespace ?? '', name);
   const inDoubtAddresses = (workspace?.status?.inDoubt ?? []).map(({ address }) => address);

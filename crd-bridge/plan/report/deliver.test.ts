@@ -108,6 +108,7 @@ describe('the condition ReportStored', () => {
         ofPlan: () => [trimExecution(bridge.read('old'))],
         plan: (): DRPlan => bridge.world.plan(),
         nestedIn: () => [],
+        withUid: () => undefined,
       };
       return findRemovableExecutions(view, 'ns/p', { ttlMs: 0 }, Date.now()).length;
     };

@@ -7,7 +7,7 @@ import type { RetentionView } from './retention.js';
 import type { CachedExecution } from '../types.js';
 
 /** Executions indexed by plan and by parent execution. */
-export interface RetentionIndex extends Pick<RetentionView, 'ofPlan' | 'nestedIn'> {
+export interface RetentionIndex extends Pick<RetentionView, 'ofPlan' | 'nestedIn' | 'withUid'> {
   /** Keys of all plans that have executions. */
   plans(): string[];
 }
@@ -19,17 +19,20 @@ export interface RetentionIndex extends Pick<RetentionView, 'ofPlan' | 'nestedIn
 export function createRetentionIndex(cache: Pick<Informer<CachedExecution>, 'onChange'>): RetentionIndex {
   const byPlan = createGroups();
   const byParent = createGroups();
+  const byUid = new Map<string | undefined, CachedExecution>();
   cache.onChange((change) => {
     const before = change.kind === 'gone' ? change.object : change.previous;
     if (before !== undefined) {
       byPlan.remove(planKeyOf(before), before);
       byParent.remove(parentOf(before), before);
+      byUid.delete(before.metadata.uid);
     }
     if (change.kind === 'gone') return;
     byPlan.add(planKeyOf(change.object), change.object);
     byParent.add(parentOf(change.object), change.object);
+    byUid.set(change.object.metadata.uid, change.object);
   });
-  return { plans: byPlan.keys, ofPlan: byPlan.of, nestedIn: byParent.of };
+  return { plans: byPlan.keys, ofPlan: byPlan.of, nestedIn: byParent.of, withUid: (uid) => byUid.get(uid) };
 }
 
 /** In a restored copy, only the owner reference has the parent's new UID. */

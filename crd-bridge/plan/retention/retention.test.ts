@@ -67,6 +67,7 @@ function removableNames(
   };
   const view = {
     ofPlan: (key: string) => executions.filter((execution) => planKeyOf(execution) === key),
+    withUid: (uid: string) => executions.find(({ metadata }) => metadata.uid === uid),
     nestedIn: (uid: string) =>
       executions.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid)),
     plan: (key: string) => (key === 'ns/p' ? object : undefined),
@@ -195,4 +196,36 @@ it('evaluates thousands of executions of one plan quickly', () => {
   const began = performance.now();
   expect(removableNames(many, { spec: { historyLimit: 0 } })).toHaveLength(4999);
   expect(performance.now() - began).toBeLessThan(10_000);
+});
+
+describe('the parts of a chain [S9.5]', () => {
+  const expired = { spec: { ttlSecondsAfterFinished: 0 } };
+  const failed = { phase: 'Failed', revertedBy: undefined, continuedBy: { name: 'next', uid: 'next' } };
+
+  it.each([
+    [undefined, []],
+    [{ name: 'back' }, ['next']],
+  ])(
+    "with the outer run reverted by %j, removes a user's continuation of a nested one: %j",
+    (revertedBy, names) => {
+      const executions = [
+        ended('outer', 1, { spec: { planRef: 'outer' }, status: { revertedBy } }),
+        ended('rerun', 8, { spec: { planRef: 'outer' }, status: { revertedBy: undefined } }),
+        ended('first', 2, { owner: 'outer', status: failed, stub: { hasEffects: false } }),
+        ended('next', 4, { status: { revertedBy: undefined, continues: { parts: [{ uid: 'first' }] } } }),
+        ended('sibling', 6, { owner: 'outer', status: { revertedBy: undefined } }),
+      ];
+      expect(removableNames(executions, expired)).toEqual(names);
+    },
+  );
+
+  it.each([
+    ['Failed', 'next', []],
+    ['Succeeded', 'other', []],
+    ['Succeeded', 'next', ['first']],
+  ])('after a %s revert of %s, removes a part whose successor was deleted: %j', (phase, revertOf, names) => {
+    const first = ended('first', 1, { status: failed, stub: { hasEffects: false } });
+    const executionHistory = [{ name: 'back', uid: 'back', operationType: 'Revert', phase, revertOf }];
+    expect(removableNames([first], { ...expired, status: { executionHistory } })).toEqual(names);
+  });
 });

@@ -5,6 +5,7 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import { findSuccessor } from '../continuation/chain.js';
+import { listOuterRuns } from '../nested/siblings.js';
 import { findHistoryEntry } from '../lock/history.js';
 import { findExecutionInEffect } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';
@@ -26,6 +27,7 @@ export interface RetentionView {
   plan(plan: string): DRPlan | undefined;
   /** The nested executions of a parent, by the parent's UID. */
   nestedIn(uid: string): readonly CachedExecution[];
+  withUid(uid: string): CachedExecution | undefined;
 }
 
 /** Returns the `namespace/name` of an execution's plan. */
@@ -54,7 +56,12 @@ export function findRemovableExecutions(
     ),
   ];
   if (due.length === 0) return due;
-  const isNeeded = createIsNeeded(view);
+  const isExpired = (other: CachedExecution): boolean => {
+    const key = planKeyOf(other);
+    const runs = view.ofPlan(key).filter((execution) => !isPreview(execution));
+    return findExpired(runs, view.plan(key), defaults, now).includes(other);
+  };
+  const isNeeded = createIsNeeded(view, isExpired);
   return due.filter((execution) => !isNeeded(execution));
 }
 
@@ -106,7 +113,10 @@ const hasOwner = ({ metadata }: CachedExecution): boolean =>
   metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
 
 /** Returns a predicate for executions that may still be needed. These are kept regardless of the limits. */
-function createIsNeeded(view: RetentionView): (execution: CachedExecution) => boolean {
+function createIsNeeded(
+  view: RetentionView,
+  isExpired: (execution: CachedExecution) => boolean,
+): (execution: CachedExecution) => boolean {
   const plans = new Map<string, { isBusy: boolean; inEffectUids: ReadonlySet<string> }>();
 
   function factsOf(key: string): { isBusy: boolean; inEffectUids: ReadonlySet<string> } {
@@ -118,13 +128,13 @@ function createIsNeeded(view: RetentionView): (execution: CachedExecution) => bo
       const isBusy =
         listLockHolders(view.plan(key)?.status).length > 0 ||
         executions.some(({ status }) => !isTerminalExecution(status?.phase));
-      facts = { isBusy, inEffectUids: findExecutionsInEffect(executions) };
+      facts = { isBusy, inEffectUids: findExecutionsInEffect(executions, view.plan(key)) };
       plans.set(key, facts);
     }
     return facts;
   }
 
-  return function isNeeded(execution): boolean {
+  function isNeededItself(execution: CachedExecution): boolean {
     const { metadata, stub } = execution;
     const { uid = '', name } = metadata;
     if (!isFinished(execution) || stub?.kept !== undefined) return true;
@@ -136,14 +146,34 @@ function createIsNeeded(view: RetentionView): (execution: CachedExecution) => bo
     const row = findHistoryEntry(plan?.executionHistory, uid);
     if (row !== undefined && !isTerminalExecution(row.phase)) return true;
     const inEffect = findExecutionInEffect(plan);
-    if (
-      inEffect !== undefined &&
-      (inEffect.uid === undefined ? inEffect.name === name : inEffect.uid === uid)
-    )
-      return true;
-    // Deleting an execution also deletes all of its nested executions.
-    return view.nestedIn(uid).some((nested) => isNeeded(nested));
-  };
+    return (
+      inEffect !== undefined && (inEffect.uid === undefined ? inEffect.name === name : inEffect.uid === uid)
+    );
+  }
+
+  // An earlier part is needed as long as its successor exists, and that may in turn wait for this execution.
+  function lastPartOf(execution: CachedExecution): CachedExecution {
+    const next = view.withUid(execution.status?.continuedBy?.uid ?? '');
+    return next === undefined ? execution : lastPartOf(next);
+  }
+
+  // A user's continuation of a nested execution has no owner, but the revert of the outer run needs it.
+  const isNeededByOuterRun = (execution: CachedExecution): boolean =>
+    !hasOwner(execution) &&
+    listOuterRuns(execution, (uid) => view.withUid(uid))
+      .map(lastPartOf)
+      .some(
+        (outer) =>
+          isNeededItself(outer) ||
+          (!hasOwner(outer) && outer.status?.revertedBy === undefined && !isExpired(outer)),
+      );
+
+  // Deleting an execution also deletes all of its nested executions.
+  const isNeeded = (execution: CachedExecution): boolean =>
+    isNeededItself(execution) ||
+    isNeededByOuterRun(execution) ||
+    view.nestedIn(execution.metadata.uid ?? '').some(isNeeded);
+  return isNeeded;
 }
 
 /** Parts that are nested in the same execution are deleted together. */
@@ -163,20 +193,37 @@ const isPartlyUndone = ({ status, stub }: CachedExecution): boolean =>
  * reverted and the earlier runs it builds on, back to the last successful run of the whole plan. That run supersedes
  * everything before it.
  */
-function findExecutionsInEffect(executions: readonly CachedExecution[]): Set<string> {
+function findExecutionsInEffect(
+  executions: readonly CachedExecution[],
+  plan: DRPlan | undefined,
+): Set<string> {
   const found = new Set<string>();
   const runs = executions
     .filter(({ spec, status }) => spec.operationType === 'Execute' && status?.revertedBy === undefined)
     .filter((execution) => !isPreview(execution) && !isFencedDrill(execution.status))
     .sort((a, b) => startedAt(b) - startedAt(a));
-  for (const { metadata, spec, status, stub } of runs) {
+  for (const run of runs) {
+    const { metadata, spec, status, stub } = run;
     const hasSucceeded = status?.phase === 'Succeeded';
-    if (!hasSucceeded && stub?.hasEffects !== true) continue;
+    if (!hasSucceeded && stub?.hasEffects !== true && !hasLostSuccessor(run, executions, plan)) continue;
     found.add(metadata.uid ?? '');
     const isFullRun = spec.mode === undefined || spec.mode === 'Install';
     if (hasSucceeded && isFullRun) break;
   }
   return found;
+}
+
+/** Its effects are its own again, unless the successor was reverted before its deletion. */
+function hasLostSuccessor(
+  run: CachedExecution,
+  executions: readonly CachedExecution[],
+  plan: DRPlan | undefined,
+): boolean {
+  const link = run.status?.continuedBy;
+  if (link === undefined || executions.some(({ metadata }) => metadata.uid === link.uid)) return false;
+  return !(plan?.status?.executionHistory ?? []).some(
+    ({ phase, revertOf }) => revertOf === link.uid && phase === 'Succeeded',
+  );
 }
 
 const startedAt = ({ status, metadata }: CachedExecution): number =>

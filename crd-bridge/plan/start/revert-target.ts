@@ -5,6 +5,8 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
+import { findSiblings } from '../nested/siblings.js';
+import { findParentReference } from '../../../api/plan/related-executions.js';
 import { listUnobservedPositions, mayHaveUnobserved, hasEffects } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
@@ -181,10 +183,12 @@ export function checkTargetIsNewest(
   if (revert.spec.force === true || isFencedDrill(target.status)) return undefined;
   const since = startedAt(target);
   const known = new Set(executions.map(({ metadata }) => metadata.uid));
+  const siblings = findParentReference(revert) && findSiblings(target, executions);
   const present = executions
     .filter(
       (other) =>
         other.metadata.uid !== target.metadata.uid &&
+        !(siblings?.isContinued === true && siblings.uids.has(other.metadata.uid)) &&
         other.metadata.namespace === target.metadata.namespace &&
         other.spec.planRef === target.spec.planRef &&
         other.spec.operationType === 'Execute' &&

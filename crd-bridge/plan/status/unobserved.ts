@@ -31,12 +31,30 @@ function markClusters(action: ActionStatus): ActionStatus {
   };
 }
 
+/** Marks the actions that a continuation of the run may have started. */
+export const markContinuedUnseen = (stage: StageStatus): StageStatus => ({
+  ...stage,
+  workflowExecutions: stage.workflowExecutions?.map((workflow) => ({
+    ...workflow,
+    actionStatuses: workflow.actionStatuses?.map(markClusters).map(markUnfinished),
+  })),
+});
+
+function markUnfinished(action: ActionStatus): ActionStatus {
+  // A continuation evaluates conditions again.
+  const isKept = isIntentionalSkip(action.reason) && action.reason !== 'WhenFalse';
+  return isKept || mayHaveEffect(action) ? action : markAsUnknown(action);
+}
+
 function markAction(action: ActionStatus): ActionStatus {
   const { phase, reason, effect = 'None' } = action;
   const mayStart = phase === 'Pending' || phase === 'Failed' || BLOCKED_BY_FAILURE.has(reason);
-  if (!mayStart || effect !== 'None') return action;
+  return mayStart && effect === 'None' ? markAsUnknown(action) : action;
+}
+
+function markAsUnknown(action: ActionStatus): ActionStatus {
   const marked = { ...action, effect: 'Unknown', unobserved: true } as const;
-  return phase === 'Failed'
+  return action.phase === 'Failed'
     ? marked
     : {
         ...marked,

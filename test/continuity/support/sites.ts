@@ -1,5 +1,5 @@
 /** Whole installations with the shipped RBAC, which share a bucket. */
-import { mkdtemp } from 'node:fs/promises';
+import { mkdtemp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { API_VERSION } from '../../../api/core/group.js';
@@ -8,8 +8,10 @@ import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { readJournalState } from '../../../kube/journal-state.js';
 import { applyObject } from '../../../local/apply.js';
+import type { JournalBucket } from '../../../local/journal-bucket.js';
 import { destroyEnvironment } from '../../../local/lose-site.js';
 import { openLocalCluster } from '../../../local/open-cluster.js';
+import { openS3Bucket } from '../../../runtime/s3/bucket.js';
 import { droverIn } from '../../support/drover-in.js';
 import { poll } from '../../support/poll.js';
 import { upWithShippedRbac } from '../../support/shipped-rbac.js';
@@ -106,3 +108,19 @@ export const post = (base: string, name: string, query = '') => ({
   http: { method: 'POST', url: `${base}/${name}?${query}` },
   rollback: { http: { method: 'POST', url: `${base}/undo-${name}` } },
 });
+
+/** rclone does not serve a file that was changed in its folder after it had read it. */
+export async function replaceRecord(bucket: JournalBucket, name: string, body: Buffer) {
+  const { DROVER_JOURNAL_URL: url, DROVER_JOURNAL_CREDENTIALS: credentials } = bucket.env;
+  const s3 = await openS3Bucket(
+    { endpoint: new URL(url).origin, name: 'journal', region: 'us-east-1' },
+    {
+      accessKeyId: 'drover',
+      secretAccessKey: await readFile(join(credentials, 'AWS_SECRET_ACCESS_KEY'), 'utf8'),
+    },
+  );
+  const signal = AbortSignal.timeout(30_000);
+  await s3.remove(name, signal);
+  await s3.put(name, { body, contentType: 'application/octet-stream' }, signal);
+  s3.close();
+}

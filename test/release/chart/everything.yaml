@@ -1651,7 +1651,8 @@ rules:
     verbs: [get]
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
-# The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
+# The seal keys, which the worker uses to reject forged payloads, and this installation's claims on its cluster ID
+# and on the journal.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -1672,7 +1673,7 @@ rules:
     verbs: [get]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim]
+    resourceNames: [drover-claim, drover-journal]
     verbs: [get]
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml

@@ -688,7 +688,8 @@ rules:
     verbs: [create, delete, list, patch]
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
-# The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
+# The seal keys, which the worker uses to reject forged payloads, and this installation's claims on its cluster ID
+# and on the journal.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -708,7 +709,7 @@ rules:
     verbs: [get]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim]
+    resourceNames: [drover-claim, drover-journal]
     verbs: [get]
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml

@@ -16,6 +16,8 @@ export interface Catalog {
   readonly names: readonly string[];
   /** What could not be read so far. */
   readonly damage: ReadonlySet<string>;
+  /** The IDs of the records that were damaged or gone. */
+  readonly unread: ReadonlySet<string>;
   /** Oldest first. */
   all(category: RecordCategory): RecordName[];
   /** The newest record of each object, by ID. */
@@ -51,7 +53,7 @@ export function createCatalog(
   names: readonly string[],
   { isFixed }: { isFixed: boolean },
 ): Catalog {
-  const damage = new Set<string>();
+  const [damage, unread] = [new Set<string>(), new Set<string>()];
   const records = names.toSorted().flatMap((name) => {
     const record = parseRecordName(name);
     if (record === undefined)
@@ -66,15 +68,17 @@ export function createCatalog(
     ]),
   );
 
-  async function read<T>({ name }: RecordName): Promise<T | undefined> {
+  async function read<T>({ name, id }: RecordName): Promise<T | undefined> {
     try {
       const value = (cache.get(name) as T | undefined) ?? (await store.read<T>(name));
+      if (value === undefined) unread.add(id);
       if (value === undefined && isFixed)
         damage.add(`record ${name} has been deleted; restore it from the bucket's versions`);
       return value;
     } catch (error) {
       if (!(error instanceof UnreadableRecordError)) throw error;
       damage.add(error.message);
+      unread.add(id);
       return undefined;
     }
   }
@@ -82,6 +86,7 @@ export function createCatalog(
   return {
     names,
     damage,
+    unread,
     all,
     read,
     current: (category) => newest.get(category) ?? new Map(),

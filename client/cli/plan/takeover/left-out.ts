@@ -1,21 +1,56 @@
-/** Restores the executions that `--allow-partial` has left out. All others may have changed or been deleted since. */
+/** Restores what `--allow-partial` has left out. All else may have changed or been deleted since. */
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { canonicalJson } from '../../../../api/core/json.js';
 import { originOf, priorStateOwnerOf } from '../../../../api/plan/related-executions.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { objectRecordId, readExecutionTags } from '../../../../runtime/journal/names.js';
-import { remapOwnerReferences, withNewUids } from '../backup/restorable.js';
+import type { KubeObject } from '../../../../kube/object.js';
+import { objectRecordId, readExecutionTags, type RecordCategory } from '../../../../runtime/journal/names.js';
+import { remapOwnerReferences, stripServerFields, withNewUids } from '../backup/restorable.js';
+import { suspendIfTrigger } from '../backup/restored-triggers.js';
 import { listObjects } from './restore-definitions.js';
 import { executionKey, restoreRuns } from './restore-runs.js';
 import type { Restorer } from './restorer.js';
-import type { Survey } from './survey.js';
+import { DEFINITION_KINDS, type Survey } from './survey.js';
 import { listSnapshotRecords } from './urgent-runs.js';
 
-/** The record IDs of the executions that have no copy here. */
-export const listLeftOut = ({ uids }: Restorer, { first, later }: Survey): string[] =>
-  [...first.executions, ...later.executions]
+/** Keeps the ID of any other object apart from that of an execution with the same name. */
+const markAsObject = (id: string): string => `object/${id}`;
+
+/** The record IDs of the executions and other objects that have no copy here. */
+export const listLeftOut = ({ uids, rejected }: Restorer, { catalog, first, later }: Survey): string[] => [
+  ...[...first.executions, ...later.executions]
     .filter((record) => !uids.has(readExecutionTags(record).uid))
-    .map(({ id }) => id);
+    .map(({ id }) => id),
+  ...[...new Set([...catalog.unread, ...rejected])].map(markAsObject),
+];
+
+/**
+ * Call it after {@link restoreLeftOutRuns}, which finds the owners of prior state.
+ *
+ * @returns how many objects it has created
+ */
+export async function restoreLeftOutObjects(
+  restorer: Restorer,
+  { catalog }: Survey,
+  ids: readonly string[],
+): Promise<number> {
+  const definitions = Object.keys(DEFINITION_KINDS) as RecordCategory[];
+  let created = 0;
+  for (const category of [...definitions, 'snapshots', 'prior-state', 'drreports'] as const) {
+    const records = [...catalog.current(category).values()].filter(({ id }) =>
+      ids.includes(markAsObject(id)),
+    );
+    await restorer.each(category, await catalog.readAll<KubeObject>(records), async (object) => {
+      const owners =
+        category === 'prior-state' ? remapOwnerReferences(object.metadata, restorer.uids) : undefined;
+      // Without its owner, it belongs to an execution that was deleted, or that brings it along later.
+      if (category === 'prior-state' && (owners ?? []).length === 0) return;
+      if ((await restorer.create(stripServerFields(suspendIfTrigger(object), owners))) !== undefined)
+        created += 1;
+    });
+  }
+  return created;
+}
 
 /** @returns the executions that it has restored */
 export async function restoreLeftOutRuns(

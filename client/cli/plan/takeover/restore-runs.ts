@@ -95,7 +95,7 @@ async function createExecution(restorer: Restorer, execution: DRPlanExecution | 
 }
 
 export const describeCollision = (name: string): string =>
-  `DRPlanExecution ${name}: another execution has this name here; save and delete that one, then run the takeover again`;
+  `DRPlanExecution ${name}: another execution has this name here, for example one that ran during a gap in the journal; save and delete that one, then run the takeover again`;
 
 /** Records under an older claim refer to an execution by the UID that it had at that site. */
 function addEarlierUids({ uids }: Restorer, { catalog }: Survey): void {

@@ -25,7 +25,7 @@ import { restoreRuns } from './restore-runs.js';
 import { createRestorer, type Restorer } from './restorer.js';
 import { describeInterruptedRun } from './summary.js';
 import type { Survey } from './survey.js';
-import { listLeftOut, restoreLeftOutRuns } from './left-out.js';
+import { listLeftOut, restoreLeftOutObjects, restoreLeftOutRuns } from './left-out.js';
 
 export interface TakeoverSession extends CatalogSource {
   context: CommandContext;
@@ -78,7 +78,7 @@ export async function restoreJournal(
     `${terminal.outStyle.sign('Succeeded')} this site is active, with claim ${claimNumberOf(site.claim)}`,
   );
   for (const line of survey.interrupted.flatMap((execution) =>
-    describeInterruptedRun(context, execution, restorer.uids),
+    describeInterruptedRun(context, execution, restorer.uids, survey),
   ))
     terminal.out(line);
   await reportTriggers(session);
@@ -99,7 +99,7 @@ export async function restoreJournal(
   );
 }
 
-/** At an active site: restores the executions that its takeover has left out. */
+/** At an active site: restores what its takeover has left out. */
 export async function completeTakeover(
   session: TakeoverSession,
   active: ClaimedSite,
@@ -110,15 +110,17 @@ export async function completeTakeover(
   const { terminal } = context;
   const restorer = createRestorer(cluster.kube, session.onProgress, createOwnerCheck(session, site));
   await enterPhase(session, site, ({ owner, phase }) => owner === active.owner && phase === 'Active');
+  await restoreKeys(session, restorer, survey);
   const restored = await restoreLeftOutRuns(restorer, survey, site.leftOut ?? []);
+  const objects = await restoreLeftOutObjects(restorer, survey, site.leftOut ?? []);
   await restorePlanStates(restorer, survey, { isActive: true, now: new Date(context.now()).toISOString() });
   const leftOut = listLeftOut(restorer, survey).filter((id) => site.leftOut?.includes(id));
   await enterPhase(session, { ...site, leftOut });
   terminal.out(
-    `this site is already active; restored ${countOf(restored.length, 'execution')} that had been left out`,
+    `this site is already active; restored ${countOf(restored.length, 'execution')} and ${countOf(objects, 'other object')} that had been left out`,
   );
   for (const execution of survey.interrupted.filter((one) => restored.includes(one)))
-    for (const line of describeInterruptedRun(context, execution, restorer.uids)) terminal.out(line);
+    for (const line of describeInterruptedRun(context, execution, restorer.uids, survey)) terminal.out(line);
   const problems = [...survey.catalog.damage, ...restorer.failures];
   assertNothingLeftOut(session, problems, 'this site stays active');
   for (const problem of problems) terminal.note(terminal.noteStyle.warn(`left out: ${printable(problem)}`));

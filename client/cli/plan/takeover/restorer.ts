@@ -4,6 +4,7 @@ import type { KubeClient } from '../../../../kube/client.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey, type KubeObject } from '../../../../kube/object.js';
 import { forEachWithLimit } from '../../../../runtime/concurrency.js';
+import { objectRecordId } from '../../../../runtime/journal/names.js';
 import { sleepUnlessAborted } from '../../../../runtime/poll.js';
 import { TAKEOVER_CONCURRENCY } from './catalog.js';
 
@@ -11,6 +12,8 @@ export interface Restorer {
   kube: KubeClient;
   /** What was not restored, each with its cause. */
   failures: string[];
+  /** The record IDs of the objects that could not be created. */
+  rejected: Set<string>;
   /** Maps every UID that an execution has in the journal to its UID here. */
   uids: Map<string, string>;
   /** `restore` must be idempotent. */
@@ -28,7 +31,7 @@ export function createRestorer(
   assertMayWrite: () => Promise<void>,
 ): Restorer {
   const failures: string[] = [];
-  const namespaces = new Set<string>();
+  const [namespaces, rejected] = [new Set<string>(), new Set<string>()];
 
   async function create(object: KubeObject): Promise<KubeObject | undefined> {
     const { namespace: name } = object.metadata;
@@ -45,6 +48,7 @@ export function createRestorer(
       });
     } catch (error) {
       if (isAlreadyExists(error)) return undefined;
+      if (!isRetryable(error)) rejected.add(objectRecordId(object.metadata));
       throw addObjectContext(error, object);
     }
   }
@@ -64,6 +68,7 @@ export function createRestorer(
   return {
     kube,
     failures,
+    rejected,
     create,
     uids: new Map(),
     async each(what, items, restore) {

@@ -11,6 +11,7 @@ const describeRun = (spec: object, message = '') =>
       status: { phase: 'Failed', temporal: {}, message },
     },
     new Map([['u', 'u']]),
+    { mayHaveGaps: false },
   );
 
 it('prints a lost revert with all of its flags [S10.6]', () => {

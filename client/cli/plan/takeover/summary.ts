@@ -77,7 +77,7 @@ export function listTakeoverWarnings(
     ...warnAbout(survey.missing, 'these executions were deleted or never copied; check their targets'),
     ...warnAbout(
       target.unknownRuns,
-      'these executions have run here, but the journal lacks them or their end; the other site may have reverted and deleted them, and its state of their plans counts',
+      "these executions have run here, but the journal lacks them or their end; they ran while the bucket did not answer, or the other site has deleted them; check their targets, because the journal's state of their plans counts",
     ),
     ...warnAbout(
       target.differing.map(describeObject),
@@ -118,6 +118,7 @@ export function describeInterruptedRun(
   context: CommandContext,
   execution: DRPlanExecution,
   restoredUids: ReadonlyMap<string, string>,
+  { mayHaveGaps }: Pick<Survey, 'mayHaveGaps'>,
 ): string[] {
   const {
     metadata: { name, namespace = '', uid = '' },
@@ -129,7 +130,11 @@ export function describeInterruptedRun(
   const title = `${nameOf(execution)} (${spec.operationType} of plan ${spec.planRef}${parent === undefined ? '' : `, nested in ${parent}`})`;
   if (!hasStarted(execution))
     return [
-      `${title}: ${status?.approval === undefined ? 'no start is recorded' : 'was proposed'}; create it again if it is still needed`,
+      `${title}: ${status?.approval === undefined ? 'no start is recorded' : 'was proposed'}; ${
+        mayHaveGaps
+          ? 'it may have run, so check its targets before you create it again'
+          : 'create it again if it is still needed'
+      }`,
     ];
   // A command would find another execution of this name, or none.
   if (!restoredUids.has(uid)) return [`${title}: was not restored; check its targets by hand`];

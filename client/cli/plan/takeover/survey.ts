@@ -17,6 +17,7 @@ import type { Catalog } from './catalog.js';
 import {
   concludeUrgentRuns,
   hasStarted,
+  isUnstartedContinuation,
   listSnapshotRecords,
   readUrgentRuns,
   type ExecutionsById,
@@ -45,6 +46,7 @@ export interface Survey {
   interrupted: DRPlanExecution[];
   /** `namespace/name` of runs that have left traces, but cannot be restored. */
   missing: string[];
+  mayHaveGaps: boolean;
   first: RunRecordSet;
   later: RunRecordSet;
 }
@@ -75,8 +77,19 @@ export async function surveyJournal(catalog: Catalog, now: string): Promise<Surv
   // All damage must be known before a run is concluded from the absence of a record.
   await catalog.readAll([...snapshots, ...select(true).priorState]);
   const runs = listRestorableUids(catalog, urgent);
-  const strays = await catalog.readAll<RunRecord>(catalog.all('attempts').filter(({ id }) => !runs.has(id)));
-  const interrupted = await concludeUrgentRuns(catalog, urgent, now);
+  // The records of a run outlast its deletion by a few minutes.
+  const ended = heartbeat?.mode === 'Required' ? listEndedUids(plans) : new Set();
+  const strays = await catalog.readAll<RunRecord>(
+    catalog.all('attempts').filter(({ id }) => !runs.has(id) && !ended.has(id)),
+  );
+  // Their predecessors take the doubt, and can be continued again.
+  const unstarted = new Set(
+    [...urgent.values()].filter(isUnstartedContinuation).map(({ metadata }) => metadata.uid),
+  );
+  const interrupted = await concludeUrgentRuns(catalog, urgent, {
+    now,
+    isRequired: heartbeat?.mode === 'Required',
+  });
 
   const isComplete = heartbeat?.mode === 'Required' && catalog.damage.size === 0;
   const isUnknown = ({ uid = '', phase }: { uid?: string; phase: string }): boolean =>
@@ -95,17 +108,27 @@ export async function surveyJournal(catalog: Catalog, now: string): Promise<Surv
       ...plan,
       status: {
         ...status,
-        executionHistory: status?.executionHistory?.filter((entry) => !(isComplete && isUnknown(entry))),
+        executionHistory: status?.executionHistory?.filter(
+          (entry) => !((isComplete || unstarted.has(entry.uid)) && isUnknown(entry)),
+        ),
         drillHistory: status?.drillHistory?.map((row) => withLeftovers(row, interrupted)),
       },
     })),
     urgent,
     interrupted,
     missing: [...new Set([...strays.map(({ execution }) => execution), ...(isComplete ? [] : holders)])],
+    mayHaveGaps: !isComplete,
     first: select(true),
     later: select(false),
   };
 }
+
+const listEndedUids = (plans: readonly DRPlan[]): Set<string | undefined> =>
+  new Set(
+    plans
+      .flatMap(({ status }) => status?.executionHistory ?? [])
+      .flatMap(({ uid, phase }) => (isTerminalExecution(phase) ? uid : [])),
+  );
 
 /** A real run replaces the objects of the drills that have not cleaned up. */
 function withLeftovers(row: DrillRecord, interrupted: readonly DRPlanExecution[]): DrillRecord {

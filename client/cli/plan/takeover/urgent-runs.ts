@@ -21,6 +21,7 @@ import {
 import { objectRecordId, readExecutionTags, type RecordName } from '../../../../runtime/journal/names.js';
 import type { RunRecord } from '../../../../workflows/plan/contract/journal.js';
 import type { Catalog } from './catalog.js';
+import { markUnseenContinuations } from './unseen-continuations.js';
 
 /** By record ID. */
 export type ExecutionsById = Map<string, DRPlanExecution>;
@@ -59,6 +60,8 @@ export async function readUrgentRuns(catalog: Catalog, plans: readonly DRPlan[])
 
 const isOpen = ({ status }: DRPlanExecution): boolean => !isTerminalExecution(status?.phase);
 export const hasStarted = ({ status }: DRPlanExecution): boolean => status?.temporal !== undefined;
+export const isUnstartedContinuation = (execution: DRPlanExecution): boolean =>
+  execution.spec.continueExecutionRef !== undefined && !hasStarted(execution);
 
 const readRunRecords = (catalog: Catalog, { metadata }: DRPlanExecution): Promise<RunRecord[]> =>
   catalog.readAll(catalog.all('attempts').filter(({ id }) => id === metadata.uid));
@@ -103,14 +106,15 @@ async function readStageInputs(
 export async function concludeUrgentRuns(
   catalog: Catalog,
   executions: ExecutionsById,
-  now: string,
+  { now, isRequired }: { now: string; isRequired: boolean },
 ): Promise<DRPlanExecution[]> {
+  const findEarlier = ({ metadata, spec }: DRPlanExecution): DRPlanExecution | undefined =>
+    executions.get(objectRecordId({ ...metadata, name: earlierExecutionOf(spec) ?? '' }));
+  const interrupted = new Set([...executions.values()].filter(isOpen));
   // Its parent creates it again under the same name.
   for (const [id, one] of executions)
     if (isOpen(one) && !hasStarted(one) && parentNameOf(one) !== undefined) executions.delete(id);
   const open = [...executions.values()].filter(isOpen);
-  const findEarlier = ({ metadata, spec }: DRPlanExecution): DRPlanExecution | undefined =>
-    executions.get(objectRecordId({ ...metadata, name: earlierExecutionOf(spec) ?? '' }));
   for (const execution of open) {
     const run = {
       execution,
@@ -124,6 +128,13 @@ export async function concludeUrgentRuns(
   for (const later of open) {
     const earlier = findEarlier(later);
     if (earlier?.status !== undefined) earlier.status = applyToEarlierRun(earlier.status, later);
+  }
+  for (const run of interrupted) {
+    const hasGaps =
+      run.status?.temporal === undefined
+        ? !isRequired || catalog.damage.size > 0
+        : run.status.reason === 'JournalGap';
+    if (hasGaps) markUnseenContinuations(executions, interrupted, run);
   }
   return open;
 }

@@ -25,6 +25,7 @@ import { assertBridgeIsReady, assertBridgeSeesClaim } from '../takeover/bridge-c
 import { createCatalog, listCountedRecords } from '../takeover/catalog.js';
 import { claimJournal } from '../takeover/claim.js';
 import { addJournalFlags, connectToJournal, type JournalFlags } from '../takeover/connect.js';
+import { awaitsMove, moveJournal } from '../takeover/move-journal.js';
 import {
   assertNothingLeftOut,
   restoreJournal,
@@ -89,6 +90,7 @@ const survey = (session: Session, names: readonly string[], isFixed: boolean): P
 async function takeOver(session: Session): Promise<void> {
   const { context, cluster, store, options, state } = session;
   const known = await listClaims(store);
+  if (awaitsMove(state, store.url, known)) return moveJournal(session, state, options);
   const { claim: source, record } = await identifyJournal(store, known, state.site.journal);
   const { phase, claim: held = '' } = state.site;
   if (
@@ -145,10 +147,24 @@ async function resume(session: Session, claim: string): Promise<void> {
   await restore(session, { ...site, claim }, await survey(session, names ?? [], true)).catch(explainStop);
 }
 
+const MAX_PREVIEWS = 5;
+
+/** A site that is alive can replace a record between the list and the read. */
+async function previewJournal(
+  session: Session,
+  source: string,
+): Promise<{ found: Survey; isWhole: boolean }> {
+  for (let attempt = 1; ; attempt += 1) {
+    const { names, isWhole } = await listCountedRecords(session.store, source);
+    const found = await survey(session, names, false);
+    if (found.catalog.unread.size === 0 || found.catalog.damage.size > 0 || attempt === MAX_PREVIEWS)
+      return { found, isWhole };
+  }
+}
+
 async function confirmTakeover(session: Session, source: string): Promise<Survey> {
-  const { context, cluster, namespace, store, options } = session;
-  const { names, isWhole } = await listCountedRecords(store, source);
-  const found = await survey(session, names, false);
+  const { context, cluster, namespace, options } = session;
+  const { found, isWhole } = await previewJournal(session, source);
   assertNothingLeftOut(session, [...found.catalog.damage], 'nothing was changed');
   const target = await inspectTarget(cluster.kube, namespace, found);
   assertNothingLeftOut(session, target.collisions, 'nothing was changed');

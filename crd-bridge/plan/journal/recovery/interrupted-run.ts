@@ -22,7 +22,7 @@ import { executionIdentityOf } from '../../start/identity.js';
 import { buildBaseUpdate } from '../../status/base-update.js';
 import { applyFinish, refusedStatus } from '../../status/projection.js';
 import { applyRevertToTarget } from '../../status/revert-end.js';
-import { markUnobserved } from '../../status/unobserved.js';
+import { markContinuedUnseen, markUnobserved } from '../../status/unobserved.js';
 import { replayRecords } from './replay.js';
 import { restoreReadValues } from './read-values.js';
 
@@ -212,6 +212,17 @@ function replayRollback(
     ...(execution.status?.drillCoverage === undefined && { rolledBack }),
   };
 }
+
+/** For the predecessor of a continuation whose start a gap in the journal may hide. */
+export const applyUnseenContinuation = (
+  { continuedBy: _, ...earlier }: DRPlanExecutionStatus,
+  name: string,
+): DRPlanExecutionStatus => ({
+  ...earlier,
+  reason: ENDINGS.withGaps.reason,
+  message: `execution "${name}" may have continued or repeated it during a gap in the journal; check the targets of its unfinished actions`,
+  stageStatuses: earlier.stageStatuses?.map(markContinuedUnseen),
+});
 
 /** What an interrupted run has changed in the status of the execution that it undoes or continues. */
 export function applyToEarlierRun(

@@ -74,7 +74,8 @@ subjects:
     namespace: {{ .Release.Namespace }}
 {{- end }}
 ---
-# The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
+# The seal keys, which the worker uses to reject forged payloads, and this installation's claims on its cluster ID
+# and on the journal.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -89,7 +90,7 @@ rules:
     verbs: [get]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim]
+    resourceNames: [drover-claim, drover-journal]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
