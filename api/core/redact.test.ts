@@ -30,6 +30,23 @@ it.each(['u:', 'us:', 'use:', 'user:'])('a secret is redacted in base64 after %j
   expect(Buffer.from(shown.replace('[redacted]', '|'), 'base64').toString()).not.toContain('horse');
 });
 
+it.each([`'it'\\''s a $ecret'`, `it\\'s\\ a\\ \\$ecret`])(
+  'a secret is redacted as a shell quotes it: %s [SEC9]',
+  (form) => {
+    expect(redactor("it's a $ecret")(form)).toMatch(/^'?\[redacted]'?$/);
+  },
+);
+
+it('a secret is redacted in the trace of dash [SEC9]', () => {
+  expect(redactor("canary'tail'")(`+ false 'canary'"'"'tail'"'"`)).not.toMatch(/canary|tail/);
+});
+
+it.each([64, 76])('a secret is redacted in base64 with lines of %i characters [SEC9]', (width) => {
+  const secret = 'correct-horse-battery-staple-'.repeat(3);
+  const wrapped = `${base64(secret).slice(0, width)}\n${base64(secret).slice(width)}`;
+  expect(redactor(secret)(wrapped)).toBe('[redacted]\n[redacted]');
+});
+
 it('a value too short to distinguish from ordinary text is not redacted', () => {
   expect(redactor('abc')('abc YWJj')).toBe('abc YWJj');
   // A four-byte value has only one complete base64 group, which could occur in any text.

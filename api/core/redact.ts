@@ -11,7 +11,7 @@ const MIN_BASE64_LENGTH = 6;
 
 /**
  * Collects the secret values that an attempt has read and redacts them from everything it reports. It matches the plain
- * value and its JSON, HTML, XML, URL and base64 encodings, including base64 of a longer string that contains the value. It
+ * value and its JSON, HTML, XML, URL, shell and base64 encodings, including base64 of a longer string that contains the value. It
  * also matches the part of a value on either side of an ellipsis, which is what remains in a shortened message.
  */
 export function createSecretRedactor(): { add: (value: string) => void; redact: Redactor } {
@@ -110,10 +110,20 @@ function listEncodings(value: string): string[] {
     // A JSON string can quote a whole document, such as the body of a request.
     ...escaped.map(escapeJson).flatMap((form) => [form, escapeLikeGo(form)]),
     ...[url, url.replaceAll(/%[0-9A-F]{2}/g, (code) => code.toLowerCase()), url.replaceAll('%20', '+')],
+    // The trace of a shell breaks a value at each quote, in its own way. "printf %q" escapes characters.
+    ...value.split("'").filter((part) => part.length >= MIN_LENGTH),
+    ...[value.replaceAll("'", "'\\''"), value.replaceAll(/[ !"#$&'()*,;<>?[\\\]^`{|}]/g, '\\$&')],
     ...base64,
+    ...listWrappedLines(base64[0] ?? ''),
     ...base64.map((form) => form.replaceAll('+', '-').replaceAll('/', '_')),
   ];
 }
+
+/** The programs base64 and openssl break their output into lines. */
+const listWrappedLines = (base64: string): string[] =>
+  [/.{1,76}/g, /.{1,64}/g]
+    .flatMap((line) => base64.match(line) ?? [])
+    .filter((line) => line.length >= MIN_BASE64_LENGTH);
 
 const escapeJson = (text: string): string => JSON.stringify(text).slice(1, -1);
 

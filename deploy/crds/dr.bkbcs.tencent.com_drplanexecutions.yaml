@@ -1953,6 +1953,9 @@ spec:
                   type: array
                   items:
                     type: string
+                undoMayRun:
+                  description: The rollback or the clean-up of a drill stopped at a command, or at a step that may still be running.
+                  type: boolean
                 unreverted:
                   description: "Revert: actions not undone, as stage/workflow/action."
                   maxItems: 256

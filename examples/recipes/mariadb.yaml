@@ -70,7 +70,7 @@ spec:
               fail "$1 cannot replicate: $(status "$1" Last_IO_Error)"
             }
             unfence() {
-              [ "$(sql "$2" 'SELECT @@read_only + 0')" = 1 ] || fail "$2 is not read-only"
+              replicates "$2" "$1" || [ "$(sql "$2" 'SELECT @@read_only + 0')" = 1 ] || fail "$2 is not read-only"
               sql "$1" 'SET GLOBAL read_only = 0'
             }
             switch_back() {

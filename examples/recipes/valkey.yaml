@@ -33,7 +33,13 @@ spec:
       exec:
         pod: { name: '{{ .params.primaryPod }}' }
         command:
-          [sh, -ec, 'valkey-cli -e CONFIG SET min-replicas-to-write 1000 >&2; valkey-cli -e --json ROLE']
+          - sh
+          - -ec
+          - |
+            valkey-cli -e CONFIG SET min-replicas-to-write 1000 >&2
+            valkey-cli DEL drover:probe | grep -q ^NOREPLICAS ||
+              { echo 'the primary still accepts writes; min-replicas-max-lag must not be 0' >&2; exit 1; }
+            valkey-cli -e --json ROLE
         idempotent: true
       outputs:
         offset: json[1]
@@ -52,11 +58,18 @@ spec:
         command: [valkey-cli, -e, --json, ROLE]
         readOnly: true
         until: json[4] >= outputs.fence.values.offset
+    # The new primary has no replica yet. DEL of a key that does not exist shows that it accepts writes.
     - name: promote
       type: Exec
       exec:
         pod: { name: '{{ .params.replicaPod }}' }
-        command: [valkey-cli, -e, REPLICAOF, 'NO', ONE]
+        command:
+          - sh
+          - -ec
+          - |
+            valkey-cli -e REPLICAOF NO ONE
+            valkey-cli -e CONFIG SET min-replicas-to-write 0
+            valkey-cli -e DEL drover:probe
         idempotent: true
       # The same switchover in the other direction. A repeated attempt continues it.
       rollback:
@@ -77,6 +90,8 @@ spec:
                 fi
                 [ "$(role "$old" 4)" = connected ] || { echo "$old is not connected to $new" >&2; exit 1; }
                 valkey-cli -e CONFIG SET min-replicas-to-write 1000
+                valkey-cli DEL drover:probe | grep -q ^NOREPLICAS ||
+                  { echo "$new still accepts writes; min-replicas-max-lag must not be 0" >&2; exit 3; }
                 offset=$(role 127.0.0.1 2) tries=0
                 until [ "$(role "$old" 5)" -ge "$offset" ]; do
                   [ $((tries += 1)) -le 60 ] || { echo "$old has not caught up" >&2; exit 1; }
@@ -111,6 +126,25 @@ spec:
           pod: { name: '{{ .params.primaryPod }}' }
           command: [valkey-cli, -e, PING]
           readOnly: true
+    - name: is-following
+      type: Exec
+      when: phases.follow == "Succeeded"
+      timeout: 2m
+      emergency: { timeout: 10s, retryLimit: 0, tolerateFailure: true }
+      exec:
+        pod: { name: '{{ .params.primaryPod }}' }
+        command: [valkey-cli, -e, --json, ROLE]
+        readOnly: true
+        until: json[3] == "connected"
+    - name: require-replicas
+      type: Exec
+      when: phases["is-following"] == "Succeeded"
+      exec: &usual
+        pod: { name: '{{ .params.replicaPod }}' }
+        command: [valkey-cli, -e, CONFIG, SET, min-replicas-to-write, '{{ .params.minReplicas }}']
+        idempotent: true
+      # The rollback of promote ends with the same value.
+      rollback: { exec: *usual }
 ---
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRPlan

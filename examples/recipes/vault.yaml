@@ -74,8 +74,8 @@ spec:
           tls: *tls
           method: POST
           path: /v1/auth/token/revoke-self
-          headers: { X-Vault-Token: '{{ .outputs.login.secrets.token }}' }
-          # An expired token gets 403.
+          # A login that failed has left no token. That and an expired one get 403.
+          headers: { X-Vault-Token: '{{ .outputs.login.secrets.token | default "none" }}' }
           successCodes: [204, 403]
     - name: has-data
       type: HTTP

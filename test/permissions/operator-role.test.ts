@@ -62,7 +62,11 @@ afterAll(() => Promise.all([stack.close(), rm(folder, { recursive: true })]));
 
 async function issueToken(account: string) {
   const path = `/api/v1/namespaces/${stack.namespace}/serviceaccounts/${account}/token`;
-  const issued = await stack.kube.raw<{ status: { token: string } }>({ method: 'POST', path, body: { spec: {} } });
+  const issued = await stack.kube.raw<{ status: { token: string } }>({
+    method: 'POST',
+    path,
+    body: { spec: {} },
+  });
   return issued.status.token;
 }
 

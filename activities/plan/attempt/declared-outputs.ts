@@ -57,7 +57,8 @@ async function computeOutputs(
   const own = createSecretRedactor();
   for (const [name, value] of Object.entries(secret.values)) {
     for (const text of collectStrings(value)) own.add(text);
-    if (typeof value === 'string') texts[name] = value;
+    if (value === '') secret.failures.push(`secretOutputs.${name} is empty`);
+    else if (typeof value === 'string') texts[name] = value;
     else
       secret.failures.push(
         `secretOutputs.${name} is not a string; select one value, and convert it with string()`,

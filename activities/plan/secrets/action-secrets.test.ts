@@ -103,9 +103,9 @@ it('passes a value between the hooks of a revert [S11.11]', async () => {
   expect((await use(url, { run })).kind).toBe('succeeded');
 });
 
-it('refuses a binary value [S11.10]', async () => {
+it.each(['\x05\xff', 'a\0b'])('refuses the binary value %j [S11.10]', async (value) => {
   const { api, login } = await logIn();
-  Object.assign(api.objects[0]?.data as object, { key: btoa('\x05\xff') });
+  Object.assign(api.objects[0]?.data as object, { key: btoa(value) });
   expect(await runStep(api.kube, login)).toMatchObject({ reason: 'InvalidCredentials' });
 });
 
@@ -144,4 +144,48 @@ it('stores no plain output that has a secret output as JSON text [S11.11]', asyn
   });
   expect(result).toMatchObject({ reason: 'OutputFailed' });
   expect(JSON.stringify(result)).not.toContain('canary');
+});
+
+it.each([
+  ['Failed', 'succeeded', ['none']],
+  ['Succeeded', 'failed', []],
+])(
+  'with no stored secret of a %s action, a reader with a default has %s [S11.11]',
+  async (phase, kind, sent) => {
+    const { kube } = await servePodApi([], () => undefined);
+    const { url, seen } = await serve((_, response) => response.end());
+    const headers = { 'X-Token': '{{ .outputs.login.secrets.token | default "none" }}' };
+    const result = await runStep(
+      kube,
+      { name: 'use', type: 'HTTP', http: { url, headers } },
+      { earlier: [{ name: 'login', type: 'HTTP', http: { url } }], task: { outputs: { login: { phase } } } },
+    );
+    expect([result.kind, seen.map((request) => request.headers['x-token'])]).toEqual([kind, sent]);
+  },
+);
+
+it('redacts what a command prints of the secrets that it does not insert [S11.10]', async () => {
+  const secret = { kind: 'Secret', metadata: { name: 'db' }, data: { key: btoa(PASSWORD) } };
+  const printed = [TOKEN, `${TOKEN} ${PASSWORD}`];
+  const { kube } = await servePodApi([secret, runningPod('a')], (session) => {
+    session.send(1, printed.shift());
+    session.exit(0);
+  });
+  const command = { type: 'Exec', exec: { pod: { name: 'a' }, command: ['cli'] } };
+  const login = { ...command, name: 'login', secretOutputs: { token: 'stdout' } };
+  const secrets = {
+    pw: { secretKeyRef: { name: 'db', key: 'key' } },
+    gone: { secretKeyRef: { name: 'no', key: 'key' } },
+  };
+  await runStep(kube, login);
+  const result = await runStep(kube, { ...command, name: 'show', secrets }, { earlier: [login] });
+  expect(result).toMatchObject({
+    kind: 'succeeded',
+    message: expect.stringContaining('"[redacted] [redacted]"'),
+  });
+});
+
+it('fails for an empty secret output [S11.11]', async () => {
+  const { result } = await logIn({}, { secretOutputs: { token: '""' } });
+  expect(result).toMatchObject({ reason: 'OutputFailed', message: expect.stringContaining('is empty') });
 });

@@ -9,7 +9,7 @@ import { listSecretUses } from '../../../api/plan/template/secret-uses.js';
 import type { PermanentFailure } from '../../core/attempt-failure.js';
 import { failedWithoutEffect } from '../../core/attempt-failure.js';
 import type { SecretReader } from '../../core/secrets.js';
-import { findRefusedHost, readSecretKey } from '../../core/secrets.js';
+import { A_POD, findRefusedHost, readSecretKey } from '../../core/secrets.js';
 import type { Attempt } from '../attempt/handler.js';
 import { renderObjectName } from '../pods/pod-access.js';
 
@@ -56,16 +56,37 @@ export async function readActionSecrets(
         : await readSecretOutput({ ...use, from }, reader, attempt);
     if (read === undefined) continue;
     if ('kind' in read) return read;
-    if (read.text.includes('\ufffd'))
+    if (read.text.includes('\ufffd') || read.text.includes('\0'))
       return failedWithoutEffect(
         'InvalidCredentials',
-        `${use.text} is not UTF-8 text; store it in base64, and decode it where it is used`,
+        `${use.text} is not UTF-8 text without NUL; store it in base64, and decode it where it is used`,
       );
-    for (const form of [read.text, ...listQuotedForms(read.text)]) collector.add(form);
+    collect(collector, read.text);
     if (from === undefined) secrets[name] = read.text;
     else outputs[from] = { ...outputs[from], secrets: { ...outputs[from]?.secrets, [name]: read.text } };
   }
+  if (host === A_POD) for (const text of await listOtherSecrets(attempt, secrets)) collect(collector, text);
   return { ...attempt.scope, secrets, outputs };
+}
+
+function collect(collector: SecretCollector, text: string): void {
+  for (const form of [text, ...listQuotedForms(text)]) collector.add(form);
+}
+
+/** A pod keeps files, so a command can print what an earlier one has received. */
+async function listOtherSecrets(attempt: Attempt, used: Record<string, string>): Promise<string[]> {
+  const reader = { ...secretReaderOf(attempt), host: A_POD };
+  const unused = Object.keys(attempt.action.secrets ?? {}).filter((name) => !Object.hasOwn(used, name));
+  // The action does not need these, so it does not fail without them.
+  const declared = await Promise.all(
+    unused
+      .map(async (name) => readDeclared(name, reader, attempt))
+      .map((read) => read.catch(() => undefined)),
+  );
+  return [
+    ...declared.flatMap((read) => (read !== undefined && 'text' in read ? read.text : [])),
+    ...((await attempt.stores?.secretOutputs.listValues(attempt.signal)) ?? []),
+  ];
 }
 
 type Read = Promise<{ text: string } | PermanentFailure | undefined>;
@@ -79,15 +100,20 @@ function readDeclared(name: string, reader: SecretReader, { action, scope }: Att
   return readSecretKey(key, `referenced by secrets.${name}`, reader);
 }
 
-/** Returns undefined during preflight, and for an action that did not run, so that a `default` can apply. */
+/** Returns undefined during preflight, and for an action that did not succeed, so that a `default` can apply. */
 async function readSecretOutput(
   { text, name, from }: Required<SecretUse>,
   reader: SecretReader & { host: string },
   { stores, task, signal }: Attempt,
 ): Read {
   const stored = await stores?.secretOutputs.load(from, signal);
-  if (stored === undefined || ('why' in stored && task.outputs[from]?.phase === 'Skipped')) return undefined;
-  if ('why' in stored) return failedWithoutEffect('SecretOutputMissing', `${text}: ${stored.why}`);
+  if (stored === undefined) return undefined;
+  if ('why' in stored) {
+    const { phase = 'Succeeded' } = task.outputs[from] ?? {};
+    return stored.isAbsent === true && phase !== 'Succeeded'
+      ? undefined
+      : failedWithoutEffect('SecretOutputMissing', `${text}: ${stored.why}`);
+  }
   for (const allowed of stored.allowedHosts) {
     const refused = findRefusedHost(allowed, [reader.host], reader);
     if (refused !== undefined)

@@ -1,6 +1,7 @@
 /** Stores the secret outputs of actions outside status and Temporal (S11.11). */
 import { errorMessage } from '../../../api/core/errors.js';
 import { workflowSpecOf } from '../../../api/plan/snapshot/references.js';
+import type { Action } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { isRetryable } from '../../../kube/error.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
@@ -24,7 +25,9 @@ export interface SecretOutputStore {
     attempt: { signal: AbortSignal; reportProgress: (message: string) => void },
   ): Promise<{ name: string } | { why: string }>;
   /** @throws KubeError */
-  load(action: string, signal: AbortSignal): Promise<SecretOutputs | { why: string }>;
+  load(action: string, signal: AbortSignal): Promise<SecretOutputs | { why: string; isAbsent?: true }>;
+  /** The values that the actions of the task's workflow have stored so far. */
+  listValues(signal: AbortSignal): Promise<string[]>;
 }
 
 const WRITE_MS = 10_000;
@@ -42,7 +45,19 @@ export function createSecretOutputStore(
     at,
     name: nameStepRecord('outputs', uid, positionOf({ ...at, action })),
   });
+  async function listActions(): Promise<readonly Action[]> {
+    const snapshot = await snapshots.read(run.snapshot);
+    const reference = snapshot.plan.spec.stages[at.stage]?.workflows[at.workflow];
+    return (reference && workflowSpecOf(snapshot, reference))?.actions ?? [];
+  }
   return {
+    async listValues(signal) {
+      const keys = (await listActions()).flatMap(({ secretOutputs }, index) =>
+        secretOutputs === undefined ? [] : recordKey(index),
+      );
+      const stored = await Promise.all(keys.map((key) => records.read<SecretOutputs>(key, signal)));
+      return stored.flatMap((found) => (found.kind === 'sealed' ? Object.values(found.value.values) : []));
+    },
     async save(outputs, attempt) {
       const key = recordKey(at.action);
       for (;;) {
@@ -54,14 +69,12 @@ export function createSecretOutputStore(
       }
     },
     async load(action, signal) {
-      const snapshot = await snapshots.read(run.snapshot);
-      const reference = snapshot.plan.spec.stages[at.stage]?.workflows[at.workflow];
-      const { actions = [] } = (reference && workflowSpecOf(snapshot, reference)) ?? {};
-      const key = recordKey(actions.findIndex(({ name }) => name === action));
+      const key = recordKey((await listActions()).findIndex(({ name }) => name === action));
       const found = await records.read<SecretOutputs>(key, signal);
       if (found.kind === 'absent')
         return {
           why: `action "${action}" has not stored it, or Secret ${run.namespace}/${key.name} is gone`,
+          isAbsent: true,
         };
       return found.kind === 'sealed' ? found.value : found;
     },

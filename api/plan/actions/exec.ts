@@ -153,15 +153,15 @@ function checkCommand(block: ExecAction, { secrets }: StepFields, path: string):
         `is ${formatFieldValue(program)}; must be a program, with each argument as an entry of its own`,
       ),
     );
-  const code = listShellCode(command, block.stdin).find(
-    ({ text }) => findPlaceholders(text, secrets).placeholders.length > 0,
+  const [code] = listShellCode(command, block.stdin).flatMap(({ field, text }) =>
+    findPlaceholders(text, secrets).placeholders.map((placeholder) => ({ field, placeholder })),
   );
   if (code !== undefined)
     problems.push(
       error(
         `${path}.${code.field}`,
         'InvalidField',
-        `has a placeholder, whose value the shell would run as code; pass it as an argument, as in [sh, -c, 'echo "$1"', sh, VALUE], or in stdin to a command without placeholders`,
+        `has the placeholder ${code.placeholder.text}, whose value the shell would run as code; pass it as an argument, as in [sh, -c, 'echo "$1"', sh, VALUE], or in stdin to a command without placeholders`,
       ),
     );
 

@@ -47,7 +47,7 @@ export function convertPassedValue(
       kind: 'unusable',
       why: 'is unknown, because the result of that action was lost; continue the run, or set the parameter in a revert',
     };
-  const given = output.value ?? fallback;
+  const given = output.value === '' ? (fallback ?? '') : (output.value ?? fallback);
   if (given === undefined)
     return {
       kind: 'absent',

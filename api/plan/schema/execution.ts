@@ -401,6 +401,12 @@ export const executionStatusSchema = z
       .max(2000)
       .optional()
       .describe('Rollback hooks that the next revert resumes, as positions.'),
+    undoMayRun: z
+      .boolean()
+      .optional()
+      .describe(
+        'The rollback or the clean-up of a drill stopped at a command, or at a step that may still be running.',
+      ),
     unreverted: z
       .array(z.string())
       .max(256)

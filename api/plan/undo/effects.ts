@@ -69,7 +69,7 @@ export function mayHaveEffect(
   );
 }
 
-export const mayNestedCommandRun = (outputs: ActionStatus['outputs']): boolean =>
+const mayNestedCommandRun = (outputs: ActionStatus['outputs']): boolean =>
   outputs?.planExecutionRef?.commandMayRun === true;
 
 /** Whether an Exec of the run, or of a nested run, has ended without its command (S11.5). */
@@ -94,4 +94,14 @@ export const hasLostCommand = (stages: readonly StageStatus[] | undefined): bool
       (action.reason === 'Interrupted' || action.reason === PASSED_OVER || isUnobserved(action)) &&
       action.effect !== 'Done' &&
       mayHaveEffect(action),
+  ).length > 0;
+
+/** Whether an undo has stopped at a command, or at a step that may still run. The next undo would start it again. */
+export const mayUndoStepRun = (undoStages: readonly StageStatus[] | undefined): boolean =>
+  listEffectPositions(
+    undoStages,
+    [],
+    ({ phase, outputs }) =>
+      phase === 'Failed' &&
+      ((outputs?.exec ?? outputs?.stopUnconfirmed) !== undefined || mayNestedCommandRun(outputs)),
   ).length > 0;

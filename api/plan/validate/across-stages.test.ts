@@ -20,6 +20,7 @@ const WORKFLOWS = {
   use: [{ name: 'use', type: 'HTTP', http }],
   wait: [{ name: 'nap', type: 'Wait', wait: { duration: '{{ .params.id }}' } }],
   ask: [ask({ inputs: [{ name: 'id' }] })],
+  close: [{ name: 'close', type: 'Exec', exec: { pod: { name: 'a' }, command: ['close'] } }],
   alert: [{ name: 'alert', type: 'HTTP', http, when: 'runPhase == "Failed"' }],
 };
 const take = (from = {}, more = {}) => ({
@@ -38,13 +39,12 @@ const format = (problems: ReturnType<typeof validatePlan>) =>
     .filter(({ severity }) => severity === 'error')
     .map(({ path, message }) => `${path} ${message}`)
     .join('\n');
+const findWorkflow = (_: unknown, name: string) => ({
+  metadata: { name },
+  spec: { actions: WORKFLOWS[name] },
+});
 const check = (stages: object[], more = {}) =>
-  format(
-    validatePlan({ spec: { stages, ...more } }, (_, name) => ({
-      metadata: { name },
-      spec: { actions: WORKFLOWS[name] },
-    })),
-  );
+  format(validatePlan({ spec: { stages, ...more } }, findWorkflow));
 const [FIND, LAST] = [stage('find'), stage('alert', { finally: true })];
 
 it('accepts outputs and inputs of earlier stages, also in the finally stage of a graph [S12.1] [S12.5]', () => {
@@ -110,10 +110,21 @@ it.each([
   ['dependsOn names find', [FIND, { ...LAST, dependsOn: ['find'] }], {}],
   ['action "alert" reads runPhase', [stage('alert')], {}],
   ['when reads runPhase', [{ ...FIND, when: 'runPhase == "Failed"' }], {}],
+  ['compares runPhase with "failed"', [FIND, { ...LAST, when: 'runPhase in ["Cancelled", "failed"]' }], {}],
   ['is an Approval', [FIND, stage('ask', { finally: true })], {}],
   ['recoveredAfter is "alert"', [FIND, LAST], { objectives: { rto: '1h', recoveredAfter: 'alert' } }],
 ])('refuses a use of finally: %s [S12.5]', (message, stages, more) => {
   expect(check(stages, more)).toContain(message);
+});
+
+it('warns about a command of a finally stage that is not safe to repeat [S12.9]', () => {
+  const problems = validatePlan(
+    { spec: { stages: [FIND, stage('close', { finally: true })] } },
+    findWorkflow,
+  );
+  expect(problems).toContainEqual(
+    expect.objectContaining({ severity: 'warning', message: expect.stringContaining('safe to repeat') }),
+  );
 });
 
 it.each([

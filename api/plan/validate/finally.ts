@@ -1,13 +1,16 @@
 /** Validates `finally` stages, and that only they read `runPhase` (S12.5). */
 import type { Problem } from '../../core/problem.js';
-import { error, formatFieldValue } from '../../core/schemas/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { blockOf } from '../actions/action-defaults.js';
+import { isRepeatable } from '../actions/exec.js';
 import type { PlanOutline } from '../snapshot/passed-sources.js';
 import type { Action, Stage } from '../types.js';
 import { readsRunPhase } from '../when/when.js';
 import { collectStrings, isTemplated } from './sample.js';
 
 const ONLY_IN_FINALLY = 'reads runPhase, which exists only in a stage with finally: true';
+const REPEATED_IN_FINALLY =
+  'is a command without idempotent or readOnly, but a continuation runs a finally stage again; make the command safe to repeat, and say so';
 
 export const checkFinallyStages = ({ stages, actionsOf }: PlanOutline): Problem[] =>
   stages.flatMap((stage, index) => {
@@ -18,14 +21,11 @@ export const checkFinallyStages = ({ stages, actionsOf }: PlanOutline): Problem[
         : checkOrdinaryStage(stages, stage, path)),
       ...stage.workflows.flatMap((reference, use) =>
         (actionsOf(reference) ?? []).flatMap((action) => {
-          const why = refuseAction(action, stage);
-          return why === undefined
-            ? []
-            : error(
-                `${path}.workflows[${use}].workflowRef`,
-                'UnsupportedField',
-                `action "${action.name}" ${why}`,
-              );
+          const [at, why] = [`${path}.workflows[${use}].workflowRef`, refuseAction(action, stage)];
+          if (why !== undefined) return error(at, 'UnsupportedField', `action "${action.name}" ${why}`);
+          return stage.finally === true && action.exec !== undefined && !isRepeatable(action.exec)
+            ? warning(at, 'UnsupportedField', `action "${action.name}" ${REPEATED_IN_FINALLY}`)
+            : [];
         }),
       ),
     ];

@@ -10,7 +10,7 @@ import { listSecretUses } from '../template/secret-uses.js';
 import { collectStrings } from './sample.js';
 
 const SECRET_PLACES = 'a secret is allowed only in http.body, http.headers, exec.stdin and job.script.env';
-const PLACEHOLDER = /\{\{[ \t]*\.secrets\.([\w-]+)[^{}\n]*\}\}/g;
+const PLACEHOLDER = /\{\{[- \t]*\.?secrets\.([\w-]+)[^{}\n]*\}\}|\$\(secrets\.([\w-]+)\)/g;
 
 /** Validates the secrets of a workflow's actions and of their rollbacks. */
 export function checkSecrets(
@@ -26,12 +26,15 @@ export function checkSecrets(
     ];
   });
   const inConditions = mentions
-    .filter(
-      ({ isCondition, outputReads: { named, any } }) =>
-        isCondition &&
-        [any, ...named.values()].some((paths) => [...paths].some((read) => /^secrets(\.|$)/.test(read))),
-    )
-    .map((mention) => error(mention.path, 'SecretRefused', `reads a secret output; ${SECRET_PLACES}`));
+    .filter(({ isCondition }) => isCondition)
+    .flatMap(({ path: at, outputReads: { named, any } }) => {
+      const read = [any, ...named.values()]
+        .flatMap((paths) => [...paths])
+        .find((one) => /^secrets(\.|$)/.test(one));
+      return read === undefined
+        ? []
+        : error(at, 'SecretRefused', `reads a secret output (${read}); ${SECRET_PLACES}`);
+    });
   return [...inSteps, ...inConditions];
 }
 
@@ -41,10 +44,7 @@ function checkStep({ rollback: _, ...step }: Action, path: string): Problem[] {
   const allowed = secretFields.map((name) => `${path}.${field}.${name}`);
   const check = (value: unknown, at: string): Problem[] => {
     if (allowed.includes(at)) return warnAboutLiterals(value, step, at);
-    if (typeof value === 'string')
-      return listSecretUses(value, step).map(({ text }) =>
-        error(at, 'SecretRefused', `has ${text}; ${SECRET_PLACES}`),
-      );
+    if (typeof value === 'string') return refuseSecrets(value, step, at);
     if (Array.isArray(value)) return value.flatMap((item, index) => check(item, childPath(at, index)));
     return Object.entries(isObject(value) ? value : {}).flatMap(([key, item]) => [
       ...check(key, at),
@@ -54,11 +54,22 @@ function checkStep({ rollback: _, ...step }: Action, path: string): Problem[] {
   return check(step, path);
 }
 
+/** Warns only in a command, because elsewhere such text may be a template for another program. */
+function refuseSecrets(value: string, step: Action, path: string): Problem[] {
+  const uses = listSecretUses(value, step);
+  if (uses.length > 0 || step.type !== 'Exec')
+    return uses.map(({ text }) => error(path, 'SecretRefused', `has ${text}; ${SECRET_PLACES}`));
+  return [...value.matchAll(PLACEHOLDER)].map(([text]) =>
+    warning(path, 'SuspectPlaceholder', `${text} is left as literal text; ${SECRET_PLACES}`),
+  );
+}
+
 function warnAboutLiterals(value: unknown, step: Action, path: string): Problem[] {
   const declared = Object.keys(step.secrets ?? {});
   return collectStrings(value)
     .flatMap((text) => [...text.matchAll(PLACEHOLDER)])
-    .flatMap(([text, name = '']) => {
+    .flatMap(([text, braced, inParentheses]) => {
+      const name = braced ?? inParentheses ?? '';
       if (!declared.includes(name))
         return warning(
           path,

@@ -86,6 +86,14 @@ it('warns about a token in a plain output, and about a secret that is not declar
   expect(list(action, 'warning')).toEqual(['outputs.token SuspectField', 'http.headers SuspectPlaceholder']);
 });
 
+it.each([
+  [{ command: ['cli', '{{ .secrets.typo }}'] }, 'warning', 'exec.command[1] SuspectPlaceholder'],
+  [{ stdin: '$(secrets.pw)' }, 'error', 'exec.stdin InvalidPlaceholder'],
+  [{ stdin: '{{ secrets.pw }}' }, 'error', 'exec.stdin InvalidPlaceholder'],
+])('does not take %j for text silently', (block, level, problem) => {
+  expect(list(exec(block), level)).toContain(problem);
+});
+
 it('gives the target to an HTTP rollback only if it calls a Service', () => {
   const targetOf = (block: object) =>
     rollbackOf({ name: 'a', type: 'Job', target, rollback: { type: 'HTTP', http: block } })?.target;

@@ -1,4 +1,4 @@
-/** Finds comparisons between a typed parameter and a value of another type (S2.16). */
+/** Finds comparisons that can never match, such as of a typed parameter with a value of another type (S2.16). */
 import type { ASTNode } from '@marcbachmann/cel-js';
 import { COMPARISONS, nodesOf } from '../../core/expressions/when-ast.js';
 import type { ParameterType } from '../schema/common.js';
@@ -7,14 +7,26 @@ type Types = ReadonlyMap<string, ParameterType>;
 
 /** Returns a message for each comparison whose result does not depend on the parameter's value. */
 export function findTypeMismatches(ast: ASTNode, types: Types): string[] {
-  return nodesOf(ast).flatMap((node) => {
+  return listComparedPairs(ast).flatMap(
+    ([a, b]) => describeMismatch(a, b, types) ?? describeMismatch(b, a, types) ?? [],
+  );
+}
+
+const listComparedPairs = (ast: ASTNode): [ASTNode, ASTNode][] =>
+  nodesOf(ast).flatMap((node): [ASTNode, ASTNode][] => {
     if (!COMPARISONS.has(node.op)) return [];
     const [left, right] = node.args as [ASTNode, ASTNode];
-    const pairs: [ASTNode, ASTNode][] =
-      node.op !== 'in' ? [[left, right]] : right.op === 'list' ? right.args.map((item) => [left, item]) : [];
-    return pairs.flatMap(([a, b]) => describeMismatch(a, b, types) ?? describeMismatch(b, a, types) ?? []);
+    if (node.op !== 'in') return [[left, right]];
+    return right.op === 'list' ? right.args.map((item) => [left, item]) : [];
   });
-}
+
+/** The strings with which a condition compares a variable. */
+export const listComparedStrings = (ast: ASTNode, variable: string): string[] =>
+  listComparedPairs(ast)
+    .filter((pair) => pair.some(({ op, args }) => op === 'id' && args === variable))
+    .flatMap((pair) =>
+      pair.flatMap(({ op, args }) => (op === 'value' && typeof args === 'string' ? args : [])),
+    );
 
 const EXAMPLES: Record<ParameterType, string> = {
   string: 'a quoted string',

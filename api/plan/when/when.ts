@@ -17,7 +17,7 @@ import { toCelOutputs, TruncatedBodyError } from './cel-outputs.js';
 import { findCelReferences } from './when-references.js';
 import type { WhenReferences } from './when-references.js';
 import { normalizeWhen } from './when-syntax.js';
-import { findTypeMismatches } from './when-types.js';
+import { findTypeMismatches, listComparedStrings } from './when-types.js';
 import { adaptUntyped, registerUntyped, REWRITE_GROWTH, toCelParams } from './when-untyped.js';
 
 /** The variables available to a condition. */
@@ -55,8 +55,17 @@ const ALLOWED =
  */
 export function checkWhen(expression: string): Problem[] {
   const compiled = compile(expression);
-  if ('ast' in compiled) return [];
-  return [{ severity: 'error', path: '', reason: 'InvalidWhen', message: compiled.error }];
+  const message = 'ast' in compiled ? describeUnknownRunPhase(compiled.ast) : compiled.error;
+  return message === undefined ? [] : [{ severity: 'error', path: '', reason: 'InvalidWhen', message }];
+}
+
+const RUN_PHASES = ['Succeeded', 'Failed', 'Cancelled'];
+
+function describeUnknownRunPhase(ast: ASTNode): string | undefined {
+  const unknown = listComparedStrings(ast, 'runPhase').find((phase) => !RUN_PHASES.includes(phase));
+  return unknown === undefined
+    ? undefined
+    : `compares runPhase with ${JSON.stringify(unknown)}, which it never is; it is one of ${RUN_PHASES.join(', ')}`;
 }
 
 /**

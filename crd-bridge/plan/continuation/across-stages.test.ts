@@ -102,6 +102,7 @@ describe('a stage output', () => {
     [gave('7'), { entry: { type: 'number' } }, 7],
     [SKIPPED, { entry: { default: 'd' } }, 'd'],
     [gave(null), { entry: { default: 'd' } }, 'd'],
+    [gave(''), { entry: { default: 'd' } }, 'd'],
     [SKIPPED, { reader: { when: 'has(params.id)' } }, undefined],
     [gave('a'), { spec: { params: [{ name: 'id', value: 'mine' }] } }, 'mine'],
   ])('%j with %j becomes %j [S12.2]', (outcome, options, value) => {

@@ -61,7 +61,7 @@ export function nestedExecuteOutcome(execution: DRPlanExecution): NestedOutcome 
   const { status, metadata } = execution;
   const planExecutionRef = {
     ...nestedExecutionRef(execution),
-    ...(hasLostCommand(status?.stageStatuses) && { commandMayRun: true }),
+    ...((hasLostCommand(status?.stageStatuses) || status?.undoMayRun === true) && { commandMayRun: true }),
     ...(status?.drillCoverage && { coverage: status.drillCoverage }),
     ...(status?.phase === 'Succeeded' && !hasDoneWork(status.stageStatuses ?? []) && { ranNothing: true }),
   };

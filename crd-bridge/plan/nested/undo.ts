@@ -1,4 +1,9 @@
-import { hasEffects, listUnobservedPositions, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
+import {
+  hasEffects,
+  listUnobservedPositions,
+  mayHaveUnobserved,
+  mayUndoStepRun,
+} from '../../../api/plan/undo/effects.js';
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
@@ -195,11 +200,10 @@ function evaluateRevert(nested: DRPlanExecution, revert: DRPlanExecution): UndoR
   if (reason === 'AlreadyReverted') return { kind: 'already', message };
   if (reason === 'NothingToUndo') return { kind: 'nothing' };
   const why = `reverting ${formatNestedExecution(nested)} by "${revert.metadata.name}" ended ${phase ?? ''}: ${reason ?? ''}: ${message}; ${describeCommandHint(revert.metadata)}`;
-  const state = nestedFailedState(
-    { reason: 'UndoFailed', message: why },
-    'Unknown',
-    nestedExecutionRef(revert),
-  );
+  const state = nestedFailedState({ reason: 'UndoFailed', message: why }, 'Unknown', {
+    ...nestedExecutionRef(revert),
+    ...(mayUndoStepRun(revert.status?.stageStatuses) && { commandMayRun: true }),
+  });
   return { kind: 'state', state };
 }
 

@@ -288,6 +288,7 @@ export function applyFinish(
       ...(revert && update.unreverted !== undefined && { unreverted: update.unreverted.slice(0, 256) }),
       ...(!revert && undone.length > 0 && { undone }),
       ...(!revert && update.unfinishedHooks !== undefined && { unfinishedHooks: update.unfinishedHooks }),
+      ...(update.undoMayRun === true && { undoMayRun: true }),
     },
     {
       ...update,

@@ -34,6 +34,14 @@ describe('StopUnconfirmed', () => {
     });
   });
 
+  it('does not call a lost command removed', () => {
+    const list = stages('pod db/a on n');
+    for (const action of list[0].workflowExecutions[0].actionStatuses) action.type = 'Exec';
+    expect(withCondition({}, list).conditions[0].message).toContain(
+      'a command may still be running in "pod db/a on n" (started by action "move"',
+    );
+  });
+
   it('is absent if everything stopped', () => {
     expect(withCondition({}, stages())).toEqual({});
     expect(findChangedStopUnconfirmed(undefined, {})).toBeUndefined();

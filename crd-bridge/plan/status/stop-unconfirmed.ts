@@ -5,7 +5,7 @@
 import type { Condition } from '../../../api/core/schema.js';
 import { parseUnconfirmedStops } from '../../../api/plan/legacy.js';
 import { MAX_UNCONFIRMED_STOPS } from '../../../api/plan/schema/outage.js';
-import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
+import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { findCondition, setCondition } from '../../core/status/conditions.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
 
@@ -32,12 +32,12 @@ export function withUnconfirmedStops(
   if (stops.size === known.length) return status;
   const stopUnconfirmed = [...stops.values()];
   const arePods = stopUnconfirmed.slice(known.length).every(({ location }) => IS_POD.test(location));
-  const where = stopUnconfirmed.map(({ location, by }) => `"${location}" (removed by ${by})`).join(', ');
+  const commands = listStops(stages, ({ type }) => type === 'Exec').map(({ location }) => location);
   const condition: ConditionUpdate = {
     type: STOP_UNCONFIRMED,
     status: 'True',
     reason: arePods ? 'PodsDidNotEnd' : 'ClusterDidNotConfirm',
-    message: `what was removed may still run in ${where}; make sure that it is stopped there before anything else takes its place`,
+    message: describeStops(stopUnconfirmed, commands),
     observedGeneration: status.observedGeneration,
   };
   return {
@@ -47,10 +47,21 @@ export function withUnconfirmedStops(
   };
 }
 
-const listStops = (stages: readonly StageStatus[]): { location: string; by: string }[] =>
+type Stop = { location: string; by: string };
+
+function describeStops(stops: readonly Stop[], commands: readonly string[]): string {
+  const list = (cause: string): string =>
+    stops.map(({ location, by }) => `"${location}" (${cause} ${by})`).join(', ');
+  return stops.every(({ location }) => commands.includes(location))
+    ? `a command may still be running in ${list('started by')}; check the pod before you retry or revert`
+    : `what was removed may still run in ${list('removed by')}; make sure that it is stopped there before anything else takes its place`;
+}
+
+const listStops = (stages: readonly StageStatus[], isWanted = (_: ActionStatus): boolean => true): Stop[] =>
   stages.flatMap(({ name: stage, workflowExecutions = [] }) =>
     workflowExecutions
       .flatMap(({ actionStatuses = [] }) => actionStatuses)
+      .filter(isWanted)
       .flatMap(({ name, outputs }) =>
         (outputs?.stopUnconfirmed ?? []).map((location) => ({
           location,

@@ -103,6 +103,7 @@ export interface FinishUpdate {
   unreverted?: string[];
   /** The positions of the rollback hooks that the run's undo did not finish. */
   unfinishedHooks?: string[] | undefined;
+  undoMayRun?: true | undefined;
   /** For onFailure: Rollback: whether everything was undone. */
   rolledBack?: {
     complete: boolean;

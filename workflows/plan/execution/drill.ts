@@ -6,6 +6,7 @@ import { listPlacedInputs } from '../../../api/plan/drill/placed-inputs.js';
 import type { DrillTimes } from '../contract.js';
 import type { CleanUpResult } from '../contract/updates.js';
 import { checkActions } from './preview.js';
+import { findRollbackDoubt } from './rollback-doubt.js';
 import type { RunConclusion, RunContext } from './run-context.js';
 import { concludeStages, runStages } from './stage-scheduler.js';
 import { undoOwnEffects } from '../rollback/undoing.js';
@@ -34,12 +35,24 @@ export async function runDrill(
     return { ...conclusion, cleanUp: { reason: 'LeftToParent', message } };
   }
   if (holdMs > 0 && !context.isCancelled()) await holdResult(context, holdMs);
-  const undo = await undoOwnEffects(context, 'cleaning up');
-  const cleanUp = describeCleanUp(context, undo);
-  const outcome = { cleanUp, undone: undo.undone, unfinishedHooks: undo.unfinishedHooks };
+  const outcome = await cleanUpDrill(context);
+  const { cleanUp } = outcome;
   if (cleanUp.reason !== 'DrillLeftovers') return { ...conclusion, ...outcome };
   const message = `${conclusion.message}; ${cleanUp.message}`;
   return { phase: 'Failed', reason: 'DrillCleanupFailed', message, ...outcome };
+}
+
+async function cleanUpDrill(
+  context: RunContext,
+): Promise<Pick<RunConclusion, 'undone' | 'unfinishedHooks' | 'undoMayRun'> & { cleanUp: CleanUpResult }> {
+  const doubt = findRollbackDoubt(context);
+  if (doubt !== undefined) {
+    const message = `not cleaned up, because ${doubt}; check its pod, then revert this execution`;
+    return { cleanUp: { reason: 'DrillLeftovers', message } };
+  }
+  const undo = await undoOwnEffects(context, 'cleaning up');
+  const { undone, unfinishedHooks, undoMayRun } = undo;
+  return { cleanUp: describeCleanUp(context, undo), undone, unfinishedHooks, undoMayRun };
 }
 
 /** The parent's later actions may need what this drill has made. A worker of release 0.2.0 cleans up at once. */

@@ -1,8 +1,6 @@
 import { CancellationScope, upsertSearchAttributes, workflowInfo } from '@temporalio/workflow';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
-
-import { mayHaveUnobserved, mayCommandRun, mayNestedCommandRun } from '../../../api/plan/undo/effects.js';
 import { buildRevertReport } from '../../../api/plan/undo/undo.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { now } from '../../core/outcome.js';
@@ -19,6 +17,7 @@ import type { RunContext, RunConclusion } from './run-context.js';
 import { concludeStages, runStages, stopsPlan } from './stage-scheduler.js';
 import { revert, rollBack } from '../rollback/undoing.js';
 import { runDrill } from './drill.js';
+import { findRollbackDoubt } from './rollback-doubt.js';
 import { runPreview } from './preview.js';
 import { hasPendingFinally, runFinallyStages } from './finally.js';
 
@@ -77,32 +76,6 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
     return { ...conclusion, ...(await rollBack(context)) };
   }
   return conclusion;
-}
-
-/** Undoing the steps around such an action could lift a fence while a promotion stays (S9.5, S11.5). */
-export function findRollbackDoubt({
-  input,
-  stages,
-  settled,
-}: Pick<RunContext, 'input' | 'stages' | 'settled'>): string | undefined {
-  if (input.run.chain?.lost === true && mayHaveUnobserved({ stageStatuses: stages }))
-    return 'an action of the lost run may have taken effect';
-  // The run does not know how far a terminated stage got.
-  const mayBeCutOff = input.stages.some(
-    ({ workflows }, index) =>
-      stages[index]?.reason === 'StageTerminated' &&
-      workflows.some(({ actions }) =>
-        actions.some(
-          ({ type, harmless, skip }) => type === 'Exec' && harmless !== true && skip === undefined,
-        ),
-      ),
-  );
-  const isLostInNested = settled.some(
-    ({ outcome }) => outcome.phase !== 'Skipped' && mayNestedCommandRun(outcome.outputs),
-  );
-  return mayBeCutOff || isLostInNested || mayCommandRun(stages)
-    ? 'a command may still be running'
-    : undefined;
 }
 
 /** After a reset, cancels the stages that started before it and that this run never reached. */

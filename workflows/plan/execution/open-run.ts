@@ -119,7 +119,6 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
       mirror.touch();
     },
     vouchers: new Map(),
-    settled: [],
     nextOrder: () => (order += 1),
     announce,
     settle,

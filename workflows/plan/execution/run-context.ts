@@ -37,8 +37,6 @@ export interface RunContext {
   show: (fields: Pick<MirrorUpdate, 'holdUntil' | 'preflight'>) => void;
   /** The workers' seals for finished stages, by index. A rollback within the run needs them. */
   vouchers: Map<number, StageSeals>;
-  /** The outcomes found for the actions and nested plans of terminated stages, which `stages` lacks. */
-  settled: SettledAction[];
   /** Allocates the next number in completion order. */
   nextOrder: () => number;
   /** Sets the run's one-line status message. */
@@ -87,4 +85,5 @@ export interface RunConclusion {
   /** The positions that a rollback undid. A later revert skips them. */
   undone?: string[];
   unfinishedHooks?: string[] | undefined;
+  undoMayRun?: true | undefined;
 }

@@ -78,7 +78,6 @@ export async function runStage(context: RunContext, index: number): Promise<void
       completionTime,
       duration: formatElapsed(startTime, completionTime),
     };
-    context.settled.push(...(outcome.settled ?? []));
     context.settle(index, ended, 'interrupted', outcome.settled);
     return;
   }

@@ -1,8 +1,9 @@
-import { workflowInfo } from '@temporalio/workflow';
+import { patched, workflowInfo } from '@temporalio/workflow';
 import type { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { UndoStageInput } from '../../../api/plan/snapshot/run.js';
 import type { StageStatus } from '../../../api/plan/types.js';
+import { isPassive, mayUndoStepRun } from '../../../api/plan/undo/effects.js';
 import {
   listIrreversiblePositions,
   listUnrevertedPositions,
@@ -127,11 +128,22 @@ export interface OwnUndo {
   /** The positions of actions that have neither an inverse nor a rollback. */
   irreversible: string[];
   unfinishedHooks?: string[];
+  undoMayRun?: true;
   /** The stage whose undo failed. */
   failed: StageStatus | undefined;
   /** Where removed workloads may still be running. */
   unconfirmed: string[];
 }
+
+/** Undoing only the other stages could lift a fence while that stage's promotion stays (S5.42). */
+const isHeldByTerminatedStage = ({ input, stages }: RunContext): boolean =>
+  input.stages.some(
+    ({ workflows, index }) =>
+      stages[index]?.reason === 'StageTerminated' &&
+      workflows.some(({ actions }) =>
+        actions.some((action) => action.harmless !== true && action.skip === undefined && !isPassive(action)),
+      ),
+  ) && patched('terminated-stage-holds-undo');
 
 /** Undoes what the run has done. Only a forced cancel stops it. */
 export async function undoOwnEffects(context: RunContext, announcement: string): Promise<OwnUndo> {
@@ -148,9 +160,9 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
   // them.
   const unknown = context.stages.filter((stage) => stage.reason === 'StageTerminated');
   const ended: { index: number; status: StageStatus }[] = [];
-  const { failed, left } = await undoStages(context, plan, context.rollback, ({ index }, status) =>
-    ended.push({ index, status }),
-  );
+  const { failed, left } = isHeldByTerminatedStage(context)
+    ? { failed: undefined, left: plan }
+    : await undoStages(context, plan, context.rollback, ({ index }, status) => ended.push({ index, status }));
   context.announce(undefined);
   const missing = [
     ...plan.flatMap((undo) =>
@@ -175,6 +187,7 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
       ),
     ],
     ...reportUnfinishedHooks([...ended, ...left]),
+    ...(failed !== undefined && mayUndoStepRun([failed]) && { undoMayRun: true }),
     failed,
     unconfirmed,
   };
@@ -183,8 +196,8 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
 /** Rolls back a failed run (`onFailure: Rollback`). */
 export async function rollBack(
   context: RunContext,
-): Promise<Pick<RunConclusion, 'rolledBack' | 'undone' | 'unfinishedHooks'>> {
-  const { undone, unfinishedHooks, missing, failed, unconfirmed } = await undoOwnEffects(
+): Promise<Pick<RunConclusion, 'rolledBack' | 'undone' | 'unfinishedHooks' | 'undoMayRun'>> {
+  const { undone, unfinishedHooks, undoMayRun, missing, failed, unconfirmed } = await undoOwnEffects(
     context,
     'rolling back',
   );
@@ -192,6 +205,7 @@ export async function rollBack(
   return {
     undone,
     unfinishedHooks,
+    undoMayRun,
     rolledBack: {
       complete: failed === undefined && missing.length === 0,
       message:

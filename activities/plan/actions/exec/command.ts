@@ -74,7 +74,8 @@ export async function runCommand(prepared: PreparedCommand, attempt: Attempt): P
 function afterOtherPods(result: CommandResult, done: readonly string[], exec: ExecAction): CommandResult {
   const message = `it succeeded in ${formatTruncatedList(done, 20)}; then ${result.message}`;
   if (result.kind === 'succeeded' || exec.readOnly === true) return { ...result, message };
+  const effect = result.effect === 'Unknown' ? 'Unknown' : 'Done';
   return result.kind === 'retry' && !isRepeatable(exec)
-    ? { kind: 'failed', reason: result.reason, message, effect: 'Done' }
-    : { ...result, message, effect: 'Done' };
+    ? { kind: 'failed', reason: result.reason, message, effect }
+    : { ...result, message, effect };
 }

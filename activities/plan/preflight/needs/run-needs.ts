@@ -128,6 +128,7 @@ function buildContext(
       executionName: STAND_IN,
       operation: STAND_IN,
       mode: STAND_IN,
+      runPhase: STAND_IN,
       outputs: {},
       outputStandIn: STAND_IN,
     },

@@ -57,6 +57,10 @@ function listObjectNeeds({ operation, on, mayBeAbsent }: Write, action: Action):
     { verbs: undo.filter((verb) => !forward.has(verb)), on, isForUndo: true },
     // A repeated Create reads what an earlier attempt left.
     optionalNeed(['get'], on),
+    // The undo gives the fields back to their managers.
+    ...(operation === 'Delete' && undo.length > 0
+      ? [{ ...optionalNeed(['patch'], on), isForUndo: true }]
+      : []),
   ];
 }
 

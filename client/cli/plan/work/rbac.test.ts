@@ -74,7 +74,7 @@ describe('drover rbac [O12.12]', () => {
   it.each<[string, object, string[]]>([
     ['Create', write('Create'), ['shop configmaps c delete,get', 'shop configmaps * create']],
     ['Apply', write('Apply'), ['shop configmaps c create,delete,get,patch']],
-    ['Delete', write('Delete'), ['shop configmaps c delete,get', 'shop configmaps * create']],
+    ['Delete', write('Delete'), ['shop configmaps c delete,get,patch', 'shop configmaps * create']],
     [
       'a custom rollback',
       { ...write('Patch'), rollback: write('Delete', { name: 'd' }) },
@@ -228,4 +228,18 @@ describe('drover init --recipe [O12.14]', () => {
     const files = readPlanFiles({ texts: [{ file: 'p.yaml', text }], faults: [] }, 'shop');
     expect(prepareRecipeText(text, files).match(/of-\w+/g)).toEqual(['of-helm', 'of-helm']);
   });
+});
+
+it('derives the permissions of a finally stage that reads runPhase [O12.12]', async () => {
+  const stage = (name: string, more = {}) => ({ name, workflows: [{ workflowRef: { name: 'p' } }], ...more });
+  const manifest =
+    'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: c }\ndata:\n  end: {{ .runPhase }} at last';
+  const note = { type: 'KubernetesResource', resource: { operation: 'Apply', manifest } };
+  const plan = {
+    stages: [{ name: 's', workflows: [{ workflowRef: { name: 'q' } }] }, stage('end', { finally: true })],
+  };
+  await writeFile(join(dir, 'first.yaml'), buildPlan('q', [EXEC]));
+  expect((await generate([note], { plan })).rules()).toContainEqual(
+    expect.stringMatching(/^shop configmaps c .*patch/),
+  );
 });

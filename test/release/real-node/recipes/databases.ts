@@ -25,6 +25,10 @@ interface Database {
   /** Adds an order as an application does. */
   write: string;
   count: string;
+  /** Makes the server refuse writes as a primary without a replica. */
+  needReplica?: string;
+  /** Commands for both servers that make the fence fail, and that repair it. */
+  fault: { begin: [string, string]; end: [string, string] };
 }
 
 const VALKEY: Database = {
@@ -41,6 +45,11 @@ const VALKEY: Database = {
   follow: (primary) => `valkey-cli -e REPLICAOF ${primary} 6379`,
   write: 'valkey-cli -e INCR orders',
   count: 'valkey-cli -e GET orders',
+  fault: {
+    begin: ['valkey-cli -e CONFIG SET min-replicas-max-lag 0', 'true'],
+    end: ['valkey-cli -e CONFIG SET min-replicas-max-lag 10', 'true'],
+  },
+  needReplica: 'valkey-cli -e CONFIG SET min-replicas-to-write 1',
 };
 
 const SQL_PASSWORD = JSON.stringify(PASSWORD);
@@ -52,6 +61,8 @@ GRANT READ_ONLY ADMIN, REPLICATION SLAVE ADMIN, REPLICATION SLAVE, SLAVE MONITOR
 GRANT SELECT ON shop.* TO dr@'%';
 `;
 const AS_APP = 'mariadb -h 127.0.0.1 -u app -papp -Ne';
+
+const asRoot = (sql: string) => `mariadb -S /tmp/socket -u root -e 'SET sql_log_bin = 0; ${sql}'`;
 
 const MARIADB: Database = {
   name: 'mariadb',
@@ -72,6 +83,10 @@ const MARIADB: Database = {
     CHANGE MASTER TO MASTER_HOST = '${primary}', MASTER_USER = 'dr', MASTER_PASSWORD = ${SQL_PASSWORD},
       MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1;
     START SLAVE;\nSQL`,
+  fault: {
+    begin: ['true', asRoot('SET GLOBAL read_only = 0; INSERT INTO shop.orders VALUES (9999)')],
+    end: ['true', asRoot('DELETE FROM shop.orders WHERE id = 9999; SET GLOBAL read_only = 1')],
+  },
   write: `${AS_APP} 'INSERT INTO shop.orders VALUES ()'`,
   count: `${AS_APP} 'SELECT COUNT(*) FROM shop.orders'`,
 };
@@ -108,6 +123,15 @@ export function testDatabases(): void {
       expect(refused.failure).toMatch(/^has-data/);
       await expectRoles(a, b);
 
+      const runInBoth = ([first, second]: [string, string]) =>
+        Promise.all([runIn(a, first), runIn(b, second)]);
+      await runInBoth(database.fault.begin);
+      const unfenced = await drover(run, 'Failed');
+      expect(unfenced.failure).toMatch(/^fence/);
+      await drover(`revert ${unfenced.name}`);
+      await runInBoth(database.fault.end);
+      await expectRoles(a, b);
+
       const planned = await whileWriting(a, drover(run));
       await expectRoles(b, a);
       expect(await whileWriting(b, drover(`revert ${planned.name}`))).toMatchObject({
@@ -115,6 +139,7 @@ export function testDatabases(): void {
       });
       await expectRoles(a, b);
 
+      if (database.needReplica !== undefined) await runIn(b, database.needReplica);
       const emergency = await whileDown(a, () => drover(`${run} ${EMERGENCY}`));
       expect(emergency.skipped).toEqual(expect.arrayContaining(['fence', 'follow']));
       await waitIn(a, count, String(orders));
