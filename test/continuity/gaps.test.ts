@@ -86,9 +86,12 @@ beforeAll(async () => {
 
   // The journal gets these two continuations as they are before their start, and nothing else.
   gate.decide = ({ method, name, record }) => {
+    const { status } = (record ?? {}) as {
+      status?: { temporal?: object; currentExecution?: { name: string } };
+    };
     const isUnstarted =
-      ['unstarted-2', 'outer-2'].some((one) => name.includes(recordOf(one))) && !record?.status?.temporal;
-    const isLocked = record?.status?.currentExecution?.name === 'unstarted-2';
+      ['unstarted-2', 'outer-2'].some((one) => name.includes(recordOf(one))) && !status?.temporal;
+    const isLocked = status?.currentExecution?.name === 'unstarted-2';
     return method === 'GET' || (method === 'PUT' && (isUnstarted || isLocked)) ? 'pass' : 'drop';
   };
   await finish('unstarted');

@@ -48,7 +48,10 @@ it('waits only briefly for a silent API server if it has policies to fall back o
   await policies.forNamespace('a');
   policies.invalidate();
   await policies.forNamespace('a');
-  expect(list.mock.calls.map(([, options]) => options?.timeoutMs)).toEqual([undefined, 3000]);
+  expect(list.mock.calls).toEqual([
+    [expect.anything(), undefined],
+    [expect.anything(), { timeoutMs: 3000 }],
+  ]);
 });
 
 it('applies no policies if the DRPolicy CRD is not installed', async () => {
