@@ -9,6 +9,8 @@ import { actionAt, condition, poll, unique, type Stack } from '../support/stack.
 import { annotate, steer, untilWaiting } from '../support/steering.js';
 import { openBench, readReport, type Bench } from './model/bench.js';
 
+const HAS_ENDED = 'runPhase in ["Succeeded", "Failed", "Cancelled"]';
+
 let bench: Bench;
 let stack: Stack;
 let recorder: Recorder;
@@ -39,7 +41,7 @@ async function start({ queries = {}, open = {}, plan = {}, spec = {} } = {}) {
       : { ...post('open'), outputs: { window: 'response.body' }, ...open },
     post('use', '{{ .params.window }}'),
     post('check'),
-    { ...post('close', '{{ .runPhase }} {{ .params.window | default "none" }}'), when: 'runPhase != ""' },
+    { ...post('close', '{{ .runPhase }} {{ .params.window | default "none" }}'), when: HAS_ENDED },
   ];
   const params = [
     { name: 'window', valueFrom: { stageOutput: { stage: 'open', action: 'open', name: 'window' } } },
@@ -48,7 +50,7 @@ async function start({ queries = {}, open = {}, plan = {}, spec = {} } = {}) {
     await stack.workflow(`${id}-${action.name}`, { parameters: [{ name: 'window' }], actions: [action] });
   const stages = actions.map(({ name }) => ({
     name,
-    ...(name === 'close' && { finally: true, when: 'runPhase != ""' }),
+    ...(name === 'close' && { finally: true, when: HAS_ENDED }),
     workflows: [{ workflowRef: { name: `${id}-${name}` }, params: name === 'open' ? [] : params }],
   }));
   await stack.plan(id, { stages, ...plan });
