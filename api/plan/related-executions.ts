@@ -31,3 +31,15 @@ export function listReferencedExecutions(execution: DRPlanExecution): string[] {
     (name) => name || [],
   );
 }
+
+export const hasStarted = ({ status }: DRPlanExecution): boolean => status?.temporal !== undefined;
+
+/** Follows `status.continuedBy` for as long as `find` knows the successor. */
+export function lastPartOf<Execution extends DRPlanExecution>(
+  execution: Execution,
+  find: (link: { name: string; uid: string }) => Execution | undefined,
+): Execution {
+  const link = execution.status?.continuedBy;
+  const next = link && find(link);
+  return next === undefined ? execution : lastPartOf(next, find);
+}

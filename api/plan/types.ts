@@ -32,16 +32,18 @@ export type {
   WorkflowReference,
 } from './schema/plan.js';
 export type {
-  ActionOutputs,
-  ActionStatus,
-  ClusterActionStatus,
   DRPlanExecution,
   DRPlanExecutionSpec,
   DRPlanExecutionStatus,
   ExecutionSummary,
+} from './schema/execution.js';
+export type {
+  ActionOutputs,
+  ActionStatus,
+  ClusterActionStatus,
   StageStatus,
   WorkflowExecutionStatus,
-} from './schema/execution.js';
+} from './schema/stage-status.js';
 export type { DrillCoverage, DrillFence, DrillMode, DrillSpec } from './schema/drill.js';
 export type { Intervention, ParamOverride } from './schema/steering.js';
 export type { AbandonedAction, Preemption, Unreachable } from './schema/outage.js';

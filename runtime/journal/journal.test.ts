@@ -38,6 +38,19 @@ it.each(MODES)('%s neither acts nor writes in a cluster that has gone back in ti
   expect(await current.attempt()).toEqual({ kind: 'stored' });
 });
 
+it('BestEffort sees a takeover although it cannot read its own cluster [S10.4]', async () => {
+  const store = createMemoryStore(new Map([['claims/000001-a', {}]]));
+  const ending = new AbortController();
+  onTestFinished(() => ending.abort());
+  const journal = createJournal(store, 'BestEffort', ending.signal, () =>
+    Promise.reject(new Error('Forbidden')),
+  );
+  store.records.set('claims/000002-b', {});
+  expect(await journal.beforeEffect({ mode: 'BestEffort', claim: '000001-a' })).toMatchObject({
+    kind: 'superseded',
+  });
+});
+
 it.each(MODES)("%s waits at another installation's bucket, and does not step down", async (mode) => {
   const { store, journal, attempt } = open(mode);
   store.records.clear();

@@ -112,8 +112,9 @@ export function createJournal(
   async function checkClaim(terms: JournalTerms, unwritten: string | undefined): Promise<JournalVerdict> {
     let claims: string[] = [];
     const read = async (): Promise<void> => {
-      await compareWithCluster(terms.claim);
+      // A BestEffort run goes on if its cluster cannot be read, and must still see a takeover.
       claims = await refresh();
+      await compareWithCluster(terms.claim);
     };
     const unread = await (terms.mode === 'Required' ? (unwritten ?? findFailure(read)) : reads.run(read));
     if (unread !== undefined || claims.includes(terms.claim)) return decide(terms, unwritten ?? unread);

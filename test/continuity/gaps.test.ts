@@ -17,6 +17,7 @@ import {
   replaceRecord,
   reverting,
   startSite,
+  takeOver,
   type Site,
 } from './support/sites.js';
 
@@ -34,11 +35,6 @@ const copied = (name: string, claim = '000001') =>
   poll(listRecords, (names) =>
     names.some((one) => one.startsWith(claim) && one.includes(recordOf(name)) && one.endsWith('.ended')),
   );
-async function takeOver(site: Site, ...flags: string[]) {
-  const { code, out, err } = await site.cli('takeover', '--yes', ...flags);
-  expect(code, err).toBe(0);
-  return out;
-}
 
 /** The second step fails once, and the run's continuation `NAME-2` finishes it. */
 function createFailingPlan(name: string) {
@@ -111,14 +107,14 @@ afterAll(() => Promise.all([destroySites(), recorder.close()]).then(() => gate.c
 
 it('restores prior state that was left out, once its record is repaired [S10.8]', async () => {
   await replaceRecord(bucket, damaged.name, damaged.intact.subarray(0, -8));
-  expect(await takeOver(b, '--allow-partial')).toMatch(/unstarted-2 .* it may have run/);
+  expect((await takeOver(b, '--allow-partial')).out).toMatch(/unstarted-2 .* it may have run/);
   await replaceRecord(bucket, damaged.name, damaged.intact);
-  expect(await takeOver(b)).toContain('1 other object');
+  expect((await takeOver(b)).out).toContain('1 other object');
   const { items } = await b.kube.list({ apiVersion: 'v1', kind: 'Secret' }, { namespace: NAMESPACE });
   expect(items).toMatchObject([
     { metadata: { ownerReferences: [{ uid: (await b.get('own-1')).metadata.uid }] } },
   ]);
-  expect(await takeOver(b)).toContain('already active, with claim 2');
+  expect((await takeOver(b)).out).toContain('already active, with claim 2');
 });
 
 it('doubts the steps of a continuation whose start is lost [S10.6]', async () => {
@@ -153,7 +149,7 @@ it('begins a journal at another URL only when a user confirms it [S10.5]', async
   await poll(a.state, ({ report }) => report.problem?.includes('to begin a new journal'));
   expect((await a.cli('doctor')).code).not.toBe(0);
   expect((await listRecords()).filter((name) => name.startsWith('moved/claims/'))).toEqual([]);
-  expect(await takeOver(a)).toContain('begins a new journal');
+  expect((await takeOver(a)).out).toContain('begins a new journal');
   await poll(listRecords, (names) => names.some((name) => /^moved\/.*\/complete$/.test(name)));
 });
 

@@ -15,6 +15,7 @@ import {
   post,
   reverting,
   startSite,
+  takeOver,
   type Site,
 } from './support/sites.js';
 
@@ -31,11 +32,6 @@ const copied = (claim: string) =>
     () => readdir(bucket.folder, { recursive: true }),
     (names) => !names.some((one) => one.startsWith(claim) && one.endsWith('.open')),
   );
-async function takeOver(site: Site, ...flags: string[]) {
-  const { code, out, err } = await site.cli('takeover', '--yes', ...flags);
-  expect(code, err).toBe(0);
-  return out;
-}
 
 beforeAll(async () => {
   [bucket, recorder] = await Promise.all([startJournalBucket(await createFolder()), startRecorder()]);
@@ -72,10 +68,10 @@ it('restores a run that was left out once its name is free [S10.8]', async () =>
     name: 'outer-1',
   });
   await poll(async () => (await b.get('outer-1')) === undefined);
-  expect(await takeOver(b)).toContain('restored 1 execution');
+  expect((await takeOver(b)).out).toContain('restored 1 execution');
   expect(conditionOf(await b.run('outer', reverting('outer-1')), 'FullyReverted')).toBe('True');
   expect(count('undo-inner')).toBe(1);
-  expect(await takeOver(b)).toContain('already active, with claim 2');
+  expect((await takeOver(b)).out).toContain('already active, with claim 2');
 });
 
 it('repeats no step of a lost rollback plan [S10.6]', async () => {

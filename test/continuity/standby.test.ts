@@ -21,6 +21,7 @@ import {
   replaceRecord,
   reverting,
   startSite,
+  takeOver,
   type Site,
 } from './support/sites.js';
 
@@ -41,11 +42,6 @@ afterAll(() => Promise.all([destroySites(), recorder.close()]).then(() => gate.c
 const step = (name: string, query = '') => post(recorder.url, name, query);
 const count = (name: string) => recorder.of(`/${name}`).length;
 const arrived = (name: string) => poll(() => count(name) > 0);
-async function takeOver(site: Site) {
-  const result = await site.cli('takeover', '--yes');
-  expect(result.code, result.err).toBe(0);
-  return result;
-}
 
 it('a standby admits plans, runs previews, refuses runs, and reports the age of the journal [S10.5]', async () => {
   for (const site of [a, b]) await site.plan('done', [[step('done')]]);

@@ -191,6 +191,24 @@ describe.concurrent('cancel', () => {
     ]);
   });
 
+  it.for([
+    { harmless: true, undone: ['0/0/0'] },
+    { harmless: undefined, undone: [] },
+  ])(
+    'rolls back around a terminated stage only if it is harmless ($harmless) [S5.42]',
+    async ({ harmless, undone }, { expect }) => {
+      const list = stages(
+        { name: 'one', workflows: [workflow([action('fence', { rollback: ROLLBACK })])] },
+        { name: 'two', workflows: [workflow([action('endless', { harmless })])] },
+      );
+      const run = await scripted.run({ onFailure: 'Rollback', stages: list }, endless);
+      await until(run, 'start endless');
+      await run.handle.client.getHandle(`${run.handle.workflowId}/s1`).terminate('test');
+      expect(await run.result()).toMatchObject({ phase: 'Failed' });
+      expect(run.recording.finish).toMatchObject({ undone, rolledBack: { complete: false } });
+    },
+  );
+
   it('settles the unfinished actions in a separate workflow if both the stage and its run are terminated [S5.42] [S5.59]', async ({
     expect,
   }) => {

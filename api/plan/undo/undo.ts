@@ -247,18 +247,20 @@ const lacksClusters = (action: ActionInput, { clusterStatuses, phase, effect }: 
   clusterStatuses === undefined &&
   (effect === undefined ? phase === 'Failed' : effect === 'Unknown');
 
+/** Whether the automatic undo needs no record of what the action did. */
+export const findsOwnEffect = ({
+  type,
+  clusterStatuses,
+}: Pick<ActionStatus, 'type' | 'clusterStatuses'>): boolean =>
+  type === 'KubernetesResource' || type === 'Job' || clusterStatuses !== undefined;
+
 function skipUnobserved(
   { type, skip, rollback }: ActionInput,
   { clusterStatuses }: ActionStatus,
   undoUnknown: boolean,
 ): ReturnType<typeof skipReason> {
   if (skip !== undefined) return NOT_EXECUTED;
-  // Only these can find their own effect without any record.
-  const canUndo =
-    rollback !== undefined ||
-    type === 'KubernetesResource' ||
-    type === 'Job' ||
-    clusterStatuses !== undefined;
+  const canUndo = rollback !== undefined || findsOwnEffect({ type, clusterStatuses });
   if (canUndo && undoUnknown) return undefined;
   const remedy = canUndo ? 'to undo it, revert with --undo-unknown' : 'check its target, and undo it by hand';
   return {

@@ -4,7 +4,7 @@ import { ACTIONS, findDescriptor } from '../actions/table.js';
 import type { ActionDescriptor } from '../actions/descriptor.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import type { Problem } from '../../core/problem.js';
-import { actionOutputsSchema } from '../schema/execution.js';
+import { actionOutputsSchema } from '../schema/stage-status.js';
 import type { Action } from '../types.js';
 import { error } from '../../core/schemas/fields.js';
 import { collectStrings } from './sample.js';

@@ -11,7 +11,7 @@ import { mayHaveEffect } from '../../../api/plan/undo/effects.js';
 import { StartRejectedError } from '../start/start-rejected.js';
 import { buildChainStatus, toRunChain } from './chain.js';
 import { assignUndoOrder, findAncestors } from './order.js';
-import { isReopened, type ContinuationRequest, type OutlinedAction } from './outline.js';
+import { isReopened, type ContinuationRequest, type OutlinedAction } from './actions.js';
 import { effectOf, isFinished, isHarmless, needsUndo } from './treatment.js';
 import { carryUsedValues, findUsedInputs } from './used-values.js';
 

@@ -1,19 +1,28 @@
 /** Decides what a continuation does with every action, and checks that this is safe (S9.2, S9.3). Pure. */
 import { error, formatFieldValue } from '../../../api/core/schemas/fields.js';
-import { DECISION_NEEDED, OUTLINE_LABELS, needsOverride } from '../../../api/plan/continuation.js';
-import { hasTruncatedBody } from '../../../api/plan/snapshot/body-excerpt.js';
-import type { ActionAddress, StageInput } from '../../../api/plan/snapshot/run.js';
-import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
-import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
-import { readsAnyAction } from '../../../api/plan/snapshot/views.js';
-import { usesParameter } from '../../../api/plan/steering/params.js';
-import { parsePosition } from '../../../api/plan/steering/request.js';
-import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
-import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
+import { DECISION_NEEDED, OUTLINE_LABELS } from '../../../api/plan/continuation.js';
+import type { StageInput } from '../../../api/plan/snapshot/run.js';
 import { findPlacedAction, formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { problemsToRefusal, rejectStart, StartRejectedError } from '../start/start-rejected.js';
-import { locateEffects } from '../status/locate-effects.js';
-import { hasUnknownEnd } from '../status/unobserved.js';
+import {
+  isReopened,
+  locateActions,
+  type ContinuationRequest,
+  type LocatedAction,
+  type OutlinedAction,
+} from './actions.js';
+import {
+  assertOutputsKnown,
+  assertOutputsReplaceable,
+  assertSameTarget,
+  listReopenedSources,
+} from './data-flow.js';
+import {
+  assertMayFollowFinally,
+  describeFinally,
+  hasFinallyRunInChain,
+  listStartedInFinally,
+} from './finally.js';
 import { findPositionsBefore } from './order.js';
 import {
   decideTreatment,
@@ -23,34 +32,10 @@ import {
   refuseChoice,
   type Choice,
   type RecordedAction,
-  type Treatment,
   type Circumstances,
-  needsUndo,
   findClusterToDecide,
   isOwnApproval,
-  type NestedRun,
 } from './treatment.js';
-import { positionOf } from '../../../api/plan/undo/undo.js';
-
-export interface ContinuationRequest {
-  spec: DRPlanExecutionSpec;
-  /** Undefined unless admission has verified the user. */
-  requester: string | undefined;
-  predecessor: DRPlanExecution;
-  snapshot: Snapshot;
-  /** The ID of the cluster in which it will run. */
-  cluster: string;
-  /** By the position of the Plan action. */
-  nested?: ReadonlyMap<string, NestedRun>;
-}
-
-interface LocatedAction extends PlacedAction, RecordedAction {
-  at: ActionAddress;
-}
-
-export interface OutlinedAction extends LocatedAction {
-  treatment: Treatment;
-}
 
 /** The limit of `spec.repeatActions`. */
 const MAX_DECISIONS = 100;
@@ -88,9 +73,6 @@ export function outlineContinuation(
   return outline;
 }
 
-export const isReopened = ({ treatment }: OutlinedAction): boolean =>
-  treatment !== 'keep' && treatment !== 'skip';
-
 const isChanged = ({ spec, predecessor, snapshot }: ContinuationRequest): boolean =>
   (spec.params ?? []).length > 0 || snapshot.runMode !== (predecessor.spec.runMode ?? 'Planned');
 
@@ -98,94 +80,6 @@ const hasMovedRunOn = (action: RecordedAction): boolean =>
   isHarmless(action)
     ? action.status.phase === 'Succeeded' && action.input.type !== 'Approval'
     : effectOf(action) !== 'None';
-
-const locateActions = (
-  { predecessor, snapshot, cluster, nested }: ContinuationRequest,
-  stages: readonly StageInput[],
-): LocatedAction[] =>
-  listPlacedActions(locateEffects(predecessor, snapshot, cluster)).map((placed) => {
-    const { stage = -1, workflow = -1, action = -1 } = parsePosition(placed.position) ?? {};
-    const input = stages[stage]?.workflows[workflow]?.actions[action];
-    const { phase, reason } = placed.status;
-    const use = predecessor.status?.stageStatuses?.[stage]?.workflowExecutions?.[workflow];
-    const wasLostOpen = hasUnknownEnd(predecessor.status?.reason ?? '') && use?.reason === 'Interrupted';
-    const mayBeRetried =
-      (wasLostOpen || placed.status.unobserved === true) && phase === 'Failed' && reason !== 'Interrupted';
-    return input?.name === placed.name
-      ? {
-          ...placed,
-          input,
-          mayBeRetried,
-          nested: nested?.get(placed.position),
-          isInFinally: stages[stage]?.finally,
-          at: { stage, workflow, action },
-        }
-      : rejectStart(
-          'NotContinuable',
-          `the status of execution "${predecessor.metadata.name}" lists ${formatActions([placed])}, which is not in its snapshot; run the plan again`,
-        );
-  });
-
-const listStartedInFinally = (actions: readonly LocatedAction[]): LocatedAction[] =>
-  actions.filter(
-    (action) =>
-      action.isInFinally === true && (action.status.phase === 'Failed' || effectOf(action) !== 'None'),
-  );
-
-/** Only its round shows that an action ran before a continuation that did not reach it. */
-const hasFinallyRunInChain = (actions: readonly LocatedAction[]): boolean =>
-  listStartedInFinally(actions).length > 0 ||
-  actions.some(
-    ({ isInFinally, status }) =>
-      isInFinally === true && status.round !== undefined && status.reason !== 'WhenFalse',
-  );
-
-const describeFinally = (started: readonly LocatedAction[]): string =>
-  `a finally stage may have ended what the remaining steps rely on, such as a maintenance window: ${formatActions(started)}${
-    started.some(({ status }) => status.outputs?.stopUnconfirmed !== undefined)
-      ? '; it may still be running, and starts again'
-      : ''
-  }`;
-
-function assertMayFollowFinally(
-  { spec, predecessor }: ContinuationRequest,
-  actions: readonly LocatedAction[],
-): void {
-  const started = listStartedInFinally(actions);
-  if (started.length > 0 && !needsOverride(spec))
-    rejectStart(
-      'FinallyHasRun',
-      `${describeFinally(started)}; run "drover continue ${predecessor.metadata.name} --reason TEXT" with --repeat ACTION to begin it again, or with --force (spec.repeatActions, spec.force)`,
-    );
-}
-
-const isSibling = ({ at: a }: LocatedAction, { at: b }: LocatedAction): boolean =>
-  a.stage === b.stage && a.workflow === b.workflow;
-
-export const isPassedFrom = ({ input }: OutlinedAction, source: OutlinedAction): boolean =>
-  input.passedFrom?.some(({ at }) => at !== undefined && positionOf(at) === source.position) === true;
-
-export const readsFrom = (reader: OutlinedAction, source: OutlinedAction): boolean =>
-  isSibling(reader, source)
-    ? readsAnyAction(reader.input, new Set([source.name]))
-    : isPassedFrom(reader, source);
-
-export const undoReadsFrom = (reader: OutlinedAction, source: OutlinedAction): boolean =>
-  isSibling(reader, source) && Object.hasOwn(reader.input.undoReads?.outputs ?? {}, source.name);
-
-/** Within a workflow, an undo reads the newest outputs of the other actions. */
-function assertOutputsReplaceable(source: OutlinedAction, outline: readonly OutlinedAction[]): void {
-  if (source.status.phase !== 'Succeeded' || isHarmless(source)) return;
-  const readers = outline.filter((one) => !isReopened(one) && needsUndo(one) && undoReadsFrom(one, source));
-  if (readers.length > 0)
-    rejectStart(
-      'EffectInDoubt',
-      `${formatActions([source])} cannot be repeated alone, because the undo of ${formatActions(readers)} needs its outputs; repeat that too, or revert the execution`,
-    );
-}
-
-const listReopenedSources = (reader: OutlinedAction, outline: readonly OutlinedAction[]): OutlinedAction[] =>
-  outline.filter((one) => isReopened(one) && readsFrom(reader, one));
 
 /** A condition that was false because of a failure may be true once that step has run again. */
 function reopenStaleConditions(
@@ -300,77 +194,6 @@ function assertDecided({ predecessor }: ContinuationRequest, outline: readonly O
       DECISION_NEEDED,
       `${doubts.join(', and ')}; check the targets, then run "drover continue ${predecessor.metadata.name} --reason TEXT" with --repeat ACTION or --skip ACTION for each (spec.repeatActions, spec.skipActions)`,
     );
-}
-
-/** An action has one record of prior state, and its undo one set of parameters. */
-function assertSameTarget(
-  { spec, snapshot, predecessor }: ContinuationRequest,
-  action: OutlinedAction,
-  outline: readonly OutlinedAction[],
-): void {
-  if (!needsUndo(action)) return;
-  const { at, status } = action;
-  const { paramOverrides = [] } =
-    predecessor.status?.stageStatuses?.[at.stage]?.workflowExecutions?.[at.workflow] ?? {};
-  // An action that was skipped has not seen the changes since then.
-  const missed = status.reason === 'SkippedByUser' ? paramOverrides.slice(status.overrides ?? 0) : [];
-  const names = [
-    ...(spec.params ?? []).map(({ name }) => name),
-    ...missed.flatMap(({ params }) => Object.keys(params)),
-  ];
-  if (names.length === 0) return;
-  const inputs = new Set([action]);
-  for (const reader of inputs) for (const source of listReopenedSources(reader, outline)) inputs.add(source);
-  const changed = names.find((name) =>
-    [...inputs].some((one) => usesParameter(resolveBody(snapshot, one.at).action, name)),
-  );
-  if (changed !== undefined)
-    rejectStart(
-      'EffectInDoubt',
-      `parameter "${changed}" cannot change, because ${formatActions([action])} may have taken effect with the old value; keep the value, skip that action, or revert the execution`,
-    );
-}
-
-function assertOutputsKnown(
-  request: ContinuationRequest,
-  reader: OutlinedAction,
-  outline: readonly OutlinedAction[],
-): void {
-  const { reads, skip } = reader.input;
-  if (reads === undefined || skip !== undefined) return;
-  const named = new Map(Object.entries(reads.outputs ?? {}));
-  for (const source of outline) {
-    if (
-      source.treatment !== 'keep' ||
-      source.at.stage !== reader.at.stage ||
-      source.at.workflow !== reader.at.workflow
-    )
-      continue;
-    const paths = [...(reads.every ?? []), ...(named.get(source.name) ?? [])];
-    const lost =
-      paths.length === 0
-        ? undefined
-        : listLostOutputs(request, source).find((path) => paths.some((read) => overlaps(read, path)));
-    if (lost !== undefined)
-      rejectStart(
-        'OutputsLost',
-        `${formatActions([reader])} reads ${lost} of action "${source.name}", which was too large to keep in status; ${isHarmless(source) ? `repeat "${source.name}"` : `do the step by hand and skip "${reader.name}"`}, or revert the execution`,
-      );
-  }
-}
-
-const overlaps = (a: string, b: string): boolean =>
-  a === '' || `${a}.`.startsWith(`${b}.`) || b.startsWith(`${a}.`);
-
-function listLostOutputs(
-  { snapshot }: ContinuationRequest,
-  { at, status: { phase, outputs } }: LocatedAction,
-): string[] {
-  const declared = phase === 'Succeeded' ? Object.keys(resolveBody(snapshot, at).action.outputs ?? {}) : [];
-  return [
-    ...(hasTruncatedBody(outputs) ? ['httpResponse.body'] : []),
-    ...declared.filter((name) => !Object.hasOwn(outputs?.values ?? {}, name)).map((name) => `values.${name}`),
-  ];
 }
 
 const LABELS = {

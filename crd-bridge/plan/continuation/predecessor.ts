@@ -102,6 +102,7 @@ function checkIsNewest(
     .filter(({ spec, status }) => spec.runMode !== 'Preview' && !isFencedDrill(status))
     .map(({ metadata, spec, status }) => ({
       ...metadata,
+      operationType: spec.operationType,
       startTime: status?.startTime,
       mayLackEntry:
         status?.journal !== undefined &&
@@ -119,12 +120,13 @@ function checkIsNewest(
   // The clock of another site can make an earlier part look later.
   const own = [execution.metadata, ...(predecessor.status?.continues?.parts ?? [])].map((one) => one.uid);
   const newest = later.find((entry) => !own.includes(entry.uid) && !siblings.has(entry.uid));
-  return (
-    newest && {
-      reason: 'NotNewest',
-      message: `execution "${newest.name}" of the same plan started after "${name}", and only the newest can be continued; go on with "${newest.name}", or run the plan again`,
-    }
-  );
+  if (newest === undefined) return undefined;
+  const isRevert = newest.operationType === 'Revert';
+  const remedy = isRevert ? 'it is a Revert, so finish reverting' : `go on with "${newest.name}"`;
+  return {
+    reason: 'NotNewest',
+    message: `execution "${newest.name}" of the same plan started after "${name}", and only the newest can be continued; ${remedy}, or run the plan again`,
+  };
 }
 
 const notContinuable = ({ metadata }: DRPlanExecution, why: string): Refusal => ({

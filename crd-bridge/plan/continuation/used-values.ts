@@ -1,7 +1,8 @@
 /** Keeps the values with which actions have taken effect, when a continuation runs their sources again (S12.4). Pure. */
 import { readPassedValues } from '../../../api/plan/snapshot/passed-values.js';
 import type { ActionStatus, StageStatus } from '../../../api/plan/types.js';
-import { isPassedFrom, readsFrom, undoReadsFrom, type OutlinedAction } from './outline.js';
+import type { OutlinedAction } from './actions.js';
+import { isPassedFrom, readsFrom, undoReadsFrom } from './data-flow.js';
 import { needsUndo } from './treatment.js';
 
 /** An approval that asks again accepts only these values, so that one recovery does not act on two answers. */

@@ -6,14 +6,10 @@ import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import { compileWork, type RunWork } from '../start/work.js';
 import type { DrDeps } from '../types.js';
+import type { ContinuationRequest, OutlinedAction } from './actions.js';
 import { carryStages } from './carry.js';
 import { buildChainStatus } from './chain.js';
-import {
-  describeOutline,
-  outlineContinuation,
-  type ContinuationRequest,
-  type OutlinedAction,
-} from './outline.js';
+import { describeOutline, outlineContinuation } from './outline.js';
 
 /** @throws StartRejectedError */
 export function compileContinuation(request: ContinuationRequest): RunWork & { warnings: string[] } {

@@ -3,6 +3,7 @@
  * The functions are pure, and use only the cached executions and the status of their plan.
  */
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { lastPartOf } from '../../../api/plan/related-executions.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import { findSuccessor } from '../continuation/chain.js';
 import { listOuterRuns } from '../nested/siblings.js';
@@ -56,10 +57,14 @@ export function findRemovableExecutions(
     ),
   ];
   if (due.length === 0) return due;
+  const expired = new Map<string, ReadonlySet<CachedExecution>>();
   const isExpired = (other: CachedExecution): boolean => {
     const key = planKeyOf(other);
-    const runs = view.ofPlan(key).filter((execution) => !isPreview(execution));
-    return findExpired(runs, view.plan(key), defaults, now).includes(other);
+    if (!expired.has(key)) {
+      const runs = view.ofPlan(key).filter((execution) => !isPreview(execution));
+      expired.set(key, new Set(findExpired(runs, view.plan(key), defaults, now)));
+    }
+    return expired.get(key)?.has(other) === true;
   };
   const isNeeded = createIsNeeded(view, isExpired);
   return due.filter((execution) => !isNeeded(execution));
@@ -151,17 +156,12 @@ function createIsNeeded(
     );
   }
 
-  // An earlier part is needed as long as its successor exists, and that may in turn wait for this execution.
-  function lastPartOf(execution: CachedExecution): CachedExecution {
-    const next = view.withUid(execution.status?.continuedBy?.uid ?? '');
-    return next === undefined ? execution : lastPartOf(next);
-  }
-
   // A user's continuation of a nested execution has no owner, but the revert of the outer run needs it.
   const isNeededByOuterRun = (execution: CachedExecution): boolean =>
     !hasOwner(execution) &&
     listOuterRuns(execution, (uid) => view.withUid(uid))
-      .map(lastPartOf)
+      // An earlier part is needed as long as its successor exists, and that may in turn wait for this execution.
+      .map((outer) => lastPartOf(outer, ({ uid }) => view.withUid(uid)))
       .some(
         (outer) =>
           isNeededItself(outer) ||

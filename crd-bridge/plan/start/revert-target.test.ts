@@ -7,6 +7,7 @@ import {
   checkTargetNotTerminating,
   checkRevertTarget,
   listOpenReverts,
+  warnAboutUnobserved,
 } from './revert-target.js';
 import type { CachedExecution } from '../types.js';
 
@@ -163,4 +164,24 @@ describe('effects', () => {
     expect(hasEffects({ stageStatuses: stages({ phase: 'Succeeded' }), undone: ['0/0/0'] })).toBe(false);
     expect(hasEffects(undefined)).toBe(false);
   });
+});
+
+it('names the unobserved actions that even undoUnknown leaves in effect [S5.62]', () => {
+  const actionStatuses = ['Plan', 'KubernetesResource', 'HTTP', 'Wait'].map((type) => ({
+    name: type.toLowerCase(),
+    type,
+    phase: 'Skipped',
+    unobserved: true,
+  }));
+  const workflowExecutions = [{ workflowRef: { name: 'w' }, phase: 'Failed', actionStatuses }];
+  const lost = target({
+    phase: 'Failed',
+    stageStatuses: [{ name: 's', phase: 'Failed', workflowExecutions }],
+  });
+  const left = expect.stringMatching(/not even --undo-unknown undoes them.* first: [^,]*plan[^,]*$/);
+  expect(warnAboutUnobserved(revert({ undoUnknown: true }), lost, [])).toEqual([left]);
+  expect(warnAboutUnobserved(revert(), lost, [])).toEqual([
+    expect.stringMatching(/not undone without --undo-unknown.*plan.*kubernetesresource.*http/),
+    left,
+  ]);
 });

@@ -2,14 +2,16 @@
 import { FINALIZERS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
-import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
+import { traitsOf } from '../../../api/plan/actions/traits.js';
+import type { ActionStatus, DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
 import { findSiblings } from '../nested/siblings.js';
 import { findParentReference } from '../../../api/plan/related-executions.js';
 import { listUnobservedPositions, mayHaveUnobserved, hasEffects } from '../../../api/plan/undo/effects.js';
-import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
+import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
+import { findsOwnEffect } from '../../../api/plan/undo/undo.js';
 
 /** Checks the rules that need only the two objects. The caller must determine what is left to undo. */
 export function checkRevertTarget(
@@ -120,21 +122,31 @@ export function warnAboutUnobserved(
   target: DRPlanExecution | undefined,
   executions: readonly CachedExecution[],
 ): string[] {
-  if (spec.undoUnknown === true || target === undefined) return [];
+  if (target === undefined) return [];
   const positions = new Set(listUnobservedPositions(target.status));
   const actions = listPlacedActions(target.status?.stageStatuses ?? []).filter(({ position }) =>
     positions.has(position),
   );
-  return [
-    ...(actions.length === 0 ? [] : [formatActions(actions)]),
-    ...listUnobservedNestedRuns(target, executions).map(
-      (name) => `actions of the nested execution "${name}"`,
-    ),
-  ].map(
-    (what) =>
-      `MayHaveRun: not undone without --undo-unknown (spec.undoUnknown), although they may have run: ${what}`,
+  const warn = (why: string, some: readonly PlacedAction[]): string[] =>
+    some.length === 0 ? [] : [`MayHaveRun: ${why}: ${formatActions(some)}`];
+  const left = warn(
+    'these may have run, and without a rollback not even --undo-unknown undoes them, so check their targets first',
+    actions.filter(({ status }) => losesInverse(status)),
   );
+  if (spec.undoUnknown === true) return left;
+  const why = 'not undone without --undo-unknown (spec.undoUnknown), although they may have run';
+  return [
+    ...warn(why, actions),
+    ...listUnobservedNestedRuns(target, executions).map(
+      (name) => `MayHaveRun: ${why}: actions of the nested execution "${name}"`,
+    ),
+    ...left,
+  ];
 }
+
+/** Its type has an automatic undo, which the user expects, but which needs a record of the action. */
+const losesInverse = (status: ActionStatus): boolean =>
+  traitsOf(status.type ?? '').noInverse === undefined && !findsOwnEffect(status);
 
 /** Rejects a target that is being deleted, because its saved undo data is deleted with it. */
 export function checkTargetNotTerminating({ metadata }: DRPlanExecution): Refusal | undefined {

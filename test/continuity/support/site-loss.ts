@@ -15,7 +15,7 @@ import type { RunRecord } from '../../../workflows/plan/contract/journal.js';
 import { droverIn } from '../../support/drover-in.js';
 import { poll } from '../../support/poll.js';
 import { startBucketGate } from './bucket-gate.js';
-import { createFolder, NAMESPACE, openSite, reverting, startSite, type Site } from './sites.js';
+import { createFolder, NAMESPACE, openSite, reverting, startSite, takeOver, type Site } from './sites.js';
 
 /** The plan `id` is held before its record number `heldAt` is stored. */
 export interface Boundary {
@@ -63,17 +63,13 @@ function holdRuns(gate: Awaited<ReturnType<typeof startBucketGate>>, boundaries:
   return held;
 }
 
-async function takeOver(laptop: Site, { env }: JournalBucket) {
-  const result = await laptop.cli(
-    'takeover',
-    '--yes',
+const takeOverWith = (laptop: Site, { env }: JournalBucket) =>
+  takeOver(
+    laptop,
     `--journal-url=${env.DROVER_JOURNAL_URL}`,
     `--journal-keys=${env.DROVER_JOURNAL_KEYS}`,
     `--journal-credentials=${env.DROVER_JOURNAL_CREDENTIALS}`,
   );
-  if (result.code !== 0) throw new Error(result.err);
-  return result;
-}
 
 export async function loseSite(
   boundaries: Boundary[],
@@ -118,7 +114,7 @@ export async function loseSite(
   const dataDir = await createFolder();
   await droverIn(dataDir, 'up', '--ephemeral', '--no-console');
   const laptop = await prepare(await openSite(dataDir));
-  return { bucket, target, laptop, takeover: await takeOver(laptop, bucket) };
+  return { bucket, target, laptop, takeover: await takeOverWith(laptop, bucket) };
 }
 
 /** The names of the bucket's records, and one text of all names and contents. */

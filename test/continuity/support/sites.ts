@@ -93,6 +93,12 @@ export async function openSite(dataDir: string) {
   };
 }
 
+export async function takeOver(site: Site, ...flags: string[]) {
+  const result = await site.cli('takeover', '--yes', ...flags);
+  if (result.code !== 0) throw new Error(result.err);
+  return result;
+}
+
 export const actionsOf = (run: DRPlanExecution | undefined) =>
   listPlacedActions(run?.status?.stageStatuses ?? []).map(({ status }) => status);
 export const conditionOf = (run: DRPlanExecution | undefined, wanted: string) =>

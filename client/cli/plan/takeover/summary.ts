@@ -2,7 +2,7 @@
 import { formatDuration } from '../../../../api/core/duration.js';
 import { countOf, formatTruncatedList, printable } from '../../../../api/core/text.js';
 import { checkContinuable, PASSED_OVER } from '../../../../api/plan/continuation.js';
-import { parentNameOf } from '../../../../api/plan/related-executions.js';
+import { hasStarted, parentNameOf } from '../../../../api/plan/related-executions.js';
 import type { ActionStatus, DRPlanExecution } from '../../../../api/plan/types.js';
 import { hasEffects, isPassive, mayHaveEffect } from '../../../../api/plan/undo/effects.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
@@ -13,7 +13,6 @@ import { inNamespace, type CommandContext } from '../../core/context.js';
 import { describeObject } from './restore-definitions.js';
 import type { Survey } from './survey.js';
 import type { TargetFindings } from './target.js';
-import { hasStarted } from './urgent-runs.js';
 import { formatRepeatedRevert } from '../render/repeated-revert.js';
 import { UNDO_IN_DOUBT } from '../../../../crd-bridge/plan/journal/recovery/interrupted-run.js';
 

@@ -1,6 +1,6 @@
 /** Reads and verifies all that a takeover restores before this site becomes active. */
 import { isTerminalExecution } from '../../../../api/core/phase.js';
-import { priorStateOwnerOf } from '../../../../api/plan/related-executions.js';
+import { hasStarted, priorStateOwnerOf } from '../../../../api/plan/related-executions.js';
 import type { DrillRecord } from '../../../../api/plan/schema/plan.js';
 import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
 import { hasEffects } from '../../../../api/plan/undo/effects.js';
@@ -16,7 +16,6 @@ import type { EncodedKeyringKeys } from '../backup/keyring.js';
 import type { Catalog } from './catalog.js';
 import {
   concludeUrgentRuns,
-  hasStarted,
   isUnstartedContinuation,
   listSnapshotRecords,
   readUrgentRuns,
@@ -86,12 +85,11 @@ export async function surveyJournal(catalog: Catalog, now: string): Promise<Surv
   const unstarted = new Set(
     [...urgent.values()].filter(isUnstartedContinuation).map(({ metadata }) => metadata.uid),
   );
-  const interrupted = await concludeUrgentRuns(catalog, urgent, {
-    now,
-    isRequired: heartbeat?.mode === 'Required',
-  });
+  // Reading further records can find more damage.
+  const mayHaveGaps = (): boolean => heartbeat?.mode !== 'Required' || catalog.damage.size > 0;
+  const interrupted = await concludeUrgentRuns(catalog, urgent, { now, mayHaveGaps });
 
-  const isComplete = heartbeat?.mode === 'Required' && catalog.damage.size === 0;
+  const isComplete = !mayHaveGaps();
   const isUnknown = ({ uid = '', phase }: { uid?: string; phase: string }): boolean =>
     !isTerminalExecution(phase) && !runs.has(uid);
   const holders = plans.flatMap(({ metadata, status }) =>

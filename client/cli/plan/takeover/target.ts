@@ -2,7 +2,7 @@
 import { API_VERSION, GROUP } from '../../../../api/core/group.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import { ALL_KINDS } from '../../../../api/kinds.js';
-import { originOf } from '../../../../api/plan/related-executions.js';
+import { hasStarted, originOf } from '../../../../api/plan/related-executions.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { reviewOwnAccess } from '../../../../kube/access-review.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -16,7 +16,6 @@ import { TAKEOVER_CONCURRENCY } from './catalog.js';
 import { compareDefinitions } from './restore-definitions.js';
 import { describeCollision } from './restore-runs.js';
 import type { Survey } from './survey.js';
-import { hasStarted } from './urgent-runs.js';
 
 export interface TargetFindings {
   differing: KubeObject[];

@@ -3,6 +3,7 @@ import { LABELS } from '../../../../api/core/group.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import { positionLabel, snapshotPartName } from '../../../../api/plan/naming.js';
 import {
+  hasStarted,
   listReferencedExecutions,
   parentNameOf,
   earlierExecutionOf,
@@ -59,7 +60,6 @@ export async function readUrgentRuns(catalog: Catalog, plans: readonly DRPlan[])
 }
 
 const isOpen = ({ status }: DRPlanExecution): boolean => !isTerminalExecution(status?.phase);
-export const hasStarted = ({ status }: DRPlanExecution): boolean => status?.temporal !== undefined;
 export const isUnstartedContinuation = (execution: DRPlanExecution): boolean =>
   execution.spec.continueExecutionRef !== undefined && !hasStarted(execution);
 
@@ -106,7 +106,7 @@ async function readStageInputs(
 export async function concludeUrgentRuns(
   catalog: Catalog,
   executions: ExecutionsById,
-  { now, isRequired }: { now: string; isRequired: boolean },
+  { now, mayHaveGaps }: { now: string; mayHaveGaps: () => boolean },
 ): Promise<DRPlanExecution[]> {
   const findEarlier = ({ metadata, spec }: DRPlanExecution): DRPlanExecution | undefined =>
     executions.get(objectRecordId({ ...metadata, name: earlierExecutionOf(spec) ?? '' }));
@@ -130,10 +130,7 @@ export async function concludeUrgentRuns(
     if (earlier?.status !== undefined) earlier.status = applyToEarlierRun(earlier.status, later);
   }
   for (const run of interrupted) {
-    const hasGaps =
-      run.status?.temporal === undefined
-        ? !isRequired || catalog.damage.size > 0
-        : run.status.reason === 'JournalGap';
+    const hasGaps = hasStarted(run) ? run.status?.reason === 'JournalGap' : mayHaveGaps();
     if (hasGaps) markUnseenContinuations(executions, interrupted, run);
   }
   return open;

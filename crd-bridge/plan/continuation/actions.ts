@@ -1,0 +1,61 @@
+/** The actions of an execution, as its continuation sees them. */
+import type { ActionAddress, StageInput } from '../../../api/plan/snapshot/run.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { parsePosition } from '../../../api/plan/steering/request.js';
+import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
+import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
+import { formatActions } from '../../../api/plan/undo/revert-choices.js';
+import { rejectStart } from '../start/start-rejected.js';
+import { locateEffects } from '../status/locate-effects.js';
+import { hasUnknownEnd } from '../status/unobserved.js';
+import { type RecordedAction, type Treatment, type NestedRun } from './treatment.js';
+
+export interface ContinuationRequest {
+  spec: DRPlanExecutionSpec;
+  /** Undefined unless admission has verified the user. */
+  requester: string | undefined;
+  predecessor: DRPlanExecution;
+  snapshot: Snapshot;
+  /** The ID of the cluster in which it will run. */
+  cluster: string;
+  /** By the position of the Plan action. */
+  nested?: ReadonlyMap<string, NestedRun>;
+}
+
+export interface LocatedAction extends PlacedAction, RecordedAction {
+  at: ActionAddress;
+}
+
+export interface OutlinedAction extends LocatedAction {
+  treatment: Treatment;
+}
+
+export const isReopened = ({ treatment }: OutlinedAction): boolean =>
+  treatment !== 'keep' && treatment !== 'skip';
+
+export const locateActions = (
+  { predecessor, snapshot, cluster, nested }: ContinuationRequest,
+  stages: readonly StageInput[],
+): LocatedAction[] =>
+  listPlacedActions(locateEffects(predecessor, snapshot, cluster)).map((placed) => {
+    const { stage = -1, workflow = -1, action = -1 } = parsePosition(placed.position) ?? {};
+    const input = stages[stage]?.workflows[workflow]?.actions[action];
+    const { phase, reason } = placed.status;
+    const use = predecessor.status?.stageStatuses?.[stage]?.workflowExecutions?.[workflow];
+    const wasLostOpen = hasUnknownEnd(predecessor.status?.reason ?? '') && use?.reason === 'Interrupted';
+    const mayBeRetried =
+      (wasLostOpen || placed.status.unobserved === true) && phase === 'Failed' && reason !== 'Interrupted';
+    return input?.name === placed.name
+      ? {
+          ...placed,
+          input,
+          mayBeRetried,
+          nested: nested?.get(placed.position),
+          isInFinally: stages[stage]?.finally,
+          at: { stage, workflow, action },
+        }
+      : rejectStart(
+          'NotContinuable',
+          `the status of execution "${predecessor.metadata.name}" lists ${formatActions([placed])}, which is not in its snapshot; run the plan again`,
+        );
+  });
