@@ -77,21 +77,22 @@ beforeAll(async () => {
   };
   await a.start('paused', {}, 'paused-1');
   await poll(() => isPauseCopied);
-  await Promise.all(['unstarted', 'unseen'].map(createFailingPlan));
-  await Promise.all([copied('own-1'), ...['unstarted', 'unseen', 'outer'].map(fail)]);
+  await Promise.all(['unstarted', 'unseen', 'undone'].map(createFailingPlan));
+  await Promise.all([copied('own-1'), ...['unstarted', 'unseen', 'undone', 'outer'].map(fail)]);
 
-  // The journal gets these two continuations as they are before their start, and nothing else.
+  // The journal gets these continuations and the revert as they are before their start, and nothing else.
   gate.decide = ({ method, name, record }) => {
     const { status } = (record ?? {}) as {
       status?: { temporal?: object; currentExecution?: { name: string } };
     };
     const isUnstarted =
-      ['unstarted-2', 'outer-2'].some((one) => name.includes(recordOf(one))) && !status?.temporal;
+      ['unstarted-2', 'outer-2', 'undone-2'].some((one) => name.includes(recordOf(one))) && !status?.temporal;
     const isLocked = status?.currentExecution?.name === 'unstarted-2';
     return method === 'GET' || (method === 'PUT' && (isUnstarted || isLocked)) ? 'pass' : 'drop';
   };
   await finish('unstarted');
   await finish('outer');
+  await a.ended(await a.start('undone', reverting('undone-1'), 'undone-2'));
   gate.decide = () => 'silent';
   expect((await a.cli('retry', 'paused-1', '--yes', '--continue')).code).toBe(0);
   expect((await a.ended('paused-1')).status.phase).toBe('Succeeded');
@@ -126,12 +127,30 @@ it('doubts the steps of a continuation whose start is lost [S10.6]', async () =>
   await copied(revert.metadata.name, '000002');
 });
 
+it('keeps no step that a revert without a recorded start may have undone [S10.6]', async () => {
+  expect(count('undo-undone-first')).toBe(1);
+  await expect(b.start('undone', continuing('undone-1'))).rejects.toThrow(/undone|revert/);
+  expect((await b.get('undone-1')).status.conditions).toContainEqual(
+    expect.objectContaining({
+      type: 'FullyReverted',
+      status: 'False',
+      message: expect.stringContaining('"undone-2"'),
+    }),
+  );
+});
+
+it('asks before it runs a nested plan that a lost continuation may have run [S10.6]', async () => {
+  await expect(b.start('outer', continuing('outer-1'))).rejects.toThrow(/nested.*check the targets/);
+});
+
 it.each([
   ['continuation', 'outer', 'inner'],
   ['retry', 'paused', 'retried'],
 ])('undoes on demand what a lost %s may have done in a nested plan [S10.6]', async (_, outer, inner) => {
   const revert = await b.run(outer, { ...reverting(`${outer}-1`), undoUnknown: true, reason: 'checked' });
   expect([`${inner}-last`, `undo-${inner}-last`, `undo-${inner}-first`].map(count)).toEqual([1, 1, 1]);
+  // A retry that had started the plan from its first step would have left no record either.
+  expect(conditionOf(revert, 'FullyReverted')).toBe('False');
   await copied(revert.metadata.name, '000002');
 });
 

@@ -247,20 +247,19 @@ const lacksClusters = (action: ActionInput, { clusterStatuses, phase, effect }: 
   clusterStatuses === undefined &&
   (effect === undefined ? phase === 'Failed' : effect === 'Unknown');
 
-/** Whether the automatic undo needs no record of what the action did. */
-export const findsOwnEffect = ({
-  type,
-  clusterStatuses,
-}: Pick<ActionStatus, 'type' | 'clusterStatuses'>): boolean =>
-  type === 'KubernetesResource' || type === 'Job' || clusterStatuses !== undefined;
+/** Whether the automatic undo of an unobserved action knows where to look for its effect. */
+export const findsOwnEffect = ({ type, clusterStatuses, outputs }: ActionStatus): boolean =>
+  type === 'KubernetesResource' ||
+  type === 'Job' ||
+  (clusterStatuses ?? outputs?.planExecutionRef) !== undefined;
 
 function skipUnobserved(
   { type, skip, rollback }: ActionInput,
-  { clusterStatuses }: ActionStatus,
+  forward: ActionStatus,
   undoUnknown: boolean,
 ): ReturnType<typeof skipReason> {
   if (skip !== undefined) return NOT_EXECUTED;
-  const canUndo = rollback !== undefined || findsOwnEffect({ type, clusterStatuses });
+  const canUndo = rollback !== undefined || findsOwnEffect({ ...forward, type });
   if (canUndo && undoUnknown) return undefined;
   const remedy = canUndo ? 'to undo it, revert with --undo-unknown' : 'check its target, and undo it by hand';
   return {

@@ -43,8 +43,12 @@ export const locateActions = (
     const { phase, reason } = placed.status;
     const use = predecessor.status?.stageStatuses?.[stage]?.workflowExecutions?.[workflow];
     const wasLostOpen = hasUnknownEnd(predecessor.status?.reason ?? '') && use?.reason === 'Interrupted';
+    // A lost continuation may have run a nested plan again, and leaves no mark on its action.
+    const wasLostPlan = placed.type === 'Plan' && predecessor.status?.reason === 'JournalGap';
     const mayBeRetried =
-      (wasLostOpen || placed.status.unobserved === true) && phase === 'Failed' && reason !== 'Interrupted';
+      (wasLostOpen || wasLostPlan || placed.status.unobserved === true) &&
+      phase === 'Failed' &&
+      reason !== 'Interrupted';
     return input?.name === placed.name
       ? {
           ...placed,

@@ -61,8 +61,12 @@ async function poll(
   existing: DRPlanExecution[],
   {
     forward = {},
+    run = { ...REVERT, operation: 'Revert', target: TARGET },
     ...more
-  }: Partial<Omit<NestedTask, 'task'>> & { forward?: Partial<NonNullable<ActionTask['forward']>> } = {},
+  }: Partial<Omit<NestedTask, 'task'>> & {
+    forward?: Partial<NonNullable<ActionTask['forward']>>;
+    run?: object;
+  } = {},
 ): Promise<{ state: NestedState; did: string[] }> {
   const did: string[] = [];
   const objects: NestedObjects = {
@@ -81,7 +85,7 @@ async function poll(
     findUidInHistory: () => Promise.resolve(undefined),
   };
   const task = {
-    run: { namespace: 'ns', ...REVERT, operation: 'Revert', target: TARGET, runMode: 'Emergency' },
+    run: { namespace: 'ns', ...run, runMode: 'Emergency' },
     at: AT,
     direction: 'undo',
     name: 'sub',
@@ -165,6 +169,31 @@ describe('the undo of a nested plan', () => {
     const gone = { kind: 'ended', outcome: { phase: 'Skipped', reason: 'ExecutionGone' } };
     expect((await poll([], { forward: recorded(child.metadata.name) })).state).toMatchObject(gone);
     expect((await poll([], { forward: { effect: 'Done' } as never })).state).toMatchObject(gone);
+  });
+
+  it.each([
+    ['JournalGap', 'Failed', 'NotFullyReverted'],
+    ['RestoredCopy', 'Failed', 'NotFullyReverted'],
+    ['SiteLost', 'Failed', 'AlreadyUndone'],
+    ['JournalGap', 'Succeeded', 'AlreadyUndone'],
+  ])(
+    'after %s, doubts a retry only of a plan that had not succeeded (%s) [S10.6]',
+    async (lost, phase, reason) => {
+      const target = { ...child, metadata: TARGET, status: { reason: lost } };
+      const nested = execution(TARGET, 'forward', { ...DONE, phase, revertedBy: { name: 'theirs' } });
+      expect((await poll([target, nested], { forward: { phase: 'Failed' } })).state).toMatchObject({
+        outcome: { phase: 'Skipped', reason },
+      });
+    },
+  );
+
+  it('does not repeat in a rollback the command at which the nested rollback has stopped [S11.5]', async () => {
+    const stopped = execution(TARGET, 'forward', { ...DONE, phase: 'Cancelled', undoMayRun: true });
+    expect(await poll([stopped], { run: { ...TARGET, operation: 'Execute' } })).toMatchObject({
+      state: { outcome: { reason: 'UndoFailed', outputs: { planExecutionRef: { commandMayRun: true } } } },
+      did: [],
+    });
+    expect((await poll([stopped])).did).toHaveLength(1);
   });
 
   it('undoes every round, newest first, including one that was not yet recorded', async () => {

@@ -1,5 +1,6 @@
 import {
   hasEffects,
+  hasLostCommand,
   listUnobservedPositions,
   mayHaveUnobserved,
   mayUndoStepRun,
@@ -8,8 +9,9 @@ import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { undoneUid, effectOwnerOf } from '../../../workflows/plan/contract.js';
-import type { NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
+import type { NestedRef, NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/status/conditions.js';
+import { mayLackLaterRuns } from '../status/unobserved.js';
 import type { CachedExecution } from '../types.js';
 import { findLastPart, mayBeLostWithSite } from './earlier-run.js';
 import { isNestedExecutionOf, executionNameTaken, readStopOptions } from './objects.js';
@@ -50,7 +52,35 @@ export async function pollNestedUndo(objects: NestedObjects, request: NestedTask
     if (undo.kind === 'state') return undo.state;
     results.push(undo);
   }
+  if (await mayHideRetry(objects, request)) results.push({ kind: 'partly', message: RETRY_IN_DOUBT });
   return combineUndoResults(results);
+}
+
+const RETRY_IN_DOUBT =
+  'a retry after the last known status may have run the plan again, which no revert can undo; check its targets';
+
+/** A retry starts another execution, which is lost with the site if no copy has it (S10.6). */
+async function mayHideRetry(objects: NestedObjects, request: NestedTask): Promise<boolean> {
+  const { run, forward } = request.task;
+  if (forward === undefined || forward.phase === 'Succeeded') return false;
+  const { chain } = run.target ?? run;
+  const wasCarried = chain?.restored === true && chain.lost === true && forward.effect === 'Unknown';
+  const target = run.target && (await objects.find(run, run.target.name));
+  if (!wasCarried && !mayLackLaterRuns(target?.status?.reason)) return false;
+  return (await findRound(objects, request, lastRound(request))).found?.status?.phase !== 'Succeeded';
+}
+
+async function findRound(
+  objects: NestedObjects,
+  { task }: NestedTask,
+  round: number,
+): Promise<{ name: string; found: CachedExecution | undefined }> {
+  const { run, at } = task;
+  const undone = run.target ?? run;
+  const key = idempotencyKey({ uid: undoneUid(run), at, direction: 'forward', round });
+  const name = nestedExecutionName({ executionName: effectOwnerOf(undone).name, actionName: task.name, key });
+  const found = await objects.find(run, name);
+  return { name, found: found !== undefined && isNestedExecutionOf(found, undone, key) ? found : undefined };
 }
 
 const lastRound = ({ task }: NestedTask): number => task.forward?.round ?? 0;
@@ -58,12 +88,9 @@ const lastRound = ({ task }: NestedTask): number => task.forward?.round ?? 0;
 async function undoRound(objects: NestedObjects, request: NestedTask, round: number): Promise<UndoResult> {
   const { task, stop = false } = request;
   const stopOptions = readStopOptions(request);
-  const { run, at, forward } = task;
-  const undone = run.target ?? run;
-  const key = idempotencyKey({ uid: undoneUid(run), at, direction: 'forward', round });
-  const name = nestedExecutionName({ executionName: effectOwnerOf(undone).name, actionName: task.name, key });
-  const found = await objects.find(run, name);
-  if (found === undefined || !isNestedExecutionOf(found, undone, key)) {
+  const { run, forward } = task;
+  const { name, found } = await findRound(objects, request, round);
+  if (found === undefined) {
     // Earlier rounds that failed may never have created an execution.
     const recorded = forward?.outputs?.planExecutionRef?.name === name;
     const lost = round === lastRound(request) && forward?.effect === 'Done' && forward.outputs === undefined;
@@ -127,20 +154,32 @@ function findEarlierUndo(nested: DRPlanExecution, { task }: NestedTask): UndoRes
     : undefined;
 }
 
-/** Stops an automatic rollback, which would leave such an action in effect and undo those before it (S9.5). */
+/** Stops an automatic rollback that would undo the earlier actions while one of the nested plan stays in effect (S9.5, S11.5). */
 function refuseBlindRollback(
   objects: NestedObjects,
   nested: DRPlanExecution,
   { task: { run } }: NestedTask,
 ): UndoResult | undefined {
+  if (run.operation === 'Revert') return undefined;
+  const refuse = (why: string, ref?: NestedRef): UndoResult => {
+    const message = `${formatNestedExecution(nested)} ${why}, then revert "${run.name}"`;
+    return {
+      kind: 'state',
+      state: nestedFailedState({ reason: 'UndoFailed', message }, ref && 'Unknown', ref),
+    };
+  };
+  // If the action gave up that execution, its reference does not show how it has ended.
+  if (nested.status?.undoMayRun === true || hasLostCommand(nested.status?.stageStatuses))
+    return refuse('has a command that may still be running, or would start again; check it', {
+      ...nestedExecutionRef(nested),
+      commandMayRun: true,
+    });
   if (
-    run.operation === 'Revert' ||
     run.runMode === 'Drill' ||
     (listUnobservedPositions(nested.status).length === 0 && objects.listUnobserved(nested).length === 0)
   )
     return undefined;
-  const message = `${formatNestedExecution(nested)} has actions that may have run after its last known status; check them, then revert "${run.name}"`;
-  return { kind: 'state', state: nestedFailedState({ reason: 'UndoFailed', message }) };
+  return refuse('has actions that may have run after its last known status; check them');
 }
 
 async function findRevert(

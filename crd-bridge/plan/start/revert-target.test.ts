@@ -178,7 +178,7 @@ it('names the unobserved actions that even undoUnknown leaves in effect [S5.62]'
     phase: 'Failed',
     stageStatuses: [{ name: 's', phase: 'Failed', workflowExecutions }],
   });
-  const left = expect.stringMatching(/not even --undo-unknown undoes them.* first: [^,]*plan[^,]*$/);
+  const left = expect.stringMatching(/not even --undo-unknown undoes.* first: [^,]*plan[^,]*$/);
   expect(warnAboutUnobserved(revert({ undoUnknown: true }), lost, [])).toEqual([left]);
   expect(warnAboutUnobserved(revert(), lost, [])).toEqual([
     expect.stringMatching(/not undone without --undo-unknown.*plan.*kubernetesresource.*http/),

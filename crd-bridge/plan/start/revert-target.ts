@@ -6,6 +6,7 @@ import { traitsOf } from '../../../api/plan/actions/traits.js';
 import type { ActionStatus, DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
+import { mayLackLaterRuns } from '../status/unobserved.js';
 import { findSiblings } from '../nested/siblings.js';
 import { findParentReference } from '../../../api/plan/related-executions.js';
 import { listUnobservedPositions, mayHaveUnobserved, hasEffects } from '../../../api/plan/undo/effects.js';
@@ -124,14 +125,17 @@ export function warnAboutUnobserved(
 ): string[] {
   if (target === undefined) return [];
   const positions = new Set(listUnobservedPositions(target.status));
-  const actions = listPlacedActions(target.status?.stageStatuses ?? []).filter(({ position }) =>
-    positions.has(position),
-  );
+  const all = listPlacedActions(target.status?.stageStatuses ?? []);
+  const actions = all.filter(({ position }) => positions.has(position));
   const warn = (why: string, some: readonly PlacedAction[]): string[] =>
     some.length === 0 ? [] : [`MayHaveRun: ${why}: ${formatActions(some)}`];
+  const mayBeRetried = ({ type, phase }: ActionStatus): boolean =>
+    type === 'Plan' && phase === 'Failed' && mayLackLaterRuns(target.status?.reason);
   const left = warn(
-    'these may have run, and without a rollback not even --undo-unknown undoes them, so check their targets first',
-    actions.filter(({ status }) => losesInverse(status)),
+    'these may have run or been retried, which not even --undo-unknown undoes without a rollback, so check their targets first',
+    all.filter(
+      ({ position, status }) => (positions.has(position) && losesInverse(status)) || mayBeRetried(status),
+    ),
   );
   if (spec.undoUnknown === true) return left;
   const why = 'not undone without --undo-unknown (spec.undoUnknown), although they may have run';

@@ -8,6 +8,10 @@ import { mayHaveEffect } from '../../../api/plan/undo/effects.js';
 export const hasUnknownEnd = (reason: string): boolean =>
   ['JournalGap', 'RestoredCopy', 'RunLost', 'TakenOver'].includes(reason);
 
+/** With these, the executions that the run has created since may be missing too. */
+export const mayLackLaterRuns = (reason: string | undefined): boolean =>
+  reason === 'JournalGap' || reason === 'RestoredCopy';
+
 /** Marks the actions that the run could still have started, also after a retry (S5.62). */
 export const markUnobserved = (stage: StageStatus): StageStatus => ({
   ...stage,

@@ -1,8 +1,13 @@
-/** A journal with gaps can lack a continuation or a retry that has run. What it took up is then in doubt (S10.6). */
-import { hasStarted, lastPartOf } from '../../../../api/plan/related-executions.js';
+/** A journal with gaps can lack a continuation, a retry or a revert that has run. What it took up is then in doubt (S10.6). */
+import { ANNOTATIONS } from '../../../../api/core/group.js';
+import { readNesting } from '../../../../api/plan/order/nesting.js';
+import { hasStarted, lastPartOf, parentNameOf } from '../../../../api/plan/related-executions.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
-import { applyUnseenContinuation } from '../../../../crd-bridge/plan/journal/recovery/interrupted-run.js';
+import {
+  applyUnseenContinuation,
+  applyUnseenRevert,
+} from '../../../../crd-bridge/plan/journal/recovery/interrupted-run.js';
 import { objectRecordId } from '../../../../runtime/journal/names.js';
 
 /**
@@ -24,10 +29,20 @@ export function markUnseenContinuations(
     return found !== undefined && hasStarted(found) ? found : undefined;
   };
   function markNested(parent: DRPlanExecution | undefined): void {
-    for (const { status: action } of listPlacedActions(parent?.status?.stageStatuses ?? [])) {
-      const nested = find(action.outputs?.planExecutionRef?.name);
-      if (nested !== undefined && action.phase !== 'Succeeded') mark(lastPartOf(nested, findStarted));
-    }
+    if (parent === undefined) return;
+    const parts = [parent.metadata, ...(parent.status?.continues?.parts ?? [])].map((part) => part.name);
+    const open = listPlacedActions(parent.status?.stageStatuses ?? [])
+      .filter(({ status }) => status.phase !== 'Succeeded')
+      .map(({ position }) => position);
+    // The status of an interrupted action may lack the reference to its execution.
+    for (const one of executions.values())
+      if (
+        one.metadata.namespace === metadata.namespace &&
+        one.spec.operationType === 'Execute' &&
+        parts.includes(parentNameOf(one) ?? '') &&
+        open.includes(readNesting(one.metadata.annotations?.[ANNOTATIONS.nestedIn])?.at ?? '')
+      )
+        mark(lastPartOf(one, findStarted));
   }
   function mark(one: DRPlanExecution | undefined): void {
     if (one?.status === undefined || interrupted.has(one) || one.status.phase === 'Succeeded') return;
@@ -36,7 +51,12 @@ export function markUnseenContinuations(
     markNested(one);
     one.status = applyUnseenContinuation(one.status, metadata.name);
   }
-  if (spec.operationType !== 'Execute') return;
+  if (spec.operationType !== 'Execute') {
+    const target = find(spec.revertExecutionRef);
+    if (target?.status !== undefined && !hasStarted(run) && spec.runMode !== 'Preview')
+      target.status = applyUnseenRevert(target.status, run);
+    return;
+  }
   (hasStarted(run) ? markNested : mark)(find(spec.continueExecutionRef));
   markNested(run);
 }

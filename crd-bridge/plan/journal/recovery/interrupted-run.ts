@@ -224,6 +224,23 @@ export const applyUnseenContinuation = (
   stageStatuses: earlier.stageStatuses?.map(markContinuedUnseen),
 });
 
+/** For the target of a revert whose start a gap may hide. A continuation would keep steps that may be undone. */
+export function applyUnseenRevert(
+  target: DRPlanExecutionStatus,
+  revert: DRPlanExecution,
+): DRPlanExecutionStatus {
+  if (target.revertedBy !== undefined) return target;
+  const run = executionIdentityOf(revert);
+  const end = {
+    run,
+    phase: 'Failed' as const,
+    message: `execution "${run.name}" may have reverted it during a gap in the journal; check its targets, and revert it again`,
+    completionTime: revert.status?.completionTime ?? '',
+    unfinishedHooks: target.unfinishedHooks,
+  };
+  return applyRevertToTarget(target, end, { apiVersion: API_VERSION, kind: 'DRPlanExecution' });
+}
+
 /** What an interrupted run has changed in the status of the execution that it undoes or continues. */
 export function applyToEarlierRun(
   earlier: DRPlanExecutionStatus,
