@@ -43,8 +43,14 @@ it('a secret is redacted in the trace of dash [SEC9]', () => {
 
 it.each([64, 76])('a secret is redacted in base64 with lines of %i characters [SEC9]', (width) => {
   const secret = 'correct-horse-battery-staple-'.repeat(3);
-  const wrapped = `${base64(secret).slice(0, width)}\n${base64(secret).slice(width)}`;
-  expect(redactor(secret)(wrapped)).toBe('[redacted]\n[redacted]');
+  const wrap = (text: string) => `${base64(text).slice(0, width)}\n${base64(text).slice(width)}`;
+  expect([secret, `${secret}\n`, `user:${secret}`].map(wrap).map(redactor(secret))).toEqual([
+    '[redacted]',
+    '[redacted]Cg==',
+    'dXNlcjp[redacted]0=',
+  ]);
+  expect(wrap(secret).split('\n').map(redactor(secret))).toEqual(['[redacted]', '[redacted]']);
+  expect(redactor('other')(wrap(secret))).toBe(wrap(secret));
 });
 
 it('a value too short to distinguish from ordinary text is not redacted', () => {

@@ -16,21 +16,39 @@ const MIN_BASE64_LENGTH = 6;
  */
 export function createSecretRedactor(): { add: (value: string) => void; redact: Redactor } {
   const forms = new Set<string>();
-  let longestFirst: string[] | undefined;
+  const lines = new Set<string>();
+  let sorted: { forms: string[]; lines: string[] } | undefined;
   return {
     add(value) {
       if (value.length < MIN_LENGTH) return;
       for (const form of listEncodings(value)) forms.add(form);
-      longestFirst = undefined;
+      for (const line of listWrappedLines(Buffer.from(value).toString('base64'))) lines.add(line);
+      sorted = undefined;
     },
     redact(text) {
-      // Longest first, so that redacting a secret contained in another one does not expose the rest of the longer one.
-      longestFirst ??= [...forms].sort((a, b) => b.length - a.length);
-      const whole = longestFirst.reduce((clean, form) => clean.replaceAll(form, REDACTED), text);
-      return longestFirst.length > 0 && whole.includes('…') ? redactCutValues(whole, longestFirst) : whole;
+      if (forms.size === 0) return text;
+      sorted ??= { forms: sortLongestFirst(forms), lines: sortLongestFirst(lines) };
+      const unwrapped = redactWrappedBase64(replaceForms(text, sorted.forms), sorted.forms);
+      const whole = replaceForms(unwrapped, sorted.lines);
+      return whole.includes('…') ? redactCutValues(whole, [...forms, ...lines]) : whole;
     },
   };
 }
+
+/** Redacting a secret that is contained in another one must not expose the rest of the longer one. */
+const sortLongestFirst = (forms: ReadonlySet<string>): string[] =>
+  [...forms].sort((a, b) => b.length - a.length);
+
+const replaceForms = (text: string, forms: readonly string[]): string =>
+  forms.reduce((clean, form) => clean.replaceAll(form, REDACTED), text);
+
+/** The line breaks can fall anywhere in a value that was encoded together with other data. */
+const redactWrappedBase64 = (text: string, forms: readonly string[]): string =>
+  text.replaceAll(/(?<![\w+/])(?:[\w+/]{60,76}\r?\n)+[\w+/=]*/g, (block) => {
+    const joined = block.replaceAll(/\s/g, '');
+    const clean = replaceForms(joined, forms);
+    return clean === joined ? block : clean;
+  });
 
 function redactCutValues(text: string, forms: readonly string[]): string {
   const redactEnd = (part: string): string => {
@@ -114,12 +132,11 @@ function listEncodings(value: string): string[] {
     ...value.split("'").filter((part) => part.length >= MIN_LENGTH),
     ...[value.replaceAll("'", "'\\''"), value.replaceAll(/[ !"#$&'()*,;<>?[\\\]^`{|}]/g, '\\$&')],
     ...base64,
-    ...listWrappedLines(base64[0] ?? ''),
     ...base64.map((form) => form.replaceAll('+', '-').replaceAll('/', '_')),
   ];
 }
 
-/** The programs base64 and openssl break their output into lines. */
+/** The programs base64 and openssl break their output into lines, and a message may quote only some. */
 const listWrappedLines = (base64: string): string[] =>
   [/.{1,76}/g, /.{1,64}/g]
     .flatMap((line) => base64.match(line) ?? [])

@@ -39,15 +39,18 @@ spec:
             valkey-cli -e CONFIG SET min-replicas-to-write 1000 >&2
             valkey-cli DEL drover:probe | grep -q ^NOREPLICAS ||
               { echo 'the primary still accepts writes; min-replicas-max-lag must not be 0' >&2; exit 1; }
-            valkey-cli -e --json ROLE
+            valkey-cli -e INFO replication |
+              tr -d '\r' | sed -n 's/^master_replid:\(.*\)/["\1",/p; s/^master_repl_offset:\(.*\)/\1]/p'
         idempotent: true
       outputs:
+        history: json[0]
         offset: json[1]
       rollback:
         exec:
           pod: { name: '{{ .params.primaryPod }}' }
           command: [valkey-cli, -e, CONFIG, SET, min-replicas-to-write, '{{ .params.minReplicas }}']
           idempotent: true
+    # Offsets can be compared only within one history. Another server, or one that has restarted, has another ID.
     - name: caught-up
       type: Exec
       when: phases.fence == "Succeeded"
@@ -55,9 +58,14 @@ spec:
       emergency: { timeout: 10s, retryLimit: 0, tolerateFailure: true }
       exec:
         pod: { name: '{{ .params.replicaPod }}' }
-        command: [valkey-cli, -e, --json, ROLE]
+        command:
+          - sh
+          - -ec
+          - |
+            valkey-cli -e INFO replication |
+              tr -d '\r' | sed -n 's/^master_replid:\(.*\)/["\1",/p; s/^master_repl_offset:\(.*\)/\1]/p'
         readOnly: true
-        until: json[4] >= outputs.fence.values.offset
+        until: json[0] == outputs.fence.values.history && json[1] >= outputs.fence.values.offset
     # The new primary has no replica yet. DEL of a key that does not exist shows that it accepts writes.
     - name: promote
       type: Exec
@@ -99,6 +107,7 @@ spec:
                 done
                 valkey-cli -e REPLICAOF "$old" 6379
               fi
+              [ "$(role 127.0.0.1 2)" = "$old" ] || { echo "$new is a replica of another server than $old" >&2; exit 3; }
               valkey-cli -e -h "$old" REPLICAOF NO ONE
               valkey-cli -e CONFIG SET min-replicas-to-write "$3"
             - sh
@@ -113,10 +122,15 @@ spec:
       exec:
         pod: { name: '{{ .params.primaryPod }}' }
         idempotent: true
+        failWhen: exitCode == 3
         command:
           - sh
           - -ec
-          - valkey-cli -e REPLICAOF "$1" 6379; valkey-cli -e CONFIG SET min-replicas-to-write "$2"
+          - |
+            valkey-cli DEL drover:probe | grep -Eq '^(NOREPLICAS|READONLY)' ||
+              { echo 'the old primary accepts writes again; save them, and make it a replica yourself' >&2; exit 3; }
+            valkey-cli -e REPLICAOF "$1" 6379
+            valkey-cli -e CONFIG SET min-replicas-to-write "$2"
           - sh
           - '{{ .params.replicaHost }}'
           - '{{ .params.minReplicas }}'

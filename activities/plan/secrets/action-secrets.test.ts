@@ -173,11 +173,16 @@ it('redacts what a command prints of the secrets that it does not insert [S11.10
   });
   const command = { type: 'Exec', exec: { pod: { name: 'a' }, command: ['cli'] } };
   const login = { ...command, name: 'login', secretOutputs: { token: 'stdout' } };
-  const secrets = {
-    pw: { secretKeyRef: { name: 'db', key: 'key' } },
-    gone: { secretKeyRef: { name: 'no', key: 'key' } },
-  };
+  const secrets = { pw: { secretKeyRef: { name: 'db', key: 'key' } } };
+  const gone = { pw: { secretKeyRef: { name: 'no', key: 'key' } } };
   await runStep(kube, login);
+  expect(
+    await runStep(kube, { ...command, name: 'show', secrets: gone }, { earlier: [login] }),
+  ).toMatchObject({
+    kind: 'failed',
+    effect: 'None',
+    message: expect.stringContaining('secrets.pw'),
+  });
   const result = await runStep(kube, { ...command, name: 'show', secrets }, { earlier: [login] });
   expect(result).toMatchObject({
     kind: 'succeeded',

@@ -65,7 +65,9 @@ export async function readActionSecrets(
     if (from === undefined) secrets[name] = read.text;
     else outputs[from] = { ...outputs[from], secrets: { ...outputs[from]?.secrets, [name]: read.text } };
   }
-  if (host === A_POD) for (const text of await listOtherSecrets(attempt, secrets)) collect(collector, text);
+  const others = host === A_POD ? await listOtherSecrets(attempt, secrets) : [];
+  if ('kind' in others) return others;
+  for (const text of others) collect(collector, text);
   return { ...attempt.scope, secrets, outputs };
 }
 
@@ -74,19 +76,19 @@ function collect(collector: SecretCollector, text: string): void {
 }
 
 /** A pod keeps files, so a command can print what an earlier one has received. */
-async function listOtherSecrets(attempt: Attempt, used: Record<string, string>): Promise<string[]> {
+async function listOtherSecrets(
+  attempt: Attempt,
+  used: Record<string, string>,
+): Promise<string[] | PermanentFailure> {
   const reader = { ...secretReaderOf(attempt), host: A_POD };
-  const unused = Object.keys(attempt.action.secrets ?? {}).filter((name) => !Object.hasOwn(used, name));
-  // The action does not need these, so it does not fail without them.
-  const declared = await Promise.all(
-    unused
-      .map(async (name) => readDeclared(name, reader, attempt))
-      .map((read) => read.catch(() => undefined)),
-  );
-  return [
-    ...declared.flatMap((read) => (read !== undefined && 'text' in read ? read.text : [])),
-    ...((await attempt.stores?.secretOutputs.listValues(attempt.signal)) ?? []),
-  ];
+  const values = [...((await attempt.stores?.secretOutputs.listValues(attempt.signal)) ?? [])];
+  for (const name of Object.keys(attempt.action.secrets ?? {}).filter((one) => !Object.hasOwn(used, one))) {
+    // Such a secret is declared to be redacted, so the command must not run without it.
+    const read = await readDeclared(name, reader, attempt);
+    if (read !== undefined && 'kind' in read) return read;
+    if (read !== undefined) values.push(read.text);
+  }
+  return values;
 }
 
 type Read = Promise<{ text: string } | PermanentFailure | undefined>;

@@ -97,11 +97,18 @@ export const hasLostCommand = (stages: readonly StageStatus[] | undefined): bool
   ).length > 0;
 
 /** Whether an undo has stopped at a command, or at a step that may still run. The next undo would start it again. */
-export const mayUndoStepRun = (undoStages: readonly StageStatus[] | undefined): boolean =>
-  listEffectPositions(
-    undoStages,
-    [],
-    ({ phase, outputs }) =>
-      phase === 'Failed' &&
-      ((outputs?.exec ?? outputs?.stopUnconfirmed) !== undefined || mayNestedCommandRun(outputs)),
-  ).length > 0;
+export const mayUndoStepRun = (undoStages: readonly StageStatus[] = []): boolean =>
+  undoStages.some(
+    (stage) =>
+      stage.phase === 'Failed' &&
+      (stage.reason === 'StageTerminated' || listEffectPositions([stage], [], wouldStartAgain).length > 0),
+  );
+
+function wouldStartAgain(step: ActionStatus): boolean {
+  const { type, phase, effect, hookType, outputs } = step;
+  // The next undo runs the hooks around its remaining steps again.
+  if (hookType !== undefined && type === 'Exec' && phase === 'Succeeded') return true;
+  // A command for several pods has no outputs of its own if only a later pod refuses it.
+  const hasStarted = effect === 'Done' || (outputs?.exec ?? outputs?.stopUnconfirmed) !== undefined;
+  return phase === 'Failed' && (hasStarted || mayNestedCommandRun(outputs));
+}

@@ -67,6 +67,13 @@ it('follows its Job after a restart, and reports its log and its outputs [S11.7]
   expect(await passing.run(REPEATED, OUTPUTS)).toMatchObject({ outputs: { values: { all: 'done' } } });
 });
 
+it('redacts a secret that a script declares and does not receive [S11.10]', async () => {
+  const { run } = createCluster(1, 'denied: canary-old');
+  const job = { script: { image: 'a', source: 'true' } };
+  for (const options of [{}, REPEATED])
+    expect((await run(options, { job })).message).toContain('denied: [redacted]');
+});
+
 it.each([
   ['rotated', 0, 'OutputFailed'],
   ['rotated', 1, 'JobFailed'],

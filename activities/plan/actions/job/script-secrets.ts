@@ -50,7 +50,8 @@ export async function withScriptSecrets(
   method: 'run' | 'settle',
   work: Work,
 ): Promise<AttemptResult> {
-  if (listSecretVariables(attempt.action).length === 0) return work(attempt, {});
+  const hasVariables = listSecretVariables(attempt.action).length > 0;
+  if (!hasVariables && attempt.action.secrets === undefined) return work(attempt, {});
   const job = await findEarlierJob(attempt, method);
   if (method === 'run' && job === undefined) {
     const read = await readSecretVariables(attempt);
@@ -60,7 +61,8 @@ export async function withScriptSecrets(
   const read = await readSecretVariables(attempt).catch(() => undefined);
   if (read === undefined || 'kind' in read) return runRedacted(attempt, HIDDEN, work);
   const digest = job?.metadata.annotations?.[DIGEST_ANNOTATION] ?? '';
-  const isCurrent = job === undefined || listDigests(job, read.variables, attempt).includes(digest);
+  const isCurrent =
+    job === undefined || !hasVariables || listDigests(job, read.variables, attempt).includes(digest);
   // The worker may have been lost before it created the Job's Secret.
   return runRedacted(attempt, isCurrent ? read : { ...HIDDEN, variables: read.variables }, work);
 }
