@@ -7,7 +7,7 @@ import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/pla
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { rejectStart } from '../start/start-rejected.js';
 import { locateEffects } from '../status/locate-effects.js';
-import { hasUnknownEnd } from '../status/unobserved.js';
+import { hasUnknownEnd, mayLackLaterRuns } from '../status/unobserved.js';
 import { type RecordedAction, type Treatment, type NestedRun } from './treatment.js';
 
 export interface ContinuationRequest {
@@ -43,12 +43,14 @@ export const locateActions = (
     const { phase, reason } = placed.status;
     const use = predecessor.status?.stageStatuses?.[stage]?.workflowExecutions?.[workflow];
     const wasLostOpen = hasUnknownEnd(predecessor.status?.reason ?? '') && use?.reason === 'Interrupted';
+    const end = predecessor.status?.reason;
     // A lost continuation may have run a nested plan again, and leaves no mark on its action.
-    const wasLostPlan = placed.type === 'Plan' && predecessor.status?.reason === 'JournalGap';
+    const mayBeContinued = placed.type === 'Plan' && end === 'JournalGap';
+    const hasFailed = phase === 'Failed' && reason !== 'Interrupted';
     const mayBeRetried =
-      (wasLostOpen || wasLostPlan || placed.status.unobserved === true) &&
-      phase === 'Failed' &&
-      reason !== 'Interrupted';
+      (hasFailed && (wasLostOpen || mayBeContinued || placed.status.unobserved === true)) ||
+      // A plan that was undone starts anew, so no continuation of it asks about its actions.
+      (mayLackLaterRuns(end) && nested?.get(placed.position)?.hasUndoBegun === true);
     return input?.name === placed.name
       ? {
           ...placed,

@@ -1,5 +1,6 @@
 /** Reads what the nested executions of a predecessor contain, because its own status does not show that (S9.6). */
 import { ANNOTATIONS, API_VERSION } from '../../../api/core/group.js';
+import { hasUndoBegun } from '../../../api/plan/continuation.js';
 import { readNesting } from '../../../api/plan/order/nesting.js';
 import { withoutFinally } from '../../../api/plan/progress.js';
 import { findParentReference } from '../../../api/plan/related-executions.js';
@@ -77,6 +78,7 @@ async function summarize(deps: Deps, execution: DRPlanExecution): Promise<Nested
     name: execution.metadata.name,
     withCommand: mayRun ? nestedExecutionRef(execution) : undefined,
     hasSucceeded,
+    hasUndoBegun: hasUndoBegun(execution),
     ranIn: kept.flatMap(
       ({ position, status }) => findClusterToDecide({ status, nested: inner.get(position) }) ?? [],
     )[0],

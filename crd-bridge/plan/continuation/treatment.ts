@@ -17,6 +17,7 @@ export type Treatment = Choice | 'keep' | 'run' | 'resume' | 'undecided';
 export interface NestedRun {
   name: string;
   hasSucceeded: boolean;
+  hasUndoBegun?: boolean;
   /** Another cluster that has objects of it. Set only if it has succeeded. */
   ranIn: string | undefined;
   approvals: ActionStatus[];

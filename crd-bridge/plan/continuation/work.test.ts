@@ -34,6 +34,7 @@ function continueAfter(
   steps: [action: object, outcome: object, workflowPhase?: string][],
   spec = {},
   status = {},
+  nested = new Map(),
 ) {
   const metadata = { name: 'p', namespace: 'n', uid: 'u', generation: 1 };
   const stages = steps.map((_, n) => ({
@@ -59,7 +60,7 @@ function continueAfter(
     );
   });
   const predecessor = { metadata, spec: {}, status: { phase: 'Failed', stageStatuses, ...status } };
-  const work = compileContinuation({ snapshot, predecessor, spec, requester: 'ben' });
+  const work = compileContinuation({ snapshot, predecessor, spec, requester: 'ben', nested });
   return {
     ...work,
     first: { ...work.input.stages[0].workflows[0].actions[0], ...listPlacedActions(work.statuses)[0].status },
@@ -102,6 +103,19 @@ describe('the treatment of an action [S9.3]', () => {
     expect(after(failed('Done'), 'Running')).toThrow('--repeat ACTION');
     expect(after(failed('Done'), 'Failed')).not.toThrow();
     expect(after({ phase: 'Running' }, 'Running')).not.toThrow();
+  });
+
+  it('asks about a nested plan that would start anew after a gap [S10.6]', () => {
+    const after = (reason: string, hasUndoBegun: boolean) => () =>
+      continueAfter(
+        [[ACTIONS.plan, failed('Done', 'Interrupted')]],
+        {},
+        { reason },
+        new Map([['0/0/0', { name: 'inner', approvals: [], hasUndoBegun }]]),
+      );
+    expect(after('JournalGap', true)).toThrow('--repeat ACTION');
+    expect(after('JournalGap', false)).not.toThrow();
+    expect(after('SiteLost', true)).not.toThrow();
   });
 
   it('adopts the Job of the retry that was running [S9.4]', () => {

@@ -187,6 +187,17 @@ describe('the undo of a nested plan', () => {
     },
   );
 
+  it('keeps that doubt after a continuation has skipped the action [S10.6]', async () => {
+    const chain = { ...TARGET, parts: [], restored: true, lost: true };
+    const run = { ...REVERT, operation: 'Revert', target: { ...TARGET, chain } };
+    const nested = execution(TARGET, 'forward', { ...DONE, phase: 'Failed', undone: ['0/0/0'] });
+    expect(
+      (await poll([nested], { run, forward: { phase: 'Skipped', effect: 'Done' } })).state,
+    ).toMatchObject({
+      outcome: { reason: 'NotFullyReverted' },
+    });
+  });
+
   it('does not repeat in a rollback the command at which the nested rollback has stopped [S11.5]', async () => {
     const stopped = execution(TARGET, 'forward', { ...DONE, phase: 'Cancelled', undoMayRun: true });
     expect(await poll([stopped], { run: { ...TARGET, operation: 'Execute' } })).toMatchObject({

@@ -64,7 +64,7 @@ async function mayHideRetry(objects: NestedObjects, request: NestedTask): Promis
   const { run, forward } = request.task;
   if (forward === undefined || forward.phase === 'Succeeded') return false;
   const { chain } = run.target ?? run;
-  const wasCarried = chain?.restored === true && chain.lost === true && forward.effect === 'Unknown';
+  const wasCarried = chain?.restored === true && chain.lost === true;
   const target = run.target && (await objects.find(run, run.target.name));
   if (!wasCarried && !mayLackLaterRuns(target?.status?.reason)) return false;
   return (await findRound(objects, request, lastRound(request))).found?.status?.phase !== 'Succeeded';

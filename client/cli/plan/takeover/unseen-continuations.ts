@@ -2,7 +2,7 @@
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { readNesting } from '../../../../api/plan/order/nesting.js';
 import { hasStarted, lastPartOf, parentNameOf } from '../../../../api/plan/related-executions.js';
-import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../../api/plan/types.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import {
   applyUnseenContinuation,
@@ -20,43 +20,55 @@ export function markUnseenContinuations(
   executions: ReadonlyMap<string, DRPlanExecution>,
   interrupted: ReadonlySet<DRPlanExecution>,
   run: DRPlanExecution,
+  now: string,
 ): void {
   const { metadata, spec } = run;
-  const find = (name = ''): DRPlanExecution | undefined =>
-    executions.get(objectRecordId({ ...metadata, name }));
-  const findStarted = ({ name }: { name: string }): DRPlanExecution | undefined => {
-    const found = find(name);
+  const findStarted = ({ name = '' }: { name?: string | undefined }): DRPlanExecution | undefined => {
+    const found = executions.get(objectRecordId({ ...metadata, name }));
     return found !== undefined && hasStarted(found) ? found : undefined;
   };
-  function markNested(parent: DRPlanExecution | undefined): void {
-    if (parent === undefined) return;
-    const parts = [parent.metadata, ...(parent.status?.continues?.parts ?? [])].map((part) => part.name);
-    const open = listPlacedActions(parent.status?.stageStatuses ?? [])
-      .filter(({ status }) => status.phase !== 'Succeeded')
-      .map(({ position }) => position);
-    // The status of an interrupted action may lack the reference to its execution.
-    for (const one of executions.values())
-      if (
-        one.metadata.namespace === metadata.namespace &&
-        one.spec.operationType === 'Execute' &&
-        parts.includes(parentNameOf(one) ?? '') &&
-        open.includes(readNesting(one.metadata.annotations?.[ANNOTATIONS.nestedIn])?.at ?? '')
-      )
-        mark(lastPartOf(one, findStarted));
+  const listNested = (parent: DRPlanExecution | undefined): DRPlanExecution[] =>
+    listNewestNested(parent, [...executions.values()]).map((one) => lastPartOf(one, findStarted));
+  function mark(
+    one: DRPlanExecution | undefined,
+    apply: (status: DRPlanExecutionStatus) => DRPlanExecutionStatus,
+  ): void {
+    // Only the last part of a chain can be continued or reverted.
+    if (one?.status === undefined || interrupted.has(one) || lastPartOf(one, findStarted) !== one) return;
+    for (const nested of listNested(one)) mark(nested, apply);
+    one.status = apply(one.status);
   }
-  function mark(one: DRPlanExecution | undefined): void {
-    if (one?.status === undefined || interrupted.has(one) || one.status.phase === 'Succeeded') return;
-    // A second continuation of it would have been refused.
-    if (lastPartOf(one, findStarted) !== one) return;
-    markNested(one);
-    one.status = applyUnseenContinuation(one.status, metadata.name);
-  }
-  if (spec.operationType !== 'Execute') {
-    const target = find(spec.revertExecutionRef);
-    if (target?.status !== undefined && !hasStarted(run) && spec.runMode !== 'Preview')
-      target.status = applyUnseenRevert(target.status, run);
+
+  if (spec.operationType === 'Revert') {
+    if (!hasStarted(run) && spec.runMode !== 'Preview')
+      mark(findStarted({ name: spec.revertExecutionRef }), (status) => applyUnseenRevert(status, run, now));
     return;
   }
-  (hasStarted(run) ? markNested : mark)(find(spec.continueExecutionRef));
-  markNested(run);
+  const predecessor = findStarted({ name: spec.continueExecutionRef });
+  for (const one of hasStarted(run) ? [predecessor, run].flatMap(listNested) : [predecessor])
+    mark(one, (status) =>
+      status.phase === 'Succeeded' ? status : applyUnseenContinuation(status, metadata.name),
+    );
+}
+
+/** The last execution of each action that has not succeeded. The status of an interrupted action may lack the reference. */
+function listNewestNested(
+  parent: DRPlanExecution | undefined,
+  executions: readonly DRPlanExecution[],
+): DRPlanExecution[] {
+  if (parent === undefined) return [];
+  const { metadata, status: { continues, stageStatuses = [] } = {} } = parent;
+  const parts = [metadata, ...(continues?.parts ?? [])].map(({ name }) => name);
+  const nested = executions
+    .filter((one) => one.metadata.namespace === metadata.namespace && parts.includes(parentNameOf(one) ?? ''))
+    .filter((one) => one.spec.operationType === 'Execute' && hasStarted(one))
+    .sort((a, b) => Date.parse(b.status?.startTime ?? '') - Date.parse(a.status?.startTime ?? ''));
+  return listPlacedActions(stageStatuses)
+    .filter(({ status }) => status.phase !== 'Succeeded')
+    .flatMap(
+      ({ position }) =>
+        nested.find(
+          (one) => readNesting(one.metadata.annotations?.[ANNOTATIONS.nestedIn])?.at === position,
+        ) ?? [],
+    );
 }

@@ -131,7 +131,7 @@ export async function concludeUrgentRuns(
   }
   for (const run of interrupted) {
     const hasGaps = hasStarted(run) ? run.status?.reason === 'JournalGap' : mayHaveGaps();
-    if (hasGaps) markUnseenContinuations(executions, interrupted, run);
+    if (hasGaps) markUnseenContinuations(executions, interrupted, run, now);
   }
   return open;
 }

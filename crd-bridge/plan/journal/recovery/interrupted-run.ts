@@ -228,6 +228,7 @@ export const applyUnseenContinuation = (
 export function applyUnseenRevert(
   target: DRPlanExecutionStatus,
   revert: DRPlanExecution,
+  now: string,
 ): DRPlanExecutionStatus {
   if (target.revertedBy !== undefined) return target;
   const run = executionIdentityOf(revert);
@@ -235,7 +236,7 @@ export function applyUnseenRevert(
     run,
     phase: 'Failed' as const,
     message: `execution "${run.name}" may have reverted it during a gap in the journal; check its targets, and revert it again`,
-    completionTime: revert.status?.completionTime ?? '',
+    completionTime: now,
     unfinishedHooks: target.unfinishedHooks,
   };
   return applyRevertToTarget(target, end, { apiVersion: API_VERSION, kind: 'DRPlanExecution' });
