@@ -50,6 +50,8 @@ it.each([64, 76])('a secret is redacted in base64 with lines of %i characters [S
     'dXNlcjp[redacted]0=',
   ]);
   expect(wrap(secret).split('\n').map(redactor(secret))).toEqual(['[redacted]', '[redacted]']);
+  for (const lineBreak of ['\r\n', '\\n', ' | '])
+    expect(redactor(secret)(wrap(`user:${secret}`).replace('\n', lineBreak))).toBe('dXNlcjp[redacted]0=');
   expect(redactor('other')(wrap(secret))).toBe(wrap(secret));
 });
 

@@ -42,10 +42,17 @@ const sortLongestFirst = (forms: ReadonlySet<string>): string[] =>
 const replaceForms = (text: string, forms: readonly string[]): string =>
   forms.reduce((clean, form) => clean.replaceAll(form, REDACTED), text);
 
+/** A line break as it is, in JSON, and in a message that has one line. */
+const LINE_BREAK = /\r?\n|(?:\\r)?\\n| \| | /g;
+const WRAPPED_BASE64 = new RegExp(
+  String.raw`(?<![\w+/])(?:[\w+/]{60,}(?:${LINE_BREAK.source}))+[\w+/=]*`,
+  'g',
+);
+
 /** The line breaks can fall anywhere in a value that was encoded together with other data. */
 const redactWrappedBase64 = (text: string, forms: readonly string[]): string =>
-  text.replaceAll(/(?<![\w+/])(?:[\w+/]{60,76}\r?\n)+[\w+/=]*/g, (block) => {
-    const joined = block.replaceAll(/\s/g, '');
+  text.replaceAll(WRAPPED_BASE64, (block) => {
+    const joined = block.replaceAll(LINE_BREAK, '');
     const clean = replaceForms(joined, forms);
     return clean === joined ? block : clean;
   });

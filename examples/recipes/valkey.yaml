@@ -91,17 +91,19 @@ spec:
             - |
               old=$1 new=$2
               role() { valkey-cli -e -h "$1" ROLE | sed -n "$2p"; }
+              id() { valkey-cli -e -h "$1" INFO replication | grep ^master_replid:; }
               if [ "$(role 127.0.0.1 1)" != slave ]; then
                 if [ "$(role "$old" 2)" != "$new" ]; then
                   echo "$old is not a replica of $new; save its unreplicated writes, make it one, and revert again" >&2
                   exit 3
                 fi
                 [ "$(role "$old" 4)" = connected ] || { echo "$old is not connected to $new" >&2; exit 1; }
+                [ "$(id "$old")" = "$(id 127.0.0.1)" ] || { echo "$old has the data of another server than $new" >&2; exit 3; }
                 valkey-cli -e CONFIG SET min-replicas-to-write 1000
                 valkey-cli DEL drover:probe | grep -q ^NOREPLICAS ||
                   { echo "$new still accepts writes; min-replicas-max-lag must not be 0" >&2; exit 3; }
                 offset=$(role 127.0.0.1 2) tries=0
-                until [ "$(role "$old" 5)" -ge "$offset" ]; do
+                until [ "$(role "$old" 5)" -ge "$offset" ] && [ "$(id "$old")" = "$(id 127.0.0.1)" ]; do
                   [ $((tries += 1)) -le 60 ] || { echo "$old has not caught up" >&2; exit 1; }
                   sleep 1
                 done
@@ -127,8 +129,12 @@ spec:
           - sh
           - -ec
           - |
-            valkey-cli DEL drover:probe | grep -Eq '^(NOREPLICAS|READONLY)' ||
-              { echo 'the old primary accepts writes again; save them, and make it a replica yourself' >&2; exit 3; }
+            reply=$(valkey-cli DEL drover:probe)
+            case $reply in
+              NOREPLICAS* | READONLY*) ;;
+              0 | 1) echo 'the old primary accepts writes again; save them, and make it a replica yourself' >&2; exit 3 ;;
+              *) echo "$reply" >&2; exit 1 ;;
+            esac
             valkey-cli -e REPLICAOF "$1" 6379
             valkey-cli -e CONFIG SET min-replicas-to-write "$2"
           - sh

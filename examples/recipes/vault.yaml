@@ -41,13 +41,14 @@ spec:
           id: { secretKeyRef: { name: vault, key: secretId } }
         exec:
           pod: { name: '{{ .params.standbyPod }}' }
-          # It logs in again, because a token is valid on one server and may have expired.
+          # It logs in again, because a token is valid on one server and may have expired. A failed login is not
+          # retried, because Vault locks the role after five.
           command: &seal
             - sh
             - -ec
             - |
               if vault status > /dev/null; then
-                token=$(vault write -field=token auth/approle/login role_id="$1" secret_id=-)
+                token=$(vault write -field=token auth/approle/login role_id="$1" secret_id=-) || exit 3
                 VAULT_TOKEN=$token vault operator seal >&2
               fi
               vault status -format=json || [ $? = 2 ]
@@ -55,7 +56,7 @@ spec:
             - '{{ .params.roleId }}'
           stdin: '{{ .secrets.id }}'
           idempotent: true
-          failWhen: '!json.sealed'
+          failWhen: exitCode == 3 || !json.sealed
     - name: login
       type: HTTP
       secrets: *login
@@ -95,7 +96,7 @@ spec:
         command: *seal
         stdin: '{{ .secrets.id }}'
         idempotent: true
-        failWhen: '!json.sealed'
+        failWhen: exitCode == 3 || !json.sealed
       rollback:
         secrets: *keys
         exec:

@@ -190,6 +190,16 @@ it('redacts what a command prints of the secrets that it does not insert [S11.10
   });
 });
 
+it('runs a rollback command without the secrets that it only inherits [S11.10]', async () => {
+  const { kube } = await servePodApi([runningPod('a')], (session) => session.exit(0));
+  const command = { type: 'Exec', exec: { pod: { name: 'a' }, command: ['cli'] } };
+  const secrets = { pw: { secretKeyRef: { name: 'no', key: 'key' } } };
+  const action = { ...command, name: 'undo', secrets };
+  expect((await runStep(kube, action, { task: { direction: 'undo' }, attempt: { custom: true } })).kind).toBe(
+    'succeeded',
+  );
+});
+
 it('fails for an empty secret output [S11.11]', async () => {
   const { result } = await logIn({}, { secretOutputs: { token: '""' } });
   expect(result).toMatchObject({ reason: 'OutputFailed', message: expect.stringContaining('is empty') });

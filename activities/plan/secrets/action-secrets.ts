@@ -81,19 +81,21 @@ async function listOtherSecrets(
   used: Record<string, string>,
 ): Promise<string[] | PermanentFailure> {
   const reader = { ...secretReaderOf(attempt), host: A_POD };
+  const isUndo = attempt.task.direction === 'undo';
   const values = [...((await attempt.stores?.secretOutputs.listValues(attempt.signal)) ?? [])];
   for (const name of Object.keys(attempt.action.secrets ?? {}).filter((one) => !Object.hasOwn(used, one))) {
-    // Such a secret is declared to be redacted, so the command must not run without it.
-    const read = await readDeclared(name, reader, attempt);
-    if (read !== undefined && 'kind' in read) return read;
-    if (read !== undefined) values.push(read.text);
+    // An action declares such a secret to have it redacted. A rollback also inherits some that it may not read.
+    const reading = readDeclared(name, reader, attempt);
+    const read = await (isUndo ? reading.catch(() => undefined) : reading);
+    if (read !== undefined && 'text' in read) values.push(read.text);
+    else if (read !== undefined && !isUndo) return read;
   }
   return values;
 }
 
 type Read = Promise<{ text: string } | PermanentFailure | undefined>;
 
-function readDeclared(name: string, reader: SecretReader, { action, scope }: Attempt): Read {
+async function readDeclared(name: string, reader: SecretReader, { action, scope }: Attempt): Read {
   const ref = action.secrets?.[name]?.secretKeyRef;
   const key = {
     name: renderObjectName(ref?.name ?? '', `secrets.${name}.secretKeyRef.name`, 'subdomain', scope),

@@ -1,11 +1,14 @@
 /** The recipes that promote a replica. The tests read roles and data from the servers themselves. */
 import { it } from 'vitest';
 import { PRODUCTS_IMAGE } from '../../../support/real-node/products.js';
+import { site } from '../site.js';
 import {
   createSecret,
   drover,
   EMERGENCY,
   installRecipe,
+  installRecipeCopy,
+  KUBECTL,
   runIn,
   startServer,
   waitIn,
@@ -93,7 +96,45 @@ const MARIADB: Database = {
 
 const READ_ONLY = /read.only/;
 
+/** Starts a primary, its replica and an unrelated third server, whose offset is ahead of theirs. */
+async function startThreeValkeys(name: string): Promise<string[]> {
+  const [a, b, c] = [`${name}-a`, `${name}-b`, `${name}-c`];
+  await Promise.all([...[a, b, c].map(VALKEY.start), installRecipeCopy('valkey', name)]);
+  await runIn(a, VALKEY.write);
+  await runIn(b, VALKEY.follow(a));
+  await waitIn(b, VALKEY.count, '1');
+  await runIn(c, 'valkey-cli -e SET orders 7');
+  return [a, b, c];
+}
+
+/** Leaves a replica connected to a third server under the name of its primary, as after a change of a Service. */
+async function divertReplica(replica: string, primary: string, third: string): Promise<void> {
+  const select = (app: string) =>
+    site.admin.shell(`${KUBECTL} patch service ${primary} -p '{"spec":{"selector":{"app":"${app}"}}}'`);
+  await select(third);
+  await waitIn(replica, `valkey-cli -h ${primary} GET orders`, '7');
+  await runIn(replica, 'valkey-cli -e CLIENT KILL TYPE primary');
+  await waitIn(replica, VALKEY.count, '7');
+  await runIn(third, 'valkey-cli -e -r 500 SET filler x');
+  await select(primary);
+}
+
 export function testDatabases(): void {
+  it('valkey promotes no replica that has the data of another server', async ({ expect }) => {
+    const [a, b, c] = await startThreeValkeys('forth');
+    await divertReplica(b, a, c);
+    expect((await drover('run forth', 'Failed')).failure).toMatch(/^caught-up/);
+    expect(await runIn(a, VALKEY.count)).toBe('1');
+  }, 480_000);
+
+  it('valkey does not revert to a replica that has the data of another server', async ({ expect }) => {
+    const [a, b, c] = await startThreeValkeys('back');
+    const { name } = await drover('run back');
+    await divertReplica(a, b, c);
+    expect((await drover(`revert ${name}`, 'Failed')).failure).toContain('data of another server');
+    expect(await runIn(b, VALKEY.write)).toBe('2');
+  }, 480_000);
+
   it.for([VALKEY, MARIADB])(
     '$name switches over, fails over and reverts without losing a write',
     async (database, { expect }) => {

@@ -18,6 +18,16 @@ export async function installRecipe(name: string): Promise<void> {
     ${KUBECTL} wait drplan/${name} --for condition=Ready --timeout 120s`);
 }
 
+/** Installs a recipe under another name, with the servers NAME-a and NAME-b, so that tests can run side by side. */
+export async function installRecipeCopy(recipe: string, name: string): Promise<void> {
+  await site.admin.shell(String.raw`
+    drover init ${name} --recipe ${recipe}
+    sed -i -E 's/name: ${recipe}(,| })/name: ${name}\1/; s/${recipe}-(a|b|dr)\b/${name}-\1/' ${name}/${recipe}.yaml
+    drover rbac ${name}/${recipe}.yaml > ${name}/${recipe}-rbac.yaml
+    kubectl apply --server-side -f ${name}
+    ${KUBECTL} wait drplan/${name} --for condition=Ready --timeout 120s`);
+}
+
 interface Outcome {
   name: string;
   isFullyReverted: boolean;

@@ -80,6 +80,15 @@ export function testVault(): void {
     expect(await runIn('vault-a', STATE)).toBe('unsealed');
     await revert(refused.name);
 
+    // Retries of the refused login would lock the role, and so block the second revert too.
+    const setSecretId = (id = '') =>
+      site.admin.shell(`${KUBECTL} patch secret vault -p '{"stringData":{"secretId":"${id}"}}'`);
+    await setSecretId('wrong');
+    const locked = await drover('run vault', 'Failed');
+    expect((await drover(`revert ${locked.name}`, 'Failed')).failure).toMatch(/^unseal/);
+    await setSecretId(secrets.at(-1));
+    await revert(locked.name);
+
     const planned = await drover('run vault');
     expect([await readStates(), await readData()]).toEqual([['sealed', 'unsealed'], STORED]);
     await revert(planned.name);

@@ -44,6 +44,14 @@ export function testExec({ namespace, target }: Place): void {
     expect(outputs?.values, message).toEqual({ size });
   });
 
+  it('has an effect if only the second of all pods fails', async ({ expect }) => {
+    const command = ['sh', '-c', '[ "$(hostname)" = web-0 ]'];
+    expect(await run({ ...select('web'), select: 'All', command })).toMatchObject({
+      phase: 'Failed',
+      effect: 'Done',
+    });
+  });
+
   it('runs once in each of all pods', async ({ expect }) => {
     const file = `/tmp/${createName()}`;
     await run({ ...select('web'), select: 'All', command: ['sh', '-c', `hostname >> ${file}`] });
