@@ -57,7 +57,7 @@ export async function pollNestedUndo(objects: NestedObjects, request: NestedTask
 }
 
 const RETRY_IN_DOUBT =
-  'a retry after the last known status may have run the plan again, which no revert can undo; check its targets';
+  'the lost site may have run or retried the plan without a record, which no revert can undo; check its targets';
 
 /** A retry starts another execution, which is lost with the site if no copy has it (S10.6). */
 async function mayHideRetry(objects: NestedObjects, request: NestedTask): Promise<boolean> {

@@ -14,7 +14,12 @@ import type { DRPlan, DRPlanExecution, DRWorkflow, StageStatus } from '../../../
 import { planUndo } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity, RunInput, SnapshotRef } from '../../../workflows/plan/contract.js';
 import { toRunChain } from '../continuation/chain.js';
-import { checkPredecessor, checkUnseenRollback, readPredecessor } from '../continuation/predecessor.js';
+import {
+  checkPredecessor,
+  checkUnseenOuterRollback,
+  checkUnseenRollback,
+  readPredecessor,
+} from '../continuation/predecessor.js';
 import { hasUnknownEnd } from '../status/unobserved.js';
 import { findOriginalExecutionUid } from './checks.js';
 import { nothingToUndo } from './plan-checks.js';
@@ -168,7 +173,9 @@ export async function findContinuedWork(
     digest,
     namespace: execution.metadata.namespace ?? 'default',
   });
-  throwIfRejected(checkUnseenRollback(succession, snapshot));
+  throwIfRejected(
+    checkUnseenRollback(succession, snapshot) ?? checkUnseenOuterRollback(succession, deps.caches.plans),
+  );
   return { snapshot: { ...snapshot, runMode: execution.spec.runMode ?? 'Planned' }, predecessor };
 }
 

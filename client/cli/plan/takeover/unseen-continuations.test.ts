@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
+import { hasUndoBegun } from '../../../../api/plan/continuation.js';
 import { objectRecordId } from '../../../../runtime/journal/names.js';
 import { markUnseenContinuations } from './unseen-continuations.js';
 
@@ -37,10 +38,15 @@ function failed(name: string, { second = 0, parent = '', status = {} } = {}) {
   };
 }
 
-function markAfterUnstarted(spec: object, executions: ReturnType<typeof failed>[]): void {
-  const lost = { metadata: { name: 'lost', namespace: 'n' }, spec: { planRef: 'p', ...spec } };
+function markAfterLoss(spec: object, executions: ReturnType<typeof failed>[], status = {}): void {
+  const lost = { metadata: { name: 'lost', namespace: 'n' }, spec: { planRef: 'p', ...spec }, status };
   const byId = new Map(executions.map((one) => [objectRecordId(one.metadata), one]));
-  markUnseenContinuations(byId, new Set([lost]), lost, NOW);
+  markUnseenContinuations(
+    byId,
+    new Set([lost, ...executions.filter((one) => one.status.reason === 'JournalGap')]),
+    lost,
+    NOW,
+  );
 }
 
 const createFamily = () => [
@@ -51,19 +57,28 @@ const createFamily = () => [
 
 it('doubts only the newest execution of a nested plan [S10.6]', () => {
   const family = createFamily();
-  markAfterUnstarted({ operationType: 'Execute', continueExecutionRef: 'outer' }, family);
+  markAfterLoss({ operationType: 'Execute', continueExecutionRef: 'outer' }, family);
   expect(family.map(({ status }) => status.reason)).toEqual(['JournalGap', undefined, 'JournalGap']);
 });
 
 it('counts the target of a lost revert as partly reverted, with its nested executions [S10.6]', () => {
   const family = createFamily();
-  markAfterUnstarted({ operationType: 'Revert', revertExecutionRef: 'outer' }, family);
+  markAfterLoss({ operationType: 'Revert', revertExecutionRef: 'outer' }, family);
   const partly = [{ type: 'FullyReverted', status: 'False', lastTransitionTime: NOW }];
   expect(family.map(({ status }) => status.conditions)).toMatchObject([partly, undefined, partly]);
 });
 
+it('does so for a target that was itself interrupted, and for the nested ones of a revert that has started [S10.6]', () => {
+  const revert = { operationType: 'Revert', revertExecutionRef: 'outer' };
+  const target = failed('outer', { status: { reason: 'JournalGap' } });
+  markAfterLoss(revert, [target]);
+  const family = createFamily();
+  markAfterLoss(revert, family, { temporal: {} });
+  expect([target, ...family].map(hasUndoBegun)).toEqual([true, false, false, true]);
+});
+
 it('keeps the link to a continuation that has started [S10.6]', () => {
   const first = failed('first', { status: { continuedBy: { name: 'second', uid: 'second' } } });
-  markAfterUnstarted({ operationType: 'Execute', continueExecutionRef: 'first' }, [first, failed('second')]);
+  markAfterLoss({ operationType: 'Execute', continueExecutionRef: 'first' }, [first, failed('second')]);
   expect(first.status.continuedBy?.name).toBe('second');
 });

@@ -1,8 +1,13 @@
 /** A journal with gaps can lack a continuation, a retry or a revert that has run. What it took up is then in doubt (S10.6). */
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { readNesting } from '../../../../api/plan/order/nesting.js';
-import { hasStarted, lastPartOf, parentNameOf } from '../../../../api/plan/related-executions.js';
-import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../../api/plan/types.js';
+import {
+  earlierExecutionOf,
+  hasStarted,
+  lastPartOf,
+  parentNameOf,
+} from '../../../../api/plan/related-executions.js';
+import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import {
   applyUnseenContinuation,
@@ -11,10 +16,10 @@ import {
 import { objectRecordId } from '../../../../runtime/journal/names.js';
 
 /**
- * Marks, in place, the finished executions that an interrupted one may have taken up without a record.
+ * Marks, in place, the executions that an interrupted one may have taken up without a record.
  *
  * @param executions by record ID, with the links of the continuations that have started
- * @param interrupted their status has the doubt already
+ * @param interrupted their status has the doubt about a continuation already
  */
 export function markUnseenContinuations(
   executions: ReadonlyMap<string, DRPlanExecution>,
@@ -23,32 +28,28 @@ export function markUnseenContinuations(
   now: string,
 ): void {
   const { metadata, spec } = run;
+  if (spec.runMode === 'Preview') return;
   const findStarted = ({ name = '' }: { name?: string | undefined }): DRPlanExecution | undefined => {
     const found = executions.get(objectRecordId({ ...metadata, name }));
     return found !== undefined && hasStarted(found) ? found : undefined;
   };
   const listNested = (parent: DRPlanExecution | undefined): DRPlanExecution[] =>
     listNewestNested(parent, [...executions.values()]).map((one) => lastPartOf(one, findStarted));
-  function mark(
-    one: DRPlanExecution | undefined,
-    apply: (status: DRPlanExecutionStatus) => DRPlanExecutionStatus,
-  ): void {
-    // Only the last part of a chain can be continued or reverted.
-    if (one?.status === undefined || interrupted.has(one) || lastPartOf(one, findStarted) !== one) return;
-    for (const nested of listNested(one)) mark(nested, apply);
-    one.status = apply(one.status);
+  // Only the last part of a chain can be continued or reverted.
+  const withNested = (one: DRPlanExecution | undefined): DRPlanExecution[] =>
+    one === undefined || lastPartOf(one, findStarted) !== one
+      ? []
+      : [one, ...listNested(one).flatMap(withNested)];
+  // A run that has started has recorded that in the earlier one.
+  const earlier = findStarted({ name: earlierExecutionOf(spec) });
+  const own = spec.operationType === 'Revert' ? [] : listNested(run);
+  const affected = (hasStarted(run) ? [...listNested(earlier), ...own] : [earlier]).flatMap(withNested);
+  for (const one of affected) {
+    const { status = {} } = one;
+    if (spec.operationType === 'Revert') one.status = applyUnseenRevert(status, run, now);
+    else if (!interrupted.has(one) && status.phase !== 'Succeeded')
+      one.status = applyUnseenContinuation(status, metadata.name);
   }
-
-  if (spec.operationType === 'Revert') {
-    if (!hasStarted(run) && spec.runMode !== 'Preview')
-      mark(findStarted({ name: spec.revertExecutionRef }), (status) => applyUnseenRevert(status, run, now));
-    return;
-  }
-  const predecessor = findStarted({ name: spec.continueExecutionRef });
-  for (const one of hasStarted(run) ? [predecessor, run].flatMap(listNested) : [predecessor])
-    mark(one, (status) =>
-      status.phase === 'Succeeded' ? status : applyUnseenContinuation(status, metadata.name),
-    );
 }
 
 /** The last execution of each action that has not succeeded. The status of an interrupted action may lack the reference. */
