@@ -1,9 +1,7 @@
 /** Finds the execution to continue, and checks that it may be continued (S9.1). Admission and the start share this. */
-import { ANNOTATIONS, API_VERSION } from '../../../api/core/group.js';
+import { API_VERSION } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { checkContinuable } from '../../../api/plan/continuation.js';
-import { readNesting } from '../../../api/plan/order/nesting.js';
-import { findParentReference } from '../../../api/plan/related-executions.js';
 import { MAX_EARLIER_PARTS } from '../../../api/plan/schema/continuation.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
@@ -13,7 +11,7 @@ import { findSiblings } from '../nested/siblings.js';
 import { checkTargetNotTerminating, listOpenReverts, findFamily } from '../start/revert-target.js';
 import { rejectStart, StartRejectedError } from '../start/start-rejected.js';
 import { hasOmittedOutcomes } from '../status/size-guard.js';
-import { hasUnknownEnd, mayLackLaterRuns } from '../status/unobserved.js';
+import { hasUnknownEnd } from '../status/unobserved.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { withoutFinally } from '../../../api/plan/progress.js';
 
@@ -200,30 +198,8 @@ export function checkUnseenRollback(
     };
   const isUnseen = hasUnknownEnd(reason) || reason === 'RunTerminated';
   if (!isUnseen || execution.spec.force === true) return undefined;
-  return mayHaveRolledBack(predecessor, 'has onFailure: Rollback');
+  return {
+    reason: 'MayHaveRolledBack',
+    message: `execution "${predecessor.metadata.name}" has onFailure: Rollback and ended with ${reason}, so it may have undone actions that its status shows as done; check their targets, then continue with --force (spec.force)`,
+  };
 }
-
-/** The rollback of an outer run undoes its nested runs too. That run asks for itself before it continues one. */
-export function checkUnseenOuterRollback(
-  { execution, predecessor }: Succession,
-  plans: DrDeps['caches']['plans'],
-): Refusal | undefined {
-  const { metadata, status: { reason = '' } = {} } = predecessor;
-  if (
-    !mayLackLaterRuns(reason) ||
-    execution.spec.force === true ||
-    findParentReference(execution) !== undefined
-  )
-    return undefined;
-  const outer = readNesting(metadata.annotations?.[ANNOTATIONS.nestedIn])?.plans.find(
-    (name) => plans.get(metadata.namespace ?? 'default', name)?.spec.onFailure === 'Rollback',
-  );
-  return outer === undefined
-    ? undefined
-    : mayHaveRolledBack(predecessor, `is nested in plan "${outer}", which has onFailure: Rollback,`);
-}
-
-const mayHaveRolledBack = ({ metadata, status }: DRPlanExecution, why: string): Refusal => ({
-  reason: 'MayHaveRolledBack',
-  message: `execution "${metadata.name}" ${why} and ended with ${status?.reason ?? ''}, so it may have undone actions that its status shows as done; check their targets, then continue with --force (spec.force)`,
-});

@@ -14,12 +14,8 @@ import type { DRPlan, DRPlanExecution, DRWorkflow, StageStatus } from '../../../
 import { planUndo } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity, RunInput, SnapshotRef } from '../../../workflows/plan/contract.js';
 import { toRunChain } from '../continuation/chain.js';
-import {
-  checkPredecessor,
-  checkUnseenOuterRollback,
-  checkUnseenRollback,
-  readPredecessor,
-} from '../continuation/predecessor.js';
+import { checkPredecessor, checkUnseenRollback, readPredecessor } from '../continuation/predecessor.js';
+import { checkUnseenOuterUndo, type OuterRunReader } from '../continuation/outer-undo.js';
 import { hasUnknownEnd } from '../status/unobserved.js';
 import { findOriginalExecutionUid } from './checks.js';
 import { nothingToUndo } from './plan-checks.js';
@@ -167,14 +163,17 @@ export async function findContinuedWork(
   const successor = predecessor.status?.continuedBy;
   if (successor === undefined || successor.uid !== execution.metadata.uid)
     throwIfRejected(checkPredecessor(deps, succession));
-  const { name = '', digest = '' } = predecessor.status?.snapshotRef ?? {};
-  const snapshot = await readSnapshot(deps, {
-    name,
-    digest,
-    namespace: execution.metadata.namespace ?? 'default',
-  });
+  const { namespace = 'default' } = execution.metadata;
+  const readSnapshotOf = ({ status }: DRPlanExecution): Promise<Snapshot> =>
+    readSnapshot(deps, { name: '', digest: '', ...status?.snapshotRef, namespace });
+  const snapshot = await readSnapshotOf(predecessor);
+  const outerRuns: OuterRunReader = {
+    find: (name) => deps.kube.get({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name }),
+    rollsBack: async (outer) => (await readSnapshotOf(outer)).plan.spec.onFailure === 'Rollback',
+  };
   throwIfRejected(
-    checkUnseenRollback(succession, snapshot) ?? checkUnseenOuterRollback(succession, deps.caches.plans),
+    checkUnseenRollback(succession, snapshot) ??
+      (await checkUnseenOuterUndo(outerRuns, execution, predecessor)),
   );
   return { snapshot: { ...snapshot, runMode: execution.spec.runMode ?? 'Planned' }, predecessor };
 }

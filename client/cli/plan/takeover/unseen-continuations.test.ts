@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
-import { hasUndoBegun } from '../../../../api/plan/continuation.js';
 import { objectRecordId } from '../../../../runtime/journal/names.js';
 import { markUnseenContinuations } from './unseen-continuations.js';
 
@@ -38,8 +37,8 @@ function failed(name: string, { second = 0, parent = '', status = {} } = {}) {
   };
 }
 
-function markAfterLoss(spec: object, executions: ReturnType<typeof failed>[], status = {}): void {
-  const lost = { metadata: { name: 'lost', namespace: 'n' }, spec: { planRef: 'p', ...spec }, status };
+function markAfterLoss(spec: object, executions: ReturnType<typeof failed>[]): void {
+  const lost = { metadata: { name: 'lost', namespace: 'n' }, spec: { planRef: 'p', ...spec } };
   const byId = new Map(executions.map((one) => [objectRecordId(one.metadata), one]));
   markUnseenContinuations(
     byId,
@@ -49,33 +48,31 @@ function markAfterLoss(spec: object, executions: ReturnType<typeof failed>[], st
   );
 }
 
-const createFamily = () => [
-  failed('outer'),
-  failed('replaced', { parent: 'outer', second: 1 }),
-  failed('retry', { parent: 'outer', second: 2 }),
-];
-
 it('doubts only the newest execution of a nested plan [S10.6]', () => {
-  const family = createFamily();
+  const family = [
+    failed('outer'),
+    failed('replaced', { parent: 'outer', second: 1 }),
+    failed('retry', { parent: 'outer', second: 2 }),
+  ];
   markAfterLoss({ operationType: 'Execute', continueExecutionRef: 'outer' }, family);
   expect(family.map(({ status }) => status.reason)).toEqual(['JournalGap', undefined, 'JournalGap']);
 });
 
-it('counts the target of a lost revert as partly reverted, with its nested executions [S10.6]', () => {
-  const family = createFamily();
-  markAfterLoss({ operationType: 'Revert', revertExecutionRef: 'outer' }, family);
-  const partly = [{ type: 'FullyReverted', status: 'False', lastTransitionTime: NOW }];
-  expect(family.map(({ status }) => status.conditions)).toMatchObject([partly, undefined, partly]);
-});
-
-it('does so for a target that was itself interrupted, and for the nested ones of a revert that has started [S10.6]', () => {
-  const revert = { operationType: 'Revert', revertExecutionRef: 'outer' };
-  const target = failed('outer', { status: { reason: 'JournalGap' } });
-  markAfterLoss(revert, [target]);
-  const family = createFamily();
-  markAfterLoss(revert, family, { temporal: {} });
-  expect([target, ...family].map(hasUndoBegun)).toEqual([true, false, false, true]);
-});
+it.each([
+  ['had ended', 'outer', undefined],
+  ['was interrupted', 'outer', 'JournalGap'],
+  ['has a continuation without a start', 'unstarted', undefined],
+])(
+  'counts the target of a lost revert as partly reverted if it %s [S10.6]',
+  (_, revertExecutionRef, reason) => {
+    const outer = failed('outer', { status: { reason } });
+    const unstarted = { ...failed('unstarted'), spec: { continueExecutionRef: 'outer' }, status: {} };
+    markAfterLoss({ operationType: 'Revert', revertExecutionRef }, [outer, unstarted]);
+    expect(outer.status.conditions).toMatchObject([
+      { type: 'FullyReverted', status: 'False', lastTransitionTime: NOW },
+    ]);
+  },
+);
 
 it('keeps the link to a continuation that has started [S10.6]', () => {
   const first = failed('first', { status: { continuedBy: { name: 'second', uid: 'second' } } });

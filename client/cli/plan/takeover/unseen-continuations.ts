@@ -29,27 +29,44 @@ export function markUnseenContinuations(
 ): void {
   const { metadata, spec } = run;
   if (spec.runMode === 'Preview') return;
-  const findStarted = ({ name = '' }: { name?: string | undefined }): DRPlanExecution | undefined => {
-    const found = executions.get(objectRecordId({ ...metadata, name }));
+  const find = (name = ''): DRPlanExecution | undefined =>
+    executions.get(objectRecordId({ ...metadata, name }));
+  const findStarted = ({ name }: { name: string }): DRPlanExecution | undefined => {
+    const found = find(name);
     return found !== undefined && hasStarted(found) ? found : undefined;
   };
   const listNested = (parent: DRPlanExecution | undefined): DRPlanExecution[] =>
     listNewestNested(parent, [...executions.values()]).map((one) => lastPartOf(one, findStarted));
-  // Only the last part of a chain can be continued or reverted.
+  // Only the last part of a chain can be continued.
   const withNested = (one: DRPlanExecution | undefined): DRPlanExecution[] =>
     one === undefined || lastPartOf(one, findStarted) !== one
       ? []
       : [one, ...listNested(one).flatMap(withNested)];
+  const earlier = findStartedPart(find, earlierExecutionOf(spec));
   // A run that has started has recorded that in the earlier one.
-  const earlier = findStarted({ name: earlierExecutionOf(spec) });
-  const own = spec.operationType === 'Revert' ? [] : listNested(run);
-  const affected = (hasStarted(run) ? [...listNested(earlier), ...own] : [earlier]).flatMap(withNested);
-  for (const one of affected) {
-    const { status = {} } = one;
-    if (spec.operationType === 'Revert') one.status = applyUnseenRevert(status, run, now);
-    else if (!interrupted.has(one) && status.phase !== 'Succeeded')
-      one.status = applyUnseenContinuation(status, metadata.name);
+  if (spec.operationType === 'Revert') {
+    if (earlier?.status !== undefined && !hasStarted(run))
+      earlier.status = applyUnseenRevert(earlier.status, run, now);
+    return;
   }
+  for (const one of (hasStarted(run) ? [earlier, run].flatMap(listNested) : [earlier]).flatMap(withNested))
+    if (one.status !== undefined && one.status.phase !== 'Succeeded' && !interrupted.has(one))
+      one.status = applyUnseenContinuation(one.status, metadata.name);
+}
+
+/** What a continuation without a start may have done is recorded in its predecessor. */
+function findStartedPart(
+  find: (name: string) => DRPlanExecution | undefined,
+  name: string | undefined,
+): DRPlanExecution | undefined {
+  // Users choose these references, so they can form a cycle.
+  const names = new Set(name === undefined ? [] : [name]);
+  for (const next of names) {
+    const found = find(next);
+    if (found === undefined || hasStarted(found)) return found;
+    if (found.spec.continueExecutionRef !== undefined) names.add(found.spec.continueExecutionRef);
+  }
+  return undefined;
 }
 
 /** The last execution of each action that has not succeeded. The status of an interrupted action may lack the reference. */
