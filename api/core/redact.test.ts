@@ -55,6 +55,12 @@ it.each([64, 76])('a secret is redacted in base64 with lines of %i characters [S
   expect(redactor('other')(wrap(secret))).toBe(wrap(secret));
 });
 
+it('the last lines of a long secret in base64 are redacted [SEC9]', () => {
+  const secret = Array.from({ length: 200 }, (_, index) => index).join();
+  const lines = base64(`user:${secret}`).match(/.{1,76}/g) ?? [];
+  expect(redactor(secret)(`… | ${lines.slice(-3).join(' | ')}`)).toBe('… | [redacted]');
+});
+
 it('a value too short to distinguish from ordinary text is not redacted', () => {
   expect(redactor('abc')('abc YWJj')).toBe('abc YWJj');
   // A four-byte value has only one complete base64 group, which could occur in any text.

@@ -42,10 +42,11 @@ const sortLongestFirst = (forms: ReadonlySet<string>): string[] =>
 const replaceForms = (text: string, forms: readonly string[]): string =>
   forms.reduce((clean, form) => clean.replaceAll(form, REDACTED), text);
 
+const MIN_LINE_LENGTH = 60;
 /** A line break as it is, in JSON, and in a message that has one line. */
 const LINE_BREAK = /\r?\n|(?:\\r)?\\n| \| | /g;
 const WRAPPED_BASE64 = new RegExp(
-  String.raw`(?<![\w+/])(?:[\w+/]{60,}(?:${LINE_BREAK.source}))+[\w+/=]*`,
+  String.raw`(?<![\w+/])(?:[\w+/]{${MIN_LINE_LENGTH},}(?:${LINE_BREAK.source}))+[\w+/=]*`,
   'g',
 );
 
@@ -54,7 +55,10 @@ const redactWrappedBase64 = (text: string, forms: readonly string[]): string =>
   text.replaceAll(WRAPPED_BASE64, (block) => {
     const joined = block.replaceAll(LINE_BREAK, '');
     const clean = replaceForms(joined, forms);
-    return clean === joined ? block : clean;
+    if (clean !== joined) return clean;
+    // The end of a log has only some lines of a long value.
+    const lines = block.split(LINE_BREAK).filter((line) => line.length >= MIN_LINE_LENGTH);
+    return lines.some((line) => forms.some((form) => form.includes(line))) ? REDACTED : block;
   });
 
 function redactCutValues(text: string, forms: readonly string[]): string {

@@ -34,6 +34,15 @@ spec:
             fail() { echo "$1" >&2; exit 1; }
             replicates() { [ "$(status "$1" Master_Host)" = "$2" ]; }
             reach() { [ "$(sql "$1" "SELECT MASTER_GTID_WAIT('$2', 120)")" = 0 ] || fail "$1 has not reached $2"; }
+            runs() { [ "$(status "$1" Slave_IO_Running) $(status "$1" Slave_SQL_Running)" = 'Yes Yes' ]; }
+            # MASTER_GTID_WAIT compares only sequence numbers, which another history has too.
+            is_within() {
+              last=$(sql "$1" "SELECT REPLACE(@@gtid_binlog_pos, ',', ' ')")
+              known=$(sql "$2" "SELECT CONCAT(@@gtid_binlog_state, ',', @@gtid_slave_pos)")
+              for gtid in $last; do
+                case ,$known, in *,$gtid,*) ;; *) fail "$1 has the transaction $gtid, which $2 lacks" ;; esac
+              done
+            }
             agree() {
               first=$(sql "$PRIMARY" "$1") && second=$(sql "$REPLICA" "$1") && [ "$first" = "$second" ]
             }
@@ -48,10 +57,14 @@ spec:
             fence() {
               position=$(sql "$1" 'SET GLOBAL read_only = 1; SELECT @@gtid_binlog_pos')
               reach "$2" "$position"
+              is_within "$1" "$2"
+              runs "$2" || fail "$2 does not replicate from $1"
               agree "CHECKSUM TABLE $TABLE" || fail "$TABLE differs between $1 and $2"
             }
             promote() {
               # RESET would discard what the replica has received but not yet applied.
+              [ "$(status "$2" Slave_SQL_Running)" = Yes ] || [ "$(status "$2" Slave_IO_Running)" = No ] ||
+                fail "the SQL thread of $2 is stopped; start it"
               sql "$2" 'STOP SLAVE IO_THREAD'
               received=$(status "$2" Gtid_IO_Pos)
               [ -n "$received" ] || fail "$2 reports no replication position"
@@ -59,13 +72,16 @@ spec:
               sql "$2" 'STOP SLAVE; RESET SLAVE ALL; SET GLOBAL read_only = 0'
             }
             follow() {
+              # A restart lifts the fence.
+              sql "$1" 'SET GLOBAL read_only = 1'
+              is_within "$1" "$2"
               sql "$1" "STOP SLAVE; SET GLOBAL gtid_slave_pos = @@gtid_current_pos; SET sql_mode = '';
                 CHANGE MASTER TO MASTER_HOST = '$(quote "$2")', MASTER_USER = '$(quote "$DB_USER")',
                 MASTER_PASSWORD = '$(quote "$MYSQL_PWD")', MASTER_USE_GTID = slave_pos; START SLAVE" 2> /dev/null ||
                 fail "$1 refused to replicate from $2; the error is hidden because it can quote the password"
               for attempt in $(seq 30); do
-                [ "$(status "$1" Slave_IO_Running)" != Yes ] || return 0
                 sleep 1
+                ! runs "$1" || return 0
               done
               fail "$1 cannot replicate: $(status "$1" Last_IO_Error)"
             }
@@ -76,7 +92,9 @@ spec:
             switch_back() {
               # The promotion did not happen, or an earlier revert has undone it.
               if replicates "$2" "$1"; then sql "$2" 'START SLAVE'; return; fi
-              check "$2" "$1"; fence "$2" "$1"; promote "$2" "$1"; follow "$2" "$1"
+              check "$2" "$1"
+              runs "$1" || fail "$1 does not replicate from $2"
+              fence "$2" "$1"; promote "$2" "$1"; follow "$2" "$1"
             }
             ping() { sql "$1" 'DO 0'; }
             "$STEP" "$PRIMARY" "$REPLICA"

@@ -131,7 +131,13 @@ spec:
           - |
             reply=$(valkey-cli DEL drover:probe)
             case $reply in
-              NOREPLICAS* | READONLY*) ;;
+              READONLY*) ;;
+              NOREPLICAS*)
+                # A promoted replica keeps the ID of its primary as its second one.
+                theirs=$(valkey-cli -e -h "$1" INFO replication)
+                own=$(valkey-cli -e INFO replication | sed -n 's/^master_replid://p')
+                printf %s "$theirs" | grep -q "^master_replid2:$own" ||
+                  { echo "$1 is not the replica that was promoted; check replicaHost" >&2; exit 3; } ;;
               0 | 1) echo 'the old primary accepts writes again; save them, and make it a replica yourself' >&2; exit 3 ;;
               *) echo "$reply" >&2; exit 1 ;;
             esac

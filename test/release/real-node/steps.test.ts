@@ -4,6 +4,7 @@ import { BUILD_TIMEOUT_MS } from '../../support/image/tools.js';
 import { findSkipReason } from '../../support/real-node/requirements.js';
 import { testCamunda } from './recipes/camunda.js';
 import { testDatabases } from './recipes/databases.js';
+import { testMariadbHistories, testValkeyHistories } from './recipes/histories.js';
 import { testRoute53Role } from './recipes/route53-role.js';
 import { testVault } from './recipes/vault.js';
 import { site } from './site.js';
@@ -37,6 +38,10 @@ describe.concurrent('the recipe', () => {
   testVault();
   testRoute53Role();
   testCamunda();
+});
+describe.concurrent('with another history, the recipe', { timeout: 480_000 }, () => {
+  testValkeyHistories();
+  testMariadbHistories();
 });
 describe('the benchmark', testBenchmark);
 describe('a worker that is killed', testWorkerKills);

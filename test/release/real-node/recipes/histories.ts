@@ -1,0 +1,130 @@
+/** The database recipes beside servers whose positions look right, although their data differs. */
+import { it } from 'vitest';
+import { site } from '../site.js';
+import {
+  createSecret,
+  drover,
+  EMERGENCY,
+  installRecipeCopy,
+  KUBECTL,
+  runIn,
+  waitIn,
+  whileDown,
+} from './recipe.js';
+import { MARIADB, PASSWORD, VALKEY } from './database-servers.js';
+
+const pointService = (name: string, app: string) =>
+  site.admin.shell(`${KUBECTL} patch service ${name} -p '{"spec":{"selector":{"app":"${app}"}}}'`);
+
+/** Starts a primary, its replica and an unrelated third server, whose offset is ahead of theirs. */
+async function startThreeValkeys(name: string): Promise<string[]> {
+  const [a, b, c] = [`${name}-a`, `${name}-b`, `${name}-c`];
+  await Promise.all([...[a, b, c].map(VALKEY.start), installRecipeCopy('valkey', name)]);
+  await runIn(a, VALKEY.write);
+  await runIn(b, VALKEY.follow(a));
+  await waitIn(b, VALKEY.count, '1');
+  await runIn(c, 'valkey-cli -e SET orders 7');
+  return [a, b, c];
+}
+
+/** Leaves a replica connected to a third server under the name of its primary, as after a change of a Service. */
+async function divertReplica(replica: string, primary: string, third: string): Promise<void> {
+  await pointService(primary, third);
+  await waitIn(replica, `valkey-cli -h ${primary} GET orders`, '7');
+  await runIn(replica, 'valkey-cli -e CLIENT KILL TYPE primary');
+  await waitIn(replica, VALKEY.count, '7');
+  await runIn(third, 'valkey-cli -e -r 500 SET filler x');
+  await pointService(primary, primary);
+}
+
+export function testValkeyHistories(): void {
+  it('valkey promotes no replica that has the data of another server', async ({ expect }) => {
+    const [a, b, c] = await startThreeValkeys('forth');
+    await divertReplica(b, a, c);
+    expect((await drover('run forth', 'Failed')).failure).toMatch(/^caught-up/);
+    expect(await runIn(a, VALKEY.count)).toBe('1');
+  });
+
+  it('valkey does not revert to a replica that has the data of another server', async ({ expect }) => {
+    const [a, b, c] = await startThreeValkeys('back');
+    const { name } = await drover('run back');
+    await divertReplica(a, b, c);
+    expect((await drover(`revert ${name}`, 'Failed')).failure).toContain('data of another server');
+    expect(await runIn(b, VALKEY.write)).toBe('2');
+  });
+
+  it('valkey keeps the old primary from following another server than the promoted one', async ({
+    expect,
+  }) => {
+    const [a, b, c] = await startThreeValkeys('host');
+    await pointService(b, c);
+    await waitIn(a, `valkey-cli -h ${b} GET orders`, '7');
+    expect((await drover('run host', 'Failed')).failure).toContain('is not the replica that was promoted');
+    expect(await runIn(a, VALKEY.count)).toBe('1');
+  });
+}
+
+const ROOT = 'mariadb -S /tmp/socket -u root';
+const sql = (server: string, query: string) => runIn(server, `${ROOT} -e '${query}'`);
+const IS_READ_ONLY = `${ROOT} -Ne 'SELECT @@read_only + 0'`;
+const replicaField = (name: string) => `${ROOT} -Ee 'SHOW SLAVE STATUS' | sed -n 's/^ *${name}: //p'`;
+const write = (server: string, times: number) => runIn(server, Array(times).fill(MARIADB.write).join('; '));
+
+/** Starts a primary with five orders, and its replica. The checksum of a table that never changes hides nothing. */
+async function startMariadbs(name: string) {
+  const [a, b] = [`${name}-a`, `${name}-b`];
+  await createSecret(name, { username: 'dr', password: PASSWORD });
+  await Promise.all([MARIADB.start(a, 1), MARIADB.start(b, 2), installRecipeCopy('mariadb', name)]);
+  await waitIn(b, `exec > /dev/null; ${MARIADB.follow(a)}`, '');
+  await waitIn(a, IS_READ_ONLY, '0');
+  await write(a, 5);
+  await waitIn(b, MARIADB.count, '5');
+  return { a, b, run: `run ${name} ${MARIADB.params} -p checkTable=shop.countries` };
+}
+
+export function testMariadbHistories(): void {
+  it('mariadb promotes no replica that only has higher sequence numbers', async ({ expect }) => {
+    const { a, b, run } = await startMariadbs('reset');
+    await sql(b, 'STOP SLAVE');
+    await sql(a, 'RESET MASTER');
+    await write(a, 2);
+    await sql(b, 'START SLAVE');
+    expect((await drover(run, 'Failed')).failure).toMatch(/^fence.*lacks/);
+    expect(await runIn(b, IS_READ_ONLY)).toBe('1');
+  });
+
+  it('mariadb keeps its relay log, and does not revert to a primary that has diverged', async ({
+    expect,
+  }) => {
+    const { a, b, run } = await startMariadbs('diverged');
+    await sql(b, 'STOP SLAVE SQL_THREAD');
+    await write(a, 1);
+    await waitIn(b, replicaField('Gtid_IO_Pos'), '0-1-6');
+    const emergency = await whileDown(a, async () => {
+      expect((await drover(`${run} ${EMERGENCY}`, 'Failed')).failure).toContain('SQL thread');
+      await sql(b, 'START SLAVE SQL_THREAD');
+      return drover(`${run} ${EMERGENCY}`);
+    });
+    await waitIn(a, IS_READ_ONLY, '0');
+    await Promise.all([write(a, 3), write(b, 2)]);
+    await runIn(a, MARIADB.follow(b));
+    await waitIn(a, replicaField('Last_IO_Errno'), '1236');
+    expect((await drover(`revert ${emergency.name}`, 'Failed')).failure).toContain('does not replicate from');
+    expect([await runIn(b, IS_READ_ONLY), await runIn(b, MARIADB.count)]).toEqual(['0', '8']);
+  });
+
+  it('mariadb leaves one writer if the primary restarts after the fence', async ({ expect }) => {
+    const { a, b, run } = await startMariadbs('restart');
+    await sql(b, 'STOP SLAVE SQL_THREAD');
+    await write(a, 1);
+    async function restartPrimary(): Promise<void> {
+      await waitIn(a, IS_READ_ONLY, '1');
+      await runIn(a, 'kill -KILL "$(cat pid)"');
+      await waitIn(a, IS_READ_ONLY, '0');
+      await waitIn(b, replicaField('Slave_IO_Running'), 'Yes');
+      await sql(b, 'START SLAVE SQL_THREAD');
+    }
+    await Promise.all([drover(run), restartPrimary()]);
+    expect([await runIn(a, IS_READ_ONLY), await runIn(b, IS_READ_ONLY)]).toEqual(['1', '0']);
+  });
+}
