@@ -49,7 +49,7 @@ it.each([
 
 it.each([
   ['an outer run that does not roll back', [run('inner', LOST, 'outer'), run('outer', LOST)]],
-  ['complete records', [run('inner', { reason: 'SiteLost' }, 'outer'), run('outer', REVERTED)]],
+  ['a run of this site', [run('inner', { reason: 'StageFailed' }, 'outer'), run('outer', REVERTED)]],
   ['the plan of a rollback', [run('inner', LOST, 'saga', 'undo'), run('saga', LOST)]],
 ])('does not ask for %s [S9.1]', async (_, executions) => {
   expect(await check(executions)).toBeUndefined();

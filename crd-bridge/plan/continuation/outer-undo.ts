@@ -10,7 +10,7 @@ import { mayLackLaterRuns } from '../status/unobserved.js';
 export interface OuterRunReader {
   /** Reads an execution in the namespace of the continuation. */
   find(name: string): Promise<DRPlanExecution | undefined>;
-  /** Whether its snapshot has `onFailure: Rollback`. */
+  /** Whether its snapshot has `onFailure: Rollback`, or cannot be read. */
   rollsBack(execution: DRPlanExecution): Promise<boolean>;
 }
 
@@ -31,9 +31,9 @@ export async function checkUnseenOuterUndo(
   );
 }
 
+/** Its own journal mode proves nothing, because the undo may have run in another. */
 const mayBeOutdated = (execution: DRPlanExecution): boolean =>
-  mayLackLaterRuns(execution.status?.reason) ||
-  (findOriginalExecutionUid(execution) !== undefined && execution.status?.journal?.mode !== 'Required');
+  mayLackLaterRuns(execution.status?.reason) || findOriginalExecutionUid(execution) !== undefined;
 
 async function findUndoingRun(
   reader: OuterRunReader,

@@ -169,7 +169,11 @@ export async function findContinuedWork(
   const snapshot = await readSnapshotOf(predecessor);
   const outerRuns: OuterRunReader = {
     find: (name) => deps.kube.get({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name }),
-    rollsBack: async (outer) => (await readSnapshotOf(outer)).plan.spec.onFailure === 'Rollback',
+    rollsBack: (outer) =>
+      readSnapshotOf(outer).then(
+        ({ plan: { spec } }) => spec.onFailure === 'Rollback',
+        () => true,
+      ),
   };
   throwIfRejected(
     checkUnseenRollback(succession, snapshot) ??
