@@ -55,10 +55,11 @@ const redactWrappedBase64 = (text: string, forms: readonly string[]): string =>
   text.replaceAll(WRAPPED_BASE64, (block) => {
     const joined = block.replaceAll(LINE_BREAK, '');
     const clean = replaceForms(joined, forms);
-    if (clean !== joined) return clean;
     // The end of a log has only some lines of a long value.
-    const lines = block.split(LINE_BREAK).filter((line) => line.length >= MIN_LINE_LENGTH);
-    return lines.some((line) => forms.some((form) => form.includes(line))) ? REDACTED : block;
+    const isCutValue = (line: string): boolean =>
+      line.length >= MIN_LINE_LENGTH && clean.includes(line) && forms.some((form) => form.includes(line));
+    if (block.split(LINE_BREAK).some(isCutValue)) return REDACTED;
+    return clean === joined ? block : clean;
   });
 
 function redactCutValues(text: string, forms: readonly string[]): string {

@@ -37,7 +37,9 @@ spec:
         http:
           service: *api
           path: /v2/topology
-          failWhen: response.json.clusterSize != outputs.survivors.values.clusterSize
+          failWhen: >-
+            response.json.clusterSize != outputs.survivors.values.clusterSize ||
+            size(response.json.brokers) != response.json.clusterSize
     - name: brokers-removed
       type: HTTP
       timeout: 10m

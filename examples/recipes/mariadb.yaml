@@ -37,7 +37,7 @@ spec:
             runs() { [ "$(status "$1" Slave_IO_Running) $(status "$1" Slave_SQL_Running)" = 'Yes Yes' ]; }
             # MASTER_GTID_WAIT compares only sequence numbers, which another history has too.
             is_within() {
-              last=$(sql "$1" "SELECT REPLACE(@@gtid_binlog_pos, ',', ' ')")
+              last=$(sql "$1" "SELECT REPLACE(@@${3:-gtid_binlog_pos}, ',', ' ')")
               known=$(sql "$2" "SELECT CONCAT(@@gtid_binlog_state, ',', @@gtid_slave_pos)")
               for gtid in $last; do
                 case ,$known, in *,$gtid,*) ;; *) fail "$1 has the transaction $gtid, which $2 lacks" ;; esac
@@ -58,6 +58,7 @@ spec:
               position=$(sql "$1" 'SET GLOBAL read_only = 1; SELECT @@gtid_binlog_pos')
               reach "$2" "$position"
               is_within "$1" "$2"
+              is_within "$2" "$1" gtid_slave_pos
               runs "$2" || fail "$2 does not replicate from $1"
               agree "CHECKSUM TABLE $TABLE" || fail "$TABLE differs between $1 and $2"
             }
@@ -79,11 +80,14 @@ spec:
                 CHANGE MASTER TO MASTER_HOST = '$(quote "$2")', MASTER_USER = '$(quote "$DB_USER")',
                 MASTER_PASSWORD = '$(quote "$MYSQL_PWD")', MASTER_USE_GTID = slave_pos; START SLAVE" 2> /dev/null ||
                 fail "$1 refused to replicate from $2; the error is hidden because it can quote the password"
+              await "$1" "$2"
+            }
+            await() {
               for attempt in $(seq 30); do
                 sleep 1
                 ! runs "$1" || return 0
               done
-              fail "$1 cannot replicate: $(status "$1" Last_IO_Error)"
+              fail "$1 does not replicate from $2: $(status "$1" Last_IO_Error)"
             }
             unfence() {
               replicates "$2" "$1" || [ "$(sql "$2" 'SELECT @@read_only + 0')" = 1 ] || fail "$2 is not read-only"
@@ -91,9 +95,18 @@ spec:
             }
             switch_back() {
               # The promotion did not happen, or an earlier revert has undone it.
-              if replicates "$2" "$1"; then sql "$2" 'START SLAVE'; return; fi
+              if replicates "$2" "$1"; then
+                sql "$2" 'START SLAVE'
+                # A broken replica must not keep the primary fenced.
+                [ "$(sql "$1" 'SELECT @@read_only + 0')" = 1 ] || await "$2" "$1"
+                return
+              fi
               check "$2" "$1"
-              runs "$1" || fail "$1 does not replicate from $2"
+              [ "$(status "$1" Using_Gtid)" = Slave_Pos ] || fail "$1 needs MASTER_USE_GTID = slave_pos"
+              [ "$(sql "$1" 'SELECT @@gtid_strict_mode + 0')" = 1 ] || is_within "$1" "$2" gtid_binlog_state
+              # An earlier revert may have stopped the threads after its fence.
+              [ "$(sql "$2" 'SELECT @@read_only + 0')" = 0 ] || sql "$1" 'START SLAVE'
+              await "$1" "$2"
               fence "$2" "$1"; promote "$2" "$1"; follow "$2" "$1"
             }
             ping() { sql "$1" 'DO 0'; }

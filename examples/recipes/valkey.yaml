@@ -135,9 +135,13 @@ spec:
               NOREPLICAS*)
                 # A promoted replica keeps the ID of its primary as its second one.
                 theirs=$(valkey-cli -e -h "$1" INFO replication)
-                own=$(valkey-cli -e INFO replication | sed -n 's/^master_replid://p')
-                printf %s "$theirs" | grep -q "^master_replid2:$own" ||
-                  { echo "$1 is not the replica that was promoted; check replicaHost" >&2; exit 3; } ;;
+                field() { printf %s "$theirs" | tr -d '\r' | sed -n "s/^$1://p"; }
+                valkey-cli CONFIG GET min-replicas-to-write | grep -qx 1000 ||
+                  { echo 'the old primary has lost its fence; save its writes, and make it a replica yourself' >&2; exit 3; }
+                [ "$(field master_replid2)" = "$3" ] ||
+                  { echo "$1 is not the replica that was promoted; check replicaHost" >&2; exit 3; }
+                [ "$(field second_repl_offset)" -gt "$4" ] ||
+                  { echo "$1 has restarted and lost writes; only the old primary has them" >&2; exit 3; } ;;
               0 | 1) echo 'the old primary accepts writes again; save them, and make it a replica yourself' >&2; exit 3 ;;
               *) echo "$reply" >&2; exit 1 ;;
             esac
@@ -146,6 +150,8 @@ spec:
           - sh
           - '{{ .params.replicaHost }}'
           - '{{ .params.minReplicas }}'
+          - '{{ .outputs.fence.values.history }}'
+          - '{{ .outputs.fence.values.offset }}'
       # The rollback of promote needs this replication, and ends it.
       rollback:
         exec:

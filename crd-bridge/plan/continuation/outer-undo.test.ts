@@ -19,7 +19,7 @@ const run = (name: string, status: object, parent?: string, direction = 'forward
 async function check(executions: ReturnType<typeof run>[], continuation = run('next', {})) {
   const reader = {
     find: (name: string) => Promise.resolve(executions.find(({ metadata }) => metadata.name === name)),
-    rollsBack: ({ metadata }) => Promise.resolve(metadata.name.startsWith('saga')),
+    rollsBack: ({ metadata }: ReturnType<typeof run>) => Promise.resolve(metadata.name.startsWith('saga')),
   };
   return (await checkUnseenOuterUndo(reader, continuation, executions[0]))?.message;
 }

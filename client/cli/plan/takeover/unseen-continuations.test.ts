@@ -1,12 +1,13 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
+import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { objectRecordId } from '../../../../runtime/journal/names.js';
 import { markUnseenContinuations } from './unseen-continuations.js';
 
 const NOW = '2026-01-02T00:00:00Z';
 
 /** A failed execution with one failed action, whose status has no reference to a nested one. */
-function failed(name: string, { second = 0, parent = '', status = {} } = {}) {
+function failed(name: string, { second = 0, parent = '', status = {} } = {}): DRPlanExecution {
   const actionStatuses = [{ name: 'a', type: 'Plan', phase: 'Failed', effect: 'Done' }];
   const nesting = {
     ownerReferences: [{ kind: 'DRPlanExecution', name: parent, uid: parent }],
@@ -37,7 +38,7 @@ function failed(name: string, { second = 0, parent = '', status = {} } = {}) {
   };
 }
 
-function markAfterLoss(spec: object, executions: ReturnType<typeof failed>[]): void {
+function markAfterLoss(spec: object, executions: DRPlanExecution[]): void {
   const lost = { metadata: { name: 'lost', namespace: 'n' }, spec: { planRef: 'p', ...spec } };
   const byId = new Map(executions.map((one) => [objectRecordId(one.metadata), one]));
   markUnseenContinuations(

@@ -1,5 +1,4 @@
 /** How the tests start, write and read each database. */
-import { it } from 'vitest';
 import { PRODUCTS_IMAGE } from '../../../support/real-node/products.js';
 import { startServer } from './recipe.js';
 
