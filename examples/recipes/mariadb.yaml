@@ -36,10 +36,12 @@ spec:
             reach() { [ "$(sql "$1" "SELECT MASTER_GTID_WAIT('$2', 120)")" = 0 ] || fail "$1 has not reached $2"; }
             runs() { [ "$(status "$1" Slave_IO_Running) $(status "$1" Slave_SQL_Running)" = 'Yes Yes' ]; }
             # MASTER_GTID_WAIT compares only sequence numbers, which another history has too.
+            # The optional arguments are the variable that has the positions, and the only server ID to compare.
             is_within() {
               last=$(sql "$1" "SELECT REPLACE(@@${3:-gtid_binlog_pos}, ',', ' ')")
               known=$(sql "$2" "SELECT CONCAT(@@gtid_binlog_state, ',', @@gtid_slave_pos)")
               for gtid in $last; do
+                case $gtid in *-${4:-*}-*) ;; *) continue ;; esac
                 case ,$known, in *,$gtid,*) ;; *) fail "$1 has the transaction $gtid, which $2 lacks" ;; esac
               done
             }
@@ -103,7 +105,8 @@ spec:
               fi
               check "$2" "$1"
               [ "$(status "$1" Using_Gtid)" = Slave_Pos ] || fail "$1 needs MASTER_USE_GTID = slave_pos"
-              [ "$(sql "$1" 'SELECT @@gtid_strict_mode + 0')" = 1 ] || is_within "$1" "$2" gtid_binlog_state
+              # Without gtid_strict_mode, a server replicates although it has writes of its own.
+              is_within "$1" "$2" gtid_binlog_state "$(sql "$1" 'SELECT @@server_id')"
               # An earlier revert may have stopped the threads after its fence.
               [ "$(sql "$2" 'SELECT @@read_only + 0')" = 0 ] || sql "$1" 'START SLAVE'
               await "$1" "$2"

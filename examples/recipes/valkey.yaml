@@ -139,7 +139,7 @@ spec:
                 valkey-cli CONFIG GET min-replicas-to-write | grep -qx 1000 ||
                   { echo 'the old primary has lost its fence; save its writes, and make it a replica yourself' >&2; exit 3; }
                 [ "$(field master_replid2)" = "$3" ] ||
-                  { echo "$1 is not the replica that was promoted; check replicaHost" >&2; exit 3; }
+                  { echo "$1 is not the replica that was promoted, or its backlog has expired; check replicaHost, or send REPLICAOF yourself" >&2; exit 3; }
                 [ "$(field second_repl_offset)" -gt "$4" ] ||
                   { echo "$1 has restarted and lost writes; only the old primary has them" >&2; exit 3; } ;;
               0 | 1) echo 'the old primary accepts writes again; save them, and make it a replica yourself' >&2; exit 3 ;;

@@ -7,7 +7,7 @@ export const PASSWORD = String.raw`it's a "pass\word"`;
 /** The strings are shell commands for a server's pod, except the parameters. */
 interface Database {
   name: string;
-  start: (server: string, id: number) => Promise<void>;
+  start: (server: string, id: number, options?: string) => Promise<void>;
   params: string;
   /** Parameters with which the data check fails. */
   missingData: string;
@@ -57,12 +57,12 @@ const asRoot = (sql: string) => `mariadb -S /tmp/socket -u root -e 'SET sql_log_
 
 export const MARIADB: Database = {
   name: 'mariadb',
-  start: (server, id) =>
+  start: (server, id, options = '--gtid-strict-mode') =>
     startServer(server, {
       script: `printf %s "$SETUP" > setup.sql
         [ -d data ] || mariadb-install-db --no-defaults --datadir=/tmp/data --skip-test-db --skip-name-resolve --auth-root-authentication-method=normal
         exec mariadbd --no-defaults --datadir=/tmp/data --socket=/tmp/socket --init-file=/tmp/setup.sql \\
-          --skip-name-resolve --server-id=${id} --log-bin=log --log-slave-updates --gtid-strict-mode`,
+          --skip-name-resolve --server-id=${id} --log-bin=log --log-slave-updates ${options}`,
       ports: [3306],
       env: { SETUP: MARIADB_SETUP },
     }),

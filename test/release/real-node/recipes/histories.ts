@@ -1,5 +1,5 @@
 /** The database recipes beside servers whose positions look right, although their data differs. */
-import { it } from 'vitest';
+import { it, type TestContext } from 'vitest';
 import { site } from '../site.js';
 import {
   createSecret,
@@ -16,10 +16,19 @@ import { MARIADB, PASSWORD, VALKEY } from './database-servers.js';
 const pointService = (name: string, app: string) =>
   site.admin.shell(`${KUBECTL} patch service ${name} -p '{"spec":{"selector":{"app":"${app}"}}}'`);
 
+type AtEnd = TestContext['onTestFinished'];
+
+/** The CPU requests of all these servers together would fill the node. */
+const deleteAtEnd = (servers: string[], atEnd: AtEnd) =>
+  atEnd(async () => {
+    await site.admin.shell(`${KUBECTL} delete pod --now -l 'app in (${servers.join()})'`);
+  }, 120_000);
+
 /** Starts a primary, its replica and an unrelated third server, whose offset is ahead of theirs. */
-async function startThreeValkeys(name: string): Promise<string[]> {
+async function startThreeValkeys(name: string, atEnd: AtEnd): Promise<string[]> {
   const [a, b, c] = [`${name}-a`, `${name}-b`, `${name}-c`];
-  await Promise.all([...[a, b, c].map(VALKEY.start), installRecipeCopy('valkey', name)]);
+  deleteAtEnd([a, b, c], atEnd);
+  await Promise.all([...[a, b, c].map((one) => VALKEY.start(one, 0)), installRecipeCopy('valkey', name)]);
   await runIn(a, VALKEY.write);
   await runIn(b, VALKEY.follow(a));
   await waitIn(b, VALKEY.count, '1');
@@ -38,15 +47,18 @@ async function divertReplica(replica: string, primary: string, third: string): P
 }
 
 export function testValkeyHistories(): void {
-  it('valkey promotes no replica that has the data of another server', async ({ expect }) => {
-    const [a, b, c] = await startThreeValkeys('forth');
+  it('valkey promotes no replica that has the data of another server', async ({ expect, onTestFinished }) => {
+    const [a, b, c] = await startThreeValkeys('forth', onTestFinished);
     await divertReplica(b, a, c);
     expect((await drover('run forth', 'Failed')).failure).toMatch(/^caught-up/);
     expect(await runIn(a, VALKEY.count)).toBe('1');
   });
 
-  it('valkey does not revert to a replica that has the data of another server', async ({ expect }) => {
-    const [a, b, c] = await startThreeValkeys('back');
+  it('valkey does not revert to a replica that has the data of another server', async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const [a, b, c] = await startThreeValkeys('back', onTestFinished);
     const { name } = await drover('run back');
     await divertReplica(a, b, c);
     expect((await drover(`revert ${name}`, 'Failed')).failure).toContain('data of another server');
@@ -56,7 +68,7 @@ export function testValkeyHistories(): void {
   it('valkey keeps the old primary from following another server than the promoted one', async ({
     expect,
   }) => {
-    const [a, b, c] = await startThreeValkeys('host');
+    const [a, b, c] = await startThreeValkeys('host', onTestFinished);
     await pointService(b, c);
     await waitIn(a, `valkey-cli -h ${b} GET orders`, '7');
     expect((await drover('run host', 'Failed')).failure).toContain('is not the replica that was promoted');
@@ -71,10 +83,15 @@ const replicaField = (name: string) => `${ROOT} -Ee 'SHOW SLAVE STATUS' | sed -n
 const write = (server: string, times: number) => runIn(server, Array(times).fill(MARIADB.write).join('; '));
 
 /** Starts a primary with five orders, and its replica. The checksum of a table that never changes hides nothing. */
-async function startMariadbs(name: string) {
+async function startMariadbs(name: string, atEnd: AtEnd, optionsOf?: (id: number) => string) {
   const [a, b] = [`${name}-a`, `${name}-b`];
+  deleteAtEnd([a, b], atEnd);
   await createSecret(name, { username: 'dr', password: PASSWORD });
-  await Promise.all([MARIADB.start(a, 1), MARIADB.start(b, 2), installRecipeCopy('mariadb', name)]);
+  await Promise.all([
+    MARIADB.start(a, 1, optionsOf?.(1)),
+    MARIADB.start(b, 2, optionsOf?.(2)),
+    installRecipeCopy('mariadb', name),
+  ]);
   await waitIn(b, `exec > /dev/null; ${MARIADB.follow(a)}`, '');
   await waitIn(a, IS_READ_ONLY, '0');
   await write(a, 5);
@@ -83,8 +100,11 @@ async function startMariadbs(name: string) {
 }
 
 export function testMariadbHistories(): void {
-  it('mariadb promotes no replica that only has higher sequence numbers', async ({ expect }) => {
-    const { a, b, run } = await startMariadbs('reset');
+  it('mariadb promotes no replica that only has higher sequence numbers', async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const { a, b, run } = await startMariadbs('reset', onTestFinished);
     await sql(b, 'STOP SLAVE');
     await sql(a, 'RESET MASTER');
     await write(a, 2);
@@ -96,7 +116,7 @@ export function testMariadbHistories(): void {
   it('mariadb keeps its relay log, and does not revert to a primary that has diverged', async ({
     expect,
   }) => {
-    const { a, b, run } = await startMariadbs('diverged');
+    const { a, b, run } = await startMariadbs('diverged', onTestFinished);
     await sql(b, 'STOP SLAVE SQL_THREAD');
     await write(a, 1);
     await waitIn(b, replicaField('Gtid_IO_Pos'), '0-1-6');
@@ -109,12 +129,50 @@ export function testMariadbHistories(): void {
     await Promise.all([write(a, 3), write(b, 2)]);
     await runIn(a, MARIADB.follow(b));
     await waitIn(a, replicaField('Last_IO_Errno'), '1236');
-    expect((await drover(`revert ${emergency.name}`, 'Failed')).failure).toContain('does not replicate from');
+    expect((await drover(`revert ${emergency.name}`, 'Failed')).failure).toMatch(
+      /has the transaction 0-1-9, which/,
+    );
     expect([await runIn(b, IS_READ_ONLY), await runIn(b, MARIADB.count)]).toEqual(['0', '8']);
   });
 
-  it('mariadb leaves one writer if the primary restarts after the fence', async ({ expect }) => {
-    const { a, b, run } = await startMariadbs('restart');
+  it('mariadb switches twice with two domains and no strict mode, and notices writes that the old primary kept', async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const { a, b, run } = await startMariadbs('lax', onTestFinished, (id) => `--gtid-domain-id=${id}`);
+    const planned = await drover(run);
+    const writing = runIn(b, `n=5; while ${MARIADB.write}; do n=$((n + 1)); sleep 0.1; done; echo $n`);
+    const [orders] = await Promise.all([writing, drover(`revert ${planned.name}`)]);
+    expect([await runIn(a, IS_READ_ONLY), await runIn(a, MARIADB.count)]).toEqual(['0', orders]);
+
+    const emergency = await whileDown(a, () => drover(`${run} ${EMERGENCY}`));
+    await waitIn(a, IS_READ_ONLY, '0');
+    await write(a, 1);
+    await runIn(a, MARIADB.follow(b));
+    expect((await drover(`revert ${emergency.name}`, 'Failed')).failure).toContain('lacks');
+    expect(await runIn(b, IS_READ_ONLY)).toBe('0');
+  });
+
+  it('mariadb resumes a revert that failed in its promotion, and needs a working link to finish', async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const { a, b, run } = await startMariadbs('again', onTestFinished);
+    const revert = `revert ${(await drover(run)).name}`;
+    await write(b, 1);
+    await sql(a, 'SET sql_log_bin = 0; REVOKE RELOAD, REPLICATION SLAVE ON *.* FROM dr');
+    await drover(revert, 'Failed');
+    await sql(a, 'SET sql_log_bin = 0; GRANT RELOAD ON *.* TO dr');
+    await drover(revert, 'Failed');
+    expect([await runIn(a, IS_READ_ONLY), await runIn(a, MARIADB.count)]).toEqual(['0', '6']);
+    expect((await drover(revert, 'Failed')).failure).toContain('does not replicate from');
+  });
+
+  it('mariadb leaves one writer if the primary restarts after the fence', async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const { a, b, run } = await startMariadbs('restart', onTestFinished);
     await sql(b, 'STOP SLAVE SQL_THREAD');
     await write(a, 1);
     async function restartPrimary(): Promise<void> {
