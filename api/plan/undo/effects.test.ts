@@ -6,12 +6,8 @@ const HOOK = { name: 'hook', type: 'Exec', phase: 'Succeeded', hookType: 'pre-ro
 
 it.each([
   ['a refused request', [REFUSED], 'UndoFailed', false],
-  [
-    'a command that ran in only some pods',
-    [{ ...REFUSED, type: 'Exec', effect: 'Done' }],
-    'UndoFailed',
-    true,
-  ],
+  ['a Job that failed', [{ ...REFUSED, type: 'Job', effect: 'Done' }], 'UndoFailed', false],
+  ['a command', [{ ...REFUSED, outputs: { exec: { pod: 'a', exitCode: 1 } } }], 'UndoFailed', true],
   ['a request after a hook that is a command', [HOOK, REFUSED], 'UndoFailed', true],
   ['a terminated stage', [{ name: 'a', phase: 'Pending' }], 'StageTerminated', true],
 ])(

@@ -104,11 +104,11 @@ export const mayUndoStepRun = (undoStages: readonly StageStatus[] = []): boolean
       (stage.reason === 'StageTerminated' || listEffectPositions([stage], [], wouldStartAgain).length > 0),
   );
 
-function wouldStartAgain(step: ActionStatus): boolean {
-  const { type, phase, effect, hookType, outputs } = step;
+function wouldStartAgain({ type, phase, hookType, outputs }: ActionStatus): boolean {
   // The next undo runs the hooks around its remaining steps again.
-  if (hookType !== undefined && type === 'Exec' && phase === 'Succeeded') return true;
-  // A command for several pods has no outputs of its own if only a later pod refuses it.
-  const hasStarted = effect === 'Done' || (outputs?.exec ?? outputs?.stopUnconfirmed) !== undefined;
-  return phase === 'Failed' && (hasStarted || mayNestedCommandRun(outputs));
+  if (phase === 'Succeeded') return hookType !== undefined && type === 'Exec';
+  return (
+    phase === 'Failed' &&
+    ((outputs?.exec ?? outputs?.stopUnconfirmed) !== undefined || mayNestedCommandRun(outputs))
+  );
 }

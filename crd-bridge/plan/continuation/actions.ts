@@ -8,7 +8,7 @@ import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { rejectStart } from '../start/start-rejected.js';
 import { locateEffects } from '../status/locate-effects.js';
 import { hasUnknownEnd, mayLackLaterRuns } from '../status/unobserved.js';
-import { type RecordedAction, type Treatment, type NestedRun } from './treatment.js';
+import type { NestedRun, RecordedAction, Treatment } from './treatment.js';
 
 export interface ContinuationRequest {
   spec: DRPlanExecutionSpec;
@@ -42,8 +42,8 @@ export const locateActions = (
     const input = stages[stage]?.workflows[workflow]?.actions[action];
     const { phase, reason } = placed.status;
     const use = predecessor.status?.stageStatuses?.[stage]?.workflowExecutions?.[workflow];
-    const wasLostOpen = hasUnknownEnd(predecessor.status?.reason ?? '') && use?.reason === 'Interrupted';
-    const end = predecessor.status?.reason;
+    const end = predecessor.status?.reason ?? '';
+    const wasLostOpen = hasUnknownEnd(end) && use?.reason === 'Interrupted';
     // A lost continuation may have run a nested plan again, and leaves no mark on its action.
     const mayBeContinued = placed.type === 'Plan' && end === 'JournalGap';
     const hasFailed = phase === 'Failed' && reason !== 'Interrupted';

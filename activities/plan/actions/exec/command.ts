@@ -57,6 +57,7 @@ export async function prepareCommand(
 export async function runCommand(prepared: PreparedCommand, attempt: Attempt): Promise<CommandResult> {
   const { containers, command, stdin, exec } = prepared;
   const done: string[] = [];
+  let outputs: CommandResult['outputs'];
   for (const container of containers) {
     const shown = `${command[0]} in pod ${container.pod.namespace}/${container.pod.name}`;
     attempt.beforeEffect();
@@ -64,8 +65,10 @@ export async function runCommand(prepared: PreparedCommand, attempt: Attempt): P
     const end = await execInPod(attempt.kube, { ...container, command, stdin }, attempt.signal);
     clearTimeout(report);
     const result = concludeCommand(end, { ...prepared, container, shown }, attempt);
+    // If a pod refuses the command, the outputs still show that it has run in another.
+    outputs = result.outputs ?? outputs;
     if (result.kind !== 'succeeded' || container === containers.at(-1))
-      return done.length === 0 ? result : afterOtherPods(result, done, exec);
+      return done.length === 0 ? result : afterOtherPods({ ...result, outputs }, done, exec);
     done.push(container.pod.name);
   }
   throw new Error('a command has no container');
@@ -76,6 +79,6 @@ function afterOtherPods(result: CommandResult, done: readonly string[], exec: Ex
   if (result.kind === 'succeeded' || exec.readOnly === true) return { ...result, message };
   const effect = result.effect === 'Unknown' ? 'Unknown' : 'Done';
   return result.kind === 'retry' && !isRepeatable(exec)
-    ? { kind: 'failed', reason: result.reason, message, effect }
+    ? { kind: 'failed', reason: result.reason, message, effect, outputs: result.outputs }
     : { ...result, message, effect };
 }

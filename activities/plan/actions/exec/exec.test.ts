@@ -192,6 +192,7 @@ describe('at most once [S11.5]', () => {
     expect(await runStep(api.kube, exec({ select: 'All' }))).toMatchObject({
       kind: 'failed',
       effect: 'Done',
+      outputs: { exec: { pod: 'a', exitCode: 0 } },
     });
   });
 

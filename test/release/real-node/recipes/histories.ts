@@ -67,6 +67,7 @@ export function testValkeyHistories(): void {
 
   it('valkey keeps the old primary from following another server than the promoted one', async ({
     expect,
+    onTestFinished,
   }) => {
     const [a, b, c] = await startThreeValkeys('host', onTestFinished);
     await pointService(b, c);
@@ -115,6 +116,7 @@ export function testMariadbHistories(): void {
 
   it('mariadb keeps its relay log, and does not revert to a primary that has diverged', async ({
     expect,
+    onTestFinished,
   }) => {
     const { a, b, run } = await startMariadbs('diverged', onTestFinished);
     await sql(b, 'STOP SLAVE SQL_THREAD');
