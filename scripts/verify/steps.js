@@ -61,6 +61,15 @@ const WITHOUT_SERVERS = [
   [[programs, lint, check('dead-code', ['knip']), format], [unit]],
 ];
 
+/** @returns {Plan} */
+function planRelease() {
+  const onNode = filesOf('release').filter((file) => file.startsWith('test/release/real-node/'));
+  const others = filesOf('release').filter((file) => !onNode.includes(file));
+  // With less than two processors for a node, its admission webhooks time out.
+  const nodes = { DROVER_TEST_STACKS: String(Math.ceil(STACKS / 2)) };
+  return inOrder(build, programs, onServers('release', others), onServers('real-node', onNode, nodes));
+}
+
 /** @param {number} seed @returns {Plan} */
 function planSoak(seed) {
   const taking = (expectedMinutes, step) => ({
@@ -156,7 +165,7 @@ export const SUITES = {
       check('sql-grammar', node('scripts/sql-grammar'), { usesSqlLog: true }),
     ),
   ],
-  release: () => inOrder(build, programs, onServers('release', filesOf('release'))),
+  release: planRelease,
   soak: planSoak,
 };
 
