@@ -49,7 +49,7 @@ export const locateActions = (
     const hasFailed = phase === 'Failed' && reason !== 'Interrupted';
     const mayBeRetried =
       (hasFailed && (wasLostOpen || mayBeContinued || placed.status.unobserved === true)) ||
-      // A plan that was undone starts anew, so no continuation of it asks about its actions.
+      // A plan that was undone starts again from its first step, so no continuation of it asks about its actions.
       (mayLackLaterRuns(end) && nested?.get(placed.position)?.hasUndoBegun === true);
     return input?.name === placed.name
       ? {

@@ -77,12 +77,7 @@ export function assertOutputsKnown(
   if (reads === undefined || skip !== undefined) return;
   const named = new Map(Object.entries(reads.outputs ?? {}));
   for (const source of outline) {
-    if (
-      source.treatment !== 'keep' ||
-      source.at.stage !== reader.at.stage ||
-      source.at.workflow !== reader.at.workflow
-    )
-      continue;
+    if (source.treatment !== 'keep' || !isSibling(reader, source)) continue;
     const paths = [...(reads.every ?? []), ...(named.get(source.name) ?? [])];
     const lost =
       paths.length === 0

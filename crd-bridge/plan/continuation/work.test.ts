@@ -105,7 +105,7 @@ describe('the treatment of an action [S9.3]', () => {
     expect(after({ phase: 'Running' }, 'Running')).not.toThrow();
   });
 
-  it('asks about a nested plan that would start anew after a gap [S10.6]', () => {
+  it('asks about a nested plan that would start again after a gap [S10.6]', () => {
     const after = (reason: string, hasUndoBegun: boolean) => () =>
       continueAfter(
         [[ACTIONS.plan, failed('Done', 'Interrupted')]],
