@@ -117,6 +117,8 @@ export function idempotencyKey(effect: {
   return `${uid}/s${at.stage}/w${at.workflow}/${action}/${direction}/${round}`;
 }
 
+export const isUndoKey = (key: string | undefined): boolean => /\/undo\/\d+$/.test(key ?? '');
+
 /**
  * The name of an effect's Job: a DNS-1123 label of at most 63 characters that is stable for a given key and ends with
  * the round (S3.25).

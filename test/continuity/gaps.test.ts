@@ -129,7 +129,7 @@ it('doubts the steps of a continuation whose start is lost [S10.6]', async () =>
 
 it('keeps no step that a revert without a recorded start may have undone [S10.6]', async () => {
   expect(count('undo-undone-first')).toBe(1);
-  await expect(b.start('undone', continuing('undone-1'))).rejects.toThrow(/undone|revert/);
+  await expect(b.start('undone', continuing('undone-1'))).rejects.toThrow('has been undone at least in part');
   expect((await b.get('undone-1')).status.conditions).toContainEqual(
     expect.objectContaining({
       type: 'FullyReverted',

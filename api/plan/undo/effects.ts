@@ -84,7 +84,7 @@ export const hasUnfinishedCommand = (stages: readonly StageStatus[] | undefined)
   listEffectPositions(stages, [], ({ type, phase }) => type === 'Exec' && !isTerminalItem(phase)).length > 0;
 
 /** The same for a run that was lost or terminated, so that no worker may have reported how its commands ended. */
-export const hasLostCommand = (stages: readonly StageStatus[] | undefined): boolean =>
+const hasLostCommand = (stages: readonly StageStatus[] | undefined): boolean =>
   mayCommandRun(stages) ||
   listEffectPositions(
     stages,
@@ -95,6 +95,10 @@ export const hasLostCommand = (stages: readonly StageStatus[] | undefined): bool
       action.effect !== 'Done' &&
       mayHaveEffect(action),
   ).length > 0;
+
+/** Whether a run that has ended may have left a command running, in its forward actions or in its rollback. */
+export const mayHaveLeftCommand = (status: DRPlanExecutionStatus = {}): boolean =>
+  status.undoMayRun === true || hasLostCommand(status.stageStatuses);
 
 /** Whether an undo has stopped at a command, or at a step that may still run. The next undo would start it again. */
 export const mayUndoStepRun = (undoStages: readonly StageStatus[] = []): boolean =>

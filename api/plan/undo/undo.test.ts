@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { ActionInput, StageInput } from '../snapshot/run.js';
 import type { ActionStatus, StageStatus } from '../types.js';
-import { listUnrevertedPositions, planUndo, listUndonePositions } from './undo.js';
+import { listUnrevertedPositions, listUndonePositions } from './report.js';
+import { planUndo } from './undo.js';
 
 const retry = { limit: 0, intervalMs: 1000, backoffMultiplier: 2, maxIntervalMs: 1000 };
 const input = (name: string, more: Partial<ActionInput> = {}): ActionInput => ({

@@ -3,7 +3,7 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
-import { buildRevertReport } from '../../../api/plan/undo/undo.js';
+import { buildRevertReport } from '../../../api/plan/undo/report.js';
 import { nestedExecuteOutcome } from '../nested/outcome.js';
 import { compileWork } from '../start/work.js';
 import { applyRevertToTarget } from '../status/revert-end.js';

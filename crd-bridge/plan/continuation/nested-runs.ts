@@ -5,7 +5,7 @@ import { readNesting } from '../../../api/plan/order/nesting.js';
 import { withoutFinally } from '../../../api/plan/progress.js';
 import { findParentReference } from '../../../api/plan/related-executions.js';
 import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
-import { hasLostCommand } from '../../../api/plan/undo/effects.js';
+import { mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { nestedExecutionRef } from '../nested/outcome.js';
 import { readSnapshot } from '../start/work.js';
@@ -72,8 +72,7 @@ async function summarize(deps: Deps, execution: DRPlanExecution): Promise<Nested
     ? listPlacedActions(withoutFinally(await readLocatedStages(deps, execution)))
     : [];
   const mayRun =
-    hasLostCommand(expandStages(execution)) ||
-    [...inner.values()].some((one) => one.withCommand !== undefined);
+    mayHaveLeftCommand(execution.status) || [...inner.values()].some((one) => one.withCommand !== undefined);
   return {
     name: execution.metadata.name,
     withCommand: mayRun ? nestedExecutionRef(execution) : undefined,

@@ -2,6 +2,7 @@
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { hasUndoBegun } from '../../../api/plan/continuation.js';
+import { isUndoKey } from '../../../api/plan/naming.js';
 import { parentNameOf } from '../../../api/plan/related-executions.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { findOriginalExecutionUid } from '../start/checks.js';
@@ -42,8 +43,7 @@ async function findUndoingRun(
   const first = await findFirstPart(reader, inner);
   const name = parentNameOf(first);
   // Nothing undoes the plan of a rollback.
-  if (name === undefined || first.metadata.annotations?.[ANNOTATIONS.key]?.includes('/undo/') === true)
-    return undefined;
+  if (name === undefined || isUndoKey(first.metadata.annotations?.[ANNOTATIONS.key])) return undefined;
   const outer = await findLastPart(reader, name);
   if (outer?.spec.operationType !== 'Execute') return undefined;
   const mayHaveUndone =

@@ -5,7 +5,7 @@ import { hasEffects } from '../../../api/plan/undo/effects.js';
 import type { CleanUpResult, FinishUpdate } from '../../../workflows/plan/contract/updates.js';
 import { findCondition, setCondition } from '../../core/status/conditions.js';
 import { hasDoneWork } from '../../../api/plan/objectives/recovery.js';
-import { listIrreversiblePositions, listUnrevertedPositions } from '../../../api/plan/undo/undo.js';
+import { listIrreversiblePositions, listUnrevertedPositions } from '../../../api/plan/undo/report.js';
 
 const CLEANED_UP = 'CleanedUp';
 

@@ -1,6 +1,6 @@
 /** Maps the state of a nested execution to the state of the action that created it. */
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
-import { hasEffects, hasLostCommand, hasUnfinishedCommand } from '../../../api/plan/undo/effects.js';
+import { hasEffects, hasUnfinishedCommand, mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -61,7 +61,7 @@ export function nestedExecuteOutcome(execution: DRPlanExecution): NestedOutcome 
   const { status, metadata } = execution;
   const planExecutionRef = {
     ...nestedExecutionRef(execution),
-    ...((hasLostCommand(status?.stageStatuses) || status?.undoMayRun === true) && { commandMayRun: true }),
+    ...(mayHaveLeftCommand(status) && { commandMayRun: true }),
     ...(status?.drillCoverage && { coverage: status.drillCoverage }),
     ...(status?.phase === 'Succeeded' && !hasDoneWork(status.stageStatuses ?? []) && { ranNothing: true }),
   };

@@ -1,7 +1,7 @@
 import {
   hasEffects,
-  hasLostCommand,
   listUnobservedPositions,
+  mayHaveLeftCommand,
   mayHaveUnobserved,
   mayUndoStepRun,
 } from '../../../api/plan/undo/effects.js';
@@ -169,7 +169,7 @@ function refuseBlindRollback(
     };
   };
   // If the action gave up that execution, its reference does not show how it has ended.
-  if (nested.status?.undoMayRun === true || hasLostCommand(nested.status?.stageStatuses))
+  if (mayHaveLeftCommand(nested.status))
     return refuse('has a command that may still be running, or would start again; check it', {
       ...nestedExecutionRef(nested),
       commandMayRun: true,

@@ -1,7 +1,7 @@
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
-import { buildRevertReport } from '../../../api/plan/undo/undo.js';
+import { buildRevertReport } from '../../../api/plan/undo/report.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
 import { recordEndOnPlan } from '../lock/plan-state.js';
 import { findPlan } from '../start/find-plan.js';

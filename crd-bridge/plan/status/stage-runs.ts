@@ -1,7 +1,7 @@
 /** Inspects the stages of an externally ended run. They are child workflows, and end some time after the run. */
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { StageStatus } from '../../../api/plan/types.js';
-import { listUndonePositions } from '../../../api/plan/undo/undo.js';
+import { listUndonePositions } from '../../../api/plan/undo/report.js';
 import type { RunDescription, Runs } from '../../../temporal/runs.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { PlanOperation } from '../../../workflows/plan/contract.js';

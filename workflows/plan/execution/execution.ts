@@ -1,7 +1,7 @@
 import { CancellationScope, upsertSearchAttributes, workflowInfo } from '@temporalio/workflow';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
-import { buildRevertReport } from '../../../api/plan/undo/undo.js';
+import { buildRevertReport } from '../../../api/plan/undo/report.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { now } from '../../core/outcome.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../contract.js';

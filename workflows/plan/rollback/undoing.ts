@@ -7,11 +7,10 @@ import { isPassive, mayUndoStepRun } from '../../../api/plan/undo/effects.js';
 import {
   listIrreversiblePositions,
   listUnrevertedPositions,
-  planUndo,
-  positionOf,
   listUndonePositions,
   reportUnfinishedHooks,
-} from '../../../api/plan/undo/undo.js';
+} from '../../../api/plan/undo/report.js';
+import { planUndo, positionOf } from '../../../api/plan/undo/undo.js';
 import { now } from '../../core/outcome.js';
 import type { Cause } from '../../core/outcome.js';
 import { rollbackWorkflowId, WORKFLOW_TYPES } from '../contract.js';

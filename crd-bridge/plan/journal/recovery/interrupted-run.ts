@@ -13,7 +13,8 @@ import type {
 } from '../../../../api/plan/types.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../../api/plan/undo/revert-choices.js';
-import { buildRevertReport, planUndo } from '../../../../api/plan/undo/undo.js';
+import { buildRevertReport } from '../../../../api/plan/undo/report.js';
+import { planUndo } from '../../../../api/plan/undo/undo.js';
 import type { AttemptRecord, RunRecord } from '../../../../workflows/plan/contract/journal.js';
 import type { FinishUpdate } from '../../../../workflows/plan/contract/updates.js';
 import { assignUndoOrder, findPositionsBefore } from '../../continuation/order.js';

@@ -1,0 +1,65 @@
+/** Reads from the status of an undo which effects it has removed, and which remain. */
+import type { UndoStageInput } from '../snapshot/run.js';
+import type { ActionStatus, StageStatus } from '../types.js';
+import { LEFT_IN_OTHER_CLUSTER } from './other-cluster.js';
+import { positionOf } from './undo.js';
+
+/** Skip reasons which mean that an item needs no undo or has already been undone. */
+const SETTLED = new Set(['AlreadyUndone', 'NotExecuted', 'NoEffect', 'NothingToUndo']);
+
+const isUndone = (action: ActionStatus): boolean =>
+  action.phase === 'Succeeded' || (action.phase === 'Skipped' && SETTLED.has(action.reason ?? ''));
+
+function positions(
+  index: number,
+  status: StageStatus,
+  wanted: (action: ActionStatus) => boolean,
+  ofHooks = false,
+): string[] {
+  return (status.workflowExecutions ?? []).flatMap((item, workflow) =>
+    (item.actionStatuses ?? []).flatMap((own, action) =>
+      // The hooks of a Revert undo no recorded action, so they are counted apart.
+      (own.hookType !== undefined) === ofHooks && wanted(own)
+        ? [positionOf({ stage: index, workflow, action })]
+        : [],
+    ),
+  );
+}
+
+/** Positions in a stage that this revert or an earlier one has undone, as far as any revert can. */
+export const listUndonePositions = (index: number, status: StageStatus): string[] =>
+  positions(
+    index,
+    status,
+    ({ phase, reason }) =>
+      phase === 'Succeeded' || reason === 'AlreadyUndone' || reason === LEFT_IN_OTHER_CLUSTER,
+  );
+
+/** Positions in a stage whose effect remains. */
+export const listUnrevertedPositions = (index: number, status: StageStatus): string[] =>
+  positions(index, status, (action) => !isUndone(action));
+
+/** Positions in a stage whose effect no undo can remove, such as an HTTP request without a rollback. */
+export const listIrreversiblePositions = (index: number, status: StageStatus): string[] =>
+  positions(index, status, ({ reason }) => reason === 'NoRollback');
+
+const STOPPED = new Set(['UndoStopped', 'Cancelled', 'Interrupted', 'MayHaveRun']);
+
+/** Lists the rollback hooks that an undo planned and did not finish, if there are any. */
+export function reportUnfinishedHooks(stages: readonly Pick<UndoStageInput, 'index' | 'status'>[]): {
+  unfinishedHooks?: string[];
+} {
+  const isUnfinished = ({ phase, reason = '' }: ActionStatus): boolean =>
+    phase === 'Skipped' ? STOPPED.has(reason) : phase !== 'Succeeded';
+  const unfinishedHooks = stages.flatMap(({ index, status }) => positions(index, status, isUnfinished, true));
+  return unfinishedHooks.length === 0 ? {} : { unfinishedHooks };
+}
+
+/** What a revert has undone and what it has not, as the bridge records it. */
+export const buildRevertReport = (
+  stages: readonly StageStatus[],
+): { undone: string[]; unreverted: string[]; unfinishedHooks?: string[] } => ({
+  ...reportUnfinishedHooks(stages.map((status, index) => ({ index, status }))),
+  undone: stages.flatMap((stage, index) => listUndonePositions(index, stage)),
+  unreverted: stages.flatMap((stage, index) => listUnrevertedPositions(index, stage)),
+});
