@@ -32,7 +32,10 @@ spec:
             status() { sql "$1" 'SHOW SLAVE STATUS' --vertical | sed -n "s/^ *$2: //p"; }
             quote() { printf %s "$1" | sed "s/['\\\\]/&&/g"; }
             fail() { echo "$1" >&2; exit 1; }
-            replicates() { [ "$(status "$1" Master_Host)" = "$2" ]; }
+            replicates() {
+              sql "$1" 'DO 0' || fail "$1 does not answer, so its role is unknown"
+              [ "$(status "$1" Master_Host)" = "$2" ]
+            }
             reach() { [ "$(sql "$1" "SELECT MASTER_GTID_WAIT('$2', 120)")" = 0 ] || fail "$1 has not reached $2"; }
             runs() { [ "$(status "$1" Slave_IO_Running) $(status "$1" Slave_SQL_Running)" = 'Yes Yes' ]; }
             # MASTER_GTID_WAIT compares only sequence numbers, which another history has too.
@@ -65,6 +68,7 @@ spec:
               agree "CHECKSUM TABLE $TABLE" || fail "$TABLE differs between $1 and $2"
             }
             promote() {
+              replicates "$2" "$1" || fail "$2 is not a replica of $1; an earlier attempt may have promoted it"
               # RESET would discard what the replica has received but not yet applied.
               [ "$(status "$2" Slave_SQL_Running)" = Yes ] || [ "$(status "$2" Slave_IO_Running)" = No ] ||
                 fail "the SQL thread of $2 is stopped; start it"
