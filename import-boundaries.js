@@ -149,7 +149,7 @@ const SANDBOX_API = [
   'plan/order/(hooks|nesting)',
   'plan/snapshot/(body-excerpt|parts|passed-values|run|views)',
   'plan/steering/(attempts|request|targets)',
-  'plan/undo/(effects|lean-outputs|other-cluster|shared-views|trace|undo)',
+  'plan/undo/(effects|lean-outputs|other-cluster|report|shared-views|trace|undo)',
   'terraform/(engine/engine|operation/(operation|result|terms|verdict)|plans/facts|run-ends|run-stages|task-digest)',
 ];
 
