@@ -4,7 +4,7 @@ import { BUILD_TIMEOUT_MS } from '../../support/image/tools.js';
 import { findSkipReason } from '../../support/real-node/requirements.js';
 import { testCamunda } from './recipes/camunda.js';
 import { testDatabases } from './recipes/databases.js';
-import { testMariadbHistories, testValkeyHistories } from './recipes/histories.js';
+import { testMariadbHistories, testValkeyHistories, testValkeyRestarts } from './recipes/histories.js';
 import { testRoute53Role } from './recipes/route53-role.js';
 import { testVault } from './recipes/vault.js';
 import { site } from './site.js';
@@ -41,6 +41,7 @@ describe.concurrent('the recipe', () => {
 });
 describe.concurrent('with another history, the recipe', { timeout: 480_000 }, () => {
   testValkeyHistories();
+  testValkeyRestarts();
   testMariadbHistories();
 });
 describe('the benchmark', testBenchmark);

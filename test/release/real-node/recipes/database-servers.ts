@@ -23,10 +23,9 @@ interface Database {
 
 export const VALKEY: Database = {
   name: 'valkey',
-  start: (server) =>
+  start: (server, _id, options = '--appendonly yes') =>
     startServer(server, {
-      script:
-        'exec valkey-server --appendonly yes --repl-diskless-sync-delay 0 --requirepass "$REDISCLI_AUTH" --primaryauth "$REDISCLI_AUTH"',
+      script: `exec valkey-server ${options} --repl-diskless-sync-delay 0 --requirepass "$REDISCLI_AUTH" --primaryauth "$REDISCLI_AUTH"`,
       ports: [6379],
       env: { REDISCLI_AUTH: PASSWORD },
     }),

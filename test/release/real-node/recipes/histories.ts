@@ -77,6 +77,70 @@ export function testValkeyHistories(): void {
   });
 }
 
+/** Starts a pair with one order, whose roles and options survive a restart. The replica refuses its promotion. */
+async function startValkeysBeforePromotion(name: string, atEnd: AtEnd, options: string): Promise<string[]> {
+  const [a, b] = [`${name}-a`, `${name}-b`];
+  deleteAtEnd([a, b], atEnd);
+  await Promise.all([
+    VALKEY.start(a, 0, options),
+    VALKEY.start(b, 0, `${options} --replicaof ${a} 6379`),
+    installRecipeCopy('valkey', name),
+  ]);
+  await waitIn(a, 'valkey-cli -e SET orders 1', 'OK');
+  await waitIn(b, VALKEY.count, '1');
+  await runIn(b, 'valkey-cli -e ACL SETUSER default -replicaof');
+  return [a, b];
+}
+
+const restart = (server: string) => runIn(server, 'kill -KILL "$(cat pid)"');
+
+export function testValkeyRestarts(): void {
+  it('valkey keeps the old primary from following a replica that restarted from a snapshot', async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const [a, b] = await startValkeysBeforePromotion('stale', onTestFinished, '--appendonly no');
+    await runIn(b, 'valkey-cli -e SAVE');
+    // The backlog no longer reaches back to the snapshot, and a full sync is slow to start.
+    await runIn(
+      a,
+      `valkey-cli -e CONFIG SET repl-backlog-size 16384 repl-diskless-sync-delay 400
+      valkey-cli -e -r 5000 SET filler ${'x'.repeat(100)} > /dev/null
+      valkey-cli -e -r 99 INCR orders`,
+    );
+    await waitIn(b, VALKEY.count, '100');
+    const { name } = await drover('run stale', 'Failed');
+    await restart(b);
+    await waitIn(b, VALKEY.count, '1');
+    const { failure } = await drover(`continue ${name} --repeat promote --reason test`, 'Failed');
+    expect(failure).toContain('has restarted and lost writes');
+    expect(await runIn(a, VALKEY.count)).toBe('100');
+  });
+
+  it('valkey discards no write that the primary accepted after a restart had lifted its fence', async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const options = '--appendonly yes --min-replicas-to-write 1 --min-replicas-max-lag 600';
+    const [a, b] = await startValkeysBeforePromotion('lifted', onTestFinished, options);
+    const { name } = await drover('run lifted -p minReplicas=1', 'Failed');
+    await restart(a);
+    await waitIn(a, 'valkey-cli -e SET orders 2', 'OK');
+    await waitIn(b, VALKEY.count, '2');
+    // The replica applies no further write until it is promoted.
+    await runIn(
+      b,
+      `valkey-cli -e ACL SETUSER default +replicaof
+      valkey-cli -e CLIENT PAUSE 300000 WRITE
+      (until valkey-cli ROLE | grep -qx master; do sleep 0.5; done; valkey-cli CLIENT UNPAUSE) > /dev/null 2>&1 &`,
+    );
+    await runIn(a, VALKEY.write);
+    const { failure } = await drover(`continue ${name} --repeat promote --reason test`, 'Failed');
+    expect(failure).toContain('has lost its fence');
+    expect(await runIn(a, VALKEY.count)).toBe('3');
+  });
+}
+
 const ROOT = 'mariadb -S /tmp/socket -u root';
 const sql = (server: string, query: string) => runIn(server, `${ROOT} -e '${query}'`);
 const IS_READ_ONLY = `${ROOT} -Ne 'SELECT @@read_only + 0'`;
@@ -111,6 +175,16 @@ export function testMariadbHistories(): void {
     await write(a, 2);
     await sql(b, 'START SLAVE');
     expect((await drover(run, 'Failed')).failure).toMatch(/^fence.*lacks/);
+    expect(await runIn(b, IS_READ_ONLY)).toBe('1');
+  });
+
+  it('mariadb promotes no replica of a primary whose log was emptied', async ({ expect, onTestFinished }) => {
+    const { a, b, run } = await startMariadbs('empty', onTestFinished);
+    await sql(b, 'STOP SLAVE');
+    await write(a, 2);
+    await sql(a, 'RESET MASTER');
+    await sql(b, 'START SLAVE');
+    expect((await drover(run, 'Failed')).failure).toMatch(/^fence.*0-1-5, which empty-a lacks/);
     expect(await runIn(b, IS_READ_ONLY)).toBe('1');
   });
 
@@ -179,7 +253,7 @@ export function testMariadbHistories(): void {
     await write(a, 1);
     async function restartPrimary(): Promise<void> {
       await waitIn(a, IS_READ_ONLY, '1');
-      await runIn(a, 'kill -KILL "$(cat pid)"');
+      await restart(a);
       await waitIn(a, IS_READ_ONLY, '0');
       await waitIn(b, replicaField('Slave_IO_Running'), 'Yes');
       await sql(b, 'START SLAVE SQL_THREAD');
