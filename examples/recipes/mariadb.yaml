@@ -48,6 +48,8 @@ spec:
                 case ,$known, in *,$gtid,*) ;; *) fail "$1 has the transaction $gtid, which $2 lacks" ;; esac
               done
             }
+            # Without gtid_strict_mode, a server replicates although it has writes of its own.
+            kept_no_writes() { is_within "$1" "$2" gtid_binlog_state "$(sql "$1" 'SELECT @@server_id')"; }
             agree() {
               first=$(sql "$PRIMARY" "$1") && second=$(sql "$REPLICA" "$1") && [ "$first" = "$second" ]
             }
@@ -64,6 +66,7 @@ spec:
               reach "$2" "$position"
               is_within "$1" "$2"
               is_within "$2" "$1" gtid_slave_pos
+              kept_no_writes "$2" "$1"
               runs "$2" || fail "$2 does not replicate from $1"
               agree "CHECKSUM TABLE $TABLE" || fail "$TABLE differs between $1 and $2"
             }
@@ -76,7 +79,9 @@ spec:
               received=$(status "$2" Gtid_IO_Pos)
               [ -n "$received" ] || fail "$2 reports no replication position"
               reach "$2" "$received"
-              sql "$2" 'STOP SLAVE; RESET SLAVE ALL; SET GLOBAL read_only = 0'
+              # Setting the position makes the numbering go on from it, even after a RESET MASTER.
+              sql "$2" 'STOP SLAVE; SET GLOBAL gtid_slave_pos = @@gtid_current_pos; RESET SLAVE ALL;
+                SET GLOBAL read_only = 0'
             }
             follow() {
               # A restart lifts the fence.
@@ -109,8 +114,7 @@ spec:
               fi
               check "$2" "$1"
               [ "$(status "$1" Using_Gtid)" = Slave_Pos ] || fail "$1 needs MASTER_USE_GTID = slave_pos"
-              # Without gtid_strict_mode, a server replicates although it has writes of its own.
-              is_within "$1" "$2" gtid_binlog_state "$(sql "$1" 'SELECT @@server_id')"
+              kept_no_writes "$1" "$2"
               # An earlier revert may have stopped the threads after its fence.
               [ "$(sql "$2" 'SELECT @@read_only + 0')" = 0 ] || sql "$1" 'START SLAVE'
               await "$1" "$2"

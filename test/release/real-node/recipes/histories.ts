@@ -188,6 +188,29 @@ export function testMariadbHistories(): void {
     expect(await runIn(b, IS_READ_ONLY)).toBe('1');
   });
 
+  it('mariadb promotes no replica that has a write of its own', async ({ expect, onTestFinished }) => {
+    const { a, b, run } = await startMariadbs('errant', onTestFinished, () => '');
+    await sql(b, 'INSERT INTO shop.orders VALUES (9999)');
+    await write(a, 3);
+    expect((await drover(run, 'Failed')).failure).toMatch(/^fence.*0-2-6, which errant-a lacks/);
+    expect(await runIn(b, IS_READ_ONLY)).toBe('1');
+  });
+
+  it('mariadb goes on replicating after a revert to a server whose log was emptied', async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const { a, b, run } = await startMariadbs('numbers', onTestFinished);
+    const { name } = await drover(run);
+    await write(b, 1);
+    await waitIn(a, MARIADB.count, '6');
+    await sql(a, 'STOP SLAVE; RESET MASTER; START SLAVE');
+    await drover(`revert ${name}`);
+    await write(a, 1);
+    await waitIn(b, MARIADB.count, '7');
+    expect(await runIn(b, replicaField('Gtid_IO_Pos'))).toBe('0-1-7');
+  });
+
   it('mariadb keeps its relay log, and does not revert to a primary that has diverged', async ({
     expect,
     onTestFinished,
