@@ -79,9 +79,10 @@ spec:
               received=$(status "$2" Gtid_IO_Pos)
               [ -n "$received" ] || fail "$2 reports no replication position"
               reach "$2" "$received"
-              # Setting the position makes the numbering go on from it, even after a RESET MASTER.
-              sql "$2" 'STOP SLAVE; SET GLOBAL gtid_slave_pos = @@gtid_current_pos; RESET SLAVE ALL;
-                SET GLOBAL read_only = 0'
+              # After a RESET MASTER, the numbering would start again. The SET waits for a backup's lock, so avoid it.
+              [ "$(sql "$2" 'STOP SLAVE; SELECT @@gtid_binlog_pos = @@gtid_current_pos')" = 1 ] ||
+                sql "$2" 'STOP SLAVE; SET GLOBAL gtid_slave_pos = @@gtid_current_pos'
+              sql "$2" 'RESET SLAVE ALL; SET GLOBAL read_only = 0'
             }
             follow() {
               # A restart lifts the fence.

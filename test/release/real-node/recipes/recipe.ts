@@ -1,4 +1,5 @@
 /** Installs and runs the files of examples/recipes, and the products that they act on. */
+import type { TestContext } from 'vitest';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { poll } from '../../../support/poll.js';
 import { PRODUCTS_IMAGE } from '../../../support/real-node/products.js';
@@ -117,6 +118,16 @@ export const waitIn = (server: string, script: string, expected: string): Promis
     (out) => out === expected,
     { expected: `${expected} from ${script}` },
   );
+
+export type AtEnd = TestContext['onTestFinished'];
+
+/** The CPU requests of all servers together would fill the node. */
+export const deleteAtEnd = (servers: string[], atEnd: AtEnd) =>
+  atEnd(async () => {
+    await site.admin.shell(`${KUBECTL} delete pod --now -l 'app in (${servers.join()})'`);
+  }, 120_000);
+
+export const restart = (server: string) => runIn(server, 'kill -KILL "$(cat pid)"');
 
 /** Kills a server's process, and lets it start again after the work. */
 export async function whileDown<T>(server: string, work: () => Promise<T>): Promise<T> {
