@@ -48,8 +48,19 @@ spec:
                 case ,$known, in *,$gtid,*) ;; *) fail "$1 has the transaction $gtid, which $2 lacks" ;; esac
               done
             }
-            # Without gtid_strict_mode, a server replicates although it has writes of its own.
-            kept_no_writes() { is_within "$1" "$2" gtid_binlog_state "$(sql "$1" 'SELECT @@server_id')"; }
+            has_domain() {
+              known=$(sql "$1" "SELECT CONCAT(@@gtid_binlog_pos, ',', @@gtid_slave_pos)") || exit 1
+              case ,$known in *,$2-*) ;; *) return 1 ;; esac
+            }
+            # Takes a replica and its primary.
+            may_lead() {
+              # Without gtid_strict_mode, a server replicates although it has writes of its own.
+              is_within "$1" "$2" gtid_binlog_state "$(sql "$1" 'SELECT @@server_id')"
+              # Its numbering would start again, and the other server would skip those writes.
+              domain=$(sql "$1" 'SELECT @@gtid_domain_id')
+              has_domain "$1" "$domain" || ! has_domain "$2" "$domain" ||
+                fail "$2 has a position in the domain $domain, which $1 lacks"
+            }
             agree() {
               first=$(sql "$PRIMARY" "$1") && second=$(sql "$REPLICA" "$1") && [ "$first" = "$second" ]
             }
@@ -66,7 +77,7 @@ spec:
               reach "$2" "$position"
               is_within "$1" "$2"
               is_within "$2" "$1" gtid_slave_pos
-              kept_no_writes "$2" "$1"
+              may_lead "$2" "$1"
               runs "$2" || fail "$2 does not replicate from $1"
               agree "CHECKSUM TABLE $TABLE" || fail "$TABLE differs between $1 and $2"
             }
@@ -115,7 +126,7 @@ spec:
               fi
               check "$2" "$1"
               [ "$(status "$1" Using_Gtid)" = Slave_Pos ] || fail "$1 needs MASTER_USE_GTID = slave_pos"
-              kept_no_writes "$1" "$2"
+              may_lead "$1" "$2"
               # An earlier revert may have stopped the threads after its fence.
               [ "$(sql "$2" 'SELECT @@read_only + 0')" = 0 ] || sql "$1" 'START SLAVE'
               await "$1" "$2"

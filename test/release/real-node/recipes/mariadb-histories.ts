@@ -85,6 +85,22 @@ export function testMariadbHistories(): void {
     expect(await runIn(b, replicaField('Gtid_IO_Pos'))).toBe('0-1-7');
   });
 
+  it('mariadb does not revert to a server that has lost the position of its own domain', async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const { a, b, run } = await startMariadbs('domain', onTestFinished, (id) => `--gtid-domain-id=${id}`);
+    const { name } = await drover(run);
+    // Like a server that was seeded from a backup, b keeps the first domain only in gtid_slave_pos.
+    await sql(a, 'STOP SLAVE');
+    await sql(b, 'RESET MASTER');
+    await sql(a, 'RESET MASTER; SET GLOBAL gtid_slave_pos = ""; START SLAVE');
+    await write(b, 1);
+    await waitIn(a, MARIADB.count, '6');
+    expect((await drover(`revert ${name}`, 'Failed')).failure).toContain('domain 1, which domain-a lacks');
+    expect(await runIn(b, IS_READ_ONLY)).toBe('0');
+  });
+
   it('mariadb promotes a replica on which a backup holds its lock', async ({ expect, onTestFinished }) => {
     const { a, b, run } = await startMariadbs('locked', onTestFinished);
     await runIn(b, `${ROOT} -e 'FLUSH TABLES WITH READ LOCK; DO SLEEP(900)' > /dev/null 2>&1 &`);
