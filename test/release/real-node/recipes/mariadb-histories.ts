@@ -99,6 +99,11 @@ export function testMariadbHistories(): void {
     await waitIn(a, MARIADB.count, '6');
     expect((await drover(`revert ${name}`, 'Failed')).failure).toContain('domain 1, which domain-a lacks');
     expect(await runIn(b, IS_READ_ONLY)).toBe('0');
+
+    await sql(a, 'STOP SLAVE; SET GLOBAL gtid_slave_pos = CONCAT(@@gtid_slave_pos, ",1-1-5"); START SLAVE');
+    await drover(`revert ${name}`);
+    await write(a, 1);
+    await waitIn(b, MARIADB.count, '7');
   });
 
   it('mariadb promotes a replica on which a backup holds its lock', async ({ expect, onTestFinished }) => {
@@ -131,7 +136,7 @@ export function testMariadbHistories(): void {
     );
     expect([await runIn(b, IS_READ_ONLY), await runIn(b, MARIADB.count)]).toEqual(['0', '8']);
 
-    // The cookbook's steps for this refusal.
+    // The old primary is set up again from a copy.
     await sql(a, 'STOP SLAVE; DELETE FROM shop.orders');
     await sql(a, `INSERT INTO shop.orders VALUES ${await runIn(b, ORDER_ROWS)}`);
     const position = await runIn(b, `${ROOT} -Ne 'SELECT @@gtid_binlog_pos'`);
