@@ -8,7 +8,7 @@ import { GROUP } from '../../api/core/group.js';
 import { dataPaths } from '../../local/data/paths.js';
 import { stopProcess } from '../../local/processes/processes.js';
 import { readState } from '../../local/data/state.js';
-import { freePort } from '../../runtime/free-port.js';
+import { freePort } from '../support/free-port.js';
 import { drover } from '../support/drover.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';

@@ -5,7 +5,7 @@ import { GROUP } from '../../api/core/group.js';
 import { buildView } from '../../api/view-models.js';
 import { resolveOwnPage } from '../../components/console/server/auth/oidc.js';
 import type { StreamMessage } from '../../components/console/protocol.js';
-import { freePort } from '../../runtime/free-port.js';
+import { freePort } from '../support/free-port.js';
 import { serveSampleConsole, type SampleConsole } from './support/sample-api.js';
 import { createSamples } from './support/samples.js';
 

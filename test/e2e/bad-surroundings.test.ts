@@ -12,7 +12,7 @@ import { request } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { dataPaths } from '../../local/data/paths.js';
 import { startDetached, stopProcess } from '../../local/processes/processes.js';
-import { freePort } from '../../runtime/free-port.js';
+import { freePort } from '../support/free-port.js';
 import { listen } from '../../runtime/http-server.js';
 import { createCertificateAuthority, validFor } from '../../runtime/keys/x509.js';
 import { drover } from '../support/drover.js';

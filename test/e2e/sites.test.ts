@@ -10,7 +10,7 @@ import type { Action } from '../../api/plan/types.js';
 import { respondsOk } from '../../local/network/responds-ok.js';
 import { dataPaths } from '../../local/data/paths.js';
 import { startDetached, stopProcess, waitReady, type ProcessSpec } from '../../local/processes/processes.js';
-import { freePort } from '../../runtime/free-port.js';
+import { freePort } from '../support/free-port.js';
 import { restartDeadComponents, stop } from '../support/stack-processes.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';

@@ -8,7 +8,7 @@ import { onTestFinished } from 'vitest';
 import { readKubeconfigFiles } from '../../kube/kubeconfig-files.js';
 import { dataPaths } from '../../local/data/paths.js';
 import { systemNamespace } from '../../local/control-plane/system-namespace.js';
-import { freePort } from '../../runtime/free-port.js';
+import { freePort } from '../support/free-port.js';
 import { pollFor } from '../support/poll.js';
 import { servers } from '../support/servers.js';
 import { componentKubeconfig, identitySettings } from '../support/shipped-rbac.js';

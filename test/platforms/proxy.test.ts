@@ -13,7 +13,7 @@ import type { HostResolver } from '../../activities/core/addresses.js';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import type { EgressOptions } from '../../activities/core/egress-rules.js';
 import { createSelfSignedCertificate } from '../../activities/core/testing/self-signed.js';
-import { freePort } from '../../runtime/free-port.js';
+import { freePort } from '../support/free-port.js';
 import { listen } from '../../runtime/http-server.js';
 import { ensureDebianTool } from '../support/debian-packages.js';
 import { poll } from '../support/poll.js';

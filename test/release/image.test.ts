@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parseKubeconfig } from '../../local/kubeconfig.js';
-import { freePort } from '../../runtime/free-port.js';
+import { freePort } from '../support/free-port.js';
 import { packageVersion } from '../../runtime/package-version.js';
 import { HELM_INSTALL_TIMEOUT_MS } from '../../scripts/chart/helm.js';
 import { startChartComponent } from './chart/components.js';

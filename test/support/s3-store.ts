@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findPrograms } from '../../local/binaries/binaries.js';
-import { freePort } from '../../runtime/free-port.js';
+import { freePort } from './free-port.js';
 import { pollFor } from './poll.js';
 
 export interface TestS3Store {

@@ -10,7 +10,7 @@ import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import type { VcsSpec } from '../../api/terraform/schema/vcs.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { createGitRepository } from '../../demo/git-server.js';
-import { freePort } from '../../runtime/free-port.js';
+import { freePort } from '../support/free-port.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { VCS_WORKFLOW } from '../../workflows/terraform/contract/vcs.js';
 import { createAccount, grant } from '../support/accounts.js';

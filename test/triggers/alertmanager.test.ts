@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { findOnPath } from '../../local/binaries/lookup.js';
-import { freePort } from '../../runtime/free-port.js';
+import { freePort } from '../support/free-port.js';
 import { installWithoutServices } from '../support/debian-packages.js';
 import { poll } from '../support/poll.js';
 import { startRecorder } from '../support/recorder.js';

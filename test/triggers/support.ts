@@ -8,7 +8,7 @@ import { ALARM_AUDIENCE, TRIGGER_LABEL } from '../../api/plan/triggers/names.js'
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { CertificateAuthority } from '../../local/control-plane/certificates.js';
-import { freePort } from '../../runtime/free-port.js';
+import { freePort } from '../support/free-port.js';
 import { createAccount, grant } from '../support/accounts.js';
 import type { RbacRule } from '../support/accounts.js';
 import { poll } from '../support/poll.js';

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { onTestFinished } from 'vitest';
 import type { OidcSettings } from '../../../components/console/server/auth/issuer.js';
-import { freePort } from '../../../runtime/free-port.js';
+import { freePort } from '../../support/free-port.js';
 import { startIssuer, type IssuerOptions } from './issuer.js';
 import { startNginx, type NginxOptions } from './nginx.js';
 import { serveSampleConsole } from './sample-api.js';

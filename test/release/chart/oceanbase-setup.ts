@@ -11,7 +11,7 @@ import {
 } from '../../../local/processes/processes.js';
 import { respondsOk } from '../../../local/network/responds-ok.js';
 import type { ProcessRecord } from '../../../local/data/state.js';
-import { freePort } from '../../../runtime/free-port.js';
+import { freePort } from '../../support/free-port.js';
 import { recordServer } from '../../support/leftovers.js';
 import type { ChartCluster } from './cluster.js';
 import { startChartComponent, type Launch } from './components.js';

@@ -1,7 +1,7 @@
 /** Tests the OceanBase operator of a Helm installation, and that the chart leaves ob-operator's CRDs alone. */
 import { expect, it, onTestFinished } from 'vitest';
 import type { KubeObject } from '../../../kube/object.js';
-import { freePort } from '../../../runtime/free-port.js';
+import { freePort } from '../../support/free-port.js';
 import { CHART, renderChart } from '../../../scripts/chart/renders.js';
 import { readManualBlocks } from '../../support/manual-blocks.js';
 import { startChartCluster, type ChartCluster } from './cluster.js';

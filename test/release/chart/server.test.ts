@@ -7,7 +7,7 @@ import { Agent, fetch } from 'undici';
 import { expect, it, onTestFinished } from 'vitest';
 import { jobName } from '../../../api/terraform/operation/terms.js';
 import { parseKubeconfig } from '../../../local/kubeconfig.js';
-import { freePort } from '../../../runtime/free-port.js';
+import { freePort } from '../../support/free-port.js';
 import { startJobKubelet } from '../../terraform/support/job-kubelet.js';
 import { createWorkspaceHelpers } from '../../terraform/support/workspaces.js';
 import { startChartComponent } from './components.js';

@@ -7,7 +7,7 @@ import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
 import { createGitRepository } from '../../../demo/git-server.js';
-import { freePort } from '../../../runtime/free-port.js';
+import { freePort } from '../../support/free-port.js';
 import { createAccount } from '../../support/accounts.js';
 import { drover } from '../../support/drover.js';
 import { pollFor } from '../../support/poll.js';

@@ -6,7 +6,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Agent, request } from 'undici';
-import { freePort } from '../../../runtime/free-port.js';
+import { freePort } from '../../support/free-port.js';
 import { createCertificateAuthority, issueCertificate, validFor } from '../../../runtime/keys/x509.js';
 import { ensureCondaPackage } from '../../support/conda.js';
 import { poll } from '../../support/poll.js';

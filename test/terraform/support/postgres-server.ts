@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import pg from 'pg';
-import { freePort } from '../../../runtime/free-port.js';
+import { freePort } from '../../support/free-port.js';
 
 export interface TestPostgres {
   /** Creates an empty database. @returns its URL */
