@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createRandomKey } from '../components/console/server/auth/cipher.js';
 import { createSignInLink } from '../components/console/server/sign-in-link.js';
-import { freePort } from '../runtime/free-port.js';
+import { reservePort } from './test-port.js';
 import { packageRoot } from '../runtime/package-root.js';
 
 export interface ConsoleProcess {
@@ -30,7 +30,7 @@ export async function startConsole(
   await writeFile(keyFile, key);
   const all = {
     kubeconfig,
-    port: String(await freePort()),
+    port: String(await reservePort()),
     'session-key': keyFile,
     'sign-in': 'link,token',
     ...flags,

@@ -11,7 +11,7 @@ import { createClaimNote } from '../../runtime/claim/note.js';
 import { createClusterClaim, REMEMBERED_CLAIM_TOKENS } from '../../runtime/claim/cluster-claim.js';
 import { startDetached, stopProcess } from '../../local/processes/processes.js';
 import type { ProcessRecord } from '../../local/data/state.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { recordServer } from '../support/leftovers.js';
 import { servers } from '../support/servers.js';
 import { openStack, poll, unique } from '../support/stack.js';
@@ -30,7 +30,7 @@ afterAll(async () => {
 
 /** Starts a component of a second installation, whose cluster has no record of the claim in Temporal. */
 async function startSecondInstallation(component: 'crd-bridge' | 'worker'): Promise<string> {
-  const port = await freePort();
+  const port = await reservePort();
   const folder = await mkdtemp(join(tmpdir(), 'drover-stranger-'));
   const name = component === 'worker' ? 'worker' : 'bridge';
   const record = await startDetached({

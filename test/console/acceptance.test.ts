@@ -8,7 +8,7 @@ import { GROUP } from '../../api/core/group.js';
 import { dataPaths } from '../../local/data/paths.js';
 import { stopProcess } from '../../local/processes/processes.js';
 import { readState } from '../../local/data/state.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { drover } from '../support/drover.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
@@ -30,7 +30,7 @@ const paths = () => dataPaths(servers.dataDir);
 const stopApiServer = async () => stopProcess((await readState(paths().state)).processes.apiserver, 0);
 
 beforeAll(async () => {
-  const port = String(await freePort());
+  const port = String(await reservePort());
   issuer = await startIssuer(`http://127.0.0.1:${port}`);
   const rules = [
     {

@@ -5,7 +5,7 @@ import { GROUP } from '../../api/core/group.js';
 import { buildView } from '../../api/view-models.js';
 import { resolveOwnPage } from '../../components/console/server/auth/oidc.js';
 import type { StreamMessage } from '../../components/console/protocol.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { serveSampleConsole, type SampleConsole } from './support/sample-api.js';
 import { createSamples } from './support/samples.js';
 
@@ -105,7 +105,7 @@ describe('a session [O10.2]', () => {
 
   it('has the prefix __Host- behind https', async () => {
     await site.close();
-    const port = await freePort();
+    const port = await reservePort();
     site = {
       ...(await serveSampleConsole([], { url: 'https://dr.example.com', port })),
       url: `http://127.0.0.1:${port}`,

@@ -12,7 +12,7 @@ import { request } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { dataPaths } from '../../local/data/paths.js';
 import { startDetached, stopProcess } from '../../local/processes/processes.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { listen } from '../../runtime/http-server.js';
 import { createCertificateAuthority, validFor } from '../../runtime/keys/x509.js';
 import { drover } from '../support/drover.js';
@@ -75,7 +75,7 @@ async function runUntilExit(
   component: (typeof COMPONENTS)[number],
   env: Record<string, string>,
 ): Promise<{ code: number | null; message: string }> {
-  const health = { DROVER_HEALTH_PORT: String(await freePort()) };
+  const health = { DROVER_HEALTH_PORT: String(await reservePort()) };
   const child = spawn(process.execPath, [`dist/programs/${component}.js`], {
     stdio: ['ignore', 'pipe', 'inherit'],
     env: { PATH: process.env.PATH, ...health, ...env },
@@ -136,7 +136,7 @@ describe('the bridge and the worker exit with a clear message', () => {
   });
 
   it('but not if the configuration is correct', async () => {
-    const port = await freePort();
+    const port = await reservePort();
     const worker = await startDetached({
       name: 'worker',
       command: process.execPath,

@@ -10,7 +10,7 @@ import type { Action } from '../../api/plan/types.js';
 import { respondsOk } from '../../local/network/responds-ok.js';
 import { dataPaths } from '../../local/data/paths.js';
 import { startDetached, stopProcess, waitReady, type ProcessSpec } from '../../local/processes/processes.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { restartDeadComponents, stop } from '../support/stack-processes.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
@@ -34,7 +34,7 @@ afterAll(async () => {
 /** @returns a function that kills the worker */
 async function startSiteWorker(site: string, env = {}): Promise<() => void> {
   const paths = dataPaths(servers.dataDir);
-  const port = await freePort();
+  const port = await reservePort();
   const spec: ProcessSpec = {
     name: 'worker',
     command: process.execPath,

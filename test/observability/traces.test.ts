@@ -7,7 +7,7 @@ import { Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { stageWorkflowId } from '../../workflows/plan/contract.js';
 import { startCollector } from '../support/collector.js';
 import type { CollectedSpan, Collector } from '../support/collector.js';
@@ -33,8 +33,8 @@ beforeAll(async () => {
     openStack('traces'),
     startRecorder(),
     startCollector(),
-    freePort(),
-    freePort(),
+    reservePort(),
+    reservePort(),
   ]);
   const env = (component: 'bridge' | 'worker'): Record<string, string> => ({
     OTEL_EXPORTER_OTLP_ENDPOINT: collector.url,

@@ -8,7 +8,7 @@ import { onTestFinished } from 'vitest';
 import { readKubeconfigFiles } from '../../kube/kubeconfig-files.js';
 import { dataPaths } from '../../local/data/paths.js';
 import { systemNamespace } from '../../local/control-plane/system-namespace.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { pollFor } from '../support/poll.js';
 import { servers } from '../support/servers.js';
 import { componentKubeconfig, identitySettings } from '../support/shipped-rbac.js';
@@ -28,7 +28,7 @@ export async function startOwnComponents(
   const inUrl = host.includes(':') ? `[${host}]` : host;
   const start = async (name: string, role: 'bridge' | 'worker', own: Record<string, string>) => {
     const kubeconfig = componentKubeconfig(servers.dataDir, role);
-    const port = await freePort();
+    const port = await reservePort();
     const child = spawn(process.execPath, [`dist/programs/${name}.js`], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: {
@@ -62,7 +62,7 @@ export async function startOwnComponents(
     );
     return { url, log: () => log };
   };
-  const webhookPort = await freePort();
+  const webhookPort = await reservePort();
   const [bridge, worker] = await Promise.all([
     start('crd-bridge', 'bridge', {
       DROVER_WEBHOOK_HOST: host,

@@ -13,7 +13,7 @@ import type { HostResolver } from '../../activities/core/addresses.js';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import type { EgressOptions } from '../../activities/core/egress-rules.js';
 import { createSelfSignedCertificate } from '../../activities/core/testing/self-signed.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { listen } from '../../runtime/http-server.js';
 import { ensureDebianTool } from '../support/debian-packages.js';
 import { poll } from '../support/poll.js';
@@ -29,7 +29,7 @@ let recorder: Recorder;
 
 beforeAll(async () => {
   await ensureDebianTool('tinyproxy', 'tinyproxy-bin');
-  const port = await freePort();
+  const port = await reservePort();
   const config = join(await mkdtemp(join(tmpdir(), 'tinyproxy-')), 'config');
   await writeFile(
     config,

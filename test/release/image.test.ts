@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parseKubeconfig } from '../../local/kubeconfig.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { packageVersion } from '../../runtime/package-version.js';
 import { HELM_INSTALL_TIMEOUT_MS } from '../../scripts/chart/helm.js';
 import { startChartComponent } from './chart/components.js';
@@ -83,9 +83,9 @@ beforeAll(async () => {
   terraform = await buildah.createContainer(images.terraform);
   site = await startChartCluster({ name: 'image-cluster' });
   cleanups.push(() => site.stop());
-  consoleUrl = `http://127.0.0.1:${await freePort()}`;
+  consoleUrl = `http://127.0.0.1:${await reservePort()}`;
   await installChart();
-  serverPort = await freePort();
+  serverPort = await reservePort();
   for (const name of ['server', 'bridge', 'worker'] as const) await start(name, drover);
 }, HELM_INSTALL_TIMEOUT_MS);
 afterAll(async () => {
@@ -106,7 +106,7 @@ it('the state server, the bridge and the worker pass the health check of docker-
     drover.exec([NODE, '/app/deploy/healthcheck.js'], { DROVER_HEALTH_PORT: String(port) });
   expect([...running.keys()]).toEqual(['server', 'bridge', 'worker']);
   for (const { healthPort } of running.values()) await check(healthPort);
-  await expect(check(await freePort())).rejects.toThrow('exit status 1');
+  await expect(check(await reservePort())).rejects.toThrow('exit status 1');
 });
 
 it('a plan runs', async () => {

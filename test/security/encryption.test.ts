@@ -18,7 +18,7 @@ import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { down } from '../../local/index.js';
 import type { UpOptions, UpResult } from '../../local/index.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { historyTexts } from '../support/histories.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
@@ -41,7 +41,7 @@ beforeAll(async () => {
   keys = join(root, 'keys');
   await mkdir(keys);
   await writeFile(join(keys, 'first'), `${randomBytes(32).toString('base64')}\n`);
-  const codecPort = await freePort();
+  const codecPort = await reservePort();
   codecUrl = `http://127.0.0.1:${codecPort}`;
   const env = { DROVER_ENCRYPTION_KEYS: keys };
   options = {

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findPrograms } from '../../local/binaries/binaries.js';
-import { freePort } from './free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { pollFor } from './poll.js';
 
 export interface TestS3Store {
@@ -26,7 +26,7 @@ export async function prepareS3Store(dir: string): Promise<TestS3Store> {
   await Promise.all([bucketDir, credentialsDir].map((one) => mkdir(one, { recursive: true })));
   await writeFile(join(credentialsDir, 'AWS_ACCESS_KEY_ID'), 'test-id\n');
   await writeFile(join(credentialsDir, 'AWS_SECRET_ACCESS_KEY'), 'test-secret\n');
-  const address = `127.0.0.1:${await freePort()}`;
+  const address = `127.0.0.1:${await reservePort()}`;
   let child: ChildProcess | undefined;
   return {
     url: `http://${address}/audit`,

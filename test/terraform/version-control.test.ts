@@ -10,7 +10,7 @@ import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import type { VcsSpec } from '../../api/terraform/schema/vcs.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { createGitRepository } from '../../demo/git-server.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { VCS_WORKFLOW } from '../../workflows/terraform/contract/vcs.js';
 import { createAccount, grant } from '../support/accounts.js';
@@ -38,7 +38,7 @@ const startComponents = () =>
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-vcs-'));
   gitea = await startGitea(join(folder, 'gitea'));
-  port = await freePort();
+  port = await reservePort();
   await Promise.all([stop('bridge'), stop('worker')]);
   await startComponents();
   stack = await openStack('tf-vcs');

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { findOnPath } from '../../local/binaries/lookup.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { installWithoutServices } from '../support/debian-packages.js';
 import { poll } from '../support/poll.js';
 import { startRecorder } from '../support/recorder.js';
@@ -82,7 +82,7 @@ async function writeConfiguration(): Promise<string> {
 
 /** Starts Alertmanager without gossip. @returns its URL */
 async function startAlertmanager(): Promise<string> {
-  const address = `127.0.0.1:${await freePort()}`;
+  const address = `127.0.0.1:${await reservePort()}`;
   const flags = {
     'config.file': await writeConfiguration(),
     'storage.path': join(endpoint.folder, 'data'),

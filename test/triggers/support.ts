@@ -8,7 +8,7 @@ import { ALARM_AUDIENCE, TRIGGER_LABEL } from '../../api/plan/triggers/names.js'
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { CertificateAuthority } from '../../local/control-plane/certificates.js';
-import { freePort } from '../support/free-port.js';
+import { reservePort } from '../../scripts/test-port.js';
 import { createAccount, grant } from '../support/accounts.js';
 import type { RbacRule } from '../support/accounts.js';
 import { poll } from '../support/poll.js';
@@ -113,7 +113,7 @@ export async function serveAlarmEndpoint(): Promise<AlarmEndpoint> {
   });
   const files = { cert: join(folder, 'tls.crt'), key: join(folder, 'tls.key') };
   await Promise.all([writeFile(files.cert, pair.cert), writeFile(files.key, pair.key)]);
-  const port = String(await freePort());
+  const port = String(await reservePort());
   const restart = async (): Promise<void> => {
     await stop('bridge');
     await restartDeadComponents({

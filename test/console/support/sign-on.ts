@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { onTestFinished } from 'vitest';
 import type { OidcSettings } from '../../../components/console/server/auth/issuer.js';
-import { freePort } from '../../support/free-port.js';
+import { reservePort } from '../../../scripts/test-port.js';
 import { startIssuer, type IssuerOptions } from './issuer.js';
 import { startNginx, type NginxOptions } from './nginx.js';
 import { serveSampleConsole } from './sample-api.js';
@@ -54,7 +54,7 @@ interface Grant {
 }
 
 export async function startSignOn(objects: object[], options: SignOnOptions = {}) {
-  const port = await freePort();
+  const port = await reservePort();
   const url = `https://127.0.0.1:${port}`;
   const issuer = await startIssuer(url, {
     intercept: options.intercept,
@@ -80,7 +80,7 @@ export async function startSignOn(objects: object[], options: SignOnOptions = {}
   const write = (fields: object, message: string) => void lines.push(`${message} ${JSON.stringify(fields)}`);
   const clock = { aheadMs: 0 };
   const startReplica = async () => {
-    const own = await freePort();
+    const own = await reservePort();
     const replica = await serveSampleConsole(objects, {
       ...{ url, oidc, port: own, methods: ['oidc', 'token'] },
       ...{ log: { info: write, warn: write }, now: () => Date.now() + clock.aheadMs },

@@ -11,7 +11,7 @@ import {
 } from '../../../local/processes/processes.js';
 import { respondsOk } from '../../../local/network/responds-ok.js';
 import type { ProcessRecord } from '../../../local/data/state.js';
-import { freePort } from '../../support/free-port.js';
+import { reservePort } from '../../../scripts/test-port.js';
 import { recordServer } from '../../support/leftovers.js';
 import type { ChartCluster } from './cluster.js';
 import { startChartComponent, type Launch } from './components.js';
@@ -55,7 +55,7 @@ export async function createExampleTenants(cluster: ChartCluster): Promise<strin
 }
 
 async function startSimulator({ kubeconfig, release }: ChartCluster): Promise<string> {
-  const port = String(await freePort());
+  const port = String(await reservePort());
   const url = `http://127.0.0.1:${port}`;
   const flags = ['--kubeconfig', kubeconfig, '--port', port, '--journal', join(release, 'oceanbase.jsonl')];
   const spec: ProcessSpec = {

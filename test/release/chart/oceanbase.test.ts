@@ -1,7 +1,7 @@
 /** Tests the OceanBase operator of a Helm installation, and that the chart leaves ob-operator's CRDs alone. */
 import { expect, it, onTestFinished } from 'vitest';
 import type { KubeObject } from '../../../kube/object.js';
-import { freePort } from '../../support/free-port.js';
+import { reservePort } from '../../../scripts/test-port.js';
 import { CHART, renderChart } from '../../../scripts/chart/renders.js';
 import { readManualBlocks } from '../../support/manual-blocks.js';
 import { startChartCluster, type ChartCluster } from './cluster.js';
@@ -80,7 +80,7 @@ it("runs clusters and tenants with the chart's settings, RBAC and webhooks, and 
   const namespace = 'operators';
   const { cluster, kubectl, install, uninstall } = await startCluster('chart-oceanbase', namespace);
   await install(...ENABLED, '--set', 'oceanbase.settings.sweep=10s');
-  const port = await freePort();
+  const port = await reservePort();
   await routeWebhooksToLoopback(cluster, namespace, port);
   await startChartOperator(cluster, { namespace, env: { DROVER_WEBHOOK_PORT: String(port) } });
 

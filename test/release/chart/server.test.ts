@@ -7,7 +7,7 @@ import { Agent, fetch } from 'undici';
 import { expect, it, onTestFinished } from 'vitest';
 import { jobName } from '../../../api/terraform/operation/terms.js';
 import { parseKubeconfig } from '../../../local/kubeconfig.js';
-import { freePort } from '../../support/free-port.js';
+import { reservePort } from '../../../scripts/test-port.js';
 import { startJobKubelet } from '../../terraform/support/job-kubelet.js';
 import { createWorkspaceHelpers } from '../../terraform/support/workspaces.js';
 import { startChartComponent } from './components.js';
@@ -31,7 +31,7 @@ it('applies a run in Jobs, and authenticates the bridge and worker by their pod 
     release,
   );
 
-  const port = await freePort();
+  const port = await reservePort();
   const url = `https://127.0.0.1:${port}`;
   const { server, ca } = parseKubeconfig(await readFile(cluster.kubeconfig, 'utf8'));
   for (const name of ['server', 'bridge', 'worker'] as const) {

@@ -7,7 +7,7 @@ import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
 import { createGitRepository } from '../../../demo/git-server.js';
-import { freePort } from '../../support/free-port.js';
+import { reservePort } from '../../../scripts/test-port.js';
 import { createAccount } from '../../support/accounts.js';
 import { drover } from '../../support/drover.js';
 import { pollFor } from '../../support/poll.js';
@@ -26,7 +26,7 @@ export type GitProject = Awaited<ReturnType<typeof createGitProject>>;
 /** The worker takes repositories of up to 1 MiB. */
 export async function openGitSite(label: string) {
   const folder = await mkdtemp(join(tmpdir(), `drover-${label}-`));
-  const [https, host, port] = await Promise.all([startGitServer(folder), startRecorder(), freePort()]);
+  const [https, host, port] = await Promise.all([startGitServer(folder), startRecorder(), reservePort()]);
   await Promise.all([stop('bridge'), stop('worker')]);
   await restartDeadComponents(
     { DROVER_VCS_WEBHOOK_PORT: String(port) },

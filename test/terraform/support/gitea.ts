@@ -6,7 +6,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Agent, request } from 'undici';
-import { freePort } from '../../support/free-port.js';
+import { reservePort } from '../../../scripts/test-port.js';
 import { createCertificateAuthority, issueCertificate, validFor } from '../../../runtime/keys/x509.js';
 import { ensureCondaPackage } from '../../support/conda.js';
 import { poll } from '../../support/poll.js';
@@ -68,7 +68,7 @@ LEVEL = Warn
 
 export async function startGitea(folder: string): Promise<Gitea> {
   const program = join(await ensureCondaPackage('gitea', VERSION), 'bin', 'gitea');
-  const port = await freePort();
+  const port = await reservePort();
   const dispatcher = new Agent({ connect: { ca: await writeConfiguration(folder, port) } });
   const common = ['--work-path', folder, '--config', join(folder, 'app.ini')];
   const options = { cwd: folder, env: { PATH: process.env.PATH, HOME: folder, USER: userInfo().username } };

@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import pg from 'pg';
-import { freePort } from '../../support/free-port.js';
+import { reservePort } from '../../../scripts/test-port.js';
 
 export interface TestPostgres {
   /** Creates an empty database. @returns its URL */
@@ -69,7 +69,7 @@ export async function startPostgres(): Promise<TestPostgres> {
   const data = join(root, 'data');
   const options = ['-D', data, '-U', 'drover', '-A', 'trust', '-E', 'UTF8', '--no-locale', '--no-sync'];
   await promisify(execFile)(join(bin, 'initdb'), options, { ...credentials, cwd: root });
-  const port = await freePort();
+  const port = await reservePort();
   let child: ChildProcess | undefined;
 
   const addressOf = (database: string): string => `postgres://drover@127.0.0.1:${port}/${database}`;

@@ -6,7 +6,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { freePort } from '../../support/free-port.js';
+import { reservePort } from '../../../scripts/test-port.js';
 import { installWithoutServices } from '../../support/debian-packages.js';
 import { poll } from '../../support/poll.js';
 
@@ -45,7 +45,7 @@ export async function startSshServer(folder: string): Promise<SshServer> {
   await mkdir(folder, { recursive: true });
   const hostKey = await generateSshKey(join(folder, 'host'));
   const { privateKey } = await generateSshKey(join(folder, 'client'));
-  const port = await freePort();
+  const port = await reservePort();
   const { username } = userInfo();
   const config = join(folder, 'sshd_config');
   const settings = [

@@ -131,7 +131,8 @@ export const restart = (server: string) => runIn(server, 'kill -KILL "$(cat pid)
 
 /** Kills a server's process, and lets it start again after the work. */
 export async function whileDown<T>(server: string, work: () => Promise<T>): Promise<T> {
-  await runIn(server, 'touch down; kill -KILL "$(cat pid)"');
+  await runIn(server, 'touch down');
+  await restart(server);
   try {
     return await work();
   } finally {
