@@ -85,6 +85,7 @@ it('shows what a plan does, previews it and starts it with its parameters and mo
   const lastDuration = new RegExp(`Last duration:?\\s+\\S+ in ${nameIn(page)}`);
   await button(page, 'Run again').click();
   expect(await page.getByLabel('ticket').inputValue()).toBe('INC-7');
+  await saveScreenshots(page, 'run-again');
   await see(page, lastDuration, '.runbook');
   const { out } = await drover('describe', 'plan/move', '-n', stack.namespace);
   expect(out).toMatch(/Applies ConfigMap move[^]*Undo: Restores the prior state/);
@@ -113,6 +114,7 @@ it.each([
 
     await page.getByRole('link', { name: 'Plans', exact: true }).click();
     await see(page, new RegExp(`${name}\\s+Half reverted`));
+    await saveScreenshots(page, 'plans');
     await page.getByRole('link', { name, exact: true }).click();
     await seePhase(page, 'Half reverted');
     await saveScreenshots(page, 'half-reverted-plan');
