@@ -78,6 +78,8 @@ spec:
               is_within "$1" "$2"
               is_within "$2" "$1" gtid_slave_pos
               may_lead "$2" "$1"
+              # The old primary will follow from here. After a RESET MASTER, this can be a position of its earlier history.
+              is_within "$1" "$2" gtid_current_pos
               runs "$2" || fail "$2 does not replicate from $1"
               agree "CHECKSUM TABLE $TABLE" || fail "$TABLE differs between $1 and $2"
             }

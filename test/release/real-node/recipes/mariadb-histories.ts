@@ -17,7 +17,7 @@ import { MARIADB, PASSWORD } from './database-servers.js';
 const ROOT = 'mariadb -S /tmp/socket -u root';
 const sql = (server: string, query: string) => runIn(server, `${ROOT} -e '${query}'`);
 const IS_READ_ONLY = `${ROOT} -Ne 'SELECT @@read_only + 0'`;
-const ORDER_ROWS = `${ROOT} -Ne 'SELECT GROUP_CONCAT("(", id, ")") FROM shop.orders'`;
+const DUMP = 'mariadb-dump -S /tmp/socket -u root --single-transaction --gtid --master-data --databases shop';
 const replicaField = (name: string) => `${ROOT} -Ee 'SHOW SLAVE STATUS' | sed -n 's/^ *${name}: //p'`;
 const write = (server: string, times: number) => runIn(server, Array(times).fill(MARIADB.write).join('; '));
 
@@ -36,6 +36,13 @@ async function startMariadbs(name: string, atEnd: AtEnd, optionsOf?: (id: number
   await write(a, 5);
   await waitIn(b, MARIADB.count, '5');
   return { a, b, run: `run ${name} ${MARIADB.params} -p checkTable=shop.countries` };
+}
+
+/** Steps 3 and 4 of the cookbook's rebuild, for the only database that changes. */
+async function restoreReplica(replica: string, primary: string): Promise<void> {
+  const backup = await runIn(primary, DUMP);
+  await sql(replica, 'STOP SLAVE; DROP DATABASE shop; RESET MASTER');
+  await runIn(replica, `${ROOT} <<'SQL'\nSET sql_log_bin = 0;\n${backup}\nSTART SLAVE;\nSQL`);
 }
 
 export function testMariadbHistories(): void {
@@ -106,6 +113,20 @@ export function testMariadbHistories(): void {
     await waitIn(b, MARIADB.count, '7');
   });
 
+  it('mariadb lets no old primary follow from a position of its earlier history', async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const { a, b, run } = await startMariadbs('stale', onTestFinished);
+    await sql(b, 'STOP SLAVE');
+    // RESET MASTER keeps the position that a server had as a replica.
+    await sql(a, 'RESET MASTER; SET GLOBAL gtid_slave_pos = "0-2-4"; RESET MASTER');
+    await write(a, 1);
+    await restoreReplica(b, a);
+    expect((await drover(run, 'Failed')).failure).toMatch(/^fence.*0-2-4, which stale-b lacks/);
+    expect(await runIn(b, IS_READ_ONLY)).toBe('1');
+  });
+
   it('mariadb promotes a replica on which a backup holds its lock', async ({ expect, onTestFinished }) => {
     const { a, b, run } = await startMariadbs('locked', onTestFinished);
     await runIn(b, `${ROOT} -e 'FLUSH TABLES WITH READ LOCK; DO SLEEP(900)' > /dev/null 2>&1 &`);
@@ -136,11 +157,8 @@ export function testMariadbHistories(): void {
     );
     expect([await runIn(b, IS_READ_ONLY), await runIn(b, MARIADB.count)]).toEqual(['0', '8']);
 
-    // The old primary is set up again from a copy.
-    await sql(a, 'STOP SLAVE; DELETE FROM shop.orders');
-    await sql(a, `INSERT INTO shop.orders VALUES ${await runIn(b, ORDER_ROWS)}`);
-    const position = await runIn(b, `${ROOT} -Ne 'SELECT @@gtid_binlog_pos'`);
-    await sql(a, `RESET MASTER; SET GLOBAL gtid_slave_pos = "${position}"; START SLAVE`);
+    await sql(b, 'SET GLOBAL gtid_slave_pos = @@gtid_binlog_pos');
+    await restoreReplica(a, b);
     await drover(`revert ${emergency.name}`);
     await write(a, 1);
     await waitIn(b, MARIADB.count, '9');
