@@ -1,9 +1,9 @@
 /** Crashes the bridge of the shared test stack at one exact write. */
 import { onTestFinished } from 'vitest';
-import type { KubeClient } from '../../kube/client.js';
+import { keyOf, type KubeClient } from '../../kube/client.js';
 import { poll } from '../support/poll.js';
 import { servers } from '../support/servers.js';
-import { kill } from '../support/stack-processes.js';
+import { freeze, kill } from '../support/stack-processes.js';
 import { installWriteInterceptor } from './write-interceptor.js';
 import type { InterceptedWrite } from './write-interceptor.js';
 
@@ -23,24 +23,34 @@ const WEBHOOK = {
 };
 
 /**
- * Kills the bridge while the API server holds the first matching write. The caller restarts it.
+ * Kills the bridge before it can read the response to the first matching write. The caller restarts it.
  *
  * @returns once writes are intercepted, a function that waits for the crash
  */
 export async function crashBridgeAt(kube: KubeClient, point: CrashPoint): Promise<() => Promise<unknown>> {
-  const state = { isInstalled: false, hasCrashed: false };
+  const state: { isInstalled: boolean; crash?: Promise<void> } = { isInstalled: false };
   onTestFinished(async () => void (await kube.delete(WEBHOOK)));
   const options = { folder: servers.dataDir, resources: [point.resource, 'configmaps'] };
   await installWriteInterceptor({ hub: kube }, options, async (write) => {
     state.isInstalled = true;
-    if (state.hasCrashed || write.object.kind === PROBE.kind || !(await point.matches(write))) return true;
-    await kill('bridge');
-    state.hasCrashed = true;
+    if (state.crash !== undefined || write.object.kind === PROBE.kind || !(await point.matches(write)))
+      return true;
+    // The API server abandons the request of a client that has died, so the bridge is only frozen at first.
+    await freeze('bridge');
+    state.crash ??= point.write === 'stored' ? killBridgeAfter(kube, write) : kill('bridge');
     return point.write === 'stored';
   });
   await poll(async () => {
     await kube.create(PROBE, { dryRun: true });
     return state.isInstalled;
   });
-  return () => poll(() => state.hasCrashed);
+  return () => poll(() => state.crash?.then(() => true));
+}
+
+async function killBridgeAfter(kube: KubeClient, { object, previous }: InterceptedWrite): Promise<void> {
+  await poll(
+    () => kube.get(keyOf(object)),
+    (stored) => stored?.metadata.resourceVersion !== previous?.metadata.resourceVersion,
+  );
+  await kill('bridge');
 }

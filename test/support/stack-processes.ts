@@ -25,18 +25,31 @@ export async function restartDeadComponents(
 /** Use in `afterEach` of tests that kill components, so that one failed test does not fail the next. */
 export const repairStack = (): Promise<void> => resetStack(servers.dataDir);
 
-/** Kills components of the stack with SIGKILL, and waits, because a repair leaves a process that is still dying. */
-export async function kill(...names: ('apiserver' | 'bridge' | 'worker')[]): Promise<void> {
+type Component = 'apiserver' | 'bridge' | 'worker';
+
+/** @returns the IDs of the components' processes */
+async function sendSignal(signal: NodeJS.Signals, names: Component[]): Promise<number[]> {
   const file = join(servers.dataDir, 'endpoints.json');
   const { pids } = JSON.parse(await readFile(file, 'utf8')) as Endpoints;
-  for (const name of names) {
+  return names.map((name) => {
     const pid = pids[name];
     if (pid === null || pid === undefined) throw new Error(`${name} is not running`);
-    process.kill(pid, 'SIGKILL');
-  }
+    process.kill(pid, signal);
+    return pid;
+  });
+}
+
+/** Kills components of the stack with SIGKILL, and waits, because a repair leaves a process that is still dying. */
+export async function kill(...names: Component[]): Promise<void> {
+  const pids = await sendSignal('SIGKILL', names);
   const records = Object.values((await readState(dataPaths(servers.dataDir).state))?.processes ?? {});
-  for (const record of records.filter(({ pid }) => names.some((name) => pids[name] === pid)))
+  for (const record of records.filter(({ pid }) => pids.includes(pid)))
     await poll(async () => !(await isRecordedProcessAlive(record)));
+}
+
+/** Suspends a component, whose connections stay open. */
+export async function freeze(name: Component): Promise<void> {
+  await sendSignal('SIGSTOP', [name]);
 }
 
 /** Stops a component of the stack and waits for it to exit. */
