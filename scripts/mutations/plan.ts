@@ -25,7 +25,7 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     ],
     guards: [
       { kind: 'tests', files: ['runtime/journal/journal.test.ts'] },
-      { kind: 'tests', files: ['test/continuity/standby.test.ts'] },
+      { kind: 'servers', files: ['test/continuity/standby.test.ts'] },
     ],
   },
   {
