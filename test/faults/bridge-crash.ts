@@ -1,7 +1,7 @@
 /** Crashes the bridge of the shared test stack at one exact write. */
 import { onTestFinished } from 'vitest';
 import { keyOf, type KubeClient } from '../../kube/client.js';
-import { poll } from '../support/poll.js';
+import { poll, pollFor } from '../support/poll.js';
 import { servers } from '../support/servers.js';
 import { freeze, kill } from '../support/stack-processes.js';
 import { installWriteInterceptor } from './write-interceptor.js';
@@ -25,26 +25,28 @@ const WEBHOOK = {
 /**
  * Kills the bridge before it can read the response to the first matching write. The caller restarts it.
  *
- * @returns once writes are intercepted, a function that waits for the crash
+ * @returns once writes are intercepted, a function that waits for the write and completes the crash
  */
 export async function crashBridgeAt(kube: KubeClient, point: CrashPoint): Promise<() => Promise<unknown>> {
-  const state: { isInstalled: boolean; crash?: Promise<void> } = { isInstalled: false };
+  const state: { isInstalled: boolean; held?: InterceptedWrite } = { isInstalled: false };
   onTestFinished(async () => void (await kube.delete(WEBHOOK)));
   const options = { folder: servers.dataDir, resources: [point.resource, 'configmaps'] };
   await installWriteInterceptor({ hub: kube }, options, async (write) => {
     state.isInstalled = true;
-    if (state.crash !== undefined || write.object.kind === PROBE.kind || !(await point.matches(write)))
-      return true;
-    // The API server abandons the request of a client that has died, so the bridge is only frozen at first.
-    await freeze('bridge');
-    state.crash ??= point.write === 'stored' ? killBridgeAfter(kube, write) : kill('bridge');
+    if (state.held || write.object.kind === PROBE.kind || !(await point.matches(write))) return true;
+    // The API server abandons the request of a client that has died.
+    await (point.write === 'stored' ? freeze('bridge') : kill('bridge'));
+    state.held = write;
     return point.write === 'stored';
   });
   await poll(async () => {
     await kube.create(PROBE, { dryRun: true });
     return state.isInstalled;
   });
-  return () => poll(() => state.crash?.then(() => true));
+  return async () => {
+    const write = await pollFor('the write at which the bridge crashes', () => state.held);
+    if (point.write === 'stored') await killBridgeAfter(kube, write);
+  };
 }
 
 async function killBridgeAfter(kube: KubeClient, { object, previous }: InterceptedWrite): Promise<void> {
