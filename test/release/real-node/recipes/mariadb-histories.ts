@@ -117,13 +117,13 @@ export function testMariadbHistories(): void {
     expect,
     onTestFinished,
   }) => {
-    const { a, b, run } = await startMariadbs('stale', onTestFinished);
+    const { a, b, run } = await startMariadbs('earlier', onTestFinished);
     await sql(b, 'STOP SLAVE');
     // RESET MASTER keeps the position that a server had as a replica.
     await sql(a, 'RESET MASTER; SET GLOBAL gtid_slave_pos = "0-2-4"; RESET MASTER');
     await write(a, 1);
     await restoreReplica(b, a);
-    expect((await drover(run, 'Failed')).failure).toMatch(/^fence.*0-2-4, which stale-b lacks/);
+    expect((await drover(run, 'Failed')).failure).toMatch(/^fence.*0-2-4, which earlier-b lacks/);
     expect(await runIn(b, IS_READ_ONLY)).toBe('1');
   });
 
