@@ -1,6 +1,6 @@
 # Promotes a MariaDB replica, and makes the old primary its replica. Both servers need GTID replication, log_bin and
-# log_slave_updates. The Secret "mariadb" has the keys username and password. All actions share one script, in which
-# STEP selects a function. "drover rbac" prints the permissions for this file.
+# log_slave_updates, and must have no scheduled events. The Secret "mariadb" has the keys username and password. All
+# actions share one script, in which STEP selects a function. "drover rbac" prints the permissions for this file.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: mariadb, namespace: storefront }
