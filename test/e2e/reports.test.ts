@@ -4,7 +4,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { RunReport } from '../../api/plan/report/document.js';
 import { REPORT_TYPE } from '../../api/plan/report/names.js';
@@ -14,7 +14,7 @@ import type { DRPlanExecution } from '../../api/plan/types.js';
 import { drover } from '../support/drover.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { prepareS3Store, type TestS3Store } from '../support/s3-store.js';
-import { restartDeadComponents, stop } from '../support/stack-processes.js';
+import { repairStack, restartDeadComponents, stop } from '../support/stack-processes.js';
 import { condition, http, openStack, poll, unique, type Stack } from '../support/stack.js';
 import { crashBridgeAt } from '../faults/bridge-crash.js';
 
@@ -242,6 +242,7 @@ it('reports a store that is down, and uploads when it is back [O7.5]', async () 
 });
 
 it('uploads the stored bytes after the bridge is killed between creating a DRReport and uploading it [O11.3] [O7.5]', async () => {
+  onTestFinished(repairStack);
   await stack.simplePlan('crash', [http('call', `${recorder.url}/crash`)], { plan: { report: {} } });
   const crashed = await crashBridgeAt(stack.kube, {
     resource: 'drreports',

@@ -379,7 +379,9 @@ describe('a request during an outage', () => {
     const run = await failing([call('c1', 'status=400')]);
     const crashed = await crashBridgeAt(stack.kube, {
       resource: 'drplanexecutions/status',
-      matches: ({ object }) => JSON.stringify(object.status).includes('"result":"Applied"'),
+      matches: ({ object }) =>
+        object.metadata.uid === run.metadata.uid &&
+        JSON.stringify(object.status).includes('"result":"Applied"'),
       write: 'lost',
     });
     const id = newestRequestId(await annotate(stack.kube, run, 'retry', { at: '0/0' }));
