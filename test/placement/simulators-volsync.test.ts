@@ -51,9 +51,7 @@ async function apply(site: TestSite, desired: ManualVrgSpec, volSync: object = {
     site,
     ({ metadata, spec, status }) =>
       status?.observedGeneration === metadata.generation &&
-      Object.keys(spec.volSync ?? {}).join() === Object.keys(volSync).join() &&
-      spec.prepareForFinalSync === desired.prepareForFinalSync &&
-      spec.runFinalSync === desired.runFinalSync,
+      Object.keys(spec.volSync ?? {}).join() === Object.keys(volSync).join(),
   );
 }
 

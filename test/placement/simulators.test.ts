@@ -189,7 +189,8 @@ describe('data is lost when', () => {
     const { east, west } = env;
     await manual.deploy(east, west);
     const image = await manual.image();
-    await east.updateSettings({ demoteDelay: 3_600_000 });
+    // With a slow work agent, the flag holds the claim only if applyVrg waits for it.
+    await east.updateSettings({ demoteDelay: 3_600_000, applyDelay: 3000 });
     await manual.applyVrg(east, { replicationState: 'primary', prepareForFinalSync: true });
     await manual.place();
     await poll(

@@ -156,8 +156,10 @@ export async function createManualApplication(
   return manual;
 }
 
+const SPEC_FIELDS = ['replicationState', 'action', 'prepareForFinalSync', 'runFinalSync', 'dryRun'] as const;
+
 const matchesDesired = ({ spec }: SimVrg, desired: ManualVrgSpec): boolean =>
-  spec.replicationState === desired.replicationState && (spec.action ?? '') === (desired.action ?? '');
+  SPEC_FIELDS.every((field) => spec[field] === desired[field]);
 
 const workName = (name: string): string => `${name}-${name}-vrg-mw`;
 
