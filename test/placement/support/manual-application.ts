@@ -84,17 +84,8 @@ export async function createManualApplication(
     getVrg,
     claim,
     async applyVrg(site, desired) {
-      const before = await getVrg(site);
       await writeWork(env, site.name, name, desired);
-      const previousGeneration = before?.metadata.generation ?? 0;
-      return manual.until(
-        site,
-        (vrg) =>
-          isObserved(vrg) &&
-          (before === undefined ||
-            (vrg.metadata.generation ?? 0) > previousGeneration ||
-            matchesDesired(vrg, desired)),
-      );
+      return manual.until(site, (vrg) => isObserved(vrg) && matchesDesired(vrg, desired));
     },
     until: async (site, predicate) =>
       (await poll(
