@@ -13,12 +13,18 @@ const statusOf = (reason: string, phase: string, observedGeneration = 2) =>
     conditions: [{ type: 'Progressing', reason }],
   }) as DRPlacementControl['status'];
 
-function openHub() {
+function openHub(viewsPerCluster = 0) {
+  const views = ['east', 'west'].flatMap((namespace) =>
+    Array.from({ length: viewsPerCluster }, () => ({ metadata: { namespace } })),
+  );
   const controls = new Map<string, DRPlacementControl>();
   const unanswered = new Set<string>();
   const caches = {
     controls: { list: () => [...controls.values()], get: (_: string, name: string) => controls.get(name) },
-    views: { get: (_: string, name: string) => (unanswered.has(name) ? { metadata: {} } : undefined) },
+    views: {
+      list: () => views,
+      get: (_: string, name: string) => (unanswered.has(name) ? { metadata: {} } : undefined),
+    },
   } as unknown as Parameters<typeof createPlacementPacing>[0];
   const pacing = createPlacementPacing(caches);
   const started: string[] = [];
@@ -69,6 +75,32 @@ it('keeps the slots of the first ten failovers from lower priorities until they 
   expect(startedAfter(5000)).not.toContain('low');
   urgent[0]!.status = statusOf('WaitingForOldHome', 'FailedOver');
   expect(startedAfter(100)).toEqual(['low']);
+});
+
+it.each([
+  { views: 100, priority: '1', seconds: 30 },
+  { views: 300, priority: '1', seconds: 60 },
+  { views: 5000, priority: '1', seconds: 120 },
+  { views: 300, priority: '0', seconds: 30 },
+])(
+  'gives priority $priority a head start of $seconds s with $views views [P11.4]',
+  ({ views, priority, seconds }) => {
+    const { add, addMany, pacing, startedAfter } = openHub(views);
+    const urgent = addMany(10, { priority });
+    pacing.admits(add('low', { priority: '-1' }));
+    for (const one of urgent) one.status = statusOf('F5', 'FailingOver');
+    expect(startedAfter(seconds * 1000 - 100)).not.toContain('low');
+    expect(startedAfter(100)).toEqual(['low']);
+  },
+);
+
+it('holds back only lower priorities with a longer head start [P11.4]', () => {
+  const { add, addMany, pacing, startedAfter } = openHub(600);
+  addMany(10, { priority: '1' });
+  pacing.admits(add('low'));
+  expect(startedAfter(0)).toHaveLength(10);
+  for (const priority of ['1', '100']) pacing.admits(add(priority, { priority }));
+  expect(startedAfter(30_000)).toEqual(['100', '1']);
 });
 
 it('delays neither a failover behind tests, nor an edit of a running plan [P11.4]', () => {

@@ -16,7 +16,10 @@ import type { PlacementCaches } from './caches.js';
 /** How many requests may be starting at once. */
 const WINDOW = 10;
 const SLOT_MS = { max: 30_000, unanswered: 3000 };
+const MAX_HEAD_START_MS = 120_000;
 const TICK_MS = 100;
+/** A cluster's view agent writes five views a second (P3.6). */
+const VIEW_WRITE_MS = 200;
 
 /** Also a watch handler, which enqueues the objects that are next in line. */
 export interface PlacementPacing extends WatchHandler {
@@ -26,8 +29,17 @@ export interface PlacementPacing extends WatchHandler {
 
 type Caches = Pick<PlacementCaches, 'controls' | 'views'>;
 
+interface Admission {
+  generation: number | undefined;
+  at: number;
+  isLeader: boolean;
+  /** For how long the request keeps a whole slot, even while it waits for an agent. */
+  headStartMs: number;
+}
+
 interface SlotHolder {
   control: DRPlacementControl;
+  ageMs: number;
   share: number;
 }
 
@@ -37,10 +49,20 @@ function shareOf(ageMs: number, isUnanswered: boolean): number {
   return isUnanswered && ageMs >= SLOT_MS.unanswered ? 1 / 3 : 1;
 }
 
+/**
+ * A failover whose view is refreshed just before its volumes are ready waits until the agent has been through all other
+ * views. With a shorter head start than that, later failovers overtake it.
+ */
+function headStartOf({ views }: Caches, control: DRPlacementControl): number {
+  const { cluster } = moveOf(control.spec);
+  const count = views.list().filter(({ metadata }) => metadata.namespace === cluster).length;
+  return Math.min(Math.max(count * VIEW_WRITE_MS, SLOT_MS.max), MAX_HEAD_START_MS);
+}
+
 export function createPlacementPacing(caches: Caches): PlacementPacing {
   /** In order of arrival. */
   const queued = new Set<string>();
-  const admitted = new Map<string, { generation: number | undefined; at: number; isLeader: boolean }>();
+  const admitted = new Map<string, Admission>();
   /** How many failovers have started since the hub was last quiet. */
   let starts = 0;
   let enqueue: ((key: string) => void) | undefined;
@@ -50,7 +72,7 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
     hasNewRequest(control) && admitted.get(keyOf(control))?.generation !== control.metadata.generation;
 
   const listHolders = (): SlotHolder[] =>
-    [...admitted].flatMap(([key, { at, isLeader }]) => {
+    [...admitted].flatMap(([key, { at, isLeader, headStartMs }]) => {
       const control = getCachedObject(caches.controls, key);
       if (
         control === undefined ||
@@ -59,8 +81,12 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
         admitted.delete(key);
         return [];
       }
-      const keepsWholeSlot = isLeader && priorityOf(control) > 0;
-      return { control, share: shareOf(Date.now() - at, !keepsWholeSlot && awaitsAgent(caches, control)) };
+      const ageMs = Date.now() - at;
+      return {
+        control,
+        ageMs,
+        share: ageMs < headStartMs ? 1 : shareOf(ageMs, awaitsAgent(caches, control)),
+      };
     });
 
   /** The queue comes from the cache, so that a bridge that has just started also begins with the most urgent. */
@@ -76,15 +102,17 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
     for (const key of queued) if (!due.has(key)) queued.delete(key);
     for (const key of due.keys()) queued.add(key);
     for (const control of [...queued].flatMap((key) => due.get(key) ?? []).sort(byUrgency)) {
-      const rivals = holders.filter((one) => mustWaitFor(control, one.control));
+      const rivals = holders.filter((one) => mustWaitFor(control, one));
       if (rivals.reduce((used, { share }) => used + share, 0) >= WINDOW) break;
       const key = keyOf(control);
-      holders.push({ control, share: 1 });
+      holders.push({ control, ageMs: 0, share: 1 });
       queued.delete(key);
+      const isLeader = isFailingOver(control) && starts < WINDOW;
       admitted.set(key, {
         generation: control.metadata.generation,
         at: Date.now(),
-        isLeader: isFailingOver(control) && starts < WINDOW,
+        isLeader,
+        headStartMs: isLeader && priorityOf(control) > 0 ? headStartOf(caches, control) : 0,
       });
       if (isFailingOver(control)) starts += 1;
       enqueue?.(key);
@@ -109,9 +137,9 @@ export function createPlacementPacing(caches: Caches): PlacementPacing {
  * An application that is down never waits for one that is not. The first failovers keep their slots from lower
  * priorities until they are decided, so that they are not overtaken in the view agent's queue.
  */
-const mustWaitFor = (request: DRPlacementControl, holder: DRPlacementControl): boolean =>
+const mustWaitFor = (request: DRPlacementControl, { control: holder, ageMs }: SlotHolder): boolean =>
   (!isFailingOver(request) || isFailingOver(holder)) &&
-  (isStarting(holder) || priorityOf(holder) > priorityOf(request));
+  ((isStarting(holder) && ageMs < SLOT_MS.max) || priorityOf(holder) > priorityOf(request));
 
 export const progressOf = (control: DRPlacementControl): string | undefined =>
   findRamenCondition(control, 'Progressing')?.reason;
