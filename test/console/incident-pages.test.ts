@@ -6,7 +6,8 @@ import { SAMPLE_NOW } from '../../api/testing/sample-objects.js';
 import { button, confirmButton, operate, see, useBrowser } from './support/browser.js';
 import { sampleWorkflows } from './support/incident-samples.js';
 import { serveSampleConsole, type SampleConsole } from './support/sample-api.js';
-import { createSamples, pathOf } from './support/samples.js';
+import { createSamples, listSamplePages, pathOf } from './support/samples.js';
+import { saveScreenshots } from './support/screenshots.js';
 
 const openPage = useBrowser();
 const samples = createSamples();
@@ -197,6 +198,23 @@ it('lists what has failed, every wait, silent targets and the standby state firs
     '.card:has(h2:text("Waiting for a person"))',
   );
   await see(page, 'Not shown, because you may not list them: Terraform runs.');
+});
+
+it("lists a condition's reason and status in words, and filters by them", async () => {
+  const conditions = [
+    { ...plan.status.conditions[0], type: 'Ready', status: 'True', reason: 'ValidWithWarnings' },
+    { ...plan.status.conditions[0], type: 'RecoveryReady', status: 'False' },
+  ];
+  site.update({ ...plan, status: { ...plan.status, conditions } });
+  const page = await open(listSamplePages().plans);
+  await see(page, /Valid with warnings[^]*\sNo\s/, 'tbody');
+  await saveScreenshots(page, 'plans');
+  const chinese = await openPage({ locale: 'zh-CN' });
+  await chinese.goto(site.link(listSamplePages().plans));
+  await chinese.getByRole('searchbox').fill('no-such-plan');
+  await expect.poll(() => chinese.locator('tbody a').count()).toBe(0);
+  await chinese.getByRole('searchbox').fill('警告');
+  await see(chinese, plan.metadata.name, 'tbody');
 });
 
 it('starts a user of one namespace there [O10.5]', async () => {

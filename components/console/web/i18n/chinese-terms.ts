@@ -201,6 +201,8 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   'Actions ended': '已结束的动作',
   'Last success': '上次成功',
   Validation: '校验',
+  Valid: '有效',
+  ValidWithWarnings: '有效，但有警告',
 
   Continue: '继续执行',
   'Continue as an emergency': '以紧急模式继续',

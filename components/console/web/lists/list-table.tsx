@@ -1,10 +1,11 @@
 import { useMemo, type ReactNode } from 'react';
 import { Link } from 'wouter';
 import type { ConsoleKind, ListState } from '../../protocol.js';
+import type { Dictionary } from '../i18n/english.js';
 import { useText } from '../i18n/language.js';
 import { useQueryValue } from '../ui/query.js';
 import { Empty } from '../ui/states.js';
-import { Status, Tag } from '../ui/status.js';
+import { describeStatus, Status, Tag } from '../ui/status.js';
 import { Value } from '../ui/text.js';
 import { RelativeTime } from '../ui/time.js';
 import { useWindowed } from '../ui/windowed.js';
@@ -31,7 +32,7 @@ export function ListTable({ kind, state, showsNamespace, where }: Props): ReactN
   const all = useMemo(() => toRows(kind, state), [kind, state]).filter(
     ({ cells }) => where === undefined || cells[where.column] === where.value,
   );
-  const rows = all.filter((row) => matches(row, filter));
+  const rows = all.filter((row) => matches(t, row, filter));
   const { setScroller, visible, before, after } = useWindowed(rows, ROW_HEIGHT);
   if (all.length === 0) return <Empty title={t.emptyList}>{t.emptyListHint(kind.kind)}</Empty>;
   const phaseColumn = findPhaseColumn(state);
@@ -91,7 +92,7 @@ export function ListTable({ kind, state, showsNamespace, where }: Props): ReactN
                 {showsNamespace && <td>{row.namespace}</td>}
                 {columns.map((name) => (
                   <td key={name} title={row.cells[name]}>
-                    <Cell text={row.cells[name] ?? ''} />
+                    <Value text={describeCell(t, name, row.cells[name])} />
                   </td>
                 ))}
                 <td className="muted">{row.created !== undefined && <RelativeTime at={row.created} />}</td>
@@ -106,15 +107,23 @@ export function ListTable({ kind, state, showsNamespace, where }: Props): ReactN
   );
 }
 
-/** A printer column shows a condition as its status. */
-function Cell({ text }: { text: string }): ReactNode {
-  const t = useText();
-  return <Value text={text === 'True' || text === 'False' ? t.term(text) : text} />;
+/** A printer column shows a condition as its status or its reason. */
+function describeCell(t: Dictionary, column: string, text = ''): string {
+  if (column === 'Reason') return t.phase(text);
+  return text === 'True' || text === 'False' ? t.term(text) : text;
 }
 
-function matches({ name, namespace, phase, cells }: Row, filter: string): boolean {
+/** Finds a row by the words on the page, and by the values that `kubectl get` shows. */
+function matches(
+  t: Dictionary,
+  { name, namespace, phase, tone, badge = '', cells }: Row,
+  filter: string,
+): boolean {
   if (filter === '') return true;
-  const text = [name, namespace, phase, ...Object.values(cells)].join(' ').toLowerCase();
+  const values = Object.entries(cells).flatMap(([column, value]) => [value, describeCell(t, column, value)]);
+  const text = [name, namespace, phase, describeStatus(t, tone, phase), t.term(badge), ...values]
+    .join(' ')
+    .toLowerCase();
   return filter
     .toLowerCase()
     .split(/\s+/)

@@ -1,6 +1,7 @@
 /** A state is always a shape and a word as well as a color. */
 import type { ReactNode } from 'react';
 import type { Tone } from '../../../../api/core/view/model.js';
+import type { Dictionary } from '../i18n/english.js';
 import { useText } from '../i18n/language.js';
 
 const CIRCLE = 'M8 1.5a6.5 6.5 0 1 0 0 13a6.5 6.5 0 1 0 0-13';
@@ -40,7 +41,7 @@ export function Status({
   return (
     <span className={`status ${tone}${isBadge ? ' badge' : ''}`}>
       <StatusIcon tone={tone} />
-      <span>{t.phase(describeState({ tone, phase })) || t.tones[tone]}</span>
+      <span>{describeStatus(t, tone, phase)}</span>
     </span>
   );
 }
@@ -50,3 +51,6 @@ export function Tag({ text }: { text: string | undefined }): ReactNode {
   const t = useText();
   return text !== undefined && <span className={`tag ${text.toLowerCase()}`}>{t.term(text)}</span>;
 }
+
+export const describeStatus = (t: Dictionary, tone: Tone, phase: string): string =>
+  t.phase(describeState({ tone, phase })) || t.tones[tone];
