@@ -21,8 +21,9 @@ const post = (url: string) => ({
   retryPolicy: { limit: 0 },
 });
 
-/** Sends the same request through the case's stand-in pod. */
-function inPod(path: string, { id: name, objects: namespace, route }: Places) {
+/** Sends the same request through the zone's stand-in pod. A drill would skip a pod that a real run has used. */
+function inPod(path: string, { id, objects: namespace, route }: Places) {
+  const name = `${id}-{{ .params.zone }}`;
   const request = post(undefined);
   if (route === 'service')
     return { ...request, http: { ...request.http, service: { namespace, name }, path } };

@@ -29,15 +29,16 @@ export async function play(generated: Case, bench: Bench): Promise<string[]> {
       ...(spec.runMode === 'Drill' && { 'drover-run-mode': 'Drill' }),
     };
   };
-  const pod =
-    route === 'url'
-      ? undefined
-      : await startStandInPod(
-          bench.stack.kube,
-          { namespace: bench.objects, name: id },
-          targets.url,
-          identify,
-        );
+  const pods = await Promise.all(
+    (route === 'url' ? [] : targets.zones).map((zone) =>
+      startStandInPod(
+        bench.stack.kube,
+        { namespace: bench.objects, name: `${id}-${zone}` },
+        targets.url,
+        identify,
+      ),
+    ),
+  );
   try {
     const { workflows, plans } = toManifests(generated, { ...bench, id, route, url: targets.url });
     for (const [name, spec] of workflows) await bench.stack.workflow(name, spec);
@@ -46,7 +47,7 @@ export async function play(generated: Case, bench: Bench): Promise<string[]> {
   } catch (error) {
     return [`ends: ${id} ${String(error).replaceAll(/\s+/g, ' ')}`];
   } finally {
-    await pod?.close();
+    for (const pod of pods) await pod.close();
     await targets.close();
   }
 }

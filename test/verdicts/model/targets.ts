@@ -136,6 +136,7 @@ export async function startTargets(generated: Case, kube: KubeClient, id: string
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {
     url: `http://127.0.0.1:${server.address().port}`,
+    zones,
     facts,
     hooks,
     look,
