@@ -29,10 +29,13 @@ interface Props {
 export function ListTable({ kind, state, showsNamespace, where }: Props): ReactNode {
   const t = useText();
   const [filter, setFilter] = useQueryValue('filter');
-  const all = useMemo(() => toRows(kind, state), [kind, state]).filter(
-    ({ cells }) => where === undefined || cells[where.column] === where.value,
+  const listed = useMemo(() => toRows(kind, state), [kind, state]);
+  const all = useMemo(
+    () => listed.filter(({ cells }) => where === undefined || cells[where.column] === where.value),
+    [listed, where],
   );
-  const rows = all.filter((row) => matches(t, row, filter));
+  // Matching translates every row, which is too much for each step of a scroll.
+  const rows = useMemo(() => all.filter((row) => matches(t, row, filter)), [all, t, filter]);
   const { setScroller, visible, before, after } = useWindowed(rows, ROW_HEIGHT);
   if (all.length === 0) return <Empty title={t.emptyList}>{t.emptyListHint(kind.kind)}</Empty>;
   const phaseColumn = findPhaseColumn(state);
