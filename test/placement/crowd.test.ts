@@ -49,15 +49,19 @@ it(
     await Promise.all(apps.map((app) => app.failOver('west')));
     for (const app of apps) await app.waitForCondition('Progressing', 'WaitingForOldHome');
 
-    const [cheapest] = (await Promise.all(apps.map(countUntilDecision))).sort((a, b) => a.events - b.events);
-    const { events, workflowTasks, activities, statuses } = cheapest;
+    const costs = await Promise.all(apps.map(countUntilDecision));
+    const [cheapest] = costs.toSorted((a, b) => a.events - b.events);
+    const { events, workflowTasks, activities } = cheapest;
     const addedWaits = Number(cheapest.addedWaits);
     expect(addedWaits).toBeLessThanOrEqual(2);
     expect(events).toBeLessThanOrEqual(45 + 14 * addedWaits);
     expect(workflowTasks).toBeLessThanOrEqual(7 + 2 * addedWaits);
     expect(activities).toBeLessThanOrEqual(5 + addedWaits);
-    expect(statuses).toBeGreaterThan(0);
-    expect(statuses).toBeLessThanOrEqual(1 + addedWaits);
+    // The shortest history may be a straggler's, which writes all four steps because fewer than ten still move.
+    const addedStatuses = costs
+      .filter((one) => one.statuses > 0)
+      .map((one) => one.statuses - 1 - Math.min(one.addedWaits, 2));
+    expect(Math.min(...addedStatuses)).toBeLessThanOrEqual(0);
 
     await env.reset();
     await Promise.all(apps.map((app) => app.waitUntilIdleOn('west')));
