@@ -174,6 +174,22 @@ function generatePlan(index: number): Action[] {
   return ordered.map((route) => generateAction(route, `${route.toLowerCase()}-${index}`, world, random));
 }
 
+const actionsOf = ({ status }: DRPlanExecution) =>
+  status.stageStatuses[0].workflowExecutions[0].actionStatuses;
+
+const FENCED_ROLLBACK = /undoing "requestrollback-\d+" failed.*outside the drill's fence/;
+
+/** A lost worker may have started a command, so that drill leaves its clean-up to a revert (S11.5). */
+async function expectCleanUp(drill: DRPlanExecution, killed: string): Promise<void> {
+  const { status, message } = condition(drill, 'CleanedUp');
+  const hasLostCommand = actionsOf(drill).some(({ type, effect }) => type === 'Exec' && effect === 'Unknown');
+  if (killed === 'worker' && hasLostCommand) {
+    expect(message).toContain('not cleaned up, because a command may still be running');
+    const revert = await stack.ended(await stack.revert(drill), PLANS_PER_BATCH * 15_000);
+    if (revert.status.phase !== 'Succeeded') expect(revert.status.message).toMatch(FENCED_ROLLBACK);
+  } else if (status !== 'True') expect(message).toMatch(FENCED_ROLLBACK);
+}
+
 it(
   `leaves production unchanged and the fence empty in ${PLANS} generated drills, some with crashes [O4.3] [O4.5]`,
   { timeout: PLANS * 15_000 },
@@ -193,17 +209,13 @@ it(
         6,
         async (index) => void drills.push(await startDrill(generatePlan(index), { drill: fence() })),
       );
-      await kill((first / PLANS_PER_BATCH) % 2 === 0 ? 'worker' : 'bridge');
+      const killed = (first / PLANS_PER_BATCH) % 2 === 0 ? 'worker' : 'bridge';
+      await kill(killed);
       await restartDeadComponents();
       for (const drill of drills) {
         const ended = await stack.ended(drill, PLANS_PER_BATCH * 15_000);
-        const cleanedUp = condition(ended, 'CleanedUp');
-        if (cleanedUp.status !== 'True')
-          expect(cleanedUp.message).toMatch(
-            /undoing "requestrollback-\d+" failed.*outside the drill's fence/,
-          );
-        for (const { name, type, phase, reason } of ended.status.stageStatuses[0].workflowExecutions[0]
-          .actionStatuses) {
+        await expectCleanUp(ended, killed);
+        for (const { name, type, phase, reason } of actionsOf(ended)) {
           types.add(type);
           for (const subject of [type, name.split('-')[0]]) outcomes.add(`${subject} ${reason ?? phase}`);
         }
