@@ -1,5 +1,6 @@
 /** What a failover costs while many run at once, with the limits of the real view agent. */
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import type { DRPlacementControl } from '../../api/placement/types.js';
 import { TestApplication } from './support/application.js';
 import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
 
@@ -29,11 +30,35 @@ async function countUntilDecision(app: TestApplication) {
   return {
     /** The first wait is for the restore. A view that shows it in progress adds another. */
     addedWaits: path.filter((one) => one.timerStartedEventAttributes).length - 1,
-    statuses: app.trace().filter((line) => line.startsWith('FailingOver ')).length,
     events: path.length,
     workflowTasks: path.filter((one) => one.workflowTaskCompletedEventAttributes).length,
     activities: path.filter((one) => one.activityTaskScheduledEventAttributes).length,
   };
+}
+
+/** Counts only while all of them move, because a forerunner or a straggler rightly writes every step. */
+function countStepsWrittenInCrowd(apps: TestApplication[]): number[] {
+  const requested = env.history.versions
+    .filter(({ resource }) => resource === 'drplacementcontrols')
+    .flatMap(({ object }) => (object as DRPlacementControl | undefined) ?? [])
+    .filter(({ spec }) => spec.action === 'Failover');
+  const from = Math.max(
+    ...apps.map((app) => requested.findIndex(({ metadata }) => metadata.namespace === app.namespace)),
+  );
+  const to = requested.findIndex(({ status }) =>
+    status.conditions.some(({ reason }) => reason === 'WaitingForOldHome'),
+  );
+  expect(to).toBeGreaterThan(from);
+  return apps.map((app) => {
+    const isOwnStep = ({ metadata, status }: DRPlacementControl) =>
+      metadata.namespace === app.namespace && status.phase === 'FailingOver';
+    if (requested.slice(0, from).some(isOwnStep)) return 0;
+    const steps = requested
+      .slice(from, to)
+      .filter(isOwnStep)
+      .map(({ status }) => status.progression);
+    return steps.filter((step, index) => step !== steps[index - 1]).length;
+  });
 }
 
 it(
@@ -57,11 +82,10 @@ it(
     expect(events).toBeLessThanOrEqual(45 + 14 * addedWaits);
     expect(workflowTasks).toBeLessThanOrEqual(7 + 2 * addedWaits);
     expect(activities).toBeLessThanOrEqual(5 + addedWaits);
-    // The shortest history may be a straggler's, which writes all four steps because fewer than ten still move.
-    const addedStatuses = costs
-      .filter((one) => one.statuses > 0)
-      .map((one) => one.statuses - 1 - Math.min(one.addedWaits, 2));
-    expect(Math.min(...addedStatuses)).toBeLessThanOrEqual(0);
+    const steps = countStepsWrittenInCrowd(apps);
+    expect(Math.max(...steps)).toBeGreaterThan(0);
+    for (const [index, count] of steps.entries())
+      expect(count).toBeLessThanOrEqual(1 + costs[index].addedWaits);
 
     await env.reset();
     await Promise.all(apps.map((app) => app.waitUntilIdleOn('west')));
