@@ -43,10 +43,7 @@ const ENTRIES: Record<string, [after: string, line: string][]> = {
       "import { createPlanControllers } from './plan/controllers.js';",
       "import { createToyControllers } from './toy/controllers.js';",
     ],
-    [
-      '    ...createPlanControllers(services, terraform.actionRuns),',
-      '    ...createToyControllers(services),',
-    ],
+    ['    ...terraform.controllers,', '    ...createToyControllers(whileActive),'],
   ],
   'api/plan/actions/table.ts': [
     ["import type { ActionDescriptor } from './descriptor.js';", "import { echo } from './echo.js';"],
