@@ -25,6 +25,12 @@ const ENTRIES: Record<string, [after: string, line: string][]> = {
     ['  ...DR_KINDS,', '  ...TOY_KINDS,'],
   ],
   'activities/plan/preflight/needs/action-needs.ts': [['  Plan: undefined,', '  Echo: undefined,']],
+  'api/plan/view/action-words.ts': [
+    [
+      'const SENTENCES: Record<ActionType, (action: Action, summary: string) => string> = {',
+      '  Echo: (_, summary) => `Says ${summary}`,',
+    ],
+  ],
   'workflows/index.ts': [
     [
       "export { drStageRollback } from './plan/rollback/stage-rollback.js';",
