@@ -1,4 +1,5 @@
 /** Builds the operation updates that workflows receive. They hold small facts, never file contents (T17.2). */
+import { MAX_RESOURCE_ROWS } from '../../api/terraform/bounds.js';
 import { findInDoubtAfterLoss, createInstanceCollector } from '../../api/terraform/engine/apply-progress.js';
 import type { OperationRecord, OperationView } from '../../api/terraform/operation/operation.js';
 import type { InDoubt, OperationResult } from '../../api/terraform/operation/result.js';
@@ -80,16 +81,29 @@ async function buildEndUpdate(
   }
   const { state } = await server.slot(run);
   const outputs = await readPublicOutputs(server, id, moves);
-  // The runner's directory has not been inspected, so its last report is all that is known.
-  const lost = result === undefined ? await findInDoubtResources(server, id, moves) : undefined;
+  // Heartbeats may know more than the runner's directory: it has not been inspected, or a power loss has cut its log.
+  const isRebooted = record.state === 'lost' && record.proof.kind === 'otherBoot';
+  const reported = result === undefined || isRebooted ? await findInDoubtResources(server, id, moves) : [];
   return {
     verdict: { kind: 'apply', verdict: withCause(applyVerdict(result, heartbeatAt), cause) },
     ...found,
-    ...(lost !== undefined && { inDoubt: lost, inDoubtCount: lost.length }),
+    ...addDoubts(found, reported),
     ...(state !== undefined && {
       state: { serial: state.serial, lineage: state.lineage, resourceCount: state.resourceCount },
     }),
     ...outputs,
+  };
+}
+
+type Doubts = Pick<OperationResult, 'inDoubt' | 'inDoubtCount'>;
+
+function addDoubts({ inDoubt, inDoubtCount }: Doubts, more: readonly InDoubt[]): Doubts {
+  const nameOf = ({ action, address }: InDoubt): string => `${action} ${address}`;
+  const listed = new Set(inDoubt.map(nameOf));
+  const added = more.filter((doubt) => !listed.has(nameOf(doubt)));
+  return {
+    inDoubt: [...inDoubt, ...added].slice(0, MAX_RESOURCE_ROWS),
+    inDoubtCount: inDoubtCount + added.length,
   };
 }
 

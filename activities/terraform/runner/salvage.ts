@@ -11,7 +11,7 @@ import { trackEngineProgress } from '../../../api/terraform/engine/apply-progres
 import { MAX_RESOURCE_ROWS } from '../../../api/terraform/bounds.js';
 import type { DeathProof, OperationRecord } from '../../../api/terraform/operation/operation.js';
 import type { FoundState, InDoubt, OperationResult } from '../../../api/terraform/operation/result.js';
-import type { Digest, RunnerIdentity, Variable } from '../../../api/terraform/operation/terms.js';
+import type { RunnerIdentity, Variable } from '../../../api/terraform/operation/terms.js';
 import {
   resolveRunnerTimes,
   type RunnerOrder,
@@ -36,7 +36,13 @@ import { waitForOrphanedEngine } from './orphaned-engine.js';
 import { startRunnerHeartbeat, type RunnerHeartbeat } from './heartbeat.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 import type { ServerClient } from './server-client.js';
-import { readStateFile, readStateInstances, type StateFile } from './state-file.js';
+import {
+  lastCompleteState,
+  readInstancesAfterApply,
+  readStateFile,
+  readStateInstances,
+  type StateFile,
+} from './state-file.js';
 import { redactOperationResult } from './redacted-result.js';
 import { mirrorState } from './state-mirror.js';
 
@@ -211,6 +217,7 @@ async function followApply(
   const mirror = mirrorState({
     ...files,
     kept: paths.state,
+    inherited: await readStateFile(paths.state),
     before: before.file.kind === 'whole' ? before.file : undefined,
     store: (path, digest) => client.storeState(path, digest),
     pollMs: times.mirror,
@@ -230,13 +237,13 @@ async function followApply(
   heartbeat.step = 'saving_state';
   const { state, path } = await mirror.finish();
   await heartbeat.readOutput();
-  const after = (await readStateInstances(path)).known;
+  const after = await readInstancesAfterApply(before, { state, path });
   const inDoubt = progress.inDoubt(before.known, after, { hasExited: false });
   const serial = before.file.kind === 'whole' ? before.file.facts.serial : 0;
   const result: OperationResult = {
     ...(await buildResult(orphan, { isSpawning: true, inDoubt })),
     state,
-    serialGrew: state.kind === 'whole' && state.facts.serial > serial,
+    serialGrew: (lastCompleteState(state)?.facts.serial ?? 0) > serial,
   };
   return { state, statePath: path, result };
 }
@@ -260,7 +267,7 @@ async function findStatePath(
   { paths, order }: OrphanedOperation,
   state: FoundState | undefined,
 ): Promise<string> {
-  const digest = digestOf(state);
+  const digest = state && lastCompleteState(state)?.digest;
   if (digest === undefined) return paths.state;
   const { workdir, options } = order.operation;
   const { file, erroredFile } = statePaths(await resolveWorkdir(paths.work, workdir), options);
@@ -269,18 +276,6 @@ async function findStatePath(
     if (found.kind === 'whole' && found.digest === digest) return path;
   }
   return paths.state;
-}
-
-function digestOf(state: FoundState | undefined): Digest | undefined {
-  switch (state?.kind) {
-    case 'whole':
-      return state.digest;
-    case 'torn':
-      return state.last?.digest;
-    case 'none':
-    case undefined:
-      return undefined;
-  }
 }
 
 async function buildResult(

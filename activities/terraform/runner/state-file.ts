@@ -28,6 +28,17 @@ export async function readStateInstances(path: string): Promise<{ file: StateFil
   return { ...(await read(path, known)), known };
 }
 
+/** Returns the instances of the state that an apply leaves. Without a new complete state, the earlier one remains. */
+export async function readInstancesAfterApply(
+  before: { file: StateFile; known: KnownInstances },
+  { state, path }: { state: FoundState; path: string },
+): Promise<KnownInstances> {
+  const last = lastCompleteState(state);
+  const isUnchanged =
+    last === undefined || (before.file.kind === 'whole' && before.file.digest === last.digest);
+  return isUnchanged ? before.known : (await readStateInstances(path)).known;
+}
+
 async function read(
   path: string,
   known: ReturnType<typeof createInstanceCollector> | undefined,

@@ -5,12 +5,14 @@
  */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { FoundState } from '../../../api/terraform/operation/result.js';
 import type { Digest } from '../../../api/terraform/operation/terms.js';
 import { validateStateUpdate, type StateFacts } from '../../../api/terraform/state/state.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
+import { syncFolder } from '../../../runtime/terraform/durable-files.js';
 import { readStateFile, type StateFile } from './state-file.js';
 
 /** A complete version of the state, and whether the server has it. */
@@ -27,6 +29,8 @@ export interface StateMirrorOptions {
   erroredFile: string;
   /** The path at which the last complete version is kept. */
   kept: string;
+  /** What a dead runner left at `kept`. It may be the only complete version on this host. */
+  inherited?: StateFile;
   /** The state before the operation, or undefined if there was none. */
   before: { digest: Digest; facts: StateFacts } | undefined;
   /** Uploads a version of the state. Throws if the upload fails. */
@@ -50,7 +54,7 @@ const LARGE_STATE_BYTES = 1 << 20;
 /** Starts mirroring a state file. */
 export function mirrorState(options: StateMirrorOptions): StateMirror {
   const { file, erroredFile, kept, before, store, pollMs, onProblem } = options;
-  let last: StateVersion | undefined;
+  let last = findInheritedVersion(options);
   let seen = '';
   const over = new AbortController();
   const pause = (ms: number): Promise<unknown> => sleepUnlessAborted(ms, over.signal);
@@ -69,7 +73,7 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
     const copy = `${kept}.copy`;
     try {
       // Do not use copyFile: it loops forever on a pool thread if the engine truncates the file during the copy.
-      await pipeline(createReadStream(path), createWriteStream(copy));
+      await pipeline(createReadStream(path), createWriteStream(copy, { flush: true }));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { kind: 'none' };
       throw error;
@@ -92,6 +96,8 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
     if (last === undefined || last.isStored) return;
     const started = Date.now();
     const content = last;
+    // After a power loss, the copy must not be older than the server's version, which it would replace.
+    await syncFolder(dirname(kept));
     await store(kept, content.digest);
     content.isStored = true;
     if (content.facts.bytes > LARGE_STATE_BYTES) await pause(Date.now() - started);
@@ -130,6 +136,12 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
       };
     },
   };
+}
+
+function findInheritedVersion({ inherited, before }: StateMirrorOptions): StateVersion | undefined {
+  if (inherited?.kind !== 'whole' || inherited.digest === before?.digest) return undefined;
+  const isSuperseded = validateStateUpdate(inherited.facts, before?.facts) !== undefined;
+  return isSuperseded ? undefined : { ...factsOf(inherited), isStored: false };
 }
 
 type StateSummary = Pick<StateVersion, 'digest' | 'facts'>;

@@ -10,7 +10,7 @@ import { statePaths } from '../../../activities/terraform/runner/local-backend.j
 import { writeDurably } from '../../../runtime/terraform/durable-files.js';
 import {
   lastCompleteState,
-  readStateInstances,
+  readInstancesAfterApply,
   type StateFile,
 } from '../../../activities/terraform/runner/state-file.js';
 import { mirrorState } from '../../../activities/terraform/runner/state-mirror.js';
@@ -84,8 +84,7 @@ export async function runApplyStep(
   const { state, path } = await mirror.finish();
   await heartbeat.readOutput();
   const last = lastCompleteState(state);
-  const isUnchanged = last === undefined || last.digest === first?.digest;
-  const after = isUnchanged ? before.known : (await readStateInstances(path)).known;
+  const after = await readInstancesAfterApply(before, { state, path });
   return {
     end,
     state,

@@ -80,7 +80,7 @@ export interface OperationStore {
   /** Ensures that an operation that has not started never will. @throws StoreRefused `Begun` */
   revoke(id: string, reason: string): Promise<OperationState>;
   /**
-   * Marks a started operation whose runner is dead as lost. If nothing was recovered, its latest state becomes the
+   * Marks a started operation whose runner is dead as lost. If no state was recovered, its latest one becomes the
    * final one.
    * @throws StoreRefused `BadRequest` if it has not started
    */
@@ -237,8 +237,7 @@ export function createOperationStore(options: {
           proof,
           ...(found !== undefined && { found }),
         };
-        const after = found === undefined ? await makeNewestFinal(documents, row) : row;
-        return { ...after, control, record: lost };
+        return { ...(await makeNewestFinal(documents, row)), control, record: lost };
       }),
     control: (id, { interrupt, kill }) =>
       change(id, (row) => {

@@ -157,7 +157,7 @@ async function makeFinal(documents: WorkspaceDocuments, id: string, digest: stri
 }
 
 /**
- * For an apply whose runner died and left nothing to recover, makes its latest intermediate state the final one,
+ * For an apply whose runner died and left no state to recover, makes its latest intermediate state the final one,
  * because later plans must see the resources that it created (T8.6).
  *
  * @returns the operation, with its final version if there is one

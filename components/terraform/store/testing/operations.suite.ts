@@ -70,12 +70,13 @@ export function describeOperations(env: StoreTestEnv): void {
       const late = await env.store.versions.addTemp(env.workspace, apply, await env.stateOf(4));
       expect(late.kind).toBe('late');
       expect((await env.store.versions.newest(env.workspace))?.facts.serial).toBe(3);
+    });
 
-      env.workspace = randomUUID();
-      const found = (await env.startedApply()).apply;
-      await env.store.versions.addTemp(env.workspace, found, await env.stateOf(1));
-      await env.store.operations.lose(found, { proof: { kind: 'noProcess' }, found: {} });
-      expect(await env.store.versions.newest(env.workspace)).toBeUndefined();
+    it('finalize their latest state if the recovered result comes without one [T8.6]', async () => {
+      const { apply } = await env.startedApply();
+      await env.store.versions.addTemp(env.workspace, apply, await env.stateOf(1));
+      await env.store.operations.lose(apply, { proof: { kind: 'noProcess' }, found: {} });
+      expect((await env.store.versions.newest(env.workspace))?.facts.serial).toBe(1);
     });
 
     it('start idempotently for one nonce, and only one of several concurrent starts wins [T8.2]', async () => {

@@ -1,0 +1,107 @@
+/** Engines rewrite the state in place, so one that dies with its runner can leave an incomplete file (T8.6, T8.9). */
+import { readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { openIacServer } from '../../activities/terraform/iac-server.js';
+import { buildOperationUpdate } from '../../activities/terraform/operation-update.js';
+import { statePaths } from '../../activities/terraform/runner/local-backend.js';
+import { bootId } from '../../runtime/process-identity.js';
+import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
+import { pollFor } from '../support/poll.js';
+import { fastAndSlowResources, recordingResource } from './support/configurations.js';
+import {
+  createRunnerTestEnv,
+  signalIfAlive,
+  waitForProcessExit,
+  type PlanCache,
+  type RunnerTestEnv,
+  type TestOperation,
+} from './support/runner-env.js';
+
+vi.mock('../../runtime/process-identity.js', { spy: true });
+
+let env: RunnerTestEnv;
+const plans: PlanCache = new Map();
+beforeEach(async () => {
+  env = await createRunnerTestEnv(plans);
+});
+afterEach(() => env.close());
+
+const listStateResources = async () => (await env.stateResources()).map(({ name }) => name);
+const listInDoubt = async (apply: TestOperation) =>
+  (await apply.result()).inDoubt.map(({ address, why }) => `${address} ${why}`);
+const fileHas = async (path: string, text: string) =>
+  (await readFile(path, 'utf8').catch(() => '')).includes(text);
+
+/** Kills the runner and the engine while `slow` is being created, and empties the engine's state file. */
+async function crashDuringWrite(apply: TestOperation, isReady: () => Promise<boolean>) {
+  const pids = [await apply.start(), await apply.engine()];
+  await pollFor('the slow one', async () => (await env.readLines('created')).includes('slow'));
+  await pollFor('the moment of the crash', isReady);
+  for (const pid of pids) signalIfAlive(pid, 'SIGKILL');
+  for (const pid of pids) await waitForProcessExit(pid);
+  await truncate(statePaths(apply.paths.work, undefined).file);
+  env.clearFaults();
+}
+
+function refuseUploads() {
+  env.proxy.beforeRequest = ({ what }) => Promise.resolve(what === 'PUT state' ? 503 : undefined);
+}
+
+it("saves the dead runner's copy, although the server has never received it [T8.6]", async () => {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
+  refuseUploads();
+  await crashDuringWrite(apply, () => fileHas(apply.paths.state, '"first"'));
+  await apply.salvage();
+  expect(await listStateResources()).toEqual(['first']);
+  expect(await listInDoubt(apply)).toEqual(['terraform_data.slow noEnd']);
+});
+
+it('saves the last uploaded state if the copy is damaged too [T8.6]', async () => {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
+  await crashDuringWrite(apply, async () =>
+    (await env.server.store.versions.list(env.workspace)).some(({ resourceCount }) => resourceCount === 1),
+  );
+  await truncate(apply.paths.state);
+  await apply.salvage();
+  expect(await listStateResources()).toEqual(['first']);
+});
+
+it('does not take a resource in a damaged copy for saved [T8.9]', async () => {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
+  refuseUploads();
+  await crashDuringWrite(apply, () => fileHas(apply.paths.state, '"first"'));
+  await writeFile(apply.paths.state, (await readFile(apply.paths.state)).subarray(0, -3));
+  await apply.salvage();
+  expect(await listStateResources()).toEqual([]);
+  expect(await listInDoubt(apply)).toEqual(['terraform_data.first notInState', 'terraform_data.slow noEnd']);
+});
+
+it('lists a deleted resource if the state from before the apply remains [T8.9]', async () => {
+  const first = await env.prepareApply({ files: recordingResource('old') });
+  await first.start();
+  await first.result();
+  const apply = await env.prepareApply({ files: recordingResource('slow', { seconds: 60 }) });
+  refuseUploads();
+  await crashDuringWrite(apply, () => fileHas(apply.paths.out, 'Destruction complete'));
+  await rm(apply.paths.state, { force: true });
+  await apply.salvage();
+  expect(await listStateResources()).toEqual(['old']);
+  expect(await listInDoubt(apply)).toContain('terraform_data.old stillInState');
+});
+
+it.each([
+  ['lost', (path: string) => truncate(path)],
+  ['kept', () => Promise.resolve()],
+])('lists each reported change once after a reboot that has %s the log [T8.9]', async (_, damage) => {
+  const { url, keyring } = env.server;
+  const text = await mintServerToken(keyring, { purpose: 'worker', id: '' });
+  const server = await openIacServer({ url }, { kind: 'text', text });
+  onTestFinished(() => server.close());
+  const apply = await env.prepareApply({ files: recordingResource('slow', { seconds: 60 }) });
+  await crashDuringWrite(apply, async () => (await server.operation(apply.id)).moves.length > 0);
+  await damage(apply.paths.out);
+  vi.mocked(bootId).mockResolvedValueOnce('after-the-reboot');
+  expect(await apply.salvage()).toMatchObject({ record: { proof: { kind: 'otherBoot' } } });
+  const { end } = await buildOperationUpdate(server, await server.operation(apply.id), String);
+  expect(end).toMatchObject({ inDoubt: [{ address: 'terraform_data.slow', why: 'noEnd' }], inDoubtCount: 1 });
+});
