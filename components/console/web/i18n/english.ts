@@ -59,12 +59,16 @@ const PHASES: Readonly<Record<string, string>> = {
   WaitForUser: 'Waiting for a user',
 };
 
-/** Turns a name such as `FailingOver` or `saving_state` into words. */
+/** After an acronym, a single lowercase letter is a plural, as in `PVCs`, and not a word. */
+const WORD_START = /(?<=[a-z])[A-Z](?=[a-z])|(?<=[A-Z]{2})[A-Z](?=[a-z]{2})/g;
+
+/** Turns a name such as `FailingOver`, `RTOMissed` or `saving_state` into words. */
 function toWords(name: string): string {
   if (!/^\w+$/.test(name)) return name;
   const words = name
     .replaceAll('_', ' ')
-    .replaceAll(/(?<=[a-z])[A-Z](?=[a-z])/g, (letter) => ` ${letter.toLowerCase()}`);
+    .replaceAll(WORD_START, (letter) => ` ${letter.toLowerCase()}`)
+    .replaceAll(/(?<=[a-z])(?=[A-Z]{2})/g, ' ');
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
 
