@@ -9,6 +9,7 @@ import type { KubeObject } from '../../kube/object.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { APPS, configMapManifest } from '../support/sites.js';
 import { startStandInPod } from '../support/stand-in-pod.js';
+import { actionsOf } from '../support/action-statuses.js';
 import {
   listBoundaries,
   loseSite,
@@ -18,7 +19,6 @@ import {
   type SiteLoss,
 } from './support/site-loss.js';
 import {
-  actionsOf,
   conditionOf,
   continuing,
   destroySites,

@@ -7,6 +7,7 @@ import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
+import { actionsOf } from '../support/action-statuses.js';
 import {
   listBoundaries,
   loseSite,
@@ -16,7 +17,6 @@ import {
   type SiteLoss,
 } from './support/site-loss.js';
 import {
-  actionsOf,
   conditionOf,
   continuing,
   destroySites,

@@ -5,8 +5,8 @@ import { API_VERSION } from '../../api/core/group.js';
 import { startJournalBucket, type JournalBucket } from '../../local/journal-bucket.js';
 import { poll } from '../support/poll.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
+import { actionsOf } from '../support/action-statuses.js';
 import {
-  actionsOf,
   conditionOf,
   continuing,
   createFolder,

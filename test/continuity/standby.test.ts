@@ -10,9 +10,9 @@ import { startJournalBucket, type JournalBucket } from '../../local/journal-buck
 import { destroyEnvironment, signalEnvironment } from '../../local/lose-site.js';
 import { poll } from '../support/poll.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
+import { actionsOf } from '../support/action-statuses.js';
 import { startBucketGate } from './support/bucket-gate.js';
 import {
-  actionsOf,
   conditionOf,
   continuing,
   createFolder,

@@ -13,6 +13,7 @@ import type { Recorder } from '../support/recorder.js';
 import { startSecondCluster } from '../support/second-cluster.js';
 import type { SecondCluster } from '../support/second-cluster.js';
 import { kill, repairStack, restartDeadComponents } from '../support/stack-processes.js';
+import { actionsOf } from '../support/action-statuses.js';
 import { condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { createDrillNamespace } from '../support/steering.js';
@@ -173,9 +174,6 @@ function generatePlan(index: number): Action[] {
   );
   return ordered.map((route) => generateAction(route, `${route.toLowerCase()}-${index}`, world, random));
 }
-
-const actionsOf = ({ status }: DRPlanExecution) =>
-  status.stageStatuses[0].workflowExecutions[0].actionStatuses;
 
 const FENCED_ROLLBACK = /undoing "requestrollback-\d+" failed.*outside the drill's fence/;
 

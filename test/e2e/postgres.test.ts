@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ANNOTATIONS } from '../../api/core/group.js';
-import type { ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
+import type { DRPlanExecution } from '../../api/plan/types.js';
 import {
   countLostWrites,
   queryOnce,
@@ -31,6 +31,7 @@ import { dataPaths, type DataPaths } from '../../local/data/paths.js';
 import { stopProcess } from '../../local/processes/processes.js';
 import { ensureDatabasePrograms } from '../support/debian-packages.js';
 import { kill, repairStack, restartDeadComponents } from '../support/stack-processes.js';
+import { actionsOf } from '../support/action-statuses.js';
 import { openStack, poll, type Stack } from '../support/stack.js';
 
 const INITIAL_RECORD = { address: FIRST.address, ttl: 30 };
@@ -73,9 +74,6 @@ describe('the PostgreSQL example', () => {
       { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
       { kind: 'merge' },
     );
-
-  const actionsOf = ({ status }: DRPlanExecution): ActionStatus[] =>
-    status?.stageStatuses?.[0]?.workflowExecutions?.[0]?.actionStatuses ?? [];
 
   async function expectSuccess(execution: DRPlanExecution): Promise<DRPlanExecution> {
     const ended = await stack.ended(execution);

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { readJournalState } from '../../../kube/journal-state.js';
 import { applyObject } from '../../../local/apply.js';
 import type { JournalBucket } from '../../../local/journal-bucket.js';
@@ -99,8 +98,6 @@ export async function takeOver(site: Site, ...flags: string[]) {
   return result;
 }
 
-export const actionsOf = (run: DRPlanExecution | undefined) =>
-  listPlacedActions(run?.status?.stageStatuses ?? []).map(({ status }) => status);
 export const conditionOf = (run: DRPlanExecution | undefined, wanted: string) =>
   run?.status?.conditions?.find(({ type }) => type === wanted)?.status;
 export const reverting = (name: string) => ({ operationType: 'Revert', revertExecutionRef: name });
