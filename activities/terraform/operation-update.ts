@@ -14,6 +14,8 @@ import type { IacServer } from './iac-server.js';
 import { readStateInstances } from './runner/state-file.js';
 import { withStateFile, readPublicOutputs } from './outputs.js';
 
+const HEARTBEAT_LIMIT = `changes after the first ${MAX_RESOURCE_ROWS} may be in doubt without being listed`;
+
 /** Whether an operation has reached a final state. */
 export const isOperationFinished = ({ state }: OperationRecord): boolean =>
   state !== 'prepared' && state !== 'started';
@@ -81,11 +83,14 @@ async function buildEndUpdate(
   }
   const { state } = await server.slot(run);
   const outputs = await readPublicOutputs(server, id, moves);
-  // Heartbeats may know more than the runner's directory: it has not been inspected, or a power loss has cut its log.
+  // Heartbeats may know more than the runner's directory: it could not be read, or a power loss has cut its log.
   const isRebooted = record.state === 'lost' && record.proof.kind === 'otherBoot';
-  const reported = result === undefined || isRebooted ? await findInDoubtResources(server, id, moves) : [];
+  const needsHeartbeats = moves.length > 0 && (result?.state === undefined || isRebooted);
+  const reported = needsHeartbeats ? await findInDoubtResources(server, id, moves) : [];
+  const verdict = withCause(applyVerdict(result, heartbeatAt), cause);
+  const limit = needsHeartbeats && moves.length >= MAX_RESOURCE_ROWS ? HEARTBEAT_LIMIT : undefined;
   return {
-    verdict: { kind: 'apply', verdict: withCause(applyVerdict(result, heartbeatAt), cause) },
+    verdict: { kind: 'apply', verdict: withCause(verdict, limit) },
     ...found,
     ...addDoubts(found, reported),
     ...(state !== undefined && {

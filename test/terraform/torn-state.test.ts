@@ -1,10 +1,9 @@
 /** Engines rewrite the state in place, so one that dies with its runner can leave an incomplete file (T8.6, T8.9). */
 import { readFile, rm, truncate, writeFile } from 'node:fs/promises';
-import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { openIacServer } from '../../activities/terraform/iac-server.js';
 import { buildOperationUpdate } from '../../activities/terraform/operation-update.js';
 import { statePaths } from '../../activities/terraform/runner/local-backend.js';
-import { bootId } from '../../runtime/process-identity.js';
 import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
 import { pollFor } from '../support/poll.js';
 import { fastAndSlowResources, recordingResource } from './support/configurations.js';
@@ -17,8 +16,6 @@ import {
   type TestOperation,
 } from './support/runner-env.js';
 
-vi.mock('../../runtime/process-identity.js', { spy: true });
-
 let env: RunnerTestEnv;
 const plans: PlanCache = new Map();
 beforeEach(async () => {
@@ -29,6 +26,8 @@ afterEach(() => env.close());
 const listStateResources = async () => (await env.stateResources()).map(({ name }) => name);
 const listInDoubt = async (apply: TestOperation) =>
   (await apply.result()).inDoubt.map(({ address, why }) => `${address} ${why}`);
+const hasUploadedOneResource = async () =>
+  (await env.server.store.versions.list(env.workspace)).some(({ resourceCount }) => resourceCount === 1);
 const fileHas = async (path: string, text: string) =>
   (await readFile(path, 'utf8').catch(() => '')).includes(text);
 
@@ -41,6 +40,16 @@ async function crashDuringWrite(apply: TestOperation, isReady: () => Promise<boo
   for (const pid of pids) await waitForProcessExit(pid);
   await truncate(statePaths(apply.paths.work, undefined).file);
   env.clearFaults();
+}
+
+/** What the run's workflow is told. */
+async function readUpdate(apply: TestOperation, recordFields = {}) {
+  const { url, keyring } = env.server;
+  const text = await mintServerToken(keyring, { purpose: 'worker', id: '' });
+  const server = await openIacServer({ url }, { kind: 'text', text });
+  onTestFinished(() => server.close());
+  const view = await server.operation(apply.id);
+  return buildOperationUpdate(server, { ...view, record: { ...view.record, ...recordFields } }, String);
 }
 
 function refuseUploads() {
@@ -58,9 +67,7 @@ it("saves the dead runner's copy, although the server has never received it [T8.
 
 it('saves the last uploaded state if the copy is damaged too [T8.6]', async () => {
   const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
-  await crashDuringWrite(apply, async () =>
-    (await env.server.store.versions.list(env.workspace)).some(({ resourceCount }) => resourceCount === 1),
-  );
+  await crashDuringWrite(apply, hasUploadedOneResource);
   await truncate(apply.paths.state);
   await apply.salvage();
   expect(await listStateResources()).toEqual(['first']);
@@ -93,15 +100,50 @@ it.each([
   ['lost', (path: string) => truncate(path)],
   ['kept', () => Promise.resolve()],
 ])('lists each reported change once after a reboot that has %s the log [T8.9]', async (_, damage) => {
-  const { url, keyring } = env.server;
-  const text = await mintServerToken(keyring, { purpose: 'worker', id: '' });
-  const server = await openIacServer({ url }, { kind: 'text', text });
-  onTestFinished(() => server.close());
   const apply = await env.prepareApply({ files: recordingResource('slow', { seconds: 60 }) });
-  await crashDuringWrite(apply, async () => (await server.operation(apply.id)).moves.length > 0);
+  await crashDuringWrite(apply, async () => (await readUpdate(apply)).moves.length > 0);
   await damage(apply.paths.out);
-  vi.mocked(bootId).mockResolvedValueOnce('after-the-reboot');
-  expect(await apply.salvage()).toMatchObject({ record: { proof: { kind: 'otherBoot' } } });
-  const { end } = await buildOperationUpdate(server, await server.operation(apply.id), String);
+  await apply.salvage();
+  // A test cannot reboot the host, so it supplies the proof that recovery would have found.
+  const { end } = await readUpdate(apply, { proof: { kind: 'otherBoot', was: 'first', is: 'second' } });
   expect(end).toMatchObject({ inDoubt: [{ address: 'terraform_data.slow', why: 'noEnd' }], inDoubtCount: 1 });
+});
+
+it('saves the copy if the working directory is gone [T8.6]', async () => {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
+  await crashDuringWrite(apply, () => fileHas(apply.paths.state, '"first"'));
+  await rm(apply.paths.work, { recursive: true });
+  await apply.salvage();
+  expect(await listStateResources()).toEqual(['first']);
+});
+
+it('does not report a success whose state is gone [T8.6]', async () => {
+  const apply = await env.prepareApply({ files: recordingResource('first'), times: { serverAway: 500 } });
+  refuseUploads();
+  await waitForProcessExit(await apply.start());
+  env.clearFaults();
+  await truncate(statePaths(apply.paths.work, undefined).file);
+  await rm(apply.paths.state, { force: true });
+  await apply.salvage();
+  expect((await readUpdate(apply)).end).toMatchObject({
+    verdict: { verdict: { phase: 'apply_unknown' } },
+    inDoubt: [{ address: 'terraform_data.first', why: 'notInState' }],
+  });
+});
+
+it('falls back to what the server has if the runner cannot read the state files [T8.6] [T8.9]', async () => {
+  const then = 'until [ -e $SCRATCH/go ]; do sleep 0.1; done; mkdir errored.tfstate';
+  const apply = await env.prepareApply({
+    files: recordingResource('first') + recordingResource('last', { after: 'first', then }),
+  });
+  await apply.start();
+  await pollFor('the first upload', hasUploadedOneResource);
+  refuseUploads();
+  await writeFile(`${env.scratch}/go`, '');
+  await apply.result();
+  expect(await listStateResources()).toEqual(['first']);
+  expect((await readUpdate(apply)).end).toMatchObject({
+    verdict: { verdict: { phase: 'apply_unknown' } },
+    inDoubt: [{ address: 'terraform_data.last', why: 'notInState' }],
+  });
 });

@@ -4,6 +4,7 @@
  * repeated after a crash at any point, because each effect is either idempotent on the server or recorded in the
  * folder.
  */
+import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { parseJson } from '../../../api/core/json.js';
 import { createSecretRedactor } from '../../../api/core/redact.js';
@@ -28,7 +29,7 @@ import {
   type FolderPaths,
   resolveWorkdir,
 } from './folder.js';
-import { writeOnce } from '../../../runtime/terraform/durable-files.js';
+import { exists, writeOnce } from '../../../runtime/terraform/durable-files.js';
 import { createInterruption, type Interruption } from './interruption.js';
 import { inspectRunner } from './inspect-runner.js';
 import { statePaths } from './local-backend.js';
@@ -41,7 +42,6 @@ import {
   readInstancesAfterApply,
   readStateFile,
   readStateInstances,
-  type StateFile,
 } from './state-file.js';
 import { redactOperationResult } from './redacted-result.js';
 import { mirrorState } from './state-mirror.js';
@@ -153,7 +153,9 @@ async function endOrphan(orphan: OrphanedOperation, proof: DeathProof): Promise<
     const { result } = content;
     await endLeftoverProcesses(orphan);
     const statePath = await findStatePath(orphan, result.state);
-    return deliverAndGetRecord(orphan, { state: result.state, statePath }, () => client.result(result));
+    // Without its state, the result would claim changes that no state records, so the apply counts as lost.
+    if (statePath !== undefined)
+      return deliverAndGetRecord(orphan, { state: result.state, statePath }, () => client.result(result));
   }
   if (!content.isSpawning) {
     await endLeftoverProcesses(orphan);
@@ -209,10 +211,9 @@ async function revoke({ client }: OrphanedOperation): Promise<boolean> {
 async function followApply(
   orphan: OrphanedOperation,
 ): Promise<{ state: FoundState; statePath: string; result: OperationResult }> {
-  const { paths, order, times, client, log, leader, content, interruption, heartbeat, progress } = orphan;
-  const folder = await resolveWorkdir(paths.work, order.operation.workdir);
+  const { paths, times, client, log, leader, content, interruption, heartbeat, progress } = orphan;
   const before = await fetchStateBefore(orphan);
-  const files = statePaths(folder, order.operation.options);
+  const files = await locateStateFiles(orphan);
   heartbeat.step = 'applying';
   const mirror = mirrorState({
     ...files,
@@ -238,7 +239,7 @@ async function followApply(
   const { state, path } = await mirror.finish();
   await heartbeat.readOutput();
   const after = await readInstancesAfterApply(before, { state, path });
-  const inDoubt = progress.inDoubt(before.known, after, { hasExited: false });
+  const inDoubt = progress.inDoubt(before.known, after, { isStateFull: false });
   const serial = before.file.kind === 'whole' ? before.file.facts.serial : 0;
   const result: OperationResult = {
     ...(await buildResult(orphan, { isSpawning: true, inDoubt })),
@@ -262,20 +263,26 @@ async function fetchStateBefore(
   return readStateInstances(path);
 }
 
-/** Finds the file that holds the state that a result refers to. */
+/** Finds the file that holds the state that a result refers to. Returns undefined if that file is damaged or gone. */
 async function findStatePath(
-  { paths, order }: OrphanedOperation,
+  orphan: OrphanedOperation,
   state: FoundState | undefined,
-): Promise<string> {
+): Promise<string | undefined> {
   const digest = state && lastCompleteState(state)?.digest;
-  if (digest === undefined) return paths.state;
-  const { workdir, options } = order.operation;
-  const { file, erroredFile } = statePaths(await resolveWorkdir(paths.work, workdir), options);
-  for (const path of [file, erroredFile]) {
-    const found: StateFile = await readStateFile(path);
+  if (digest === undefined) return orphan.paths.state;
+  const { file, erroredFile } = await locateStateFiles(orphan);
+  for (const path of [file, erroredFile, orphan.paths.state]) {
+    const found = await readStateFile(path);
     if (found.kind === 'whole' && found.digest === digest) return path;
   }
-  return paths.state;
+  return undefined;
+}
+
+/** The working directory may not have survived a power loss, in which case its state files count as missing. */
+async function locateStateFiles({ paths, order }: OrphanedOperation): Promise<ReturnType<typeof statePaths>> {
+  const { workdir, options } = order.operation;
+  const folder = join(paths.work, workdir);
+  return statePaths((await exists(folder)) ? await resolveWorkdir(paths.work, workdir) : folder, options);
 }
 
 async function buildResult(

@@ -43,9 +43,9 @@ export interface EngineProgress {
    * the state, or deleted but still in the state.
    *
    * @param after the last complete state
-   * @param end.hasExited the engine's exit was observed, so it had the chance to write its full state
+   * @param end.isStateFull the engine was seen to end in an orderly way, and `after` is the last state that it wrote
    */
-  inDoubt(before: KnownInstances, after: KnownInstances, end: { hasExited: boolean }): InDoubt[];
+  inDoubt(before: KnownInstances, after: KnownInstances, end: { isStateFull: boolean }): InDoubt[];
 }
 
 /**
@@ -85,18 +85,23 @@ export function trackEngineProgress(redact: Redactor): EngineProgress {
 
 function findInDoubt(
   moves: readonly { move: ResourceMove; key: string }[],
-  { before, after, hasExited }: { before: KnownInstances; after: KnownInstances; hasExited: boolean },
+  { before, after, isStateFull }: { before: KnownInstances; after: KnownInstances; isStateFull: boolean },
 ): InDoubt[] {
   const creates = new Map(moves.flatMap(({ move, key }) => (move.action === 'create' ? [[key, move]] : [])));
   /** A create that fails or is interrupted can leave a tainted object, which only a final state is sure to show. */
   const hasSuccessor = ({ move, key }: { move: ResourceMove; key: string }): boolean =>
     creates.has(key) &&
-    (creates.get(key)?.status !== 'failed' || hasExited || idsDiffer(after.current.get(key), move.id));
+    (creates.get(key)?.status !== 'failed' || isStateFull || idsDiffer(after.current.get(key), move.id));
+  const hasNewObject = (key: string): boolean =>
+    after.current.has(key) &&
+    (!before.current.has(key) || idsDiffer(before.current.get(key), after.current.get(key)));
   const doubtOf = ({ move, key }: { move: ResourceMove; key: string }): InDoubt['why'] | undefined => {
     if (move.status === 'applying') return 'noEnd';
-    if (move.status === 'failed') return undefined;
+    if (move.status === 'failed')
+      return move.action !== 'create' || isStateFull || hasNewObject(key) ? undefined : 'notInState';
     if (move.action === 'create') {
-      const isInState = after.current.has(key) && (hasExited || !idsDiffer(after.current.get(key), move.id));
+      const isInState =
+        after.current.has(key) && (isStateFull || !idsDiffer(after.current.get(key), move.id));
       return isInState ? undefined : 'notInState';
     }
     // After a replacement, the key is still in the state despite the deletion. Likewise, a deposed object shares the
@@ -121,9 +126,9 @@ export function findInDoubtAfterLoss(moves: readonly ResourceMove[], after: Know
   const doubtOf = ({ address, action, status, id }: ResourceMove): InDoubt['why'] | undefined => {
     if (status === 'applying') return 'noEnd';
     if (action === 'update' || (status === 'failed' && action === 'delete')) return undefined;
-    // A failed create may still have created the resource, and the state that would show it was lost.
+    // A failed create may still have created the resource, and an object in the state may be its predecessor.
     if (action === 'create')
-      return idsByAddress.has(address) && !idsDiffer(idsByAddress.get(address), id)
+      return status !== 'failed' && idsByAddress.has(address) && !idsDiffer(idsByAddress.get(address), id)
         ? undefined
         : 'notInState';
     const mayBeInState = idsByAddress.has(address) || address.includes(REDACTED);

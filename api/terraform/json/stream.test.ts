@@ -97,7 +97,7 @@ describe('the changes in doubt after an apply [T8.9]', () => {
     const was = known(...before);
     for (const key of deposed) was.add({ key: instanceKey({ type: 't', name: key }), isDeposed: true });
     return progress
-      .inDoubt(was, known(...state), { hasExited: true })
+      .inDoubt(was, known(...state), { isStateFull: true })
       .map(({ address, action, why }) => `${action} ${address} ${why}`);
   };
   const done = (addr: string, action: string): string[] => [
@@ -156,10 +156,21 @@ describe('the changes in doubt after an apply [T8.9]', () => {
     expect(after(lines, before, state, deposed)).toEqual([]);
   });
 
+  it.each([
+    ['no object', [], [], ['notInState']],
+    ['only the earlier object', ['a'], ['a'], ['notInState']],
+    ['its tainted object', [], ['a'], []],
+  ])('after a crash, judge a failed create by a state with %s', (_, before, state, expected) => {
+    const progress = trackEngineProgress(String);
+    progress.line(hook('apply_errored', 't.a', 'create'));
+    const found = progress.inDoubt(known(...before), known(...state), { isStateFull: false });
+    expect(found.map(({ why }) => why)).toEqual(expected);
+  });
+
   it('include the ID that the engine reported', () => {
     const progress = trackEngineProgress(String);
     progress.line(hook('apply_start', 't.a', 'delete', { id_value: 'i-1' }));
-    expect(progress.inDoubt(known('a'), known('a'), { hasExited: true })).toEqual([
+    expect(progress.inDoubt(known('a'), known('a'), { isStateFull: true })).toEqual([
       { address: 't.a', action: 'delete', id: 'i-1', why: 'noEnd' },
     ]);
   });

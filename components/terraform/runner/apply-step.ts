@@ -85,12 +85,14 @@ export async function runApplyStep(
   await heartbeat.readOutput();
   const last = lastCompleteState(state);
   const after = await readInstancesAfterApply(before, { state, path });
+  // An exit code above 1 is a crash.
+  const isStateFull = end.kind === 'exited' && end.code <= 1 && state.kind !== 'torn';
   return {
     end,
     state,
     statePath: path,
     serialGrew: last !== undefined && last.facts.serial > (first?.facts.serial ?? 0),
-    inDoubt: progress.inDoubt(before.known, after, { hasExited: end.kind === 'exited' }),
+    inDoubt: progress.inDoubt(before.known, after, { isStateFull }),
     engineEndedAt,
     leftProcesses,
   };

@@ -6,6 +6,7 @@ import type { ArtifactName, Variable } from '../../../api/terraform/operation/te
 import type { OperationContext } from './context.js';
 import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
 import { retryUntilAnswered } from './retry.js';
+import { writeDurably } from '../../../runtime/terraform/durable-files.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 
 /**
@@ -63,7 +64,10 @@ async function fetchWithRetry<T>(
 export async function fetchVariables(context: OperationContext): Promise<Variable[]> {
   const path = context.paths.variablesJson;
   if (!(await fetchArtefact(context, 'variables', path))) return [];
-  const variables = JSON.parse(await readFile(path, 'utf8')) as Variable[];
+  const content = await readFile(path, 'utf8');
+  // Recovery redacts the log with this file, also after a power loss.
+  await writeDurably(path, content);
+  const variables = JSON.parse(content) as Variable[];
   for (const text of collectSecretValues(variables)) context.secrets.add(text);
   return variables;
 }

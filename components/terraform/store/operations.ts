@@ -80,8 +80,7 @@ export interface OperationStore {
   /** Ensures that an operation that has not started never will. @throws StoreRefused `Begun` */
   revoke(id: string, reason: string): Promise<OperationState>;
   /**
-   * Marks a started operation whose runner is dead as lost. If no state was recovered, its latest one becomes the
-   * final one.
+   * Marks a started operation whose runner is dead as lost. As with `end`, its latest state becomes the final one.
    * @throws StoreRefused `BadRequest` if it has not started
    */
   lose(
@@ -211,7 +210,11 @@ export function createOperationStore(options: {
       if (hasChanged) onChange(id);
       return answer;
     },
-    end: (id, end) => change(id, (row) => transitionToEnded(row, end, at())),
+    end: (id, end) =>
+      change(id, async (row, documents) => {
+        const ended = transitionToEnded(row, end, at());
+        return row.record.state === 'started' ? makeNewestFinal(documents, ended) : ended;
+      }),
     revoke: (id, reason) =>
       change(id, (row) => {
         const { record } = row;

@@ -157,7 +157,7 @@ async function makeFinal(documents: WorkspaceDocuments, id: string, digest: stri
 }
 
 /**
- * For an apply whose runner died and left no state to recover, makes its latest intermediate state the final one,
+ * Makes the latest intermediate state of an apply the final one, if its host has delivered none or an older one,
  * because later plans must see the resources that it created (T8.6).
  *
  * @returns the operation, with its final version if there is one
@@ -167,8 +167,7 @@ export async function makeNewestFinal(
   operation: OperationRow,
 ): Promise<OperationRow> {
   const row = await documents.workspaceRow();
-  if (operation.kind !== 'apply' || operation.final !== undefined || !holdsSlot(row, operation))
-    return operation;
+  if (operation.kind !== 'apply' || !holdsSlot(row, operation)) return operation;
   const stored = await readLatestFinalVersion(documents, row);
   const found = (await documents.list<VersionRow>(`aside/${operation.id}`))
     .filter(
@@ -176,7 +175,8 @@ export async function makeNewestFinal(
     )
     .sort((a, b) => a.row.facts.serial - b.row.facts.serial || a.row.n - b.row.n)
     .at(-1);
-  if (found === undefined) return operation;
+  if (found === undefined || found.row.facts.serial <= (operation.final?.facts.serial ?? -1))
+    return operation;
   return { ...operation, final: await finalizeVersion(documents, row, found) };
 }
 

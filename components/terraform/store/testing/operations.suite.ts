@@ -79,6 +79,16 @@ export function describeOperations(env: StoreTestEnv): void {
       expect((await env.store.versions.newest(env.workspace))?.facts.serial).toBe(1);
     });
 
+    it.each([1, 2])('keep the later of two states if serial %i was recovered [T8.6]', async (serial) => {
+      const { apply } = await env.startedApply();
+      const add = async (each: number) =>
+        env.store.versions.addTemp(env.workspace, apply, await env.stateOf(each));
+      const stored = [await add(1), await add(2)];
+      await env.store.versions.makeFinal(env.workspace, apply, stored[serial - 1]!.content.digest);
+      await env.store.operations.lose(apply, { proof: { kind: 'noProcess' }, found: {} });
+      expect((await env.store.versions.newest(env.workspace))?.facts.serial).toBe(2);
+    });
+
     it('start idempotently for one nonce, and only one of several concurrent starts wins [T8.2]', async () => {
       const { apply } = await env.preparedApply();
       const nonces = ['a', 'b', 'c', 'd'];
