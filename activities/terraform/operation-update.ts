@@ -1,6 +1,10 @@
 /** Builds the operation updates that workflows receive. They hold small facts, never file contents (T17.2). */
 import { MAX_RESOURCE_ROWS } from '../../api/terraform/bounds.js';
-import { findInDoubtAfterLoss, createInstanceCollector } from '../../api/terraform/engine/apply-progress.js';
+import {
+  addDoubts,
+  findInDoubtAfterLoss,
+  createInstanceCollector,
+} from '../../api/terraform/engine/apply-progress.js';
 import type { OperationRecord, OperationView } from '../../api/terraform/operation/operation.js';
 import type { InDoubt, OperationResult } from '../../api/terraform/operation/result.js';
 import {
@@ -85,10 +89,11 @@ async function buildEndUpdate(
   const outputs = await readPublicOutputs(server, id, moves);
   // Heartbeats may know more than the runner's directory: it could not be read, or a power loss has cut its log.
   const isRebooted = record.state === 'lost' && record.proof.kind === 'otherBoot';
-  const needsHeartbeats = moves.length > 0 && (result?.state === undefined || isRebooted);
+  const moveCount = Math.max(moves.length, result?.moves.length ?? 0);
+  const needsHeartbeats = moveCount > 0 && (result?.state === undefined || isRebooted);
   const reported = needsHeartbeats ? await findInDoubtResources(server, id, moves) : [];
   const verdict = withCause(applyVerdict(result, heartbeatAt), cause);
-  const limit = needsHeartbeats && moves.length >= MAX_RESOURCE_ROWS ? HEARTBEAT_LIMIT : undefined;
+  const limit = needsHeartbeats && moveCount >= MAX_RESOURCE_ROWS ? HEARTBEAT_LIMIT : undefined;
   return {
     verdict: { kind: 'apply', verdict: withCause(verdict, limit) },
     ...found,
@@ -97,18 +102,6 @@ async function buildEndUpdate(
       state: { serial: state.serial, lineage: state.lineage, resourceCount: state.resourceCount },
     }),
     ...outputs,
-  };
-}
-
-type Doubts = Pick<OperationResult, 'inDoubt' | 'inDoubtCount'>;
-
-function addDoubts({ inDoubt, inDoubtCount }: Doubts, more: readonly InDoubt[]): Doubts {
-  const nameOf = ({ action, address }: InDoubt): string => `${action} ${address}`;
-  const listed = new Set(inDoubt.map(nameOf));
-  const added = more.filter((doubt) => !listed.has(nameOf(doubt)));
-  return {
-    inDoubt: [...inDoubt, ...added].slice(0, MAX_RESOURCE_ROWS),
-    inDoubtCount: inDoubtCount + added.length,
   };
 }
 

@@ -1,5 +1,5 @@
 /** Engines rewrite the state in place, so one that dies with its runner can leave an incomplete file (T8.6, T8.9). */
-import { readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { openIacServer } from '../../activities/terraform/iac-server.js';
 import { buildOperationUpdate } from '../../activities/terraform/operation-update.js';
@@ -117,12 +117,13 @@ it('saves the copy if the working directory is gone [T8.6]', async () => {
   expect(await listStateResources()).toEqual(['first']);
 });
 
-it('does not report a success whose state is gone [T8.6]', async () => {
+it('does not report a success whose state and log are gone [T8.6]', async () => {
   const apply = await env.prepareApply({ files: recordingResource('first'), times: { serverAway: 500 } });
   refuseUploads();
   await waitForProcessExit(await apply.start());
   env.clearFaults();
   await truncate(statePaths(apply.paths.work, undefined).file);
+  await truncate(apply.paths.out);
   await rm(apply.paths.state, { force: true });
   await apply.salvage();
   expect((await readUpdate(apply)).end).toMatchObject({
@@ -131,19 +132,45 @@ it('does not report a success whose state is gone [T8.6]', async () => {
   });
 });
 
-it('falls back to what the server has if the runner cannot read the state files [T8.6] [T8.9]', async () => {
-  const then = 'until [ -e $SCRATCH/go ]; do sleep 0.1; done; mkdir errored.tfstate';
-  const apply = await env.prepareApply({
-    files: recordingResource('first') + recordingResource('last', { after: 'first', then }),
-  });
-  await apply.start();
-  await pollFor('the first upload', hasUploadedOneResource);
-  refuseUploads();
-  await writeFile(`${env.scratch}/go`, '');
-  await apply.result();
+it('reports a success whose state only the server has [T8.6]', async () => {
+  const apply = await env.prepareApply({ files: recordingResource('first') });
+  const killed = env.killAt(apply, 'PUT result', 'before');
+  const pid = await apply.start();
+  await killed;
+  await waitForProcessExit(pid);
+  env.clearFaults();
+  for (const path of [apply.paths.work, apply.paths.state]) await rm(path, { recursive: true, force: true });
+  await apply.salvage();
+  expect((await readUpdate(apply)).end).toMatchObject({ verdict: { verdict: { phase: 'applied' } } });
+  expect(await listStateResources()).toEqual(['first']);
+});
+
+it('saves the copy if a state file cannot be read [T8.6]', async () => {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
+  await crashDuringWrite(apply, () => fileHas(apply.paths.state, '"first"'));
+  await mkdir(statePaths(apply.paths.work, undefined).erroredFile);
+  await apply.salvage();
+  expect(await listStateResources()).toEqual(['first']);
+});
+
+it('falls back to what the server has if a runner reports an error of its own [T8.6] [T8.9]', async () => {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
+  await crashDuringWrite(
+    apply,
+    async () => (await hasUploadedOneResource()) && (await readUpdate(apply)).moves.length === 2,
+  );
+  const { runner } = apply.seen().syncs[0];
+  const result = {
+    runner,
+    end: { kind: 'runnerLost', spawning: true },
+    moves: [],
+    inDoubt: [],
+    inDoubtCount: 0,
+  };
+  await env.server.store.operations.end(apply.id, { runner, result, hasBegun: true });
   expect(await listStateResources()).toEqual(['first']);
   expect((await readUpdate(apply)).end).toMatchObject({
     verdict: { verdict: { phase: 'apply_unknown' } },
-    inDoubt: [{ address: 'terraform_data.last', why: 'notInState' }],
+    inDoubt: [{ address: 'terraform_data.slow', why: 'noEnd' }],
   });
 });

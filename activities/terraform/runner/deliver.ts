@@ -84,12 +84,19 @@ async function saveState(client: DeliveryContext['client'], state: FoundState, p
   const last = lastCompleteState(state);
   if (last === undefined) return;
   const { digest } = last;
+  if (await finishIfStored(client, digest)) return;
+  await client.storeState(path, digest);
+  await client.finishState({ digest });
+}
+
+/** Marks a state as final. @returns false if the server does not have it */
+export async function finishIfStored(client: DeliveryContext['client'], digest: string): Promise<boolean> {
   try {
     await client.finishState({ digest });
+    return true;
   } catch (error) {
-    if (!(error instanceof ServerRefused) || error.reason !== 'NotStored') throw error;
-    await client.storeState(path, digest);
-    await client.finishState({ digest });
+    if (error instanceof ServerRefused && error.reason === 'NotStored') return false;
+    throw error;
   }
 }
 

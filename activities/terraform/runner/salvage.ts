@@ -8,7 +8,11 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { parseJson } from '../../../api/core/json.js';
 import { createSecretRedactor } from '../../../api/core/redact.js';
-import { trackEngineProgress } from '../../../api/terraform/engine/apply-progress.js';
+import {
+  addDoubts,
+  findInDoubtAfterLoss,
+  trackEngineProgress,
+} from '../../../api/terraform/engine/apply-progress.js';
 import { MAX_RESOURCE_ROWS } from '../../../api/terraform/bounds.js';
 import type { DeathProof, OperationRecord } from '../../../api/terraform/operation/operation.js';
 import type { FoundState, InDoubt, OperationResult } from '../../../api/terraform/operation/result.js';
@@ -20,7 +24,7 @@ import {
 } from '../../../api/terraform/operation/runner-order.js';
 import { collectSecretValues } from '../../../api/terraform/sensitive-values.js';
 import { endSession } from './process-session.js';
-import { deliverOutcome, retryDelivery, type OperationDelivery } from './deliver.js';
+import { deliverOutcome, finishIfStored, retryDelivery, type OperationDelivery } from './deliver.js';
 import {
   folderPaths,
   readRunnerOrder,
@@ -246,7 +250,11 @@ async function followApply(
     state,
     serialGrew: (lastCompleteState(state)?.facts.serial ?? 0) > serial,
   };
-  return { state, statePath: path, result };
+  if (content.result === undefined) return { state, statePath: path, result };
+  // Unlike the log, the discarded result was flushed, so it may know of more changes.
+  const { moves, inDoubt: listed } = content.result;
+  const doubts = addDoubts(addDoubts(result, findInDoubtAfterLoss(moves, after)), listed);
+  return { state, statePath: path, result: { ...result, moves, ...doubts } };
 }
 
 /**
@@ -263,7 +271,7 @@ async function fetchStateBefore(
   return readStateInstances(path);
 }
 
-/** Finds the file that holds the state that a result refers to. Returns undefined if that file is damaged or gone. */
+/** Finds the file that holds the state that a result refers to. Returns undefined if the server lacks it too. */
 async function findStatePath(
   orphan: OrphanedOperation,
   state: FoundState | undefined,
@@ -275,7 +283,10 @@ async function findStatePath(
     const found = await readStateFile(path);
     if (found.kind === 'whole' && found.digest === digest) return path;
   }
-  return undefined;
+  const isStored = await retryDelivery(orphan, 'the state has not been saved yet', () =>
+    finishIfStored(orphan.client, digest),
+  );
+  return isStored ? file : undefined;
 }
 
 /** The working directory may not have survived a power loss, in which case its state files count as missing. */

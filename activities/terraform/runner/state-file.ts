@@ -17,6 +17,9 @@ export type StateFile =
 
 const CHUNK = 1 << 18;
 
+/** A retry would not cure these, and one such file must not block the use of the other copies. */
+const DAMAGE_CODES: ReadonlySet<unknown> = new Set(['EIO', 'EACCES', 'EISDIR', 'ENOTDIR', 'ELOOP']);
+
 /** Reads a file once, from start to end. The caller must detect changes made during the read. */
 export async function readStateFile(path: string): Promise<StateFile> {
   return (await read(path, undefined)).file;
@@ -51,7 +54,10 @@ async function read(
       if (!reader.push(chunk as Buffer)) break;
     }
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { file: { kind: 'none' } };
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT') return { file: { kind: 'none' } };
+    if (DAMAGE_CODES.has(code))
+      return { file: { kind: 'torn', problem: `the file cannot be read (${code})` } };
     throw error;
   }
   const reading = reader.end();

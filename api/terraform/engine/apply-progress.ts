@@ -1,7 +1,7 @@
 /** Tracks the progress of an apply, and finds the resources that are in doubt afterward (T4.4, T8.9). */
 import { REDACTED, type Redactor } from '../../core/redact.js';
-import { MAX_DIAGNOSTICS } from '../bounds.js';
-import type { Diagnostic, InDoubt, ResourceMove } from '../operation/result.js';
+import { MAX_DIAGNOSTICS, MAX_RESOURCE_ROWS } from '../bounds.js';
+import type { Diagnostic, InDoubt, OperationResult, ResourceMove } from '../operation/result.js';
 import type { StateInstance } from '../state/state.js';
 import { shortenAddress } from '../plans/facts.js';
 import { readStreamLine } from '../json/stream.js';
@@ -106,7 +106,7 @@ function findInDoubt(
     }
     // After a replacement, the key is still in the state despite the deletion. Likewise, a deposed object shares the
     // key of its replacement.
-    const mayBeInState = hasSuccessor({ move, key }) || before.deposed.has(key);
+    const mayBeInState = hasSuccessor({ move, key }) || (isStateFull && before.deposed.has(key));
     return move.action === 'delete' && after.current.has(key) && !mayBeInState ? 'stillInState' : undefined;
   };
   return moves.flatMap((each) => {
@@ -139,6 +139,19 @@ export function findInDoubtAfterLoss(moves: readonly ResourceMove[], after: Know
     const { address, action, id } = move;
     return why === undefined ? [] : [{ address, action, ...(id !== undefined && { id }), why }];
   });
+}
+
+type Doubts = Pick<OperationResult, 'inDoubt' | 'inDoubtCount'>;
+
+/** Adds what a second source knows about the same apply. */
+export function addDoubts({ inDoubt, inDoubtCount }: Doubts, more: readonly InDoubt[]): Doubts {
+  const nameOf = ({ action, address }: InDoubt): string => `${action} ${address}`;
+  const listed = new Set(inDoubt.map(nameOf));
+  const added = more.filter((doubt) => !listed.has(nameOf(doubt)));
+  return {
+    inDoubt: [...inDoubt, ...added].slice(0, MAX_RESOURCE_ROWS),
+    inDoubtCount: inDoubtCount + added.length,
+  };
 }
 
 /** An incomplete state may still hold the replaced object under the address of the new one. */

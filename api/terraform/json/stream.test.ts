@@ -167,6 +167,14 @@ describe('the changes in doubt after an apply [T8.9]', () => {
     expect(found.map(({ why }) => why)).toEqual(expected);
   });
 
+  it('after a crash, include a deletion at an address that had a deposed object', () => {
+    const progress = trackEngineProgress(String);
+    progress.line(hook('apply_complete', 't.a', 'delete'));
+    const state = known('a');
+    state.add({ key: instanceKey({ type: 't', name: 'a' }), isDeposed: true });
+    expect(progress.inDoubt(state, state, { isStateFull: false })).toMatchObject([{ why: 'stillInState' }]);
+  });
+
   it('include the ID that the engine reported', () => {
     const progress = trackEngineProgress(String);
     progress.line(hook('apply_start', 't.a', 'delete', { id_value: 'i-1' }));
