@@ -18,7 +18,7 @@ import type { IacServer } from './iac-server.js';
 import { readStateInstances } from './runner/state-file.js';
 import { withStateFile, readPublicOutputs } from './outputs.js';
 
-const HEARTBEAT_LIMIT = `changes after the first ${MAX_RESOURCE_ROWS} may be in doubt without being listed`;
+const REPORT_LIMIT = `changes after the first ${MAX_RESOURCE_ROWS} may be in doubt without being listed`;
 
 /** Whether an operation has reached a final state. */
 export const isOperationFinished = ({ state }: OperationRecord): boolean =>
@@ -93,7 +93,8 @@ async function buildEndUpdate(
   const needsHeartbeats = moveCount > 0 && (result?.state === undefined || isRebooted);
   const reported = needsHeartbeats ? await findInDoubtResources(server, id, moves) : [];
   const verdict = withCause(applyVerdict(result, heartbeatAt), cause);
-  const limit = needsHeartbeats && moveCount >= MAX_RESOURCE_ROWS ? HEARTBEAT_LIMIT : undefined;
+  const isLost = verdict.phase === 'apply_unknown' && verdict.reason === 'RunnerLost';
+  const limit = isLost && moveCount >= MAX_RESOURCE_ROWS ? REPORT_LIMIT : undefined;
   return {
     verdict: { kind: 'apply', verdict: withCause(verdict, limit) },
     ...found,

@@ -174,3 +174,31 @@ it('falls back to what the server has if a runner reports an error of its own [T
     inDoubt: [{ address: 'terraform_data.slow', why: 'noEnd' }],
   });
 });
+
+it('does not trust the state file of a failed apply if the fallback file is damaged [T8.9]', async () => {
+  // The engine goes on writing to the file that it has open, so the new one stays behind.
+  const then = 'cp terraform.tfstate old; mv old terraform.tfstate; mkdir errored.tfstate; exit 1';
+  const apply = await env.prepareApply({
+    files: recordingResource('first') + recordingResource('last', { after: 'first', then }),
+  });
+  await apply.start();
+  expect(await listInDoubt(apply)).toEqual(['terraform_data.last notInState']);
+  expect(await listStateResources()).toEqual(['first']);
+});
+
+it.each(['out', 'result'] as const)(
+  'stays silent until it is released if its %s file is unreadable [T7.5]',
+  async (name) => {
+    const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
+    await crashDuringWrite(apply, hasUploadedOneResource);
+    await rm(apply.paths[name], { force: true });
+    await mkdir(apply.paths[name]);
+    await expect(apply.salvage()).rejects.toThrow('EISDIR');
+    // Heartbeats from the retries would keep the run from reporting HostSilent.
+    const { length } = apply.seen().syncs;
+    await expect(apply.salvage()).rejects.toThrow('EISDIR');
+    expect(apply.seen().syncs).toHaveLength(length);
+    await env.server.store.operations.lose(apply.id, { proof: { kind: 'released' } });
+    expect(await listStateResources()).toEqual(['first']);
+  },
+);

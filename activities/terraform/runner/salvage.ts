@@ -31,9 +31,8 @@ import {
   readTextIfExists,
   type FolderContent,
   type FolderPaths,
-  resolveWorkdir,
 } from './folder.js';
-import { exists, writeOnce } from '../../../runtime/terraform/durable-files.js';
+import { writeOnce } from '../../../runtime/terraform/durable-files.js';
 import { createInterruption, type Interruption } from './interruption.js';
 import { inspectRunner } from './inspect-runner.js';
 import { statePaths } from './local-backend.js';
@@ -217,7 +216,7 @@ async function followApply(
 ): Promise<{ state: FoundState; statePath: string; result: OperationResult }> {
   const { paths, times, client, log, leader, content, interruption, heartbeat, progress } = orphan;
   const before = await fetchStateBefore(orphan);
-  const files = await locateStateFiles(orphan);
+  const files = locateStateFiles(orphan);
   heartbeat.step = 'applying';
   const mirror = mirrorState({
     ...files,
@@ -278,7 +277,7 @@ async function findStatePath(
 ): Promise<string | undefined> {
   const digest = state && lastCompleteState(state)?.digest;
   if (digest === undefined) return orphan.paths.state;
-  const { file, erroredFile } = await locateStateFiles(orphan);
+  const { file, erroredFile } = locateStateFiles(orphan);
   for (const path of [file, erroredFile, orphan.paths.state]) {
     const found = await readStateFile(path);
     if (found.kind === 'whole' && found.digest === digest) return path;
@@ -289,12 +288,9 @@ async function findStatePath(
   return isStored ? file : undefined;
 }
 
-/** The working directory may not have survived a power loss, in which case its state files count as missing. */
-async function locateStateFiles({ paths, order }: OrphanedOperation): Promise<ReturnType<typeof statePaths>> {
-  const { workdir, options } = order.operation;
-  const folder = join(paths.work, workdir);
-  return statePaths((await exists(folder)) ? await resolveWorkdir(paths.work, workdir) : folder, options);
-}
+/** The runner has validated the working directory. If it has not survived, its state files count as missing. */
+const locateStateFiles = ({ paths, order }: OrphanedOperation): ReturnType<typeof statePaths> =>
+  statePaths(join(paths.work, order.operation.workdir), order.operation.options);
 
 async function buildResult(
   orphan: OrphanedOperation,

@@ -17,15 +17,25 @@ export type StateFile =
 
 const CHUNK = 1 << 18;
 
-/** A retry would not cure these, and one such file must not block the use of the other copies. */
+/** These errors may be permanent, and one such file must not block the use of the other copies. */
 const DAMAGE_CODES: ReadonlySet<unknown> = new Set(['EIO', 'EACCES', 'EISDIR', 'ENOTDIR', 'ELOOP']);
 
 /** Reads a file once, from start to end. The caller must detect changes made during the read. */
 export async function readStateFile(path: string): Promise<StateFile> {
-  return (await read(path, undefined)).file;
+  try {
+    return (await read(path, undefined)).file;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (!DAMAGE_CODES.has(code)) throw error;
+    return { kind: 'torn', problem: `the file cannot be read (${code})` };
+  }
 }
 
-/** Like {@link readStateFile}, and also collects the resource instances in the state. A missing state has none. */
+/**
+ * Like {@link readStateFile}, and also collects the resource instances in the state. A missing state has none.
+ *
+ * @throws Error if the file cannot be read, which must not look like an empty state
+ */
 export async function readStateInstances(path: string): Promise<{ file: StateFile; known: KnownInstances }> {
   const known = createInstanceCollector();
   return { ...(await read(path, known)), known };
@@ -54,10 +64,7 @@ async function read(
       if (!reader.push(chunk as Buffer)) break;
     }
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT') return { file: { kind: 'none' } };
-    if (DAMAGE_CODES.has(code))
-      return { file: { kind: 'torn', problem: `the file cannot be read (${code})` } };
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { file: { kind: 'none' } };
     throw error;
   }
   const reading = reader.end();

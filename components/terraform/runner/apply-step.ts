@@ -11,6 +11,7 @@ import { writeDurably } from '../../../runtime/terraform/durable-files.js';
 import {
   lastCompleteState,
   readInstancesAfterApply,
+  readStateFile,
   type StateFile,
 } from '../../../activities/terraform/runner/state-file.js';
 import { mirrorState } from '../../../activities/terraform/runner/state-mirror.js';
@@ -53,8 +54,9 @@ export async function runApplyStep(
   const first = before.file.kind === 'whole' ? before.file : undefined;
   heartbeat.step = 'applying';
   await writeDurably(paths.spawning, '');
+  const files = statePaths(engine.folder, order.operation.options);
   const mirror = mirrorState({
-    ...statePaths(engine.folder, order.operation.options),
+    ...files,
     kept: paths.state,
     before: first,
     store: (path, digest) => client.storeState(path, digest),
@@ -85,8 +87,7 @@ export async function runApplyStep(
   await heartbeat.readOutput();
   const last = lastCompleteState(state);
   const after = await readInstancesAfterApply(before, { state, path });
-  // An exit code above 1 is a crash.
-  const isStateFull = end.kind === 'exited' && end.code <= 1 && state.kind !== 'torn';
+  const isStateFull = state.kind !== 'torn' && (await hasWrittenFullState(end, files.erroredFile));
   return {
     end,
     state,
@@ -96,4 +97,10 @@ export async function runApplyStep(
     engineEndedAt,
     leftProcesses,
   };
+}
+
+/** An exit code above 1 is a crash. With code 1, the full state may have gone to a fallback file that is damaged. */
+async function hasWrittenFullState(end: EngineEnd, erroredFile: string): Promise<boolean> {
+  if (end.kind !== 'exited' || end.code > 1) return false;
+  return end.code === 0 || (await readStateFile(erroredFile)).kind !== 'torn';
 }
