@@ -129,7 +129,11 @@ export async function openHost(settings: HostSettings): Promise<EngineHost> {
 
   async function isAlive(operation: string): Promise<boolean> {
     if (dead.has(operation)) return false;
-    const kind = await runnerStatus(operation);
+    const kind = await runnerStatus(operation).catch((error: unknown) => {
+      log.warn({ err: error, operation }, 'cannot read the directory of an operation');
+    });
+    // One damaged directory must not block every other run on the host.
+    if (kind === undefined) return false;
     if (kind === 'dead') dead.add(operation);
     // A runner may be about to claim the directory.
     return kind === 'free' ? has(operation) : kind !== 'dead';

@@ -1,6 +1,8 @@
 /** Engines rewrite the state in place, so one that dies with its runner can leave an incomplete file (T8.6, T8.9). */
 import { mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { pino } from 'pino';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { openHost } from '../../activities/terraform/host.js';
 import { openIacServer } from '../../activities/terraform/iac-server.js';
 import { buildOperationUpdate } from '../../activities/terraform/operation-update.js';
 import { statePaths } from '../../activities/terraform/runner/local-backend.js';
@@ -202,3 +204,31 @@ it.each(['out', 'result'] as const)(
     expect(await listStateResources()).toEqual(['first']);
   },
 );
+
+it('sends no heartbeats while it cannot start to recover the state [T7.5]', async () => {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
+  await crashDuringWrite(apply, hasUploadedOneResource);
+  await mkdir(`${apply.paths.root}/before.json`);
+  await expect(apply.salvage()).rejects.toThrow('EISDIR');
+  const { length } = apply.seen().syncs;
+  await expect(apply.salvage()).rejects.toThrow('EISDIR');
+  expect(apply.seen().syncs).toHaveLength(length);
+});
+
+it('admits other operations on a host with an unreadable directory [T2.5]', async () => {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
+  await crashDuringWrite(apply, hasUploadedOneResource);
+  await mkdir(apply.paths.result);
+  const host = await openHost({
+    workDir: env.scratch,
+    maxOperations: 1,
+    passEnvironment: [],
+    env: {},
+    log: pino({ enabled: false }),
+  });
+  await expect(host.runnerStatus(apply.id)).rejects.toThrow('EISDIR');
+  const wait = { since: 0, waitMs: 0, signal: new AbortController().signal };
+  expect(await host.start(`${crypto.randomUUID()}-plan-1`, () => Promise.resolve(undefined), wait)).toBe(
+    'none',
+  );
+});

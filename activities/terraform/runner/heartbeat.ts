@@ -29,6 +29,7 @@ export interface RunnerHeartbeatOptions {
   interruption: Interruption;
   /** The interval between heartbeats, in milliseconds. */
   everyMs: number;
+  startsPaused?: boolean;
   /**
    * Called with the number of consecutive failures when a heartbeat fails, and with 0 on the first success after that.
    */
@@ -39,6 +40,8 @@ export interface RunnerHeartbeat {
   /** Reported with the next heartbeat. */
   step: OperationStep;
   waiting?: SyncRequest['waiting'];
+  /** While set, only `finish` sends anything. */
+  isPaused?: boolean;
   /** Reads the rest of the engine's output. Call it after the engine has exited. */
   readOutput(): Promise<void>;
   /**
@@ -120,6 +123,7 @@ export function startRunnerHeartbeat(options: RunnerHeartbeatOptions): RunnerHea
 
   const heartbeat: RunnerHeartbeat = {
     step: 'fetching',
+    isPaused: options.startsPaused === true,
     readOutput: () => serialize(() => read(true)),
     async finish() {
       while ((await serialize(() => beat(true))).hasLog);
@@ -136,7 +140,7 @@ export function startRunnerHeartbeat(options: RunnerHeartbeatOptions): RunnerHea
     while (!isStopped) {
       const began = Date.now();
       try {
-        while ((await serialize(() => beat(false))).isFull && !isStopped);
+        while (heartbeat.isPaused !== true && (await serialize(() => beat(false))).isFull && !isStopped);
         if (failures > 0) onFailure(undefined, 0);
         failures = 0;
       } catch (error) {

@@ -108,6 +108,8 @@ export async function salvage({ folder, client, log }: SalvageOptions): Promise<
     redact,
     interruption,
     everyMs: times.sync,
+    // A recovery that keeps failing on this host must leave the run to report `HostSilent`.
+    startsPaused: true,
     onFailure: (error, consecutiveFailures) => {
       if (consecutiveFailures === 1)
         log.warn({ err: error }, 'the state server is not responding; retrying every second');
@@ -183,6 +185,7 @@ async function deliverAndGetRecord(
   report: () => Promise<{ record: OperationRecord }>,
 ): Promise<OperationRecord> {
   let record: OperationRecord | undefined;
+  orphan.heartbeat.isPaused = false;
   await deliverOutcome(orphan, {
     ...ending,
     report: async () => {
@@ -228,6 +231,7 @@ async function followApply(
     onProblem: (problem) => log.warn({ problem }, 'a new version of the state has not been stored yet'),
   });
   if (leader !== undefined) {
+    heartbeat.isPaused = false;
     await waitForOrphanedEngine({
       engine: content.engine,
       leader,
