@@ -213,7 +213,9 @@ it(
       for (const drill of drills) {
         const ended = await stack.ended(drill, PLANS_PER_BATCH * 15_000);
         await expectCleanUp(ended, killed);
-        for (const { name, type, phase, reason } of actionsOf(ended)) {
+        const actions = actionsOf(ended);
+        expect(actions, `the actions of ${ended.metadata.name}`).not.toEqual([]);
+        for (const { name, type, phase, reason } of actions) {
           types.add(type);
           for (const subject of [type, name.split('-')[0]]) outcomes.add(`${subject} ${reason ?? phase}`);
         }
