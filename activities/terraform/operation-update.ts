@@ -67,9 +67,10 @@ function resultOf(record: OperationRecord): OperationResult | undefined {
 
 async function buildEndUpdate(
   server: IacServer,
-  { operation, record, moves, heartbeatAt }: OperationView,
+  view: OperationView,
 ): Promise<OperationEndUpdate | undefined> {
-  const { id, run, kind } = operation;
+  const { operation, record } = view;
+  const { run, kind } = operation;
   const none = { inDoubt: [], inDoubtCount: 0 };
   if (!isOperationFinished(record)) return undefined;
   if (record.state === 'revoked') return { verdict: { kind: 'revoked', reason: record.reason }, ...none };
@@ -85,6 +86,22 @@ async function buildEndUpdate(
     const made = plan === undefined ? {} : { plan: { digest: plan.planDigest, facts: plan.plan } };
     return { verdict: { kind: 'plan', verdict, ...made }, ...found };
   }
+  return buildApplyEndUpdate(server, view, { result, cause, found });
+}
+
+/** What an operation's record says about its end. */
+interface RecordedEnd {
+  result: OperationResult | undefined;
+  cause: string | undefined;
+  found: Pick<OperationEndUpdate, 'inDoubt' | 'inDoubtCount' | 'engine'>;
+}
+
+async function buildApplyEndUpdate(
+  server: IacServer,
+  { operation, record, moves, heartbeatAt }: OperationView,
+  { result, cause, found }: RecordedEnd,
+): Promise<OperationEndUpdate> {
+  const { id, run } = operation;
   const { state } = await server.slot(run);
   const outputs = await readPublicOutputs(server, id, moves);
   // Heartbeats may know more than the runner's directory: it could not be read, or a power loss has cut its log.

@@ -6,7 +6,7 @@ import type { Redactor } from '../../../api/core/redact.js';
 import type { EngineProgress } from '../../../api/terraform/engine/apply-progress.js';
 import { MAX_LOG_LINE_BYTES, MAX_RESOURCE_ROWS, MAX_SYNC_BYTES } from '../../../api/terraform/bounds.js';
 import type { Control, StreamPart, SyncRequest } from '../../../api/terraform/operation/operation.js';
-import type { ResourceMove } from '../../../api/terraform/operation/result.js';
+import { changeKeyOf, type ResourceMove } from '../../../api/terraform/operation/result.js';
 import {
   LOG_STREAMS,
   type LogStream,
@@ -81,7 +81,7 @@ export function startRunnerHeartbeat(options: RunnerHeartbeatOptions): RunnerHea
       for (const line of next) {
         const move = progress.line(line);
         if (move === undefined) continue;
-        const name = `${move.action} ${move.address}`;
+        const name = changeKeyOf(move);
         if (!seen.has(name) && seen.size >= MAX_RESOURCE_ROWS) continue;
         seen.add(name);
         unconfirmed.set(name, { ...move, ...(move.id !== undefined && { id: redact(move.id) }) });
@@ -106,7 +106,7 @@ export function startRunnerHeartbeat(options: RunnerHeartbeatOptions): RunnerHea
     if (interrupted !== undefined) request.interrupted = interrupted;
     const answer = await client.sync(request);
     for (const move of moves) {
-      const name = `${move.action} ${move.address}`;
+      const name = changeKeyOf(move);
       if (unconfirmed.get(name) === move) unconfirmed.delete(name);
     }
     for (const stream of LOG_STREAMS) await logs[stream].confirm(answer.log[stream]);

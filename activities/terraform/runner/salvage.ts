@@ -41,6 +41,7 @@ import { startRunnerHeartbeat, type RunnerHeartbeat } from './heartbeat.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 import type { ServerClient } from './server-client.js';
 import {
+  hasSerialGrown,
   lastCompleteState,
   readInstancesAfterApply,
   readStateFile,
@@ -157,7 +158,7 @@ async function endOrphan(orphan: OrphanedOperation, proof: DeathProof): Promise<
   if (content.result !== undefined) {
     const { result } = content;
     await endLeftoverProcesses(orphan);
-    const statePath = await findStatePath(orphan, result.state);
+    const statePath = await recoverResultState(orphan, result.state);
     // Without its state, the result would claim changes that no state records, so the apply counts as lost.
     if (statePath !== undefined)
       return deliverAndGetRecord(orphan, { state: result.state, statePath }, () => client.result(result));
@@ -247,11 +248,10 @@ async function followApply(
   await heartbeat.readOutput();
   const after = await readInstancesAfterApply(before, { state, path });
   const inDoubt = progress.inDoubt(before.known, after, { isStateFull: false });
-  const serial = before.file.kind === 'whole' ? before.file.facts.serial : 0;
   const result: OperationResult = {
     ...(await buildResult(orphan, { isSpawning: true, inDoubt })),
     state,
-    serialGrew: (lastCompleteState(state)?.facts.serial ?? 0) > serial,
+    serialGrew: hasSerialGrown(before.file, state),
   };
   if (content.result === undefined) return { state, statePath: path, result };
   // Unlike the log, the discarded result was flushed, so it may know of more changes.
@@ -274,8 +274,12 @@ async function fetchStateBefore(
   return readStateInstances(path);
 }
 
-/** Finds the file that holds the state that a result refers to. Returns undefined if the server lacks it too. */
-async function findStatePath(
+/**
+ * Finds the file that holds a result's state. If none does, the server's copy is made final instead.
+ *
+ * @returns undefined if the server lacks the state too
+ */
+async function recoverResultState(
   orphan: OrphanedOperation,
   state: FoundState | undefined,
 ): Promise<string | undefined> {

@@ -52,6 +52,10 @@ export async function readInstancesAfterApply(
   return isUnchanged ? before.known : (await readStateInstances(path)).known;
 }
 
+/** Returns whether an apply has left a complete state with a higher serial. */
+export const hasSerialGrown = (before: StateFile, after: FoundState): boolean =>
+  (lastCompleteState(after)?.facts.serial ?? 0) > (before.kind === 'whole' ? before.facts.serial : 0);
+
 async function read(
   path: string,
   known: ReturnType<typeof createInstanceCollector> | undefined,

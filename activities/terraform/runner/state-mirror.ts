@@ -96,7 +96,7 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
     if (last === undefined || last.isStored) return;
     const started = Date.now();
     const content = last;
-    // After a power loss, the copy must not be older than the server's version, which it would replace.
+    // Until the upload succeeds, this may be the only complete copy, so it must survive a power loss.
     await syncFolder(dirname(kept));
     await store(kept, content.digest);
     content.isStored = true;

@@ -1,7 +1,13 @@
 /** Tracks the progress of an apply, and finds the resources that are in doubt afterward (T4.4, T8.9). */
 import { REDACTED, type Redactor } from '../../core/redact.js';
 import { MAX_DIAGNOSTICS, MAX_RESOURCE_ROWS } from '../bounds.js';
-import type { Diagnostic, InDoubt, OperationResult, ResourceMove } from '../operation/result.js';
+import {
+  changeKeyOf,
+  type Diagnostic,
+  type InDoubt,
+  type OperationResult,
+  type ResourceMove,
+} from '../operation/result.js';
 import type { StateInstance } from '../state/state.js';
 import { shortenAddress } from '../plans/facts.js';
 import { readStreamLine } from '../json/stream.js';
@@ -145,9 +151,8 @@ type Doubts = Pick<OperationResult, 'inDoubt' | 'inDoubtCount'>;
 
 /** Adds what a second source knows about the same apply. */
 export function addDoubts({ inDoubt, inDoubtCount }: Doubts, more: readonly InDoubt[]): Doubts {
-  const nameOf = ({ action, address }: InDoubt): string => `${action} ${address}`;
-  const listed = new Set(inDoubt.map(nameOf));
-  const added = more.filter((doubt) => !listed.has(nameOf(doubt)));
+  const listed = new Set(inDoubt.map(changeKeyOf));
+  const added = more.filter((doubt) => !listed.has(changeKeyOf(doubt)));
   return {
     inDoubt: [...inDoubt, ...added].slice(0, MAX_RESOURCE_ROWS),
     inDoubtCount: inDoubtCount + added.length,

@@ -41,6 +41,10 @@ export interface InDoubt {
   why: 'noEnd' | 'notInState' | 'stillInState';
 }
 
+/** Identifies a change across the reports of an apply. */
+export const changeKeyOf = ({ action, address }: { action: string; address: string }): string =>
+  `${action} ${address}`;
+
 /** An error or warning from the engine. */
 export interface Diagnostic {
   severity: 'error' | 'warning';

@@ -9,7 +9,7 @@ import { createCommandRunner, parallelismArguments } from './engine-setup.js';
 import { statePaths } from '../../../activities/terraform/runner/local-backend.js';
 import { writeDurably } from '../../../runtime/terraform/durable-files.js';
 import {
-  lastCompleteState,
+  hasSerialGrown,
   readInstancesAfterApply,
   readStateFile,
   type StateFile,
@@ -85,14 +85,13 @@ export async function runApplyStep(
   heartbeat.step = 'saving_state';
   const { state, path } = await mirror.finish();
   await heartbeat.readOutput();
-  const last = lastCompleteState(state);
   const after = await readInstancesAfterApply(before, { state, path });
   const isStateFull = state.kind !== 'torn' && (await hasWrittenFullState(end, files.erroredFile));
   return {
     end,
     state,
     statePath: path,
-    serialGrew: last !== undefined && last.facts.serial > (first?.facts.serial ?? 0),
+    serialGrew: hasSerialGrown(before.file, state),
     inDoubt: progress.inDoubt(before.known, after, { isStateFull }),
     engineEndedAt,
     leftProcesses,

@@ -2,6 +2,7 @@
  * Follow-up after a run finishes: notifies the server and updates the workspace's drift and in-doubt status.
  * Idempotent.
  */
+import { changeKeyOf } from '../../../api/terraform/operation/result.js';
 import { digestOfDrift } from '../../../api/terraform/plans/facts.js';
 import type { StoredPlan } from '../../../api/terraform/run-pin.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
@@ -87,7 +88,7 @@ type Doubt = NonNullable<WorkspaceStatus['inDoubt']>[number];
 
 /** Resources stay in doubt even if the reconcile run adds more of its own. */
 function mergeInDoubt(known: readonly Doubt[], more: readonly Doubt[]): Doubt[] {
-  const all = new Map([...more, ...known].map((doubt) => [`${doubt.action} ${doubt.address}`, doubt]));
+  const all = new Map([...more, ...known].map((doubt) => [changeKeyOf(doubt), doubt]));
   return [...all.values()].slice(0, MAX_DOUBTS);
 }
 
