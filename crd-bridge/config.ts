@@ -36,7 +36,7 @@ import { checkReportSettings, REPORT_OPTIONS } from './plan/report/settings.js';
 const HOUR_MS = 3_600_000;
 
 /** The longest timer delay is just under 597 h. A timer with a longer delay fires immediately. */
-const MAX_TIMER_MS = 576 * HOUR_MS;
+const MAX_DURATION_MS = 576 * HOUR_MS;
 
 /** Ten years. The CA is valid forty times as long. */
 const MAX_CERTIFICATE_MS = 87_600 * HOUR_MS;
@@ -46,7 +46,7 @@ const MAX_CERTIFICATE_MS = 87_600 * HOUR_MS;
  *
  * @param options.insteadOfZero replaces zero, which would make a timer fire continuously
  */
-export const durationIn = ({ insteadOfZero = 1000, max = MAX_TIMER_MS } = {}): ValueType<number> => ({
+export const durationIn = ({ insteadOfZero = 1000, max = MAX_DURATION_MS } = {}): ValueType<number> => ({
   placeholder: 'duration',
   read(given) {
     const ms = parseDuration(given);
@@ -61,7 +61,7 @@ export const durationIn = ({ insteadOfZero = 1000, max = MAX_TIMER_MS } = {}): V
 });
 const duration = durationIn();
 /** A timeout of zero usually means no timeout, and a very short one would fail every undo. */
-const timeout = durationIn({ insteadOfZero: MAX_TIMER_MS });
+const timeout = durationIn({ insteadOfZero: MAX_DURATION_MS });
 /** A duration that may be zero. */
 const wait = durationIn({ insteadOfZero: 0 });
 const account = valueType('name', 'the name of a ServiceAccount; omit the setting for none', (name) =>

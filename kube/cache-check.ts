@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { addJitter, clampTimerDelay } from '../runtime/poll.js';
 import type { KubeClient, ListOptions } from './client.js';
 import { objectStoreKey } from './object-store.js';
 import type { Cacheable, ListedVersion, ObjectStore } from './object-store.js';
@@ -47,7 +48,7 @@ export async function runCacheCheckLoop<T extends Cacheable>(
 ): Promise<void> {
   while (!signal.aborted) {
     try {
-      await sleep(options.everyMs * (0.9 + Math.random() / 5), undefined, { signal });
+      await sleep(clampTimerDelay(addJitter(options.everyMs)), undefined, { signal });
       if (isReady()) await checkCacheOnce(cache, options, signal);
     } catch (error) {
       if (!signal.aborted) onError?.(error);

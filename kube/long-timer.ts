@@ -1,5 +1,4 @@
-/** The maximum delay of a Node.js timer, in milliseconds. A longer timer fires immediately. */
-const MAX_MS = 2 ** 31 - 1;
+import { clampTimerDelay } from '../runtime/poll.js';
 
 /**
  * Like `setTimeout`, but for a delay of any length.
@@ -10,7 +9,7 @@ export function startLongTimer(ms: number, fire: () => void, options: { unref?: 
   let left = ms;
   let timer: NodeJS.Timeout;
   const arm = (): void => {
-    const next = Math.min(left, MAX_MS);
+    const next = clampTimerDelay(left);
     left -= next;
     timer = setTimeout(left > 0 ? arm : fire, next);
     if (options.unref === true) timer.unref();

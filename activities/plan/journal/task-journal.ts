@@ -1,5 +1,6 @@
 /** Writes the records of one activity, and waits for the bucket if its run requires that (S10.3). */
 import { CancelledFailure, Context } from '@temporalio/activity';
+import { MAX_TIMER_MS } from '../../../runtime/poll.js';
 import { LABELS } from '../../../api/core/group.js';
 import {
   decideWithoutJournal,
@@ -26,7 +27,6 @@ export interface JournaledTask {
 const RETRY_MS = 500;
 /** The bridge terminates the run well within this time. */
 const SUPERSEDED_RETRY_MS = 60_000;
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** @param content without it, only the claims are read */
 export function createJournalCall(

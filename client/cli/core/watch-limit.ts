@@ -1,4 +1,5 @@
 import { formatDuration } from '../../../api/core/duration.js';
+import { startLongTimer } from '../../../kube/long-timer.js';
 import type { CommandContext } from './context.js';
 import { EXIT } from './exit-codes.js';
 import { onInterrupt } from './interrupt.js';
@@ -18,13 +19,13 @@ export function limitWatch({ options, terminal }: CommandContext): WatchLimit {
   const stop = new AbortController();
   interrupt.signal.addEventListener('abort', () => stop.abort(), { once: true });
   let hasTimedOut = false;
-  const timer =
+  const cancelTimer =
     timeout === undefined
       ? undefined
-      : setTimeout(() => {
+      : startLongTimer(timeout, () => {
           hasTimedOut = true;
           stop.abort();
-        }, timeout);
+        });
   return {
     signal: stop.signal,
     wasReached: () => hasTimedOut || interrupt.interrupted(),
@@ -34,7 +35,7 @@ export function limitWatch({ options, terminal }: CommandContext): WatchLimit {
       return EXIT.timedOut;
     },
     dispose() {
-      clearTimeout(timer);
+      cancelTimer?.();
       interrupt.dispose();
     },
   };

@@ -112,6 +112,13 @@ describe('an engine process', () => {
     expect(Date.now() - startedAt).toBeLessThan(10_000);
   });
 
+  it('is not killed at once if its grace period exceeds the limit of a Node.js timer [T7.7]', async () => {
+    const end = run(COUNT_INTERRUPTS, { isKilledBySelf: true, killAfterMs: 2 ** 32 });
+    await waitUntilUp();
+    interruption.interrupt({ by: 'request' });
+    expect(await end).toEqual({ kind: 'exited', code: 1 });
+  });
+
   it('is interrupted but not killed when it times out', async () => {
     expect(await run(COUNT_INTERRUPTS, { timeoutMs: 300 })).toEqual({ kind: 'exited', code: 1 });
     expect(interruption.cause()).toMatchObject({ by: 'timeout' });

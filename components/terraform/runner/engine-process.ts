@@ -7,6 +7,7 @@ import type { ChildProcess } from 'node:child_process';
 import { open, type FileHandle } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineEnd } from '../../../api/terraform/operation/result.js';
+import { clampTimerDelay } from '../../../runtime/poll.js';
 import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 import type { Interruption } from '../../../activities/terraform/runner/interruption.js';
 
@@ -124,7 +125,7 @@ function superviseEngine(
       interruptedAt + Math.min(order?.afterMs ?? killAfterMs, run.isKilledBySelf ? killAfterMs : Infinity);
     if (due >= killsAt) return;
     killsAt = due;
-    timers.push(setTimeout(kill, Math.max(0, due - Date.now())));
+    timers.push(setTimeout(kill, clampTimerDelay(due - Date.now())));
   };
   const unwatch = interruption.watch(onInterruptionChange);
   if (run.timeoutMs !== undefined) {

@@ -44,3 +44,23 @@ it('never fires a key that was cleared', () => {
   vi.advanceTimersByTime(1000);
   expect(fired).toEqual([]);
 });
+
+it('fires an overdue key without a negative delay, for which Node.js would log a warning', async () => {
+  vi.useRealTimers();
+  const { fired, timers } = setup();
+  const start = vi.spyOn(globalThis, 'setTimeout');
+  timers.set('a', -Date.now());
+  const delays = start.mock.calls.map(([, ms]) => ms);
+  start.mockRestore();
+  expect(delays).toEqual([0]);
+  await expect.poll(() => fired).toEqual(['a']);
+});
+
+it('waits for a delay that exceeds the limit of a Node.js timer', () => {
+  const { fired, timers } = setup();
+  timers.set('a', 2 ** 32);
+  vi.advanceTimersByTime(2 ** 32 - 1);
+  expect(fired).toEqual([]);
+  vi.advanceTimersByTime(1);
+  expect(fired).toEqual(['a']);
+});

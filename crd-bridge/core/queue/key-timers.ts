@@ -1,3 +1,5 @@
+import { startLongTimer } from '../../../kube/long-timer.js';
+
 /** At most one timer per key. */
 export interface KeyTimers {
   /** Fires after a delay in milliseconds. If the key already has a timer, the earlier of the two is kept. */
@@ -12,10 +14,10 @@ export interface KeyTimers {
  * @param fire called with the key after its timer has expired and been removed
  */
 export function createKeyTimers(fire: (key: string) => void): KeyTimers {
-  const timers = new Map<string, { due: number; timer: NodeJS.Timeout }>();
+  const timers = new Map<string, { due: number; cancel: () => void }>();
 
   function clear(key: string): void {
-    clearTimeout(timers.get(key)?.timer);
+    timers.get(key)?.cancel();
     timers.delete(key);
   }
 
@@ -25,11 +27,11 @@ export function createKeyTimers(fire: (key: string) => void): KeyTimers {
       const known = timers.get(key);
       if (known !== undefined && known.due <= due) return;
       clear(key);
-      const timer = setTimeout(() => {
+      const cancel = startLongTimer(ms, () => {
         timers.delete(key);
         fire(key);
-      }, ms);
-      timers.set(key, { due, timer });
+      });
+      timers.set(key, { due, cancel });
     },
     clear,
     clearAll() {

@@ -120,7 +120,7 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
         }
         await confirm();
         const next = Math.min(sweepAt, ...[...missing.values()].map(({ confirmAt }) => confirmAt));
-        await sleepUnlessAborted(Math.max(0, next - now()), signal);
+        await sleepUnlessAborted(next - now(), signal);
       }
     },
   };

@@ -16,8 +16,8 @@ const ACTIVE = 'Active';
 /** Permissions and seal keys are not watched, so a trigger that lacks one is checked at this interval. */
 const RECHECK_MS = 60_000;
 const RECHECKED_REASONS: ReadonlySet<string> = new Set(['NotAuthorized', 'NotAdmitted']);
-/** A longer timer would not follow a change of the clock, and one of 25 days would fire immediately. */
-const MAX_TIMER_MS = 3_600_000;
+/** A longer timer would not follow a change of the clock. */
+const MAX_RECHECK_MS = 3_600_000;
 
 /** @returns the requeue delay in milliseconds, if any */
 export async function reconcileTrigger(deps: TriggerDeps, cached: DRTrigger): Promise<number | undefined> {
@@ -42,7 +42,7 @@ export async function reconcileTrigger(deps: TriggerDeps, cached: DRTrigger): Pr
   if (firing !== undefined) recordFiringEvent(deps.events, trigger, firing);
   reportDeactivation(deps, trigger, condition);
   await renewStamp(deps, result.object);
-  if (next !== undefined) return Math.min(Math.max(next - deps.kube.now(), 0), MAX_TIMER_MS);
+  if (next !== undefined) return Math.min(Math.max(next - deps.kube.now(), 0), MAX_RECHECK_MS);
   return RECHECKED_REASONS.has(condition.reason) ? RECHECK_MS : undefined;
 }
 

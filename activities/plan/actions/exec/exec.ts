@@ -14,7 +14,6 @@ import { fromKubeError } from '../../../core/kube-errors.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
 import { createPacedReporter } from '../../attempt/paced-reports.js';
 import { toPodFinding } from '../../pods/pod-access.js';
-import { MAX_SLEEP_MS } from '../http/http-poll.js';
 import { runAtMostOnce, settleCommand } from './at-most-once.js';
 import type { CommandResult } from './command-result.js';
 import type { PreparedCommand } from './command.js';
@@ -90,7 +89,7 @@ async function pollCommand(
     // A command that the timeout cut short shows less than the one before it.
     if (result.kind === 'retry' || last === undefined) last = result.message ?? 'no result';
     report(`waiting for ${condition}; the last: ${last}`);
-    await sleepUnlessAborted(Math.min(pollIntervalOf(exec), end - Date.now(), MAX_SLEEP_MS), signal);
+    await sleepUnlessAborted(Math.min(pollIntervalOf(exec), end - Date.now()), signal);
   } while (Date.now() < end && !signal.aborted);
   if (signal.aborted && signal.reason !== 'timeout') return { kind: 'interrupted', ...known };
   return {

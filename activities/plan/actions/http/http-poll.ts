@@ -7,7 +7,7 @@ import { formatDuration } from '../../../../api/core/duration.js';
 import { countOf } from '../../../../api/core/text.js';
 import { pollIntervalOf } from '../../../../api/plan/actions/poll.js';
 import type { ActionOutputs, HTTPAction } from '../../../../api/plan/types.js';
-import { sleepUnlessAborted } from '../../../../runtime/poll.js';
+import { clampTimerDelay, sleepUnlessAborted } from '../../../../runtime/poll.js';
 import { withBoundedSignal } from '../../../core/bounded-signal.js';
 import type { OutboundDeps } from '../../../core/http-exchange.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
@@ -44,8 +44,6 @@ const LAST_REQUEST_MS = 5000;
 /** The poll ends just before its attempt would, so that it can report the last answer. */
 const DEADLINE_MARGIN_MS = 100;
 const REMEMBER_INTERVAL_MS = 5000;
-/** Longer delays overflow a timer. */
-export const MAX_SLEEP_MS = 2 ** 31 - 1;
 
 export async function pollHttp(poll: Poll, attempt: Attempt, outgoing: OutboundDeps): Promise<AttemptResult> {
   const { signal } = attempt;
@@ -81,7 +79,7 @@ export async function pollHttp(poll: Poll, attempt: Attempt, outgoing: OutboundD
     );
     if (isOverdue(attempt)) break;
     const next = Math.max(start + intervalMs, limitRetryAfter(last, end, attempt));
-    await sleepUnlessAborted(Math.min(Math.min(next, end) - Date.now(), MAX_SLEEP_MS), signal);
+    await sleepUnlessAborted(Math.min(next, end) - Date.now(), signal);
     if (next >= end) break;
   }
   const effect = isReadMethod(poll.request.method) ? 'None' : 'Unknown';
@@ -112,7 +110,7 @@ async function sendHedged(
   signal.addEventListener('abort', abort, { once: true });
   const first = send(both.signal);
   const pause = (ms: number): Promise<boolean> =>
-    sleep(Math.min(ms, MAX_SLEEP_MS), true, { signal: both.signal }).catch(() => false);
+    sleep(clampTimerDelay(ms), true, { signal: both.signal }).catch(() => false);
   async function sendOthers(): Promise<Ended | NotYet> {
     for (let ms = afterMs; await pause(ms);) {
       const result = await send(both.signal);

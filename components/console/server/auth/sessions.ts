@@ -1,5 +1,6 @@
 /** Sessions, which live in encrypted cookies (O10.2). */
 import { randomUUID } from 'node:crypto';
+import { clampTimerDelay } from '../../../../runtime/poll.js';
 import { REFRESH_HEADER, REFRESH_NEEDED } from '../../token-refresh.js';
 import { HttpError, type Exchange } from '../http.js';
 import type { Cipher } from './cipher.js';
@@ -156,7 +157,8 @@ export function createSessions({
       return session;
     },
     onEnd(session, listener) {
-      const timer = setTimeout(listener, Math.min(endOf(session), credentialEndOf(session)) - now());
+      const end = Math.min(endOf(session), credentialEndOf(session));
+      const timer = setTimeout(listener, clampTimerDelay(end - now()));
       listeners.set(listener, session.id);
       return () => {
         clearTimeout(timer);

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { Connect } from './connection.js';
 import { createDriver } from './driver.js';
@@ -30,6 +31,7 @@ function openCluster(
   const call = { label: 'it', login, key: 'k', signal: new AbortController().signal };
   const driver = createDriver(connect, 1000);
   return {
+    call,
     dialed,
     written,
     read: () => driver.read(call, [sql`SELECT 1`]),
@@ -75,4 +77,15 @@ test('[F3.2] an abandoned attempt sends no statement', async () => {
   const { write, written } = openCluster(['ok']);
   await expect(write(() => Promise.reject(new Error('abandoned')))).rejects.toThrow('abandoned');
   expect(written).toEqual([]);
+});
+
+test('does not abort a role change at once if its timeout exceeds the limit of a Node.js timer', async () => {
+  const connect: Connect = (_address, _credentials, signal) =>
+    Promise.resolve({ query: () => sleep(20, [], { signal }) });
+  const { call } = openCluster(['ok']);
+  const write = createDriver(connect, 2 ** 32).write(
+    { ...call, beforeEffect: () => Promise.resolve() },
+    { sql: sql`ALTER`, timeout: 'role' },
+  );
+  await expect(write).resolves.toBeUndefined();
 });

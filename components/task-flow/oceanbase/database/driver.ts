@@ -48,6 +48,8 @@ const READ_MS = 10_000;
 const HEAD_START_MS = 2000;
 /** Lets the server's own timeout arrive first. */
 const GRACE_MS = 5000;
+/** Node.js fires a timer of 25 days at once. */
+const MAX_STATEMENT_MS = 24 * 24 * 3_600_000;
 
 /** A global `sql_mode` could change the meaning of backslashes. */
 const setUpSession = (timeoutMs: number): Sql =>
@@ -92,7 +94,7 @@ export function createDriver(connect: Connect, roleChangeMs: number): Driver {
       ),
     write: (call, statement) =>
       withTimeLimit(call.signal, async (signal, restartTimer) => {
-        const timeoutMs = timeouts[statement.timeout ?? 'write'];
+        const timeoutMs = Math.min(timeouts[statement.timeout ?? 'write'], MAX_STATEMENT_MS);
         const connection = await onAnyServer({ ...call, signal }, async (one) => {
           await one.query(setUpSession(timeoutMs));
           if (statement.before !== undefined) await one.query(statement.before);
