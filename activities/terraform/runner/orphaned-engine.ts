@@ -33,7 +33,8 @@ export async function waitForOrphanedEngine(options: OrphanedEngine): Promise<vo
     if (processes.length === 0) return;
     if (interruption.cause() !== undefined && interruptedAt === undefined) {
       interruptedAt = Date.now();
-      if (!wasInterrupted && (await noteInterrupt())) signalAll(processes, 'SIGINT');
+      // On a full disk, an engine that goes on would create resources that nothing records.
+      if (!wasInterrupted && (await noteInterrupt().catch(() => true))) signalAll(processes, 'SIGINT');
     }
     const order = interruption.killOrder();
     const isDue =

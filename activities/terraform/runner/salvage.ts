@@ -218,7 +218,7 @@ async function revoke({ client }: OrphanedOperation): Promise<boolean> {
 async function followApply(
   orphan: OrphanedOperation,
 ): Promise<{ state: FoundState; statePath: string; result: OperationResult }> {
-  const { paths, times, client, log, leader, content, interruption, heartbeat, progress } = orphan;
+  const { paths, times, client, log, content, heartbeat, progress } = orphan;
   const before = await fetchStateBefore(orphan);
   const files = locateStateFiles(orphan);
   heartbeat.step = 'applying';
@@ -231,19 +231,12 @@ async function followApply(
     pollMs: times.mirror,
     onProblem: (problem) => log.warn({ problem }, 'a new version of the state has not been stored yet'),
   });
-  if (leader !== undefined) {
-    heartbeat.isPaused = false;
-    await waitForOrphanedEngine({
-      engine: content.engine,
-      leader,
-      interruption,
-      wasInterrupted: content.interrupted !== undefined,
-      noteInterrupt: async () => writeOnce(paths.interrupted, JSON.stringify(interruption.cause())),
-      killAfterMs: times.kill,
-    });
+  try {
+    await waitForApplyToEnd(orphan);
+    heartbeat.step = 'saving_state';
+  } finally {
+    await mirror.stop();
   }
-  await endLeftoverProcesses(orphan);
-  heartbeat.step = 'saving_state';
   const { state, path } = await mirror.finish();
   await heartbeat.readOutput();
   const after = await readInstancesAfterApply(before, { state, path });
@@ -258,6 +251,22 @@ async function followApply(
   const { moves, inDoubt: listed } = content.result;
   const doubts = addDoubts(addDoubts(result, findInDoubtAfterLoss(moves, after)), listed);
   return { state, statePath: path, result: { ...result, moves, ...doubts } };
+}
+
+async function waitForApplyToEnd(orphan: OrphanedOperation): Promise<void> {
+  const { paths, times, leader, content, interruption, heartbeat } = orphan;
+  if (leader !== undefined) {
+    heartbeat.isPaused = false;
+    await waitForOrphanedEngine({
+      engine: content.engine,
+      leader,
+      interruption,
+      wasInterrupted: content.interrupted !== undefined,
+      noteInterrupt: async () => writeOnce(paths.interrupted, JSON.stringify(interruption.cause())),
+      killAfterMs: times.kill,
+    });
+  }
+  await endLeftoverProcesses(orphan);
 }
 
 /**

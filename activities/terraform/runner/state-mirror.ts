@@ -42,6 +42,8 @@ export interface StateMirrorOptions {
 }
 
 export interface StateMirror {
+  /** Stops mirroring. Two mirrors of one file must not overlap, because they share their copies. */
+  stop(): Promise<void>;
   /**
    * Call this after the engine has exited. Reads both state files one last time. @returns the last state and its path
    */
@@ -114,10 +116,15 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
     }
   })();
 
+  async function stop(): Promise<void> {
+    over.abort();
+    await follow;
+  }
+
   return {
+    stop,
     async finish() {
-      over.abort();
-      await follow;
+      await stop();
       await rm(`${kept}.copy`, { force: true });
       // The files no longer change. Read them in place, because a full disk has no space for a copy.
       const found = await readAndValidate(file);
