@@ -226,7 +226,8 @@ function createHostLock(lockFile: string): <T>(work: () => Promise<T>) => Promis
 
 async function ensureHostId(workDir: string): Promise<string> {
   const file = join(workDir, 'host-id');
-  await writeOnce(file, randomUUID());
+  // A worker must also start on a full disk, to recover its operations.
+  if (!(await exists(file))) await writeOnce(file, randomUUID());
   return (await readFile(file, 'utf8')).trim();
 }
 

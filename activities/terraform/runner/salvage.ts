@@ -32,7 +32,7 @@ import {
   type FolderContent,
   type FolderPaths,
 } from './folder.js';
-import { writeOnce } from '../../../runtime/terraform/durable-files.js';
+import { recordInterrupt } from './record-interrupt.js';
 import { createInterruption, type Interruption } from './interruption.js';
 import { inspectRunner } from './inspect-runner.js';
 import { statePaths } from './local-backend.js';
@@ -262,7 +262,7 @@ async function waitForApplyToEnd(orphan: OrphanedOperation): Promise<void> {
       leader,
       interruption,
       wasInterrupted: content.interrupted !== undefined,
-      noteInterrupt: async () => writeOnce(paths.interrupted, JSON.stringify(interruption.cause())),
+      noteInterrupt: () => recordInterrupt(paths, interruption.cause()),
       killAfterMs: times.kill,
     });
   }

@@ -30,7 +30,7 @@ export interface EngineRun {
   /** Whether to kill the engine after that delay even without a kill order. */
   isKilledBySelf: boolean;
   /** Called before SIGINT is sent. */
-  beforeInterrupt?: () => Promise<void>;
+  beforeInterrupt?: () => Promise<unknown>;
   /** Called once the process has started. */
   started?: (pid: number) => Promise<void>;
 }

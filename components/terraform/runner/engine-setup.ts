@@ -4,7 +4,7 @@ import { compareEngineVersions, type FoundEngine } from '../../../api/terraform/
 import { formatFirstDiagnosticError } from '../../../api/terraform/operation/verdict.js';
 import type { OperationContext, ReadyEngine, RunEngineCommand } from './context.js';
 import { runEngine } from './engine-process.js';
-import { writeDurably } from '../../../runtime/terraform/durable-files.js';
+import { recordInterrupt } from '../../../activities/terraform/runner/record-interrupt.js';
 import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
 import type { Operation } from '../../../api/terraform/operation/operation.js';
 
@@ -26,7 +26,7 @@ export function createCommandRunner(context: OperationContext, engine: ReadyEngi
       timeoutMs: options.timeoutMs,
       killAfterMs: times.kill,
       isKilledBySelf: options.isKilledBySelf ?? true,
-      beforeInterrupt: () => writeDurably(paths.interrupted, JSON.stringify(interruption.cause())),
+      beforeInterrupt: () => recordInterrupt(paths, interruption.cause()),
       ...(options.started !== undefined && { started: options.started }),
     });
 }
