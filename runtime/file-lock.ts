@@ -55,8 +55,8 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
 // Writes to a temporary name first, so that a lock file is never seen half-written.
 async function tryAcquire(path: string, content: string): Promise<boolean> {
   const draft = `${path}.${randomUUID()}`;
-  await writeFile(draft, content, { mode: 0o600 });
   try {
+    await writeFile(draft, content, { mode: 0o600 });
     await link(draft, path);
     return true;
   } catch (error) {

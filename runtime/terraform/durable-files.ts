@@ -23,8 +23,8 @@ export async function writeDurably(path: string, content: string | Uint8Array): 
 /** Like {@link writeDurably}, but only if the file does not exist. @returns whether it was written */
 export async function writeOnce(path: string, content: string | Uint8Array): Promise<boolean> {
   const tempPath = `${path}.${randomUUID()}`;
-  await writeSynced(tempPath, content);
   try {
+    await writeSynced(tempPath, content);
     await link(tempPath, path);
     await syncFolder(dirname(path));
     return true;

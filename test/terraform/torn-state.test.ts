@@ -67,6 +67,22 @@ it("saves the dead runner's copy, although the server has never received it [T8.
   expect(await listInDoubt(apply)).toEqual(['terraform_data.slow noEnd']);
 });
 
+it('lets only one worker at a time recover an apply [T8.6]', async () => {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
+  await crashDuringWrite(apply, hasUploadedOneResource);
+  let second: unknown;
+  env.proxy.beforeRequest = async ({ what }) => {
+    if (what !== 'GET state') return undefined;
+    env.clearFaults();
+    second = await apply.salvage().catch(String);
+    return undefined;
+  };
+  expect(await apply.salvage()).toMatchObject({ kind: 'over' });
+  expect(second).toContain('recovery.lock is held');
+  expect(await listStateResources()).toEqual(['first']);
+  expect(await listInDoubt(apply)).toEqual(['terraform_data.slow noEnd']);
+});
+
 it('saves the last uploaded state if the copy is damaged too [T8.6]', async () => {
   const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
   await crashDuringWrite(apply, hasUploadedOneResource);

@@ -23,6 +23,7 @@ import {
   type RunnerTimes,
 } from '../../../api/terraform/operation/runner-order.js';
 import { collectSecretValues } from '../../../api/terraform/sensitive-values.js';
+import { withLock } from '../../../runtime/file-lock.js';
 import { endSession } from './process-session.js';
 import { deliverOutcome, finishIfStored, retryDelivery, type OperationDelivery } from './deliver.js';
 import {
@@ -87,7 +88,7 @@ interface OrphanedOperation {
 /**
  * Ends an operation whose runner is dead.
  *
- * @throws StateServerUnavailable; Error if the folder cannot be read
+ * @throws StateServerUnavailable; Error if the folder cannot be used, or another worker is recovering the apply
  */
 export async function salvage({ folder, client, log }: SalvageOptions): Promise<SalvageResult> {
   const paths = folderPaths(folder);
@@ -174,10 +175,14 @@ async function endOrphan(orphan: OrphanedOperation, proof: DeathProof): Promise<
       client.revoke({ kind: 'lost', proof, found }),
     );
   }
-  const { state, statePath, result } = await followApply(orphan);
-  return deliverAndGetRecord(orphan, { state, statePath }, () =>
-    client.revoke({ kind: 'lost', proof, found: result }),
-  );
+  // Workers that share a work directory would overwrite each other's copies of the state. The second one does not wait,
+  // because what it knows about the processes would go stale.
+  return withLock(join(paths.root, 'recovery.lock'), { timeoutMs: 0 }, async () => {
+    const { state, statePath, result } = await followApply(orphan);
+    return deliverAndGetRecord(orphan, { state, statePath }, () =>
+      client.revoke({ kind: 'lost', proof, found: result }),
+    );
+  });
 }
 
 async function deliverAndGetRecord(

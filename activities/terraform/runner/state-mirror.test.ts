@@ -164,11 +164,3 @@ it('retries a failed upload with the latest state', async () => {
   expect(stored).toEqual([state(2)]);
   expect(problems).toEqual(['connection refused']);
 });
-
-it('keeps only complete states while two workers mirror the same file [T8.4]', async () => {
-  await writeFile(file, state(1, { padding: 'x'.repeat(1 << 20) }));
-  const mirrors = [follow(), follow()];
-  await expect.poll(() => stored.length, { timeout: 30_000 }).toBe(2);
-  await Promise.all(mirrors.map((mirror) => mirror.stop()));
-  expect(problems).toEqual([]);
-});

@@ -3,7 +3,6 @@
  * a read may be torn or empty and is then retried. The file is copied before it is validated, so the validated bytes
  * are the ones that are stored.
  */
-import { randomUUID } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -43,7 +42,7 @@ export interface StateMirrorOptions {
 }
 
 export interface StateMirror {
-  /** Stops mirroring without a last read. */
+  /** Stops mirroring. Two mirrors of one file must not overlap, because they share their copies. */
   stop(): Promise<void>;
   /**
    * Call this after the engine has exited. Reads both state files one last time. @returns the last state and its path
@@ -57,8 +56,6 @@ const LARGE_STATE_BYTES = 1 << 20;
 /** Starts mirroring a state file. */
 export function mirrorState(options: StateMirrorOptions): StateMirror {
   const { file, erroredFile, kept, before, store, pollMs, onProblem } = options;
-  // Workers that share a work directory may recover the same operation at once.
-  const copy = `${kept}.${randomUUID()}.copy`;
   let last = findInheritedVersion(options);
   let seen = '';
   const over = new AbortController();
@@ -75,6 +72,7 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
 
   /** Copies a file and reads the copy. A complete version replaces the kept file, unless it is unchanged. */
   async function copyAndRead(path: string): Promise<StateFile> {
+    const copy = `${kept}.copy`;
     try {
       // Do not use copyFile: it loops forever on a pool thread if the engine truncates the file during the copy.
       await pipeline(createReadStream(path), createWriteStream(copy, { flush: true }));
@@ -121,13 +119,13 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
   async function stop(): Promise<void> {
     over.abort();
     await follow;
-    await rm(copy, { force: true });
   }
 
   return {
     stop,
     async finish() {
       await stop();
+      await rm(`${kept}.copy`, { force: true });
       // The files no longer change. Read them in place, because a full disk has no space for a copy.
       const found = await readAndValidate(file);
       const errored = await readAndValidate(erroredFile);

@@ -66,6 +66,14 @@ describe('an engine process', () => {
     expect(await end).toEqual({ kind: 'exited', code: 1 });
   });
 
+  it('gets time to install its handler even if the interrupt cannot be recorded', async () => {
+    const end = run(`sleep 0.2; ${COUNT_INTERRUPTS}`, {
+      beforeInterrupt: () => Promise.reject(new Error('disk full')),
+    });
+    interruption.interrupt({ by: 'request' });
+    expect(await end).toEqual({ kind: 'exited', code: 1 });
+  });
+
   it('receives SIGINT only after the interrupt is recorded', async () => {
     const seen: string[] = [];
     const end = run(COUNT_INTERRUPTS, {

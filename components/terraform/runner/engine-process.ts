@@ -110,14 +110,14 @@ function superviseEngine(
     hasKilled = !hasStopped && child.kill('SIGKILL');
   };
   const interrupt = async (): Promise<void> => {
-    await Promise.all([run.beforeInterrupt?.(), waitUntilReady()]);
+    // Interrupt the engine even if the interrupt could not be recorded, but not before it can handle one.
+    await Promise.allSettled([run.beforeInterrupt?.(), waitUntilReady()]);
     if (!hasStopped) child.kill('SIGINT');
   };
   const onInterruptionChange = (): void => {
     if (interruption.cause() !== undefined && interruptedAt === undefined) {
       interruptedAt = Date.now();
-      // Interrupt the engine even if the interrupt could not be recorded.
-      void interrupt().catch(() => hasStopped || child.kill('SIGINT'));
+      void interrupt();
     }
     const order = interruption.killOrder();
     if (interruptedAt === undefined || (order === undefined && !run.isKilledBySelf)) return;
