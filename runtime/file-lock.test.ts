@@ -1,9 +1,10 @@
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { withLock } from './file-lock.js';
+import { processIdentity } from './process-identity.js';
 
 let folder: string;
 beforeEach(async () => {
@@ -31,6 +32,25 @@ describe('withLock', () => {
     const path = join(folder, 'lock');
     await writeFile(path, JSON.stringify({ pid: process.pid, identity: 'an earlier process with this pid' }));
     expect(await withLock(path, { timeoutMs: 100 }, () => Promise.resolve('mine'))).toBe('mine');
+  });
+
+  it('leaves a stale lock to the process that is already taking it over', async () => {
+    const path = join(folder, 'lock');
+    await writeFile(path, 'stale');
+    let late: Promise<string>;
+    const next = JSON.stringify({ pid: process.pid, identity: await processIdentity(process.pid) });
+    await withLock(`${path}.takeover`, { timeoutMs: 0 }, async () => {
+      late = withLock(path, { timeoutMs: 0 }, () => Promise.resolve('entered')).catch(String);
+      await sleep(100);
+      await writeFile(path, next);
+    });
+    expect(await late).toContain(`held by process ${process.pid}`);
+  });
+
+  it('fails if the lock cannot be read', async () => {
+    const path = join(folder, 'lock');
+    await mkdir(path);
+    await expect(withLock(path, { timeoutMs: 0 }, () => Promise.resolve())).rejects.toThrow('EISDIR');
   });
 
   it('names the holder when it times out', async () => {

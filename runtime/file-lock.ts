@@ -1,8 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import { link, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasIdentity, processIdentity } from './process-identity.js';
+
+const TAKEOVER_TIMEOUT_MS = 30_000;
+
+export class LockHeld extends Error {}
 
 /** How to wait for a lock that another process holds. */
 export interface LockOptions {
@@ -16,7 +20,7 @@ export interface LockOptions {
  * Runs `work` while holding the lock file `path`. Takes over the lock of a process that has exited. Works only on a
  * single machine, because it checks PIDs.
  *
- * @throws Error if another live process still holds the lock after `timeoutMs`.
+ * @throws LockHeld if another live process still holds the lock after `timeoutMs`.
  */
 export async function withLock<T>(path: string, options: LockOptions, work: () => Promise<T>): Promise<T> {
   await mkdir(dirname(path), { recursive: true });
@@ -38,7 +42,7 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
     if (!notified) options.onWait?.(holder.pid);
     notified = true;
     if (Date.now() >= deadline) {
-      throw new Error(
+      throw new LockHeld(
         `${path} is held by process ${holder.pid}, still alive after ${Math.round(options.timeoutMs / 1000)} s; ` +
           `wait for it to finish or stop it, then try again`,
       );
@@ -48,7 +52,8 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
   try {
     return await work();
   } finally {
-    if ((await read(path)) === own) await rm(path, { force: true });
+    // Nobody would take over a lock that this process left behind because it could not read it.
+    if ((await read(path).catch(() => own)) === own) await rm(path, { force: true });
   }
 }
 
@@ -67,21 +72,18 @@ async function tryAcquire(path: string, content: string): Promise<boolean> {
   }
 }
 
+/** Takes a lock of its own, or a slow process could remove the lock that a faster one has just acquired. */
 async function removeStale(path: string, seen: string): Promise<void> {
-  const aside = `${path}.${randomUUID()}`;
-  try {
-    await rename(path, aside);
-  } catch {
-    return;
-  }
-  // Between the read and the rename, another process may have removed the stale lock and acquired it. If so, restore
-  // its lock.
-  if ((await read(aside)) !== seen) await link(aside, path).catch(() => undefined);
-  await rm(aside, { force: true });
+  await withLock(`${path}.takeover`, { timeoutMs: TAKEOVER_TIMEOUT_MS }, async () => {
+    if ((await read(path)) === seen) await rm(path, { force: true });
+  });
 }
 
 async function read(path: string): Promise<string | undefined> {
-  return readFile(path, 'utf8').catch(() => undefined);
+  return readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return undefined;
+    throw error;
+  });
 }
 
 function parseHolder(text: string): { pid: number; identity: string } | undefined {

@@ -69,8 +69,17 @@ export async function processCpuMs(pid: number): Promise<number | undefined> {
   return time?.split(':').reduce((ms, part) => ms * 60 + Number(part) * 1000, 0);
 }
 
-const readProcStat = async (pid: number): Promise<ProcStat | undefined> =>
-  parseProcStat(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''));
+/** These errors are about the reader, and do not show that the process is gone. */
+const EXHAUSTION_CODES: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE', 'ENOMEM']);
+
+async function readProcStat(pid: number): Promise<ProcStat | undefined> {
+  try {
+    return parseProcStat(await readFile(`/proc/${pid}/stat`, 'utf8'));
+  } catch (error) {
+    if (EXHAUSTION_CODES.has((error as NodeJS.ErrnoException).code)) throw error;
+    return undefined;
+  }
+}
 
 const isDead = (state: string): boolean => state === 'Z' || state === 'X';
 

@@ -23,7 +23,7 @@ import type {
 } from '../../api/terraform/operation/runner-order.js';
 import { exists, createPrivateFolder, writeOnce } from '../../runtime/terraform/durable-files.js';
 import { findEngines } from '../../runtime/terraform/engines.js';
-import { withLock } from '../../runtime/file-lock.js';
+import { LockHeld, withLock } from '../../runtime/file-lock.js';
 import type { ServerAddress } from '../../runtime/terraform/server-requests.js';
 import { folderPaths, readRunnerOrder } from './runner/folder.js';
 import { inspectRunner, type RunnerLiveness } from './runner/inspect-runner.js';
@@ -156,9 +156,10 @@ export async function openHost(settings: HostSettings): Promise<EngineHost> {
     if (salvaging.has(operation)) return;
     salvaging.add(operation);
     recover(operation)
-      .catch((error: unknown) =>
-        log.warn({ err: error, operation }, 'cannot recover the data of a crashed runner yet'),
-      )
+      .catch((error: unknown) => {
+        if (error instanceof LockHeld) log.debug({ operation }, 'another worker is recovering the operation');
+        else log.warn({ err: error, operation }, 'cannot recover the data of a crashed runner yet');
+      })
       .finally(() => salvaging.delete(operation));
   }
 
