@@ -38,7 +38,7 @@ const isLinux = (): boolean => process.platform === 'linux';
  */
 export async function bootId(): Promise<string> {
   if (isLinux()) return (await readFile('/proc/sys/kernel/random/boot_id', 'utf8')).trim();
-  const printed = await output('sysctl', ['-n', 'kern.bootsessionuuid']);
+  const printed = await readCommandOutput('sysctl', ['-n', 'kern.bootsessionuuid']);
   if (printed === undefined) throw new Error('cannot read kern.bootsessionuuid with sysctl');
   return printed.trim();
 }
@@ -57,7 +57,7 @@ export async function processStart(pid: number): Promise<string | undefined> {
 }
 
 async function readStartWithPs(pid: number, env: NodeJS.ProcessEnv): Promise<string | undefined> {
-  const line = await output('ps', ['-o', 'stat=,lstart=', '-p', String(pid)], env);
+  const line = await readCommandOutput('ps', ['-o', 'stat=,lstart=', '-p', String(pid)], env);
   const match = /^\s*(\S+)\s+(\S.*\S)\s*$/m.exec(line ?? '');
   return match?.[1] === undefined || match[1].startsWith('Z') ? undefined : match[2];
 }
@@ -65,14 +65,15 @@ async function readStartWithPs(pid: number, env: NodeJS.ProcessEnv): Promise<str
 /** Returns the CPU time that a process has used, or undefined if it does not exist. */
 export async function processCpuMs(pid: number): Promise<number | undefined> {
   if (isLinux()) return (await readProcStat(pid))?.cpuMs;
-  const time = await output('ps', ['-o', 'time=', '-p', String(pid)], STABLE_FORMAT);
+  const time = await readCommandOutput('ps', ['-o', 'time=', '-p', String(pid)], STABLE_FORMAT);
   return time?.split(':').reduce((ms, part) => ms * 60 + Number(part) * 1000, 0);
 }
 
 /** These errors are about the reader, and do not show that the process is gone. */
-const EXHAUSTION_CODES: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE', 'ENOMEM']);
+const EXHAUSTION_CODES: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN']);
 
-async function readProcStat(pid: number): Promise<ProcStat | undefined> {
+/** @returns undefined if the process does not exist or is hidden */
+export async function readProcStat(pid: number): Promise<ProcStat | undefined> {
   try {
     return parseProcStat(await readFile(`/proc/${pid}/stat`, 'utf8'));
   } catch (error) {
@@ -83,11 +84,18 @@ async function readProcStat(pid: number): Promise<ProcStat | undefined> {
 
 const isDead = (state: string): boolean => state === 'Z' || state === 'X';
 
-const output = (command: string, args: string[], env?: NodeJS.ProcessEnv): Promise<string | undefined> =>
-  new Promise((resolve) => {
-    execFile(command, args, { env: { ...process.env, ...env } }, (error, stdout) =>
-      resolve(error ? undefined : stdout),
-    );
+/** Returns undefined if the command fails, as `ps` does for a process that is gone. */
+export const readCommandOutput = (
+  command: string,
+  args: string[],
+  env?: NodeJS.ProcessEnv,
+): Promise<string | undefined> =>
+  new Promise((resolve, reject) => {
+    execFile(command, args, { env: { ...process.env, ...env } }, (error, stdout) => {
+      if (error === null) resolve(stdout);
+      else if (EXHAUSTION_CODES.has(error.code)) reject(new Error(`cannot run ${command}`, { cause: error }));
+      else resolve(undefined);
+    });
   });
 
 /** Selected fields of a `/proc/<pid>/stat` line. */

@@ -1,10 +1,11 @@
-import { execFile } from 'node:child_process';
-import { readFile, readdir } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseProcStat } from '../../../runtime/process-identity.js';
+import { readCommandOutput, readProcStat } from '../../../runtime/process-identity.js';
 
 /** How often to check whether a process has exited. */
 const POLL_MS = 50;
+/** Reading all of `/proc` at once could use up the file descriptors. */
+const READS_AT_ONCE = 32;
 
 /**
  * Lists the processes of a session, excluding its leader: all descendants of the leader, including orphans, except
@@ -16,44 +17,36 @@ const POLL_MS = 50;
  */
 export async function listSessionProcesses(leader: number): Promise<number[]> {
   if (process.platform !== 'linux') return listGroupProcesses(leader);
-  const names = await readdir('/proc');
-  const found = await Promise.all(
-    names
-      .filter((name) => /^\d+$/.test(name))
-      .map(async (name): Promise<number[]> => {
-        const stat = parseProcStat(await readFile(`/proc/${name}/stat`, 'utf8').catch(() => ''));
-        if (stat === undefined || stat.state === 'Z' || stat.state === 'X') return [];
-        const isInitProcess = leader === 1 && process.pid === 1;
-        return isInitProcess || stat.session === leader ? [Number(name)] : [];
+  const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
+  const isInitProcess = leader === 1 && process.pid === 1;
+  const members: number[] = [];
+  while (pids.length > 0) {
+    await Promise.all(
+      pids.splice(0, READS_AT_ONCE).map(async (pid) => {
+        const stat = await readProcStat(pid);
+        if (stat === undefined || stat.state === 'Z' || stat.state === 'X') return;
+        if (isInitProcess || stat.session === leader) members.push(pid);
       }),
-  );
-  return found.flat().filter((pid) => pid !== leader && pid !== process.pid);
+    );
+  }
+  return members.filter((pid) => pid !== leader && pid !== process.pid).sort((a, b) => a - b);
 }
 
-const listGroupProcesses = (group: number): Promise<number[]> =>
-  new Promise((resolve) => {
-    execFile('ps', ['-axo', 'pid=,pgid=,stat='], (error, stdout) => {
-      const rows = error === null ? stdout.trim().split('\n') : [];
-      const found = rows.map((row) => row.trim().split(/\s+/));
-      const members = found.filter(
-        ([, pgid, stat]) => Number(pgid) === group && stat?.startsWith('Z') !== true,
-      );
-      resolve(members.map(([pid]) => Number(pid)).filter((pid) => pid !== group && pid !== process.pid));
-    });
-  });
+async function listGroupProcesses(group: number): Promise<number[]> {
+  const table = (await readCommandOutput('ps', ['-axo', 'pid=,pgid=,stat='])) ?? '';
+  const rows = table.split('\n').map((row) => row.trim().split(/\s+/));
+  const members = rows.filter(([, pgid, stat]) => Number(pgid) === group && stat?.startsWith('Z') !== true);
+  return members.map(([pid]) => Number(pid)).filter((pid) => pid !== group && pid !== process.pid);
+}
 
 /** Whether a process is a session leader, so that its descendants can be distinguished from other processes. */
 export async function isSessionLeader(pid: number): Promise<boolean> {
   if (process.platform !== 'linux') return pid === process.pid && pid === (await readProcessGroup(pid));
-  return parseProcStat(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''))?.session === pid;
+  return (await readProcStat(pid))?.session === pid;
 }
 
-const readProcessGroup = (pid: number): Promise<number> =>
-  new Promise((resolve) => {
-    execFile('ps', ['-o', 'pgid=', '-p', String(pid)], (error, stdout) =>
-      resolve(error === null ? Number(stdout) : 0),
-    );
-  });
+const readProcessGroup = async (pid: number): Promise<number> =>
+  Number((await readCommandOutput('ps', ['-o', 'pgid=', '-p', String(pid)])) ?? 0);
 
 /**
  * Terminates the remaining processes of a session with SIGTERM, then with SIGKILL after `graceMs`.
