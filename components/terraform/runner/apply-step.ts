@@ -2,7 +2,7 @@
 import type { KnownInstances } from '../../../api/terraform/engine/apply-progress.js';
 import { needsVariablesAtApply } from '../../../api/terraform/engine/engine.js';
 import type { EngineEnd, FoundState, InDoubt } from '../../../api/terraform/operation/result.js';
-import { endSession } from '../../../activities/terraform/runner/process-session.js';
+import { endLeftovers } from './leftovers.js';
 import { processStart } from '../../../runtime/process-identity.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { createCommandRunner, parallelismArguments } from './engine-setup.js';
@@ -80,7 +80,7 @@ export async function runApplyStep(
     },
   });
   // End leftover processes first, because they may still write the state.
-  const leftProcesses = leader === undefined ? 0 : await endSession(leader, times.endSession);
+  const leftProcesses = await endLeftovers(context, leader);
   const engineEndedAt = new Date().toISOString();
   heartbeat.step = 'saving_state';
   const { state, path } = await mirror.finish();

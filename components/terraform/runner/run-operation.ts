@@ -15,7 +15,8 @@ import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_RESOURCE_ROWS } from '../../../api/terraform/bounds.js';
 import type { EngineIdentity } from '../../../api/terraform/engine/engine.js';
 import type { EngineEnd, OperationEnd, OperationResult } from '../../../api/terraform/operation/result.js';
-import { endSession, isSessionLeader } from '../../../activities/terraform/runner/process-session.js';
+import { endLeftovers } from './leftovers.js';
+import { isSessionLeader } from '../../../activities/terraform/runner/process-session.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { deliverOutcome } from '../../../activities/terraform/runner/deliver.js';
 import { selectEngine } from './engines/select.js';
@@ -55,7 +56,7 @@ interface PartialResult {
  * @throws StateServerUnavailable if the server was unavailable for too long. All data stays in the folder.
  */
 export async function runOperation(context: OperationContext): Promise<OperationResult> {
-  const { paths, heartbeat, runner, client, log, times } = context;
+  const { paths, heartbeat, runner, client, log } = context;
   const found: PartialResult = { isSpawning: false };
   if (await isSessionLeader(runner.pid)) found.leader = runner.pid;
   let end: OperationEnd;
@@ -65,7 +66,7 @@ export async function runOperation(context: OperationContext): Promise<Operation
     end = classifyError(error, found);
     log.error({ err: error }, 'the operation ended early');
   }
-  const left = found.leader === undefined ? 0 : await endSession(found.leader, times.endSession);
+  const left = await endLeftovers(context, found.leader);
   await releaseStablePath(context);
   await heartbeat.readOutput();
   const result = buildResult(context, found, end, left + (found.apply?.leftProcesses ?? 0));

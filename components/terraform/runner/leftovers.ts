@@ -1,0 +1,17 @@
+import { endSession } from '../../../activities/terraform/runner/process-session.js';
+import type { OperationContext } from './context.js';
+
+/**
+ * Ends the processes that the engine left behind, and returns their number. A failure is only logged, because the
+ * state must still be saved.
+ */
+export async function endLeftovers(
+  { times, log }: OperationContext,
+  leader: number | undefined,
+): Promise<number> {
+  if (leader === undefined) return 0;
+  return endSession(leader, times.endSession).catch((error: unknown) => {
+    log.warn({ err: error }, 'cannot end the processes that the engine may have left behind');
+    return 0;
+  });
+}
