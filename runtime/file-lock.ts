@@ -52,7 +52,7 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
   try {
     return await work();
   } finally {
-    // Nobody would take over a lock that this process left behind because it could not read it.
+    // Release the lock even if it cannot be read, because other processes take over only from a dead holder.
     if ((await read(path).catch(() => own)) === own) await rm(path, { force: true });
   }
 }

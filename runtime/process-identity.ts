@@ -82,7 +82,7 @@ export async function readProcStat(pid: number): Promise<ProcStat | undefined> {
   }
 }
 
-const isDead = (state: string): boolean => state === 'Z' || state === 'X';
+export const isDead = (state: string): boolean => state === 'Z' || state === 'X';
 
 /** Returns undefined if the command fails, as `ps` does for a process that is gone. */
 export const readCommandOutput = (

@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readCommandOutput, readProcStat } from '../../../runtime/process-identity.js';
+import { isDead, readCommandOutput, readProcStat } from '../../../runtime/process-identity.js';
 
 /** How often to check whether a process has exited. */
 const POLL_MS = 50;
@@ -24,7 +24,7 @@ export async function listSessionProcesses(leader: number): Promise<number[]> {
     await Promise.all(
       pids.splice(0, READS_AT_ONCE).map(async (pid) => {
         const stat = await readProcStat(pid);
-        if (stat === undefined || stat.state === 'Z' || stat.state === 'X') return;
+        if (stat === undefined || isDead(stat.state)) return;
         if (isInitProcess || stat.session === leader) members.push(pid);
       }),
     );
