@@ -9,6 +9,7 @@ import { statePaths } from '../../activities/terraform/runner/local-backend.js';
 import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
 import { pollFor } from '../support/poll.js';
 import { fastAndSlowResources, recordingResource } from './support/configurations.js';
+import { failFinalStateReads } from './support/failing-reads.js';
 import {
   createRunnerTestEnv,
   signalIfAlive,
@@ -171,7 +172,33 @@ it('saves the copy if a state file cannot be read [T8.6]', async () => {
   expect(await listStateResources()).toEqual(['first']);
 });
 
-it('falls back to what the server has if a runner reports an error of its own [T8.6] [T8.9]', async () => {
+it('saves the final state although it could never be copied [T8.6]', async () => {
+  const apply = await env.prepareApply({ files: recordingResource('first') });
+  await mkdir(`${apply.paths.state}.copy`, { recursive: true, mode: 0o700 });
+  await apply.start();
+  expect((await apply.result()).end).toEqual({ kind: 'engine', end: { kind: 'exited', code: 0 } });
+  expect(await listStateResources()).toEqual(['first']);
+});
+
+it('reads the final state again after a shortage of file descriptors [T8.6]', async () => {
+  const fault = await failFinalStateReads(env.scratch, 2);
+  const apply = await env.prepareApply({ files: recordingResource('first'), ...fault });
+  await apply.start();
+  expect((await apply.result()).end).toEqual({ kind: 'engine', end: { kind: 'exited', code: 0 } });
+  expect(await listStateResources()).toEqual(['first']);
+});
+
+it('leaves the state to recovery if the runner can never read it [T8.6]', async () => {
+  const fault = await failFinalStateReads(env.scratch, Infinity);
+  const apply = await env.prepareApply({ files: recordingResource('first'), ...fault });
+  await waitForProcessExit(await apply.start());
+  expect(await apply.record()).toMatchObject({ state: 'started' });
+  await apply.salvage();
+  expect((await apply.result()).end).toEqual({ kind: 'runnerLost', spawning: true });
+  expect(await listStateResources()).toEqual(['first']);
+});
+
+it('falls back to what the server has if an older runner reports an error of its own [T8.6] [T8.9]', async () => {
   const apply = await env.prepareApply({ files: fastAndSlowResources(60) });
   await crashDuringWrite(
     apply,

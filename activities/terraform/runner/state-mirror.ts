@@ -125,7 +125,7 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
     stop,
     async finish() {
       await stop();
-      await rm(`${kept}.copy`, { force: true });
+      await rm(`${kept}.copy`, { force: true }).catch((error: unknown) => onProblem(errorMessage(error)));
       // The files no longer change. Read them in place, because a full disk has no space for a copy.
       const found = await readAndValidate(file);
       const errored = await readAndValidate(erroredFile);

@@ -3,6 +3,7 @@ import type { KnownInstances } from '../../../api/terraform/engine/apply-progres
 import { needsVariablesAtApply } from '../../../api/terraform/engine/engine.js';
 import type { EngineEnd, FoundState, InDoubt } from '../../../api/terraform/operation/result.js';
 import { endLeftovers } from './leftovers.js';
+import { retryBriefly } from './retry.js';
 import { processStart } from '../../../runtime/process-identity.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { createCommandRunner, parallelismArguments } from './engine-setup.js';
@@ -78,24 +79,30 @@ export async function runApplyStep(
       const startTime = await processStart(pid);
       await writeDurably(paths.engine, JSON.stringify({ pid, startTime: startTime ?? '' }));
     },
+  }).catch(async (error: unknown) => {
+    // Let an upload finish before the runner exits.
+    await mirror.stop();
+    throw error;
   });
   // End leftover processes first, because they may still write the state.
   const leftProcesses = await endLeftovers(context, leader);
   const engineEndedAt = new Date().toISOString();
   heartbeat.step = 'saving_state';
-  const { state, path } = await mirror.finish();
-  await heartbeat.readOutput();
-  const after = await readInstancesAfterApply(before, { state, path });
-  const isStateFull = state.kind !== 'torn' && (await hasWrittenFullState(end, files.erroredFile));
-  return {
-    end,
-    state,
-    statePath: path,
-    serialGrew: hasSerialGrown(before.file, state),
-    inDoubt: progress.inDoubt(before.known, after, { isStateFull }),
-    engineEndedAt,
-    leftProcesses,
-  };
+  return retryBriefly(async () => {
+    const { state, path } = await mirror.finish();
+    await heartbeat.readOutput();
+    const after = await readInstancesAfterApply(before, { state, path });
+    const isStateFull = state.kind !== 'torn' && (await hasWrittenFullState(end, files.erroredFile));
+    return {
+      end,
+      state,
+      statePath: path,
+      serialGrew: hasSerialGrown(before.file, state),
+      inDoubt: progress.inDoubt(before.known, after, { isStateFull }),
+      engineEndedAt,
+      leftProcesses,
+    };
+  });
 }
 
 /** An exit code above 1 is a crash. With code 1, the full state may have gone to a fallback file that is damaged. */

@@ -1,5 +1,6 @@
 import { endSession } from '../../../activities/terraform/runner/process-session.js';
 import type { OperationContext } from './context.js';
+import { retryBriefly } from './retry.js';
 
 /**
  * Ends the processes that the engine left behind, and returns their number. A failure is only logged, because the
@@ -10,7 +11,7 @@ export async function endLeftovers(
   leader: number | undefined,
 ): Promise<number> {
   if (leader === undefined) return 0;
-  return endSession(leader, times.endSession).catch((error: unknown) => {
+  return retryBriefly(() => endSession(leader, times.endSession)).catch((error: unknown) => {
     log.warn({ err: error }, 'cannot end the processes that the engine may have left behind');
     return 0;
   });

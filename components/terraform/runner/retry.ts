@@ -3,6 +3,7 @@ import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 
 const FIRST_PAUSE_MS = 250;
 const MAX_PAUSE_MS = 5000;
+const SHORTAGE_MS = 5000;
 
 /**
  * Retries a request until the server answers.
@@ -25,3 +26,7 @@ export async function retryUntilAnswered<T>(
     }
   }
 }
+
+/** Retries work on this host for a few seconds, because a shortage of memory or file descriptors often passes. */
+export const retryBriefly = <T>(work: () => Promise<T>): Promise<T> =>
+  retryUntilAnswered(work, { forMs: SHORTAGE_MS });

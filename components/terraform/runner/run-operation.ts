@@ -54,6 +54,7 @@ interface PartialResult {
  * Runs an operation and delivers its result to the state server.
  *
  * @throws StateServerUnavailable if the server was unavailable for too long. All data stays in the folder.
+ * @throws Error if the runner itself fails during an apply, which is then recovered like a crash
  */
 export async function runOperation(context: OperationContext): Promise<OperationResult> {
   const { paths, heartbeat, runner, client, log } = context;
@@ -63,8 +64,13 @@ export async function runOperation(context: OperationContext): Promise<Operation
   try {
     end = { kind: 'engine', end: await withShortTemp(paths.temp, (temp) => runSteps(context, found, temp)) };
   } catch (error) {
-    end = classifyError(error, found);
     log.error({ err: error }, 'the operation ended early');
+    // A result without the state would end the operation, and its folder would be deleted with the only copy.
+    if (found.isSpawning) {
+      await heartbeat.finish().catch((err: unknown) => log.warn({ err }, 'cannot send the remaining output'));
+      throw error;
+    }
+    end = toRefusal(error);
   }
   const left = await endLeftovers(context, found.leader);
   await releaseStablePath(context);
@@ -78,11 +84,10 @@ export async function runOperation(context: OperationContext): Promise<Operation
   return result;
 }
 
-/** Classifies an error. Before the main step nothing was changed; after it has started, the effect is unknown. */
-function classifyError(error: unknown, { isSpawning }: PartialResult): OperationEnd {
+/** Describes an error that occurred before anything was changed. */
+function toRefusal(error: unknown): OperationEnd {
   if (error instanceof OperationRefused)
     return { kind: 'refused', reason: error.reason, message: error.message };
-  if (isSpawning) return { kind: 'runnerLost', spawning: true };
   return {
     kind: 'refused',
     reason: 'NotStarted',
