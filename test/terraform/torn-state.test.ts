@@ -180,8 +180,8 @@ it('saves the final state although it could never be copied [T8.6]', async () =>
   expect(await listStateResources()).toEqual(['first']);
 });
 
-it('reads the final state again after a shortage of file descriptors [T8.6]', async () => {
-  const fault = await failFinalStateReads(env.scratch, 2);
+it.each(['EMFILE', 'EIO'])('reads the final state again after %s [T8.6]', async (code) => {
+  const fault = await failFinalStateReads(env.scratch, code, 2);
   const apply = await env.prepareApply({ files: recordingResource('first'), ...fault });
   await apply.start();
   expect((await apply.result()).end).toEqual({ kind: 'engine', end: { kind: 'exited', code: 0 } });
@@ -189,7 +189,7 @@ it('reads the final state again after a shortage of file descriptors [T8.6]', as
 });
 
 it('leaves the state to recovery if the runner can never read it [T8.6]', async () => {
-  const fault = await failFinalStateReads(env.scratch, Infinity);
+  const fault = await failFinalStateReads(env.scratch, 'EMFILE', Infinity);
   const apply = await env.prepareApply({ files: recordingResource('first'), ...fault });
   await waitForProcessExit(await apply.start());
   expect(await apply.record()).toMatchObject({ state: 'started' });

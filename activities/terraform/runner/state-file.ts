@@ -1,6 +1,7 @@
 /** Reads state files to check that they are complete and to extract their digest and metadata (T8.4). */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   createInstanceCollector,
   type KnownInstances,
@@ -19,15 +20,21 @@ const CHUNK = 1 << 18;
 
 /** These errors may be permanent, and one such file must not block the use of the other copies. */
 const DAMAGE_CODES: ReadonlySet<unknown> = new Set(['EIO', 'EACCES', 'EISDIR', 'ENOTDIR', 'ELOOP']);
+/** They may also pass, as on a network disk, and the other copies can be older. */
+const READ_ATTEMPTS = 3;
+const READ_PAUSE_MS = 500;
 
-/** Reads a file once, from start to end. The caller must detect changes made during the read. */
+/** Reads a file from start to end. The caller must detect changes made during the read. */
 export async function readStateFile(path: string): Promise<StateFile> {
-  try {
-    return (await read(path, undefined)).file;
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (!DAMAGE_CODES.has(code)) throw error;
-    return { kind: 'torn', problem: `the file cannot be read (${code})` };
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return (await read(path, undefined)).file;
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if (!DAMAGE_CODES.has(code)) throw error;
+      if (attempt === READ_ATTEMPTS) return { kind: 'torn', problem: `the file cannot be read (${code})` };
+      await sleep(READ_PAUSE_MS);
+    }
   }
 }
 

@@ -88,6 +88,8 @@ export async function runApplyStep(
   const leftProcesses = await endLeftovers(context, leader);
   const engineEndedAt = new Date().toISOString();
   heartbeat.step = 'saving_state';
+  // A slow upload must not use up the time for retries.
+  await mirror.stop();
   return retryBriefly(async () => {
     const { state, path } = await mirror.finish();
     await heartbeat.readOutput();

@@ -31,6 +31,7 @@ import { withModuleCredentials } from './module-credentials.js';
 import { installProviders } from './providers.js';
 import { redactOperationResult } from '../../../activities/terraform/runner/redacted-result.js';
 import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
+import { retryBriefly } from './retry.js';
 import { withShortTemp } from './short-temp.js';
 import { claimStablePath, releaseStablePath } from './stable-path.js';
 import { readStateInstances } from '../../../activities/terraform/runner/state-file.js';
@@ -74,7 +75,7 @@ export async function runOperation(context: OperationContext): Promise<Operation
   }
   const left = await endLeftovers(context, found.leader);
   await releaseStablePath(context);
-  await heartbeat.readOutput();
+  await retryBriefly(() => heartbeat.readOutput());
   const result = buildResult(context, found, end, left + (found.apply?.leftProcesses ?? 0));
   await writeDurably(paths.result, JSON.stringify(result)).catch((error: unknown) =>
     log.error({ err: error }, 'cannot write the result to the operation folder; sending it anyway'),

@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Returns options for an operation whose runner runs out of file descriptors when it reads the final state. */
-export async function failFinalStateReads(scratch: string, count: number) {
+/** Returns options for an operation whose runner fails `count` times to read the engine's state file. */
+export async function failFinalStateReads(scratch: string, code: string, count: number) {
   const preload = join(scratch, 'failing-reads.cjs');
   await writeFile(
     preload,
@@ -10,7 +10,8 @@ export async function failFinalStateReads(scratch: string, count: number) {
 const { createReadStream } = fs;
 let left = ${count};
 fs.createReadStream = (path, options) => {
-  if (path.endsWith('errored.tfstate') && left-- > 0) throw Object.assign(new Error('EMFILE'), { code: 'EMFILE' });
+  if (path.endsWith('terraform.tfstate') && fs.existsSync(path) && left-- > 0)
+    throw Object.assign(new Error('${code}'), { code: '${code}' });
   return createReadStream(path, options);
 };
 require('node:module').syncBuiltinESMExports();`,
