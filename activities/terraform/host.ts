@@ -15,7 +15,7 @@ import {
   type FoundEngine,
 } from '../../api/terraform/engine/engine.js';
 import { parseOperationId } from '../../api/terraform/operation/terms.js';
-import type { PreparedOperation } from '../../api/terraform/operation/operation.js';
+import type { OperationRecord, PreparedOperation } from '../../api/terraform/operation/operation.js';
 import type {
   EngineDownloads,
   RunnerOrder,
@@ -27,8 +27,9 @@ import { LockHeld, withLock } from '../../runtime/file-lock.js';
 import type { ServerAddress } from '../../runtime/terraform/server-requests.js';
 import { folderPaths, readRunnerOrder } from './runner/folder.js';
 import { inspectRunner, type RunnerLiveness } from './runner/inspect-runner.js';
+import { saveLateState } from './runner/late-state.js';
 import { salvage } from './runner/salvage.js';
-import { createServerClient } from './runner/server-client.js';
+import { withServerClient } from './runner/server-client.js';
 import { startRunner, writeRunnerOrder } from './runner/start.js';
 import { createCapacityQueue, type CapacityWaitOptions } from './capacity-queue.js';
 
@@ -80,6 +81,8 @@ export interface EngineHost {
   runnerStatus(operation: string): Promise<RunnerLiveness['kind']>;
   /** Uploads what a crashed runner left in its directory, and waits for the upload. */
   recover(operation: string): Promise<void>;
+  /** Uploads a state that a finished apply has not reported. @throws Error if one may remain in its directory */
+  saveLateState(operation: string, record: OperationRecord): Promise<void>;
   remove(operation: string): Promise<void>;
 }
 
@@ -170,6 +173,7 @@ export async function openHost(settings: HostSettings): Promise<EngineHost> {
     operations,
     runnerStatus,
     recover,
+    saveLateState: (operation, record) => saveLateState(folderOf(operation), record),
     async engines({ name, version }) {
       if (engineCache === undefined || engineCache.at < Date.now() - ENGINE_CACHE_MS)
         engineCache = { at: Date.now(), found: findEngines(env) };
@@ -252,12 +256,7 @@ function buildRunnerOrder(
   };
 }
 
-/** Uses the token in the directory, so recovery needs no more permissions than the runner had. */
 async function salvageFolder(folder: string, log: Logger): Promise<void> {
-  const client = await createServerClient(await readRunnerOrder(folderPaths(folder)));
-  try {
-    await salvage({ folder, client, log });
-  } finally {
-    client.close();
-  }
+  const order = await readRunnerOrder(folderPaths(folder));
+  await withServerClient(order, (client) => salvage({ folder, client, log }));
 }

@@ -1,6 +1,7 @@
 /** Periodically checks all operations on a host, because their watchers may no longer exist (T7.4, T16.2, T16.6). */
 import type { Logger } from 'pino';
 import type { OperationRecord } from '../../api/terraform/operation/operation.js';
+import { operationId, parseOperationId } from '../../api/terraform/operation/terms.js';
 import { ServerRefused } from '../../runtime/terraform/server-requests.js';
 import type { EngineHost } from './host.js';
 import type { IacServer } from './iac-server.js';
@@ -20,7 +21,8 @@ export async function sweepHost({
   host: EngineHost;
   log: Logger;
 }): Promise<void> {
-  for (const operation of await host.operations()) {
+  // Sorting puts an apply before its plans, whose directories wait for it.
+  for (const operation of (await host.operations()).toSorted()) {
     try {
       const { record, isRunOver } = await server.operation(operation);
       if (!isOperationFinished(record)) await host.supervise(operation);
@@ -38,5 +40,13 @@ async function removeFolder(host: EngineHost, operation: string, record: Operati
   // The run continued without this operation, whose directory may hold a state that was never uploaded (T7.5).
   if (kind === 'dead' && record.state === 'lost' && record.proof.kind === 'released')
     await host.recover(operation);
+  const id = parseOperationId(operation);
+  if (id?.kind === 'apply') await host.saveLateState(operation, record);
+  if (id?.kind === 'plan' && (await hasApplyFolder(host, id.run))) return;
   await host.remove(operation);
+}
+
+/** An apply that reuses the directory of its plan writes its state there. */
+async function hasApplyFolder(host: EngineHost, run: string): Promise<boolean> {
+  return (await host.operations()).includes(operationId(run, { kind: 'apply' }));
 }

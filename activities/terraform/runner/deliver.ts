@@ -80,7 +80,11 @@ function detectOwnershipLoss<T>(request: () => Promise<T>): () => Promise<T> {
 }
 
 /** Marks the last complete state as final, uploading it first if the server does not have it. */
-async function saveState(client: DeliveryContext['client'], state: FoundState, path: string): Promise<void> {
+export async function saveState(
+  client: DeliveryContext['client'],
+  state: FoundState,
+  path: string,
+): Promise<void> {
   const last = lastCompleteState(state);
   if (last === undefined) return;
   const { digest } = last;

@@ -8,6 +8,7 @@ import { parseJson } from '../../../api/core/json.js';
 import type { InterruptCause, OperationResult } from '../../../api/terraform/operation/result.js';
 import type { RunnerIdentity } from '../../../api/terraform/operation/terms.js';
 import { FOLDER_FILES, type RunnerOrder } from '../../../api/terraform/operation/runner-order.js';
+import { statePaths } from './local-backend.js';
 import { OperationRefused } from './refused.js';
 
 export type FolderPaths = Record<
@@ -44,6 +45,16 @@ export function folderPaths(root: string): FolderPaths {
     variablesJson: join(root, 'variables.json'),
   };
 }
+
+/** The runner has validated the working directory. If it has not survived, its state files count as missing. */
+export const locateStateFiles = ({
+  paths,
+  order,
+}: {
+  paths: FolderPaths;
+  order: RunnerOrder;
+}): ReturnType<typeof statePaths> =>
+  statePaths(join(paths.work, order.operation.workdir), order.operation.options);
 
 /** What the folder alone reveals about an operation. */
 export interface FolderContent {

@@ -28,6 +28,7 @@ import { endSession } from './process-session.js';
 import { deliverOutcome, finishIfStored, retryDelivery, type OperationDelivery } from './deliver.js';
 import {
   folderPaths,
+  locateStateFiles,
   readRunnerOrder,
   readTextIfExists,
   type FolderContent,
@@ -36,7 +37,6 @@ import {
 import { recordInterrupt } from './record-interrupt.js';
 import { createInterruption, type Interruption } from './interruption.js';
 import { inspectRunner } from './inspect-runner.js';
-import { statePaths } from './local-backend.js';
 import { waitForOrphanedEngine } from './orphaned-engine.js';
 import { startRunnerHeartbeat, type RunnerHeartbeat } from './heartbeat.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
@@ -309,10 +309,6 @@ async function recoverResultState(
   );
   return isStored ? file : undefined;
 }
-
-/** The runner has validated the working directory. If it has not survived, its state files count as missing. */
-const locateStateFiles = ({ paths, order }: OrphanedOperation): ReturnType<typeof statePaths> =>
-  statePaths(join(paths.work, order.operation.workdir), order.operation.options);
 
 async function buildResult(
   orphan: OrphanedOperation,

@@ -59,3 +59,16 @@ export async function createServerClient(
     close: () => requests.close(),
   };
 }
+
+/** Uses the token in the order, so a worker that acts for a runner needs no more permissions than the runner had. */
+export async function withServerClient(
+  order: RunnerOrder,
+  work: (client: ServerClient) => Promise<unknown>,
+): Promise<void> {
+  const client = await createServerClient(order);
+  try {
+    await work(client);
+  } finally {
+    client.close();
+  }
+}

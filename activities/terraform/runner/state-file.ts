@@ -24,11 +24,14 @@ const DAMAGE_CODES: ReadonlySet<unknown> = new Set(['EIO', 'EACCES', 'EISDIR', '
 const READ_ATTEMPTS = 3;
 const READ_PAUSE_MS = 500;
 
+/** @throws Error if the file cannot be read */
+export const readStateOnce = async (path: string): Promise<StateFile> => (await read(path, undefined)).file;
+
 /** Reads a file from start to end. The caller must detect changes made during the read. */
 export async function readStateFile(path: string): Promise<StateFile> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return (await read(path, undefined)).file;
+      return await readStateOnce(path);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (!DAMAGE_CODES.has(code)) throw error;

@@ -103,7 +103,7 @@ export function createWorkspaceSyncer(deps: IacDeps): WorkspaceSyncer {
 
 function recordLateStateEvent({ events }: IacDeps, workspace: Workspace, version: number | undefined): void {
   if (version === undefined) return;
-  const message = `a runner that was considered lost has uploaded a state. It is kept separately for 30 days and may contain resources that the latest state lacks: drover tf state pull ${workspace.metadata.name} --at ${version}`;
+  const message = `an apply has uploaded a state after its run ended. It is kept separately for 30 days and may contain resources that the latest state lacks: drover tf state pull ${workspace.metadata.name} --at ${version}`;
   events.record(workspace, { type: 'Warning', reason: 'LateState', action: 'Look', message, key: message });
 }
 

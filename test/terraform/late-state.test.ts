@@ -1,0 +1,116 @@
+/** The sweep of a host must not remove the only copy of a state (T7.5, T8.6). */
+import { mkdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
+import { pino } from 'pino';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { openHost } from '../../activities/terraform/host.js';
+import { openIacServer } from '../../activities/terraform/iac-server.js';
+import { locateStateFiles } from '../../activities/terraform/runner/folder.js';
+import { sweepHost } from '../../activities/terraform/sweep.js';
+import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
+import { pollFor } from '../support/poll.js';
+import { recordingResource } from './support/configurations.js';
+import { failFinalStateReads } from './support/failing-reads.js';
+import {
+  createRunnerTestEnv,
+  waitForProcessExit,
+  type RunnerTestEnv,
+  type TestOperation,
+} from './support/runner-env.js';
+import { expectOk } from './support/state-server.js';
+
+let env: RunnerTestEnv;
+beforeEach(async () => {
+  env = await createRunnerTestEnv(new Map());
+});
+afterEach(() => env.close());
+
+/** Prepares an apply that will work in the directory of its plan. */
+async function planHere(files: string, applyOptions = {}) {
+  const plan = await env.plan({ files });
+  await waitForProcessExit(await plan.start());
+  return { plan, apply: await env.apply(plan, { files, ...applyOptions }) };
+}
+
+async function finishRun({ run }: TestOperation) {
+  const { turn } = await expectOk(env.server.worker('GET', `/runs/v1/${run}/slot`));
+  await expectOk(env.server.worker('POST', `/runs/v1/${run}/release`, { turn }));
+  await expectOk(env.server.bridge('POST', `/runs/v1/${run}/finish`, {}));
+}
+
+async function applyWithUnreadableState() {
+  const fault = await failFinalStateReads(env.scratch, 'EIO', Infinity);
+  const { plan, apply } = await planHere(recordingResource('first'), fault);
+  await waitForProcessExit(await apply.start());
+  expect((await apply.result()).state).toMatchObject({ kind: 'torn' });
+  expect(await realpath(apply.paths.work)).toBe(await realpath(plan.paths.work));
+  await finishRun(apply);
+  return { plan, apply };
+}
+
+/** Returns the remaining directories, the warnings, and the number of resources in each late state. */
+async function sweep() {
+  const warnings: string[] = [];
+  const log = pino({ level: 'warn' }, { write: (line) => warnings.push(line) });
+  const text = await mintServerToken(env.server.keyring, { purpose: 'worker', id: '' });
+  const server = await openIacServer({ url: env.server.url }, { kind: 'text', text });
+  onTestFinished(() => server.close());
+  const host = await openHost({ workDir: env.scratch, maxOperations: 1, passEnvironment: [], env: {}, log });
+  await sweepHost({ server, host, log });
+  const versions = await env.server.store.versions.list(env.workspace);
+  const late = versions.filter(({ kind }) => kind === 'late').map(({ resourceCount }) => resourceCount);
+  return { left: (await host.operations()).toSorted(), warnings, late };
+}
+
+it('keeps an unreadable state, and uploads it once it can be read [T8.6]', async () => {
+  const { plan, apply } = await applyWithUnreadableState();
+  const { file } = locateStateFiles(apply);
+  await rename(file, `${file}.hidden`);
+  await mkdir(file);
+  expect(await sweep()).toEqual({
+    left: [apply.id, plan.id],
+    warnings: [expect.stringContaining(`${file} may hold an unsaved state: EISDIR`)],
+    late: [],
+  });
+  await rm(file, { recursive: true });
+  await rename(`${file}.hidden`, file);
+  expect(await sweep()).toEqual({ left: [], warnings: [], late: [1] });
+  expect(await env.stateResources()).toEqual([]);
+});
+
+it('keeps a state until the server accepts it [T8.6]', async () => {
+  const { plan, apply } = await applyWithUnreadableState();
+  env.proxy.beforeRequest = ({ what }) => Promise.resolve(what === 'PUT state' ? 503 : undefined);
+  expect(await sweep()).toMatchObject({ left: [apply.id, plan.id], late: [] });
+  env.clearFaults();
+  expect(await sweep()).toEqual({ left: [], warnings: [], late: [1] });
+});
+
+it('uploads a state once, while another file stays unreadable [T8.6]', async () => {
+  const { plan, apply } = await applyWithUnreadableState();
+  await mkdir(locateStateFiles(apply).erroredFile);
+  await sweep();
+  expect(await sweep()).toMatchObject({ left: [apply.id, plan.id], late: [1] });
+});
+
+it('uploads nothing for a failed apply whose state was saved [T8.6]', async () => {
+  const { apply } = await planHere(recordingResource('first', { then: 'exit 1' }));
+  await waitForProcessExit(await apply.start());
+  await finishRun(apply);
+  expect(await sweep()).toEqual({ left: [], warnings: [], late: [] });
+  expect(await env.stateResources()).toHaveLength(1);
+});
+
+it('keeps the directory of the plan while a released apply works in it [T7.5]', async () => {
+  const then = 'until [ -e $SCRATCH/go ]; do sleep 0.1; done';
+  const { plan, apply } = await planHere(recordingResource('first', { then }));
+  const pid = await apply.start();
+  await pollFor('the resource', async () => (await env.readLines('created')).includes('first'));
+  env.proxy.beforeRequest = () => Promise.resolve(503);
+  await env.server.store.operations.lose(apply.id, { proof: { kind: 'released' } });
+  await finishRun(apply);
+  expect((await sweep()).left).toEqual([apply.id, plan.id]);
+  await writeFile(`${env.scratch}/go`, '');
+  env.clearFaults();
+  await waitForProcessExit(pid);
+  expect(await sweep()).toMatchObject({ left: [], late: expect.arrayContaining([1]) });
+});
