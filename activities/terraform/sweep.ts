@@ -30,6 +30,11 @@ export async function sweepHost({
     } catch (error) {
       const isUnknown = error instanceof ServerRefused && error.reason === 'UnknownOperation';
       if (!isUnknown) log.warn({ err: error, operation }, 'cannot sweep the directory of an operation');
+      else if (parseOperationId(operation)?.kind === 'apply')
+        log.warn(
+          { operation },
+          'the server does not know this apply; check its directories for a state, then delete them',
+        );
     }
   }
 }

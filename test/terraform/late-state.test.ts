@@ -5,13 +5,16 @@ import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { openHost } from '../../activities/terraform/host.js';
 import { openIacServer } from '../../activities/terraform/iac-server.js';
 import { locateStateFiles } from '../../activities/terraform/runner/folder.js';
+import { listSessionProcesses } from '../../activities/terraform/runner/process-session.js';
 import { sweepHost } from '../../activities/terraform/sweep.js';
+import { evaluateApplyResult } from '../../api/terraform/operation/verdict.js';
 import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
 import { pollFor } from '../support/poll.js';
 import { recordingResource } from './support/configurations.js';
 import { failFinalStateReads } from './support/failing-reads.js';
 import {
   createRunnerTestEnv,
+  signalIfAlive,
   waitForProcessExit,
   type RunnerTestEnv,
   type TestOperation,
@@ -113,4 +116,62 @@ it('keeps the directory of the plan while a released apply works in it [T7.5]', 
   env.clearFaults();
   await waitForProcessExit(pid);
   expect(await sweep()).toMatchObject({ left: [], late: expect.arrayContaining([1]) });
+});
+
+async function applyToEnd(files: string) {
+  const { apply } = await planHere(files);
+  await waitForProcessExit(await apply.start());
+  await finishRun(apply);
+  return apply;
+}
+
+const BASE = recordingResource('base');
+
+it('saves a fallback file whose serial the engine has not raised [T8.6]', async () => {
+  await applyToEnd(BASE);
+  const apply = await applyToEnd(BASE + recordingResource('new', { then: 'mkdir terraform.tfstate.backup' }));
+  expect(evaluateApplyResult(await apply.result())).toMatchObject({ phase: 'failed', isPartial: true });
+  expect(await env.stateResources()).toHaveLength(2);
+  expect(await sweep()).toEqual({ left: [], warnings: [], late: [] });
+});
+
+it('uploads such a fallback file late if the runner could not read it [T8.6]', async () => {
+  await applyToEnd(BASE);
+  const { apply } = await planHere(
+    BASE + recordingResource('new', { then: 'mkdir terraform.tfstate.backup' }),
+    await failFinalStateReads(env.scratch, 'EIO', Infinity, 'errored.tfstate'),
+  );
+  await waitForProcessExit(await apply.start());
+  await finishRun(apply);
+  expect(await sweep()).toEqual({ left: [], warnings: [], late: [2] });
+});
+
+it('does not take the state from before a released apply for a late one [T7.5]', async () => {
+  await applyToEnd(BASE);
+  const { apply } = await planHere(BASE + recordingResource('slow', { seconds: 60 }));
+  const pid = await apply.start();
+  await pollFor('the resource', async () => (await env.readLines('created')).includes('slow'));
+  const pids = [pid, await apply.engine(), ...(await listSessionProcesses(pid))];
+  for (const each of pids) signalIfAlive(each, 'SIGKILL');
+  for (const each of pids) await waitForProcessExit(each);
+  await env.server.store.operations.lose(apply.id, { proof: { kind: 'released' } });
+  await finishRun(apply);
+  const reconcile = await env.prepareApply({
+    files: BASE + recordingResource('other'),
+    pin: { isReconcile: true },
+  });
+  await waitForProcessExit(await reconcile.start());
+  await finishRun(reconcile);
+  expect(await env.stateResources()).toHaveLength(2);
+  expect(await sweep()).toEqual({ left: [], warnings: [], late: [] });
+});
+
+it('keeps an apply that the server does not know, and says so [T8.6]', async () => {
+  const id = `${crypto.randomUUID()}-apply`;
+  await mkdir(`${env.scratch}/ops/${id}`, { recursive: true, mode: 0o700 });
+  expect(await sweep()).toEqual({
+    left: [id],
+    warnings: [expect.stringContaining('does not know')],
+    late: [],
+  });
 });

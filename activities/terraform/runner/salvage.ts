@@ -42,7 +42,7 @@ import { startRunnerHeartbeat, type RunnerHeartbeat } from './heartbeat.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 import type { ServerClient } from './server-client.js';
 import {
-  hasSerialGrown,
+  hasStateChanged,
   lastCompleteState,
   readInstancesAfterApply,
   readStateFile,
@@ -249,7 +249,7 @@ async function followApply(
   const result: OperationResult = {
     ...(await buildResult(orphan, { isSpawning: true, inDoubt })),
     state,
-    serialGrew: hasSerialGrown(before.file, state),
+    serialGrew: hasStateChanged(before.file, state, { isFallback: path === files.erroredFile }),
   };
   if (content.result === undefined) return { state, statePath: path, result };
   // Unlike the log, the discarded result was flushed, so it may know of more changes.

@@ -62,9 +62,16 @@ export async function readInstancesAfterApply(
   return isUnchanged ? before.known : (await readStateInstances(path)).known;
 }
 
-/** Returns whether an apply has left a complete state with a higher serial. */
-export const hasSerialGrown = (before: StateFile, after: FoundState): boolean =>
-  (lastCompleteState(after)?.facts.serial ?? 0) > (before.kind === 'whole' ? before.facts.serial : 0);
+/** Returns whether an apply has changed the state. In the engine's fallback file, the serial may not show that. */
+export function hasStateChanged(
+  before: StateFile,
+  after: FoundState,
+  { isFallback }: { isFallback: boolean },
+): boolean {
+  const first = before.kind === 'whole' ? before : undefined;
+  const last = lastCompleteState(after);
+  return isFallback ? last?.digest !== first?.digest : (last?.facts.serial ?? 0) > (first?.facts.serial ?? 0);
+}
 
 async function read(
   path: string,

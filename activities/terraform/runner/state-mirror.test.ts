@@ -119,7 +119,7 @@ describe('torn reads are retried and never stored [T8.4]', () => {
   });
 });
 
-it('uses errored.tfstate if it is newer than the state file [T8.6]', async () => {
+it('uses errored.tfstate unless the state file has a higher serial [T8.6]', async () => {
   await writeFile(file, state(1));
   await writeFile(erroredFile, state(4));
   expect(await follow().finish()).toEqual({
@@ -127,6 +127,8 @@ it('uses errored.tfstate if it is newer than the state file [T8.6]', async () =>
     path: erroredFile,
   });
   await writeFile(erroredFile, state(1, { resources: [{}] }));
+  expect(await follow().finish()).toMatchObject({ path: erroredFile });
+  await writeFile(file, state(2));
   expect(await follow().finish()).toMatchObject({ path: file });
   await writeFile(file, '');
   expect(await follow().finish()).toMatchObject({ path: erroredFile, state: { kind: 'whole' } });

@@ -129,10 +129,9 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
       // The files no longer change. Read them in place, because a full disk has no space for a copy.
       const found = await readAndValidate(file);
       const errored = await readAndValidate(erroredFile);
-      const isNewer =
-        (errored.kind === 'whole' ? errored.facts.serial : -1) >
-        (found.kind === 'whole' ? found.facts.serial : -1);
-      if (errored.kind === 'whole' && isNewer) return { state: errored, path: erroredFile };
+      // The fallback file wins a tie, because the engine writes it last and may not have raised the serial.
+      if (errored.kind === 'whole' && (found.kind !== 'whole' || errored.facts.serial >= found.facts.serial))
+        return { state: errored, path: erroredFile };
       if (found.kind === 'whole') return { state: found, path: file };
       if (found.kind === 'none' && last === undefined && before === undefined)
         return { state: found, path: file };

@@ -98,7 +98,7 @@ export interface OperationResult {
   diagnostics: Diagnostic[];
   /** Set for an apply that has started. */
   state?: FoundState;
-  /** Whether the apply increased the state's serial. */
+  /** Whether the apply increased the state's serial, or left another state in the engine's fallback file. */
   serialGrew?: boolean;
   /** Set for a successful plan. */
   plan?: PlanFacts;

@@ -10,7 +10,10 @@ export const FOLDER_FILES = {
   lock: 'runner.lock',
   /** The nonce that is sent with `begin`. */
   nonce: 'nonce',
-  /** Written before the engine's main step is spawned. If it is missing, the engine was never started. */
+  /**
+   * Written before the engine's main step is spawned. If it is missing, the engine was never started. It holds the digest
+   * of the state at that time, and is empty without a state or from an older runner.
+   */
   spawning: 'spawning',
   /** The PID and start time of the engine process. */
   engine: 'engine.json',

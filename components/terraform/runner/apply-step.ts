@@ -10,7 +10,7 @@ import { createCommandRunner, parallelismArguments } from './engine-setup.js';
 import { statePaths } from '../../../activities/terraform/runner/local-backend.js';
 import { writeDurably } from '../../../runtime/terraform/durable-files.js';
 import {
-  hasSerialGrown,
+  hasStateChanged,
   readInstancesAfterApply,
   readStateFile,
   type StateFile,
@@ -54,7 +54,7 @@ export async function runApplyStep(
   const { order, paths, client, times, heartbeat, log, progress } = context;
   const first = before.file.kind === 'whole' ? before.file : undefined;
   heartbeat.step = 'applying';
-  await writeDurably(paths.spawning, '');
+  await writeDurably(paths.spawning, first?.digest ?? '');
   const files = statePaths(engine.folder, order.operation.options);
   const mirror = mirrorState({
     ...files,
@@ -99,7 +99,7 @@ export async function runApplyStep(
       end,
       state,
       statePath: path,
-      serialGrew: hasSerialGrown(before.file, state),
+      serialGrew: hasStateChanged(before.file, state, { isFallback: path === files.erroredFile }),
       inDoubt: progress.inDoubt(before.known, after, { isStateFull }),
       engineEndedAt,
       leftProcesses,

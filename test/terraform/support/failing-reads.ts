@@ -2,7 +2,12 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /** Returns options for an operation whose runner fails `count` times to read the engine's state file. */
-export async function failFinalStateReads(scratch: string, code: string, count: number) {
+export async function failFinalStateReads(
+  scratch: string,
+  code: string,
+  count: number,
+  file = 'terraform.tfstate',
+) {
   const preload = join(scratch, 'failing-reads.cjs');
   await writeFile(
     preload,
@@ -10,7 +15,7 @@ export async function failFinalStateReads(scratch: string, code: string, count: 
 const { createReadStream } = fs;
 let left = ${count};
 fs.createReadStream = (path, options) => {
-  if (path.endsWith('terraform.tfstate') && fs.existsSync(path) && left-- > 0)
+  if (path.endsWith('${file}') && fs.existsSync(path) && left-- > 0)
     throw Object.assign(new Error('${code}'), { code: '${code}' });
   return createReadStream(path, options);
 };
