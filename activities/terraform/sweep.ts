@@ -33,7 +33,7 @@ export async function sweepHost({
       else if (parseOperationId(operation)?.kind === 'apply')
         log.warn(
           { operation },
-          'the server does not know this apply; check its directories for a state, then delete them',
+          'the server does not know this apply; check the directories of the apply and its plan for a state, then delete both',
         );
     }
   }
@@ -43,8 +43,8 @@ async function removeFolder(host: EngineHost, operation: string, record: Operati
   const kind = await host.runnerStatus(operation);
   if (kind !== 'free' && kind !== 'dead') return;
   // The run continued without this operation, whose directory may hold a state that was never uploaded (T7.5).
-  if (kind === 'dead' && record.state === 'lost' && record.proof.kind === 'released')
-    await host.recover(operation);
+  const isReleased = record.state === 'lost' && record.proof.kind === 'released';
+  if (kind === 'dead' && isReleased && (await host.has(operation))) await host.recover(operation);
   const id = parseOperationId(operation);
   if (id?.kind === 'apply') await host.saveLateState(operation, record);
   if (id?.kind === 'plan' && (await hasApplyFolder(host, id.run))) return;

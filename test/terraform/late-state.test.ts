@@ -1,5 +1,5 @@
 /** The sweep of a host must not remove the only copy of a state (T7.5, T8.6). */
-import { mkdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { openHost } from '../../activities/terraform/host.js';
@@ -163,6 +163,25 @@ it('does not take the state from before a released apply for a late one [T7.5]',
   await waitForProcessExit(await reconcile.start());
   await finishRun(reconcile);
   expect(await env.stateResources()).toHaveLength(2);
+  const digest = await readFile(apply.paths.spawning, 'utf8');
+  // A runner that had written its result asks for this too.
+  expect(await env.server.store.versions.makeFinal(env.workspace, apply.id, digest)).toMatchObject({
+    kind: 'final',
+    resourceCount: 1,
+  });
+  expect(await sweep()).toEqual({ left: [], warnings: [], late: [] });
+  expect(await env.stateResources()).toHaveLength(2);
+});
+
+it('finishes the interrupted removal of a released apply [T7.5]', async () => {
+  const { apply } = await planHere(BASE);
+  const killed = env.killAt(apply, 'PUT result', 'before');
+  const pid = await apply.start();
+  await killed;
+  await waitForProcessExit(pid);
+  await env.server.store.operations.lose(apply.id, { proof: { kind: 'released' } });
+  await finishRun(apply);
+  await rm(apply.paths.order);
   expect(await sweep()).toEqual({ left: [], warnings: [], late: [] });
 });
 

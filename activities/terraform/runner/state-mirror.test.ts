@@ -134,6 +134,18 @@ it('uses errored.tfstate unless the state file has a higher serial [T8.6]', asyn
   expect(await follow().finish()).toMatchObject({ path: erroredFile, state: { kind: 'whole' } });
 });
 
+it('never replaces a saved fallback file with an older state when a recovery is repeated [T8.6]', async () => {
+  await writeFile(file, state(1));
+  await writeFile(join(folder, 'kept'), state(1));
+  const before = factsOf(state(1, { resources: [{}] }));
+  const end = await follow({ before, inherited: { kind: 'whole', ...factsOf(state(1)) } }).finish();
+  expect(end.state).toEqual({
+    kind: 'torn',
+    problem: 'the server already has another state with its serial',
+  });
+  expect(stored).toEqual([]);
+});
+
 it('reports no state if there never was one, and a torn state if the file disappeared', async () => {
   expect(await follow().finish()).toMatchObject({ state: { kind: 'none' } });
   const gone = await follow({ before: factsOf(state(1)) }).finish();

@@ -29,7 +29,7 @@ export interface StateMirrorOptions {
   erroredFile: string;
   /** The path at which the last complete version is kept. */
   kept: string;
-  /** What a dead runner left at `kept`. It may be the only complete version on this host. */
+  /** Set in every recovery: what the dead runner left at `kept`. It may be the only complete version on this host. */
   inherited?: StateFile;
   /** The state before the operation, or undefined if there was none. */
   before: { digest: Digest; facts: StateFacts } | undefined;
@@ -65,6 +65,8 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
   /** Reads a state file. A state that is not allowed to replace the previous one is reported as torn. */
   async function readAndValidate(path: string): Promise<StateFile> {
     const found = await readStateFile(path);
+    if (path !== erroredFile && isTiedInRecovery(found, options))
+      return { kind: 'torn', problem: 'the server already has another state with its serial' };
     const refusal =
       found.kind === 'whole' ? validateStateUpdate(found.facts, last?.facts ?? before?.facts) : undefined;
     return refusal === undefined ? found : { kind: 'torn', problem: refusal.message };
@@ -144,9 +146,17 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
   };
 }
 
-function findInheritedVersion({ inherited, before }: StateMirrorOptions): StateVersion | undefined {
+/** In a recovery, `before` may be this apply's own fallback file, which is newer than other states with its serial. */
+function isTiedInRecovery(found: StateFile, { inherited, before }: StateMirrorOptions): boolean {
+  if (inherited === undefined || found.kind !== 'whole') return false;
+  return found.facts.serial === before?.facts.serial && found.digest !== before.digest;
+}
+
+function findInheritedVersion(options: StateMirrorOptions): StateVersion | undefined {
+  const { inherited, before } = options;
   if (inherited?.kind !== 'whole' || inherited.digest === before?.digest) return undefined;
-  const isSuperseded = validateStateUpdate(inherited.facts, before?.facts) !== undefined;
+  const isSuperseded =
+    validateStateUpdate(inherited.facts, before?.facts) !== undefined || isTiedInRecovery(inherited, options);
   return isSuperseded ? undefined : { ...factsOf(inherited), isStored: false };
 }
 

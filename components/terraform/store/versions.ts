@@ -140,9 +140,12 @@ async function makeFinal(documents: WorkspaceDocuments, id: string, digest: stri
   // This is either a retry or an apply that did not change the state.
   if (newest?.content.digest === digest) return newest;
   if (operation.final?.content.digest === digest) return operation.final;
-  const found = (await documents.list<VersionRow>(`aside/${id}`)).find(
-    (each) => each.row.content.digest === digest,
-  );
+  const findUnder = async (prefix: string): Promise<{ key: string; row: VersionRow } | undefined> =>
+    (await documents.list<VersionRow>(prefix)).find((each) => each.row.content.digest === digest);
+  // A released apply that changed nothing delivers an earlier final state, which must not be reported as late.
+  const earlier = holdsSlot(row, operation) ? undefined : await findUnder('version');
+  if (earlier !== undefined) return earlier.row;
+  const found = await findUnder(`aside/${id}`);
   if (found === undefined)
     throw new StoreRefused('NotStored', `operation ${id} has stored no state with this digest`);
   if (!holdsSlot(row, operation)) {
