@@ -30,6 +30,9 @@ async function openBuilds(release: Release): Promise<{ released: Cli; current: C
   const programs = await findPrograms({ names: [...names, 'rclone'], progress });
   const folders = Object.values(programs).map(({ path }) => dirname(path));
   const env = { ...(await ensureEngine({ progress })), PATH: [process.env.PATH, ...folders].join(delimiter) };
+  // On a busy machine, the first build of that kwok would use up the time limit of `up`.
+  const binaries: { findPrograms: typeof findPrograms } = await import(join(root, 'dist/local/binaries.js'));
+  await binaries.findPrograms({ names: ['kwok'], env, progress });
   return { released: openCli(root, dataDir, env), current: openCli(packageRoot(), dataDir, env) };
 }
 
