@@ -125,12 +125,19 @@ export function testWorkerKills(): void {
   });
 }
 
+/** A restarted kubelet reports pods as not ready until it has probed them, which would reject the next test's plans. */
+async function keepAdmissionReachable(): Promise<void> {
+  const patch = JSON.stringify({ spec: { publishNotReadyAddresses: true } });
+  await site.admin.shell(`kubectl patch service drover-webhook -n ${SYSTEM} -p '${patch}'`);
+}
+
 const VARIANTS = [{}, { stdin: 'x' }];
 
 export function testBrokenConnections(): void {
   it.each(['kubelet', 'containerd', 'kube-apiserver'] as const)(
     'because %s is killed proves no success [S11.4]',
     async (daemon) => {
+      await keepAdmissionReachable();
       const commands = await Promise.all(
         ['apps', 'remote'].flatMap((namespace) =>
           VARIANTS.map(async (variant) => {
