@@ -25,6 +25,8 @@ export interface CommandExit {
   exitCode: number;
   stdout: CommandOutput;
   stderr: CommandOutput;
+  /** The runtime may have ended the input early. */
+  isInputUnguarded?: true;
 }
 
 export type CommandEnd =

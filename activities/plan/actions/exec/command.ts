@@ -4,7 +4,7 @@ import { formatTruncatedList } from '../../../../api/core/text.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import { isRepeatable } from '../../../../api/plan/actions/exec.js';
 import { renderString } from '../../../../api/plan/template/render.js';
-import { execInPod } from '../../../../kube/pod-exec.js';
+import { execWithGuardedInput } from '../../../../kube/guarded-exec.js';
 import { failedWithoutEffect } from '../../../core/attempt-failure.js';
 import type { KubeFailure } from '../../../core/kube-errors.js';
 import { A_POD } from '../../../core/secrets.js';
@@ -62,7 +62,7 @@ export async function runCommand(prepared: PreparedCommand, attempt: Attempt): P
     const shown = `${command[0]} in pod ${container.pod.namespace}/${container.pod.name}`;
     attempt.beforeEffect();
     const report = setTimeout(() => attempt.reportProgress(`waiting for ${shown}`), REPORT_AFTER_MS);
-    const end = await execInPod(attempt.kube, { ...container, command, stdin }, attempt.signal);
+    const end = await execWithGuardedInput(attempt.kube, { ...container, command, stdin }, attempt.signal);
     clearTimeout(report);
     const result = concludeCommand(end, { ...prepared, container, shown }, attempt);
     // If a pod refuses the command, the outputs still show that it has run in another.

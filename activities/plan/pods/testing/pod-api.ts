@@ -6,6 +6,7 @@ import { WebSocketServer } from 'ws';
 import type { WebSocket } from 'ws';
 import { createEndpointClient } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';
+import { FIND_SHELL } from '../../../../kube/guarded-exec.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { FRAME, encodeFrame, readFrames, streamIdOf } from '../../../../kube/spdy.js';
 import { listen } from '../../actions/http/testing/requests.js';
@@ -48,10 +49,16 @@ export const runningPod = (name: string, { isReady = true, spec = {}, labels = {
   },
 });
 
-/** A list ignores its selector. */
+function reportShell(session: PodSession): void {
+  session.send(1, 'sh\n');
+  session.exit(0);
+}
+
+/** A list ignores its selector. `sessions` and `refusal` omit the search for a shell that precedes a command with input. */
 export async function servePodApi(
   objects: KubeObject[],
   onSession: (session: PodSession) => void,
+  onShellSearch = reportShell,
 ): Promise<PodApi> {
   const server = createServer((request, response) => {
     void text(request).then((body) => {
@@ -70,6 +77,8 @@ export async function servePodApi(
   const api: PodApi = { kube: createEndpointClient(endpoint).as({ user: 'plan' }), objects, sessions: [] };
   const webSockets = new WebSocketServer({ noServer: true });
   server.on('upgrade', (request, socket, head) => {
+    const url = new URL(request.url ?? '', endpoint.server);
+    const isShellSearch = url.searchParams.has('command', FIND_SHELL);
     const begin = (channels: SessionChannels): void => {
       const exit = (code: number): void => {
         const causes = [{ reason: 'ExitCode', message: String(code) }];
@@ -81,16 +90,17 @@ export async function servePodApi(
       };
       const session = {
         ...channels,
-        url: new URL(request.url ?? '', endpoint.server),
+        url,
         user: request.headers['impersonate-user'],
         exit,
         breakConnection: () => socket.end(),
       };
+      if (isShellSearch) return onShellSearch(session);
       api.sessions.push(session);
       onSession(session);
     };
     socket.on('error', () => undefined);
-    if (api.refusal !== undefined)
+    if (api.refusal !== undefined && !isShellSearch)
       socket.end(
         `HTTP/1.1 ${api.refusal.code} Refused\r\nconnection: close\r\n\r\n${JSON.stringify(api.refusal)}`,
       );

@@ -44,6 +44,21 @@ export function testExec({ namespace, target }: Place): void {
     expect(outputs?.values, message).toEqual({ size });
   });
 
+  it.for([
+    ['sh', '-c', 'cat > FILE'],
+    ['env', 'sh', '-c', 'exec 2>&1; sleep 1; cat > FILE'],
+    ['sh', '-c', 'exec > FILE; sleep 1; cat'],
+    ['dd', 'bs=16', 'of=FILE'],
+  ])('sends all input to %s %s %s, which closes an output first', async (words, { expect }) => {
+    const file = `/tmp/${createName()}`;
+    const command = words.map((word) => word.replace('FILE', file));
+    const { phase, message } = await run({ command, stdin: 'x'.repeat(260_000) });
+    expect(phase, message).toBe('Succeeded');
+    expect(await site.admin.shell(`kubectl exec -n ${namespace} web-0 -- wc -c ${file}`)).toBe(
+      `260000 ${file}\n`,
+    );
+  });
+
   it('has an effect if only the second of all pods fails', async ({ expect }) => {
     const command = ['sh', '-c', '[ "$(hostname)" = web-0 ]'];
     expect(await run({ ...select('web'), select: 'All', command })).toMatchObject({
