@@ -25,8 +25,6 @@ export interface CommandExit {
   exitCode: number;
   stdout: CommandOutput;
   stderr: CommandOutput;
-  /** The runtime may have ended the input early. */
-  isInputUnguarded?: true;
 }
 
 export type CommandEnd =

@@ -85,8 +85,7 @@ function concludeExit(
   const isSensitive = action.secretOutputs !== undefined;
   const source = toCommandSource(exit, redact, isSensitive);
   const outputs = { exec: { pod: container.pod.name, exitCode } };
-  const doubt = exit.isInputUnguarded ? '; it ran without a parent shell, so stdin may have been cut' : '';
-  const message = `${shown} exited with ${exitCode}${isSensitive ? '' : quoteOutput(exit, redact)}${doubt}`;
+  const message = `${shown} exited with ${exitCode}${isSensitive ? '' : quoteOutput(exit, redact)}`;
   const failure = (why = '') =>
     ({
       reason: 'CommandFailed',

@@ -4,7 +4,9 @@ import { formatTruncatedList } from '../../../../api/core/text.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import { isRepeatable } from '../../../../api/plan/actions/exec.js';
 import { renderString } from '../../../../api/plan/template/render.js';
-import { execWithGuardedInput } from '../../../../kube/guarded-exec.js';
+import { guardInput } from '../../../../kube/input-guard.js';
+import type { CommandEnd, PodCommand } from '../../../../kube/pod-exec.js';
+import { execInPod } from '../../../../kube/pod-exec.js';
 import { failedWithoutEffect } from '../../../core/attempt-failure.js';
 import type { KubeFailure } from '../../../core/kube-errors.js';
 import { A_POD } from '../../../core/secrets.js';
@@ -57,21 +59,47 @@ export async function prepareCommand(
 export async function runCommand(prepared: PreparedCommand, attempt: Attempt): Promise<CommandResult> {
   const { containers, command, stdin, exec } = prepared;
   const done: string[] = [];
+  const unguarded: string[] = [];
   let outputs: CommandResult['outputs'];
   for (const container of containers) {
     const shown = `${command[0]} in pod ${container.pod.namespace}/${container.pod.name}`;
-    attempt.beforeEffect();
-    const report = setTimeout(() => attempt.reportProgress(`waiting for ${shown}`), REPORT_AFTER_MS);
-    const end = await execWithGuardedInput(attempt.kube, { ...container, command, stdin }, attempt.signal);
-    clearTimeout(report);
+    const { end, isUnguarded } = await runInContainer({ ...container, command, stdin }, shown, attempt);
+    if (isUnguarded) unguarded.push(container.pod.name);
     const result = concludeCommand(end, { ...prepared, container, shown }, attempt);
     // If a pod refuses the command, the outputs still show that it has run in another.
     outputs = result.outputs ?? outputs;
     if (result.kind !== 'succeeded' || container === containers.at(-1))
-      return done.length === 0 ? result : afterOtherPods({ ...result, outputs }, done, exec);
+      return withInputWarning(
+        done.length === 0 ? result : afterOtherPods({ ...result, outputs }, done, exec),
+        unguarded,
+      );
     done.push(container.pod.name);
   }
   throw new Error('a command has no container');
+}
+
+async function runInContainer(
+  request: PodCommand,
+  shown: string,
+  attempt: Attempt,
+): Promise<{ end: CommandEnd; isUnguarded: boolean }> {
+  const { kube, signal } = attempt;
+  const report = setTimeout(() => attempt.reportProgress(`waiting for ${shown}`), REPORT_AFTER_MS);
+  try {
+    const guard = await guardInput(kube, request, signal);
+    if (guard.kind === 'notStarted') return { end: guard, isUnguarded: false };
+    attempt.beforeEffect();
+    const end = await execInPod(kube, { ...request, command: guard.command }, signal);
+    return { end, isUnguarded: guard.kind === 'unguarded' && end.kind === 'exited' };
+  } finally {
+    clearTimeout(report);
+  }
+}
+
+function withInputWarning(result: CommandResult, pods: readonly string[]): CommandResult {
+  if (pods.length === 0) return result;
+  const warning = `stdin may have been cut in ${formatTruncatedList(pods, 20)}, where no shell could be the command's parent`;
+  return { ...result, message: `${result.message}; ${warning}` };
 }
 
 function afterOtherPods(result: CommandResult, done: readonly string[], exec: ExecAction): CommandResult {

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import { policyFor } from '../../../../api/plan/policy.js';
@@ -85,34 +84,6 @@ describe('a command', () => {
       exec({ stdin: 'é'.repeat(50_000), failWhen: 'size(stdout) != 50000' }),
     );
     expect(result.kind).toBe('succeeded');
-  });
-
-  it.each(['sh', 'bash'])('with input is the child of %s [S11.1]', async (shell) => {
-    const { kube, sessions } = await servePodApi([runningPod('a')], prints(''), prints(`${shell}\n`));
-    const result = await runStep(kube, exec({ command: ['printf', '[%s]', '$(id) *', ''], stdin: 'x' }));
-    expect(result.message).toBe('printf in pod plans/a exited with 0');
-    const [program, ...words] = sessions[0]!.url.searchParams.getAll('command');
-    expect(program).toBe(shell);
-    expect(execFileSync(shell, words).toString()).toBe('[$(id) *][]');
-  });
-
-  it('says that its input may be cut if there is no shell [S11.1]', async () => {
-    const { kube, sessions } = await servePodApi([runningPod('a')], prints(''), prints('', 127));
-    expect((await runStep(kube, exec({ stdin: 'x' }))).message).toContain('stdin may have been cut');
-    expect(sessions.map(({ url }) => url.searchParams.getAll('command'))).toEqual([['cli']]);
-  });
-
-  it.each([
-    ['is lost', (session: PodSession) => session.breakConnection()],
-    ['is killed', prints('', 137)],
-    ['prints nothing', prints('')],
-  ])('does not start if the search for a shell %s [S11.1]', async (_, onSearch) => {
-    const { kube, sessions } = await servePodApi([runningPod('a')], prints(''), onSearch);
-    expect(await runStep(kube, exec({ stdin: 'x' }))).toMatchObject({
-      kind: 'retry',
-      reason: 'CommandNotStarted',
-    });
-    expect(sessions).toEqual([]);
   });
 
   it('is repeated until its condition holds, or the time is up [S11.3]', async () => {

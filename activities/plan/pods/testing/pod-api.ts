@@ -6,7 +6,7 @@ import { WebSocketServer } from 'ws';
 import type { WebSocket } from 'ws';
 import { createEndpointClient } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { FIND_SHELL } from '../../../../kube/guarded-exec.js';
+import { FIND_SHELL } from '../../../../kube/input-guard.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { FRAME, encodeFrame, readFrames, streamIdOf } from '../../../../kube/spdy.js';
 import { listen } from '../../actions/http/testing/requests.js';
@@ -50,7 +50,7 @@ export const runningPod = (name: string, { isReady = true, spec = {}, labels = {
 });
 
 function reportShell(session: PodSession): void {
-  session.send(1, 'sh\n');
+  session.send(1, `sh /bin/${session.url.searchParams.getAll('command').at(-1)}`);
   session.exit(0);
 }
 

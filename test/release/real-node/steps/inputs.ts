@@ -97,9 +97,8 @@ export function testExec({ namespace, target }: Place): void {
     ['an exit code', { command: failing }, 'CommandFailed', 'Done', 'exited with 3 (stderr: "broken")'],
     ['an exit code with stdin', { command: failing, stdin: 'x' }, 'CommandFailed', 'Done', 'exited with 3'],
     [
-      // With 200 kB unread, containerd 1.6 reports no exit, also to kubectl.
       'an exit code with much unread input',
-      { command: failing, stdin: 'x'.repeat(60_000) },
+      { command: failing, stdin: 'x'.repeat(260_000) },
       'CommandFailed',
       'Done',
       'exited with 3',

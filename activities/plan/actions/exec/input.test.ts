@@ -1,0 +1,98 @@
+/** The parent shell of a command with input. This machine's shells stand in for those of a container. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { runningPod, servePodApi } from '../../pods/testing/pod-api.js';
+import type { PodSession } from '../../pods/testing/pod-api.js';
+import { runStep } from '../../pods/testing/run-step.js';
+import { closeServers } from '../http/testing/requests.js';
+
+afterEach(closeServers);
+
+type Answer = (session: PodSession) => void;
+const exits =
+  (code: number): Answer =>
+  (session) =>
+    session.exit(code);
+
+const runsHere =
+  (env = {}): Answer =>
+  (session) => {
+    const [program, ...words] = session.url.searchParams.getAll('command');
+    const { stdout, status } = spawnSync(program!, words, {
+      env: { PATH: '/usr/bin:/bin', ...env },
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+    session.send(1, stdout);
+    session.exit(status!);
+  };
+
+async function run(command: string[], onSearch: Answer, onCommand = onSearch, pods = ['a']) {
+  const { kube, sessions } = await servePodApi(
+    pods.map((name) => runningPod(name)),
+    onCommand,
+    onSearch,
+  );
+  const result = await runStep(kube, {
+    name: 'restore',
+    type: 'Exec',
+    exec: { pod: { selector: { matchLabels: { app: 'db' } } }, select: 'All', command, stdin: 'x' },
+  });
+  return { ...result, started: sessions.map(({ url }) => url.searchParams.get('command')) };
+}
+
+describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
+  it('keeps the arguments', async () => {
+    expect(await run(['printf', '[%s]', '$(id) *', ''], runsHere({ TEXT: 'a\nb.c=d' }))).toMatchObject({
+      started: ['sh'],
+      message: 'printf in pod plans/a exited with 0 (stdout: "[$(id) *][]")',
+    });
+  });
+
+  it('keeps a variable whose name has a dot', async () => {
+    expect(await run(['printenv', 'db.host'], runsHere({ 'db.host': 'west' }))).toMatchObject({
+      started: ['bash'],
+      message: 'printenv in pod plans/a exited with 0 (stdout: "west")',
+    });
+  });
+
+  it.each([{}, { 'db.host': 'west' }])('keeps SHELLOPTS beside %j, and the exit code', async (env) => {
+    const answer = runsHere({ SHELLOPTS: 'errexit:pipefail', ...env });
+    const { message } = await run(['bash', '-c', '(exit 3) | cat; echo went on'], answer);
+    expect(message).toContain('exited with 3');
+  });
+
+  it.each(['', 'true\n'])('leaves a program that consists of %j to the runtime', async (text) => {
+    const folder = mkdtempSync(join(tmpdir(), 'drover-input-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, 'restore.sh');
+    writeFileSync(file, text, { mode: 0o755 });
+    expect((await run([file], runsHere(), exits(1))).started).toEqual([file]);
+  });
+
+  it('leaves the name of a built-in command to the runtime', async () => {
+    expect((await run(['export'], runsHere(), exits(1))).started).toEqual(['export']);
+  });
+});
+
+describe('a command with input [S11.1]', () => {
+  it('names every pod in which it ran without a shell', async () => {
+    const { message, started } = await run(['cli'], exits(127), exits(0), ['a', 'b']);
+    expect(started).toEqual(['cli', 'cli']);
+    expect(message).toContain('stdin may have been cut in a, b,');
+  });
+
+  it.each<[string, Answer]>([
+    ['is lost', (session) => session.breakConnection()],
+    ['is killed', exits(137)],
+    ['prints nothing', exits(0)],
+  ])('does not start if the search for a shell %s', async (_, onSearch) => {
+    expect(await run(['cli'], onSearch)).toMatchObject({
+      kind: 'retry',
+      reason: 'CommandNotStarted',
+      started: [],
+    });
+  });
+});
