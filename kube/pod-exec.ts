@@ -36,7 +36,7 @@ export type CommandEnd =
 export const MAX_COMMAND_OUTPUT_BYTES = 1024 * 1024;
 
 /** The errors of the API server, the kubelet and the runtime that come before the process. They have no codes. */
-const NO_PROGRAM = /(unable to start|starting) container process.*exec: /;
+const NO_PROGRAM = /(unable to start|starting) container process.*(exec:|eaccess) /;
 const NO_CONTAINER = /error dialing backend|dial tcp \S+ connect: |container not found|pod does not exist/;
 
 /** Never throws. */

@@ -53,7 +53,7 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
 
   it('keeps a variable whose name has a dot', async () => {
     expect(await run(['printenv', 'db.host'], runsHere({ 'db.host': 'west' }))).toMatchObject({
-      started: ['bash'],
+      started: ['sh'],
       message: 'printenv in pod plans/a exited with 0 (stdout: "west")',
     });
   });

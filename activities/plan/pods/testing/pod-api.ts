@@ -6,7 +6,7 @@ import { WebSocketServer } from 'ws';
 import type { WebSocket } from 'ws';
 import { createEndpointClient } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { FIND_SHELL } from '../../../../kube/input-guard.js';
+import { FIND_PROGRAM } from '../../../../kube/parent-shell.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { FRAME, encodeFrame, readFrames, streamIdOf } from '../../../../kube/spdy.js';
 import { listen } from '../../actions/http/testing/requests.js';
@@ -49,8 +49,8 @@ export const runningPod = (name: string, { isReady = true, spec = {}, labels = {
   },
 });
 
-function reportShell(session: PodSession): void {
-  session.send(1, `sh /bin/${session.url.searchParams.getAll('command').at(-1)}`);
+function reportProgram(session: PodSession): void {
+  session.send(1, `/bin/${session.url.searchParams.getAll('command').at(-1)}`);
   session.exit(0);
 }
 
@@ -58,7 +58,7 @@ function reportShell(session: PodSession): void {
 export async function servePodApi(
   objects: KubeObject[],
   onSession: (session: PodSession) => void,
-  onShellSearch = reportShell,
+  onShellSearch = reportProgram,
 ): Promise<PodApi> {
   const server = createServer((request, response) => {
     void text(request).then((body) => {
@@ -78,7 +78,7 @@ export async function servePodApi(
   const webSockets = new WebSocketServer({ noServer: true });
   server.on('upgrade', (request, socket, head) => {
     const url = new URL(request.url ?? '', endpoint.server);
-    const isShellSearch = url.searchParams.has('command', FIND_SHELL);
+    const isShellSearch = url.searchParams.has('command', FIND_PROGRAM);
     const begin = (channels: SessionChannels): void => {
       const exit = (code: number): void => {
         const causes = [{ reason: 'ExitCode', message: String(code) }];

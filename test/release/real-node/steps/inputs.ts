@@ -59,6 +59,15 @@ export function testExec({ namespace, target }: Place): void {
     );
   });
 
+  it.for([
+    ['reads only a part', 'head -c 3', 'xxx'],
+    ['reads in the background', 'exec 3<&0; (sleep 1; wc -c <&3) &', '260000'],
+    ['signals its process group', 'trap "" TERM; kill -TERM -$$ && wc -c', '260000'],
+  ])('ends a command with much input that %s', async ([, code, output], { expect }) => {
+    const { message } = await run({ command: ['sh', '-c', code], stdin: 'x'.repeat(260_000) });
+    expect(message).toContain(`exited with 0 (stdout: "${output}")`);
+  });
+
   it('has an effect if only the second of all pods fails', async ({ expect }) => {
     const command = ['sh', '-c', '[ "$(hostname)" = web-0 ]'];
     expect(await run({ ...select('web'), select: 'All', command })).toMatchObject({
