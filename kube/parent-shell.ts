@@ -41,5 +41,8 @@ const START_COMMAND = [
   'exec env -- "$@"',
 ].join('\n');
 
+/** bash takes options from SHELLOPTS, and a trace would print the values of variables. */
+const RESET_OPTIONS = '{ set +amvx; } 2> /dev/null';
+
 /** Runs its arguments. Without setsid, the traps outlast a signal that the command sends to its process group. */
-export const RUN_AS_CHILD = `set +m; trap : ${SIGNALS}; { ${PASS_INPUT}; } 2> /dev/null | (${START_COMMAND}); exit`;
+export const RUN_AS_CHILD = `${RESET_OPTIONS}; trap : ${SIGNALS}; { ${PASS_INPUT}; } 2> /dev/null | (${START_COMMAND}); exit`;

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { RUN_AS_CHILD } from '../../../../kube/parent-shell.js';
 import { runningPod, servePodApi } from '../../pods/testing/pod-api.js';
 import type { PodSession } from '../../pods/testing/pod-api.js';
 import { runStep } from '../../pods/testing/run-step.js';
@@ -70,6 +71,15 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     const file = join(folder, 'restore.sh');
     writeFileSync(file, text, { mode: 0o755 });
     expect((await run([file], runsHere(), exits(1))).started).toEqual([file]);
+  });
+
+  it('traces no variable if sh is bash', () => {
+    const result = spawnSync('bash', ['-c', RUN_AS_CHILD, 'sh', 'printenv', 'db.password'], {
+      argv0: 'sh',
+      env: { PATH: '/usr/bin:/bin', SHELLOPTS: 'xtrace', 'db.password': 'canary' },
+      encoding: 'utf8',
+    });
+    expect(result).toMatchObject({ stdout: 'canary\n', stderr: '' });
   });
 
   it('leaves the name of a built-in command to the runtime', async () => {
