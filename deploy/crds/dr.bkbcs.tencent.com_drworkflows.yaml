@@ -1633,7 +1633,7 @@ spec:
                             maxLength: 1024
                             type: string
                           command:
-                            description: The program and its arguments. There is no shell, and each entry stays one argument.
+                            description: The program and its arguments. No shell interprets them, and each entry stays one argument.
                             minItems: 1
                             maxItems: 256
                             type: array

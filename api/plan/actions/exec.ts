@@ -46,7 +46,9 @@ const execActionSchema = z
       .array(z.string().max(16_384))
       .min(1)
       .max(256)
-      .describe('The program and its arguments. There is no shell, and each entry stays one argument.'),
+      .describe(
+        'The program and its arguments. No shell interprets them, and each entry stays one argument.',
+      ),
     stdin: z.string().max(262_144).optional().describe('Standard input. May contain secrets.'),
     successCodes: z
       .array(z.int().min(0).max(255))
