@@ -18,6 +18,13 @@ const exits =
   (session) =>
     session.exit(code);
 
+const failsWith =
+  (message: string): Answer =>
+  (session) => {
+    session.send(3, JSON.stringify({ status: 'Failure', message }));
+    session.close();
+  };
+
 const runsHere =
   (env = {}): Answer =>
   (session) => {
@@ -94,7 +101,17 @@ describe('a command with input [S11.1]', () => {
     expect(message).toContain('stdin may have been cut in a, b,');
   });
 
+  it.each([
+    ['runc', 'unable to start container process: exec: "sh": executable file not found in $PATH'],
+    ['crun', 'executable file `sh` not found in $PATH'],
+  ])('runs directly, with a warning, if %s finds no shell', async (_, error) => {
+    const { message, started } = await run(['cli'], failsWith(error), exits(0));
+    expect(started).toEqual(['cli']);
+    expect(message).toContain('stdin may have been cut in a,');
+  });
+
   it.each<[string, Answer]>([
+    ['does not reach the node', failsWith('error dialing backend: EOF')],
     ['is lost', (session) => session.breakConnection()],
     ['is killed', exits(137)],
     ['prints nothing', exits(0)],
