@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { Action } from '../../../../api/plan/types.js';
 import { RUN_AS_CHILD } from '../../../../kube/parent-shell.js';
 import { runningPod, servePodApi } from '../../pods/testing/pod-api.js';
 import type { PodSession } from '../../pods/testing/pod-api.js';
@@ -37,18 +38,22 @@ const runsHere =
     session.exit(status!);
   };
 
+const withInput = (command: string[]): Action => ({
+  name: 'restore',
+  type: 'Exec',
+  exec: { pod: { selector: { matchLabels: { app: 'db' } } }, select: 'All', command, stdin: 'x' },
+});
+
+const programsOf = (sessions: PodSession[]) => sessions.map(({ url }) => url.searchParams.get('command'));
+
 async function run(command: string[], onSearch: Answer, onCommand = onSearch, pods = ['a']) {
   const { kube, sessions } = await servePodApi(
     pods.map((name) => runningPod(name)),
     onCommand,
     onSearch,
   );
-  const result = await runStep(kube, {
-    name: 'restore',
-    type: 'Exec',
-    exec: { pod: { selector: { matchLabels: { app: 'db' } } }, select: 'All', command, stdin: 'x' },
-  });
-  return { ...result, started: sessions.map(({ url }) => url.searchParams.get('command')) };
+  const result = await runStep(kube, withInput(command));
+  return { ...result, started: programsOf(sessions) };
 }
 
 describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
@@ -121,5 +126,32 @@ describe('a command with input [S11.1]', () => {
       reason: 'CommandNotStarted',
       started: [],
     });
+  });
+
+  it.each([
+    { code: 403, started: ['cli'], kind: 'succeeded', text: 'stdin may have been cut in a,' },
+    { code: 422, started: ['cli'], kind: 'succeeded', text: 'stdin may have been cut in a,' },
+    { code: 429, started: [], kind: 'retry', text: 'the reason' },
+    { code: 500, started: [], kind: 'retry', text: 'the reason' },
+  ])('starts $started if the search for a shell gets status $code', async ({ code, started, kind, text }) => {
+    const api = await servePodApi([runningPod('a')], exits(0));
+    api.shellSearchRefusal = { code, message: 'the reason' };
+    expect(await runStep(api.kube, withInput(['cli']))).toMatchObject({
+      kind,
+      message: expect.stringContaining(text),
+    });
+    expect(programsOf(api.sessions)).toEqual(started);
+  });
+
+  it('does not start if the attempt ends while the search for a shell is silent', async () => {
+    const limit = new AbortController();
+    const { kube, sessions } = await servePodApi([runningPod('a')], exits(0), () => limit.abort());
+    const result = await runStep(kube, withInput(['cli']), { attempt: { signal: limit.signal } });
+    expect(result).toEqual({
+      kind: 'interrupted',
+      effect: 'None',
+      message: 'cli in pod plans/a did not start',
+    });
+    expect(sessions).toEqual([]);
   });
 });

@@ -29,6 +29,7 @@ export interface PodApi {
   sessions: PodSession[];
   /** The response to the next upgrades, instead of a session. */
   refusal?: { code: number; message: string };
+  shellSearchRefusal?: PodApi['refusal'];
 }
 
 const KINDS: Record<string, string> = {
@@ -100,10 +101,9 @@ export async function servePodApi(
       onSession(session);
     };
     socket.on('error', () => undefined);
-    if (api.refusal !== undefined && !isShellSearch)
-      socket.end(
-        `HTTP/1.1 ${api.refusal.code} Refused\r\nconnection: close\r\n\r\n${JSON.stringify(api.refusal)}`,
-      );
+    const refusal = isShellSearch ? api.shellSearchRefusal : api.refusal;
+    if (refusal !== undefined)
+      socket.end(`HTTP/1.1 ${refusal.code} Refused\r\nconnection: close\r\n\r\n${JSON.stringify(refusal)}`);
     else if (request.headers.upgrade === 'SPDY/3.1') begin(acceptSpdy(socket));
     else webSockets.handleUpgrade(request, socket, head, (webSocket) => begin(acceptWebSocket(webSocket)));
   });
