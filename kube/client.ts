@@ -12,6 +12,7 @@ import type { Discovery, ResolveOptions, ResourceType } from './discovery.js';
 import { isNotFound, KubeError } from './error.js';
 import type { KubeMeta, KubeObject, ObjectKey } from './object.js';
 import { createServerClock } from './server-clock.js';
+import { toConflictIfStale } from './stale-patch.js';
 import { createTransport } from './transport.js';
 import type { Endpoint, RawRequest, Transport, TransportOptions } from './transport.js';
 import { readWatch } from './watch.js';
@@ -70,6 +71,7 @@ export interface KubeClient {
   ): Promise<KubeList<T>>;
   create<T = KubeObject>(object: KubeObject, options?: WriteOptions): Promise<T>;
   replace<T = KubeObject>(object: KubeObject, options?: WriteOptions): Promise<T>;
+  /** A patch that sets an outdated resourceVersion throws a Conflict, even if it no longer applies. */
   patch<T = KubeObject>(
     key: ObjectKey,
     patch: unknown,
@@ -354,17 +356,18 @@ function createWriteMethods({ at }: Requester): Pick<KubeClient, 'create' | 'rep
       );
     },
     async patch(key, patch, options) {
-      return at(
-        key,
-        {
-          method: 'PATCH',
-          query: { ...buildWriteQuery(options), ...(options.force === true && { force: true }) },
-          body: patch,
-          contentType: PATCH_TYPES[options.kind],
-          ...pickCallOptions(options),
-        },
-        options.subresource,
-      );
+      const call = pickCallOptions(options);
+      const query = { ...buildWriteQuery(options), ...(options.force === true && { force: true }) };
+      const contentType = PATCH_TYPES[options.kind];
+      try {
+        return await at(
+          key,
+          { method: 'PATCH', query, body: patch, contentType, ...call },
+          options.subresource,
+        );
+      } catch (error) {
+        throw await toConflictIfStale(error, patch, () => at(key, { method: 'GET', ...call }));
+      }
     },
     async delete(key, options) {
       try {

@@ -94,7 +94,7 @@ export function createServices(
         log.warn({ err: error }, 'could not write an event');
       },
     }),
-    writer: createStatusWriter(kube, metrics.onWrite),
+    writer: createStatusWriter(kube, metrics.onWrite, log),
     mutex,
     peers: createPeers({ kube, namespace: () => ownNamespace(config.namespace), log }),
     gate: createStartGate({ config, kube, kinds, log }),

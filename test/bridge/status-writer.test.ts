@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../api/plan/types.js';
 import { createStatusWriter } from '../../crd-bridge/core/status/writer.js';
@@ -18,12 +18,17 @@ function staleWriter(): {
   writer: StatusWriter;
   plans: ReturnType<typeof createInformer<DRPlan>>;
   results: string[];
+  warnings: object[];
 } {
   const results: string[] = [];
+  const warnings: object[] = [];
   return {
-    writer: createStatusWriter(stack.kube, ({ result }) => results.push(result)),
+    writer: createStatusWriter(stack.kube, ({ result }) => results.push(result), {
+      warn: (fields) => warnings.push(fields),
+    }),
     plans: createInformer<DRPlan>({ kube: stack.kube, apiVersion: API_VERSION, kind: 'DRPlan' }),
     results,
+    warnings,
   };
 }
 
@@ -72,6 +77,47 @@ it('loses no write despite a stale cache and concurrent writers [S5.25]', async 
   expect(sides.flatMap(({ results }) => results)).toContain('conflict');
 });
 
+it('keeps the whole status if another writer has removed the same field first [S6.7]', async () => {
+  const plan = await createPlan('removed');
+  const { writer, plans, results } = staleWriter();
+  await writer.status(plans, refOf(plan), ({ status }) => ({
+    ...status,
+    lastExecutionTime: '2026-01-01T00:00:00Z',
+  }));
+  const append = (text: string) =>
+    writer.status(
+      plans,
+      refOf(plan),
+      ({ status }) => ({
+        ...status,
+        lastExecutionTime: undefined,
+        lastExecutionRef: `${status?.lastExecutionRef ?? ''}${text}`,
+      }),
+      { smaller: (status) => ({ ...status, lastExecutionRef: 'reduced' }) },
+    );
+  const stale = plans.get(stack.namespace, 'removed');
+  await append('a');
+  // The cache catches up while the patch is under way.
+  vi.spyOn(plans, 'get').mockReturnValueOnce(stale);
+  await append('b');
+  expect((await stack.getPlan('removed')).status?.lastExecutionRef).toBe('ab');
+  expect(results).toEqual(['ok', 'ok', 'conflict', 'ok']);
+});
+
+it('writes metadata if another writer has removed the list that its patch changes [S5.25]', async () => {
+  const plan = await createPlan('finalized');
+  const [slow, fast] = [staleWriter(), staleWriter()];
+  await slow.writer.metadata(slow.plans, refOf(plan), () => ({ finalizers: ['example.com/a'] }));
+  await fast.writer.metadata(fast.plans, refOf(plan), () => ({ finalizers: [] }));
+  await slow.writer.metadata(slow.plans, refOf(plan), ({ metadata: { finalizers = [] } }) => ({
+    finalizers: finalizers.map((name) => name.replace('example.com/a', 'example.com/b')),
+    labels: { written: 'yes' },
+  }));
+  const { labels, finalizers = [] } = (await stack.getPlan('finalized')).metadata;
+  expect(labels).toMatchObject({ written: 'yes' });
+  expect(finalizers).not.toContain('example.com/b');
+});
+
 it('writes nothing if the status is unchanged or the name belongs to a different object [S5.25]', async () => {
   const plan = await createPlan('quiet');
   const { writer, plans, results } = staleWriter();
@@ -87,9 +133,22 @@ it('writes nothing if the status is unchanged or the name belongs to a different
   });
 });
 
-it('writes the smaller status when the API server rejects the first [S6.7]', async () => {
+it('reports a patch that does not apply to the current version as invalid', async () => {
+  const plan = await createPlan('inapplicable');
+  const operations = [
+    { op: 'replace', path: '/metadata/resourceVersion', value: plan.metadata.resourceVersion },
+    { op: 'remove', path: '/spec/description' },
+  ];
+  const key = { apiVersion: API_VERSION, kind: 'DRPlan', ...refOf(plan) };
+  await expect(stack.kube.patch(key, operations, { kind: 'json' })).rejects.toMatchObject({ code: 422 });
+});
+
+it.each([
+  { code: 413, message: 'x'.repeat(4 * 1024 * 1024) },
+  { code: 422, message: 1 },
+])('writes the smaller status after a $code, and logs why [S6.7]', async ({ code, message }) => {
   const execution = await stack.ended(await stack.execute('nowhere'));
-  const { writer } = staleWriter();
+  const { writer, warnings } = staleWriter();
   const executions = createInformer<DRPlanExecution>({
     kube: stack.kube,
     apiVersion: API_VERSION,
@@ -98,10 +157,11 @@ it('writes the smaller status when the API server rejects the first [S6.7]', asy
   const result = await writer.status(
     executions,
     { namespace: stack.namespace, name: execution.metadata.name, uid: execution.metadata.uid },
-    ({ status }) => ({ ...status, message: 'x'.repeat(4 * 1024 * 1024) }),
+    ({ status }) => ({ ...status, message }),
     { smaller: (status) => ({ ...status, message: 'too large to store' }) },
   );
   expect(result.kind).toBe('written');
+  expect(warnings).toMatchObject([{ err: { code }, object: { name: execution.metadata.name } }]);
   expect((await stack.get(execution)).status).toMatchObject({
     phase: 'Failed',
     reason: 'PlanNotFound',

@@ -120,7 +120,7 @@ function assembleBridge(
     }),
     gate: createGate({ check: guard.checkReplacedController, openMs: GATE_MS, closedMs: GATE_MS, log }),
     mutex: createKeyedMutex(),
-    writer: createStatusWriter(kube, onWrite),
+    writer: createStatusWriter(kube, onWrite, log),
     readIdentity: () => readTemporalIdentity(temporal.connection.workflowService, temporal.namespace),
     silenceMs: config.silence,
     hasAdmission: config['webhook-port'] !== undefined,

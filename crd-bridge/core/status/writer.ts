@@ -3,6 +3,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { Cacheable, Informer } from '../../../kube/informer.js';
 import { diffFields } from '../../../api/core/documents/json-diff.js';
 import type { PatchOperation } from '../../../api/core/documents/json-diff.js';
+import type { Log } from '../log.js';
 import type { ObjectRef } from '../object-ref.js';
 
 /** Computes an object's status. Must be pure, because it is called again after a conflict. */
@@ -59,11 +60,11 @@ export type OnWrite = (write: {
 
 const ATTEMPTS = 8;
 
-export function createStatusWriter(kube: KubeClient, onWrite: OnWrite): StatusWriter {
+export function createStatusWriter(kube: KubeClient, onWrite: OnWrite, log: Pick<Log, 'warn'>): StatusWriter {
   return {
     status: (informer, ref, project, options = {}) =>
       write(
-        { kube, onWrite, informer, ref },
+        { kube, onWrite, log, informer, ref },
         (object, isReduced) => statusChanges(object, project, isReduced ? options.smaller : undefined),
         {
           subresource: 'status',
@@ -74,7 +75,7 @@ export function createStatusWriter(kube: KubeClient, onWrite: OnWrite): StatusWr
       ),
     metadata: (informer, ref, project, options) =>
       write(
-        { kube, onWrite, informer, ref },
+        { kube, onWrite, log, informer, ref },
         (object) => {
           const fields = project(object);
           return fields && diffFields('/metadata', pick(object, fields), fields);
@@ -87,6 +88,7 @@ export function createStatusWriter(kube: KubeClient, onWrite: OnWrite): StatusWr
 interface Target<T extends Cacheable> {
   kube: KubeClient;
   onWrite: OnWrite;
+  log: Pick<Log, 'warn'>;
   informer: Informer<T>;
   ref: ObjectRef;
 }
@@ -124,6 +126,10 @@ async function write<T extends Cacheable>(
       if (isConflict(error) && attempt < ATTEMPTS) {
         isLive = true;
       } else if (isTooLargeOrInvalid(error) && options.canReduce === true && !isReduced) {
+        target.log.warn(
+          { err: error, kind, object: target.ref },
+          'status was rejected; writing a smaller one',
+        );
         isReduced = true;
       } else {
         throw error;

@@ -109,7 +109,7 @@ function createDeps(world: PlanTestWorld, temporal: Partial<DrDeps['temporal']>)
     log: { debug: noop, info: noop, warn: noop, error: noop },
     tracing: NO_TRACING,
     events: { record: noop, flush: () => Promise.resolve() },
-    writer: createStatusWriter(kube, noop),
+    writer: createStatusWriter(kube, noop, { warn: noop }),
     mutex: createKeyedMutex(),
     // Each replica can be connected to a different Temporal.
     runs: { ...world.runs, readIdentity: () => Promise.resolve(where) },
