@@ -2,51 +2,64 @@
  * Protects the input of a command (S11.1). containerd ends the input when the command closes stdout or stderr, as
  * `dd of=FILE` does, and reports no error. A parent shell keeps both open until the command exits.
  */
+import { printable, truncateWithEllipsis } from '../api/core/text.js';
 import type { KubeClient } from './client.js';
 import { KubeError } from './error.js';
-import { FIND_PROGRAM, RUN_AS_CHILD } from './parent-shell.js';
-import type { CommandEnd, PodCommand } from './pod-exec.js';
+import { FIND_PROGRAM, NO_PROGRAM_EXIT_CODE, RUN_AS_CHILD } from './parent-shell.js';
+import type { CommandEnd, CommandExit, PodCommand } from './pod-exec.js';
 import { execInPod } from './pod-exec.js';
 
-type Refusal = Extract<CommandEnd, { kind: 'notStarted' }>;
-type InputGuard = { kind: 'noInput' | 'guarded' | 'unguarded'; command: readonly string[] } | Refusal;
+type InputGuard = { kind: 'ready'; command: readonly string[] } | Extract<CommandEnd, { kind: 'notStarted' }>;
 
 /** The runtime has no such program, or an admission policy does not allow it. */
 const LASTING_REFUSALS = new Set([400, 403, 422]);
 const NO_SHELL_EXIT_CODES = new Set([1, 126, 127, 255]);
+const RBAC_REFUSAL = /cannot \w+ resource/;
+const NOT_STARTED = { code: 400, reason: 'CommandNotStarted' };
 
-/** Returns the command to start instead. It changes nothing in the container, and never throws. */
+/** Returns the command to start instead, or why there is none. It changes nothing in the container, and never throws. */
 export async function guardInput(
   kube: KubeClient,
   request: PodCommand,
   signal: AbortSignal,
 ): Promise<InputGuard> {
   const { command, stdin } = request;
-  if (!stdin) return { kind: 'noInput', command };
+  if (!stdin) return { kind: 'ready', command };
   const search = ['sh', '-c', FIND_PROGRAM, 'sh', ...command.slice(0, 1)];
   const found = await execInPod(kube, { ...request, command: search, stdin: undefined }, signal);
   const file = found.kind === 'exited' && found.exitCode === 0 ? found.stdout.text : '';
-  if (file !== '')
-    return { kind: 'guarded', command: ['sh', '-c', RUN_AS_CHILD, 'sh', file, ...command.slice(1)] };
-  return rulesOutShell(found) ? { kind: 'unguarded', command } : toRefusal(found);
+  return file === ''
+    ? { kind: 'notStarted', error: explainSearch(found) }
+    : { kind: 'ready', command: ['sh', '-c', RUN_AS_CHILD, 'sh', file, ...command.slice(1)] };
 }
 
-function rulesOutShell(search: CommandEnd): boolean {
+function explainSearch(search: CommandEnd): unknown {
   switch (search.kind) {
     case 'exited':
-      return NO_SHELL_EXIT_CODES.has(search.exitCode);
+      return explainExit(search);
     case 'notStarted':
-      return search.error instanceof KubeError && LASTING_REFUSALS.has(search.error.code);
+      return isShellRefused(search.error) ? noParentShell(search.error.message) : search.error;
     case 'lost':
-      return /executable.*(not found|no such file)/i.test(search.cause);
+      return /executable.*(not found|no such file)/i.test(search.cause)
+        ? noParentShell(search.cause)
+        : noResult(search.cause);
   }
 }
 
-function toRefusal(search: CommandEnd): Refusal {
-  if (search.kind === 'notStarted') return search;
-  const cause = search.kind === 'lost' ? search.cause : `sh exited with ${search.exitCode}`;
-  return {
-    kind: 'notStarted',
-    error: new Error(`the search for a shell to pass stdin has no result (${cause})`),
-  };
+function explainExit({ exitCode, stdout }: CommandExit): Error {
+  const cause = truncateWithEllipsis(printable(stdout.text), 300) || `sh exited with ${exitCode}`;
+  if (exitCode === NO_PROGRAM_EXIT_CODE) return new KubeError(cause, NOT_STARTED);
+  return NO_SHELL_EXIT_CODES.has(exitCode) ? noParentShell(cause) : noResult(cause);
 }
+
+const isShellRefused = (error: unknown): error is KubeError =>
+  error instanceof KubeError && LASTING_REFUSALS.has(error.code) && !RBAC_REFUSAL.test(error.message);
+
+const noParentShell = (cause: string): KubeError =>
+  new KubeError(
+    `no parent shell can keep stdin from being cut (${cause}); set exec.directStdin if the command reads all input before it closes stdout or stderr`,
+    NOT_STARTED,
+  );
+
+const noResult = (cause: string): Error =>
+  new Error(`the search for a shell to pass stdin has no result (${cause})`);

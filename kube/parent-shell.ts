@@ -1,21 +1,32 @@
 /** The POSIX shell scripts with which `guardInput` starts a command as the runtime would, but under a parent. */
 
-/** Prints the path of the program `$1`, or exits with 1 if `RUN_AS_CHILD` cannot start it. */
+export const NO_PROGRAM_EXIT_CODE = 3;
+
+/** Prints the path of the program `$1`. If `RUN_AS_CHILD` cannot start it, prints the reason and fails. */
 export const FIND_PROGRAM = [
-  'for tool in cat env tr; do command -v $tool > /dev/null || exit 1; done',
+  'refuse() { printf %s "$1"; exit "${2:-1}"; }',
+  'for tool in cat env tr; do command -v $tool > /dev/null || refuse "$tool is missing"; done',
+  '[ -r /proc/$$/environ ] || refuse "/proc is not readable"',
   // Given only a name, BusyBox prefers its own applet to the file.
   'set -f; IFS=:; file=',
   'case $1 in */*) file=$1 ;; *) for dir in $PATH; do',
   '  if [ -f "$dir/$1" ] && [ -x "$dir/$1" ]; then file=$dir/$1; break; fi',
   'done ;; esac',
-  '[ -f "$file" ] && [ -x "$file" ] && [ -r /proc/$$/environ ] || exit 1',
+  `[ -n "$file" ] || refuse 'executable file not found in $PATH' ${NO_PROGRAM_EXIT_CODE}`,
   // env would take such a path for a variable.
-  'case $file in *=*) exit 1 ;; esac',
-  // env runs a file that the kernel rejects as a script, and an empty one succeeds.
-  'if [ -r "$file" ]; then',
-  '  read -r start < "$file" || :',
-  '  case $start in "#!"*/* | ?ELF*) ;; *) exit 1 ;; esac',
-  'fi',
+  'case $file in *=*) refuse "the path $file contains =" ;; esac',
+  // If the kernel rejects a file or its interpreter, env runs the file as shell code, which can succeed.
+  'unset IFS; next=$file',
+  'for depth in 1 2 3 4 5 6; do',
+  `  [ -f "$next" ] && [ -x "$next" ] && [ -s "$next" ] || refuse "$next is missing, empty or not executable" ${NO_PROGRAM_EXIT_CODE}`,
+  '  [ -r "$next" ] || break',
+  '  IFS= read -r start < "$next" || :',
+  '  case $start in',
+  '    [!#]ELF*) break ;;',
+  '    "#!"*/*) set -- ${start#??}; next=$1 ;;',
+  '    *) refuse "$next is neither an ELF file nor a #! script" ;;',
+  '  esac',
+  'done',
   'printf %s "$file"',
 ].join('\n');
 

@@ -224,7 +224,7 @@ const TEXT = `The admission webhook applies further [input limits](../plans/admi
 
 - **An HTTP call happens at least once.** It takes effect exactly once only if the endpoint honors \`Idempotency-Key\`. An email may arrive
   twice. [Guarantees](../plans/guarantees.md#what-is-not-guaranteed) has the full list.
-- **The \`stdin\` of an Exec can be cut in a container without a shell.** The action can still succeed, with a warning in its message.
+- **The \`stdin\` of an Exec needs a shell in the container.** With \`directStdin\` it does not, but a command that closes an output early can then succeed with a part of its input.
   [Commands](../plans/commands.md#run-a-command-in-a-pod) lists what the container needs.
 - **A revert is not a restore.** It undoes the run's changes, and only those that have not been modified since, unless you ask it to
   overwrite them. An HTTP action is undone

@@ -50,6 +50,12 @@ const execActionSchema = z
         'The program and its arguments. No shell interprets them, and each entry stays one argument.',
       ),
     stdin: z.string().max(262_144).optional().describe('Standard input. May contain secrets.'),
+    directStdin: z
+      .boolean()
+      .optional()
+      .describe(
+        'The command reads all of stdin before it closes stdout or stderr, so it needs no parent shell (default false).',
+      ),
     successCodes: z
       .array(z.int().min(0).max(255))
       .min(1)

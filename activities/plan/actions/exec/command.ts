@@ -59,20 +59,15 @@ export async function prepareCommand(
 export async function runCommand(prepared: PreparedCommand, attempt: Attempt): Promise<CommandResult> {
   const { containers, command, stdin, exec } = prepared;
   const done: string[] = [];
-  const unguarded: string[] = [];
   let outputs: CommandResult['outputs'];
   for (const container of containers) {
     const shown = `${command[0]} in pod ${container.pod.namespace}/${container.pod.name}`;
-    const { end, isUnguarded } = await runInContainer({ ...container, command, stdin }, shown, attempt);
-    if (isUnguarded) unguarded.push(container.pod.name);
+    const end = await runInContainer({ ...container, command, stdin }, { exec, shown }, attempt);
     const result = concludeCommand(end, { ...prepared, container, shown }, attempt);
     // If a pod refuses the command, the outputs still show that it has run in another.
     outputs = result.outputs ?? outputs;
     if (result.kind !== 'succeeded' || container === containers.at(-1))
-      return withInputWarning(
-        done.length === 0 ? result : afterOtherPods({ ...result, outputs }, done, exec),
-        unguarded,
-      );
+      return done.length === 0 ? result : afterOtherPods({ ...result, outputs }, done, exec);
     done.push(container.pod.name);
   }
   throw new Error('a command has no container');
@@ -80,26 +75,19 @@ export async function runCommand(prepared: PreparedCommand, attempt: Attempt): P
 
 async function runInContainer(
   request: PodCommand,
-  shown: string,
+  { exec, shown }: { exec: ExecAction; shown: string },
   attempt: Attempt,
-): Promise<{ end: CommandEnd; isUnguarded: boolean }> {
+): Promise<CommandEnd> {
   const { kube, signal } = attempt;
   const report = setTimeout(() => attempt.reportProgress(`waiting for ${shown}`), REPORT_AFTER_MS);
   try {
-    const guard = await guardInput(kube, request, signal);
-    if (guard.kind === 'notStarted') return { end: guard, isUnguarded: false };
+    const guard = exec.directStdin === true ? undefined : await guardInput(kube, request, signal);
+    if (guard?.kind === 'notStarted') return guard;
     attempt.beforeEffect();
-    const end = await execInPod(kube, { ...request, command: guard.command }, signal);
-    return { end, isUnguarded: guard.kind === 'unguarded' && end.kind === 'exited' };
+    return await execInPod(kube, { ...request, command: guard?.command ?? request.command }, signal);
   } finally {
     clearTimeout(report);
   }
-}
-
-function withInputWarning(result: CommandResult, pods: readonly string[]): CommandResult {
-  if (pods.length === 0) return result;
-  const warning = `stdin may have been cut in ${formatTruncatedList(pods, 20)}, where no shell could be the command's parent`;
-  return { ...result, message: `${result.message}; ${warning}` };
 }
 
 function afterOtherPods(result: CommandResult, done: readonly string[], exec: ExecAction): CommandResult {

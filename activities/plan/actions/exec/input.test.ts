@@ -38,10 +38,10 @@ const runsHere =
     session.exit(status!);
   };
 
-const withInput = (command: string[]): Action => ({
+const withInput = (command: string[], more = {}): Action => ({
   name: 'restore',
   type: 'Exec',
-  exec: { pod: { selector: { matchLabels: { app: 'db' } } }, select: 'All', command, stdin: 'x' },
+  exec: { pod: { selector: { matchLabels: { app: 'db' } } }, select: 'All', command, stdin: 'x', ...more },
 });
 
 const programsOf = (sessions: PodSession[]) => sessions.map(({ url }) => url.searchParams.get('command'));
@@ -55,6 +55,22 @@ async function run(command: string[], onSearch: Answer, onCommand = onSearch, po
   const result = await runStep(kube, withInput(command));
   return { ...result, started: programsOf(sessions) };
 }
+
+function writeProgram(text: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'drover-input-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, 'restore.sh');
+  writeFileSync(file, text, { mode: 0o755 });
+  return file;
+}
+
+const refusal = (text: string) => ({
+  kind: 'failed',
+  reason: 'CommandNotStarted',
+  effect: 'None',
+  message: expect.stringContaining(text),
+  started: [],
+});
 
 describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
   it('keeps the arguments', async () => {
@@ -77,13 +93,23 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect(message).toContain('exited with 3');
   });
 
-  it.each(['', 'true\n'])('leaves a program that consists of %j to the runtime', async (text) => {
-    const folder = mkdtempSync(join(tmpdir(), 'drover-input-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const file = join(folder, 'restore.sh');
-    writeFileSync(file, text, { mode: 0o755 });
-    expect((await run([file], runsHere(), exits(1))).started).toEqual([file]);
-  });
+  it.each(['', 'true\n', '#ELF\n', ' #!/bin/sh\n'])(
+    'refuses a program or interpreter that consists of %j',
+    async (text) => {
+      const broken = writeProgram(text);
+      const script = writeProgram(`#!${broken}\ntrue\n`);
+      for (const file of [broken, script, writeProgram(`#! ${script} -e\n`)])
+        expect(await run([file], runsHere())).toMatchObject(refusal(`${broken} is`));
+    },
+  );
+
+  it.each(['#!/bin/sh', '#! /bin/sh\t-e', '#!/usr/bin/env sh'])(
+    'runs a script that starts with %j',
+    async (line) => {
+      const { message } = await run([writeProgram(`${line}\necho ran\n`)], runsHere());
+      expect(message).toContain('exited with 0 (stdout: "ran")');
+    },
+  );
 
   it('traces no variable if sh is bash', () => {
     const result = spawnSync('bash', ['-c', RUN_AS_CHILD, 'sh', 'printenv', 'db.password'], {
@@ -94,25 +120,38 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect(result).toMatchObject({ stdout: 'canary\n', stderr: '' });
   });
 
-  it('leaves the name of a built-in command to the runtime', async () => {
-    expect((await run(['export'], runsHere(), exits(1))).started).toEqual(['export']);
+  it('refuses the name of a built-in command', async () => {
+    expect(await run(['export'], runsHere())).toMatchObject(refusal('not found in $PATH'));
   });
 });
 
 describe('a command with input [S11.1]', () => {
-  it('names every pod in which it ran without a shell', async () => {
-    const { message, started } = await run(['cli'], exits(127), exits(0), ['a', 'b']);
-    expect(started).toEqual(['cli', 'cli']);
-    expect(message).toContain('stdin may have been cut in a, b,');
+  it('runs without a shell if directStdin is set', async () => {
+    const { kube, sessions } = await servePodApi([runningPod('a')], exits(0), exits(127));
+    expect(await runStep(kube, withInput(['cli'], { directStdin: true }))).toMatchObject({
+      kind: 'succeeded',
+    });
+    expect(programsOf(sessions)).toEqual(['cli']);
+  });
+
+  it('has an effect if only the second pod has no shell', async () => {
+    const onSearch: Answer = (session) => {
+      if (session.url.pathname.includes('/pods/b/')) return session.exit(127);
+      session.send(1, '/bin/cli');
+      session.exit(0);
+    };
+    expect(await run(['cli'], onSearch, exits(0), ['a', 'b'])).toMatchObject({
+      ...refusal('it succeeded in a; then cli in pod plans/b did not start'),
+      effect: 'Done',
+      started: ['sh'],
+    });
   });
 
   it.each([
     ['runc', 'unable to start container process: exec: "sh": executable file not found in $PATH'],
     ['crun', 'executable file `sh` not found in $PATH'],
-  ])('runs directly, with a warning, if %s finds no shell', async (_, error) => {
-    const { message, started } = await run(['cli'], failsWith(error), exits(0));
-    expect(started).toEqual(['cli']);
-    expect(message).toContain('stdin may have been cut in a,');
+  ])('does not start if %s finds no shell', async (_, error) => {
+    expect(await run(['cli'], failsWith(error), exits(0))).toMatchObject(refusal('set exec.directStdin'));
   });
 
   it.each<[string, Answer]>([
@@ -129,18 +168,18 @@ describe('a command with input [S11.1]', () => {
   });
 
   it.each([
-    { code: 403, started: ['cli'], kind: 'succeeded', text: 'stdin may have been cut in a,' },
-    { code: 422, started: ['cli'], kind: 'succeeded', text: 'stdin may have been cut in a,' },
-    { code: 429, started: [], kind: 'retry', text: 'the reason' },
-    { code: 500, started: [], kind: 'retry', text: 'the reason' },
-  ])('starts $started if the search for a shell gets status $code', async ({ code, started, kind, text }) => {
+    { code: 403, kind: 'failed', text: '(the reason); set exec.directStdin' },
+    { code: 422, kind: 'failed', text: '(the reason); set exec.directStdin' },
+    { code: 429, kind: 'retry', text: 'the reason' },
+    { code: 500, kind: 'retry', text: 'the reason' },
+  ])('does not start if the search for a shell gets status $code', async ({ code, kind, text }) => {
     const api = await servePodApi([runningPod('a')], exits(0));
     api.shellSearchRefusal = { code, message: 'the reason' };
     expect(await runStep(api.kube, withInput(['cli']))).toMatchObject({
       kind,
       message: expect.stringContaining(text),
     });
-    expect(programsOf(api.sessions)).toEqual(started);
+    expect(api.sessions).toEqual([]);
   });
 
   it('does not start if the attempt ends while the search for a shell is silent', async () => {

@@ -1644,6 +1644,9 @@ spec:
                             description: Standard input. May contain secrets.
                             maxLength: 262144
                             type: string
+                          directStdin:
+                            description: The command reads all of stdin before it closes stdout or stderr, so it needs no parent shell (default false).
+                            type: boolean
                           successCodes:
                             description: Exit codes that count as success (default 0).
                             minItems: 1

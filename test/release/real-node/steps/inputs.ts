@@ -68,6 +68,18 @@ export function testExec({ namespace, target }: Place): void {
     expect(message).toContain(`exited with 0 (stdout: "${output}")`);
   });
 
+  it('needs directStdin for a program that no shell can start', async ({ expect }) => {
+    const folder = `/tmp/a=${createName()}`;
+    await run({ command: ['sh', '-c', `mkdir ${folder} && ln -s /bin/wc ${folder}/wc`] });
+    const exec = { command: [`${folder}/wc`, '-c'], stdin: 'x'.repeat(200_000) };
+    expect(await run(exec)).toMatchObject({
+      phase: 'Failed',
+      effect: 'None',
+      message: expect.stringContaining('set exec.directStdin'),
+    });
+    expect((await run({ ...exec, directStdin: true })).message).toContain('exited with 0 (stdout: "200000")');
+  });
+
   it('has an effect if only the second of all pods fails', async ({ expect }) => {
     const command = ['sh', '-c', '[ "$(hostname)" = web-0 ]'];
     expect(await run({ ...select('web'), select: 'All', command })).toMatchObject({
