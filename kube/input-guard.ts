@@ -27,10 +27,10 @@ export async function guardInput(
   if (!stdin) return { kind: 'ready', command };
   const search = ['sh', '-c', FIND_PROGRAM, 'sh', ...command.slice(0, 1)];
   const found = await execInPod(kube, { ...request, command: search, stdin: undefined }, signal);
-  const file = found.kind === 'exited' && found.exitCode === 0 ? found.stdout.text : '';
-  return file === ''
-    ? { kind: 'notStarted', error: explainSearch(found) }
-    : { kind: 'ready', command: ['sh', '-c', RUN_AS_CHILD, 'sh', file, ...command.slice(1)] };
+  const printed = found.kind === 'exited' && found.exitCode === 0 ? found.stdout.text : '';
+  if (!printed.endsWith('\0')) return { kind: 'notStarted', error: explainSearch(found) };
+  const program = printed.slice(0, -1).split('\0');
+  return { kind: 'ready', command: ['sh', '-c', RUN_AS_CHILD, 'sh', ...program, ...command.slice(1)] };
 }
 
 function explainSearch(search: CommandEnd): unknown {
@@ -38,7 +38,9 @@ function explainSearch(search: CommandEnd): unknown {
     case 'exited':
       return explainExit(search);
     case 'notStarted':
-      return isShellRefused(search.error) ? noParentShell(search.error.message) : search.error;
+      return isShellRefused(search.error)
+        ? noParentShell(search.error.message, search.error.reason)
+        : search.error;
     case 'lost':
       return /executable.*(not found|no such file)/i.test(search.cause)
         ? noParentShell(search.cause)
@@ -55,10 +57,10 @@ function explainExit({ exitCode, stdout }: CommandExit): Error {
 const isShellRefused = (error: unknown): error is KubeError =>
   error instanceof KubeError && LASTING_REFUSALS.has(error.code) && !RBAC_REFUSAL.test(error.message);
 
-const noParentShell = (cause: string): KubeError =>
+const noParentShell = (cause: string, reason = NOT_STARTED.reason): KubeError =>
   new KubeError(
-    `no parent shell can keep stdin from being cut (${cause}); set exec.directStdin if the command reads all input before it closes stdout or stderr`,
-    NOT_STARTED,
+    `no parent shell can keep stdin from being cut (${cause}); if only the shell is affected, and the command reads all input before it closes an output, set exec.directStdin for new runs`,
+    { ...NOT_STARTED, reason },
   );
 
 const noResult = (cause: string): Error =>

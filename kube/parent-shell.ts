@@ -2,32 +2,47 @@
 
 export const NO_PROGRAM_EXIT_CODE = 3;
 
-/** Prints the path of the program `$1`. If `RUN_AS_CHILD` cannot start it, prints the reason and fails. */
+/**
+ * Puts the interpreters of `$file` before it, as the kernel would. Otherwise env would run a script as shell code if
+ * the kernel rejects its interpreter, and that can succeed.
+ */
+const ADD_INTERPRETERS = [
+  String.raw`unset IFS; elf=$(printf '\177ELF'); cr=$(printf '\r'); set -- "$file"; role=`,
+  'for depth in 1 2 3 4 5 6 last; do',
+  '  [ $depth != last ] || no_program "$file has too many nested interpreters"',
+  '  [ -f "$1" ] && [ -x "$1" ] && [ -s "$1" ] || no_program "$role$1 is missing, empty or not executable"',
+  '  [ -r "$1" ] || break',
+  '  IFS= read -r start < "$1" || :',
+  '  case $start in',
+  '    "$elf"*) break ;;',
+  '    "#!"*"$cr") no_program "$role$1 has Windows line endings" ;;',
+  '    "#!"*) read -r next option < "$1" || : ;;',
+  '    *) no_program "$role$1 is neither an ELF file nor a script with a #! line" ;;',
+  '  esac',
+  '  next=${next#??}',
+  '  [ -n "$next" ] || read -r start next option < "$1" || :',
+  '  case $next in /*) ;; *) next=./$next ;; esac',
+  '  [ -z "$option" ] || set -- "$option" "$@"',
+  '  set -- "$next" "$@"; role="the interpreter "',
+  'done',
+].join('\n');
+
+/** Prints the words that `RUN_AS_CHILD` needs to start the program `$1`, each ended by NUL, or prints a reason and fails. */
 export const FIND_PROGRAM = [
-  'refuse() { printf %s "$1"; exit "${2:-1}"; }',
-  'for tool in cat env tr; do command -v $tool > /dev/null || refuse "$tool is missing"; done',
-  '[ -r /proc/$$/environ ] || refuse "/proc is not readable"',
+  'no_parent() { printf %s "$1"; exit 1; }',
+  `no_program() { printf %s "$1"; exit ${NO_PROGRAM_EXIT_CODE}; }`,
+  'for tool in cat env tr; do command -v $tool > /dev/null || no_parent "$tool is missing"; done',
+  '[ -r /proc/$$/environ ] || no_parent "/proc is not readable"',
   // Given only a name, BusyBox prefers its own applet to the file.
   'set -f; IFS=:; file=',
   'case $1 in */*) file=$1 ;; *) for dir in $PATH; do',
   '  if [ -f "$dir/$1" ] && [ -x "$dir/$1" ]; then file=$dir/$1; break; fi',
   'done ;; esac',
-  `[ -n "$file" ] || refuse 'executable file not found in $PATH' ${NO_PROGRAM_EXIT_CODE}`,
+  `[ -n "$file" ] || no_program 'executable file not found in $PATH'`,
+  ADD_INTERPRETERS,
   // env would take such a path for a variable.
-  'case $file in *=*) refuse "the path $file contains =" ;; esac',
-  // If the kernel rejects a file or its interpreter, env runs the file as shell code, which can succeed.
-  'unset IFS; next=$file',
-  'for depth in 1 2 3 4 5 6; do',
-  `  [ -f "$next" ] && [ -x "$next" ] && [ -s "$next" ] || refuse "$next is missing, empty or not executable" ${NO_PROGRAM_EXIT_CODE}`,
-  '  [ -r "$next" ] || break',
-  '  IFS= read -r start < "$next" || :',
-  '  case $start in',
-  '    [!#]ELF*) break ;;',
-  '    "#!"*/*) set -- ${start#??}; next=$1 ;;',
-  '    *) refuse "$next is neither an ELF file nor a #! script" ;;',
-  '  esac',
-  'done',
-  'printf %s "$file"',
+  'case $1 in *=*) no_parent "the path $1 contains =" ;; esac',
+  String.raw`printf '%s\0' "$@"`,
 ].join('\n');
 
 const SIGNALS = 'HUP INT QUIT TERM USR1 USR2';

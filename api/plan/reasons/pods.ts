@@ -11,7 +11,7 @@ export const POD_ACTIONS: ReasonGroup = {
     ],
     CommandNotStarted: [
       'Kubernetes could not start the command.',
-      'Check the node, and that the image has the program.',
+      'Check the node, and that the image has the program and, for stdin, a shell.',
     ],
     CommandResultLost: [
       'The command may have started, but its result is unknown.',

@@ -152,3 +152,13 @@ it.each([
 ])('admits a value as data in: %s [S11.1]', (line) => {
   expect(list(exec({ command: withValue(line), stdin: OWN }))).toEqual([]);
 });
+
+it.each([
+  [{ stdin: OWN }, ['rollback.exec.directStdin InvalidField']],
+  [{ stdin: OWN, directStdin: false }, []],
+  [{}, []],
+])('gives the rollback %j of an action with directStdin the warnings %j', (undo, warnings) => {
+  expect(list(exec({ stdin: OWN, directStdin: true }, { rollback: exec(undo) }), 'warning')).toEqual(
+    warnings,
+  );
+});

@@ -5,7 +5,6 @@ import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import { isRepeatable } from '../../../../api/plan/actions/exec.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import { guardInput } from '../../../../kube/input-guard.js';
-import type { CommandEnd, PodCommand } from '../../../../kube/pod-exec.js';
 import { execInPod } from '../../../../kube/pod-exec.js';
 import { failedWithoutEffect } from '../../../core/attempt-failure.js';
 import type { KubeFailure } from '../../../core/kube-errors.js';
@@ -22,6 +21,12 @@ export interface PreparedCommand extends CommandContext {
   containers: FoundContainer[];
   command: string[];
   stdin: string | undefined;
+}
+
+interface ContainerCommand {
+  container: FoundContainer;
+  command: readonly string[];
+  shown: string;
 }
 
 const REPORT_AFTER_MS = 2000;
@@ -57,12 +62,15 @@ export async function prepareCommand(
 
 /** Stops at the first container in which the command does not succeed. */
 export async function runCommand(prepared: PreparedCommand, attempt: Attempt): Promise<CommandResult> {
-  const { containers, command, stdin, exec } = prepared;
+  const { containers, stdin, exec } = prepared;
+  const commands = await guardInputs(prepared, attempt);
+  if (!Array.isArray(commands)) return commands;
   const done: string[] = [];
   let outputs: CommandResult['outputs'];
-  for (const container of containers) {
-    const shown = `${command[0]} in pod ${container.pod.namespace}/${container.pod.name}`;
-    const end = await runInContainer({ ...container, command, stdin }, { exec, shown }, attempt);
+  for (const { container, command, shown } of commands) {
+    attempt.beforeEffect();
+    const running = execInPod(attempt.kube, { ...container, command, stdin }, attempt.signal);
+    const end = await withProgress(running, shown, attempt);
     const result = concludeCommand(end, { ...prepared, container, shown }, attempt);
     // If a pod refuses the command, the outputs still show that it has run in another.
     outputs = result.outputs ?? outputs;
@@ -73,18 +81,29 @@ export async function runCommand(prepared: PreparedCommand, attempt: Attempt): P
   throw new Error('a command has no container');
 }
 
-async function runInContainer(
-  request: PodCommand,
-  { exec, shown }: { exec: ExecAction; shown: string },
+/** Checks every container first, so that a refusal leaves the command in none of them. */
+async function guardInputs(
+  prepared: PreparedCommand,
   attempt: Attempt,
-): Promise<CommandEnd> {
-  const { kube, signal } = attempt;
+): Promise<ContainerCommand[] | CommandResult> {
+  const { containers, command, exec } = prepared;
+  const stdin = exec.directStdin === true ? undefined : prepared.stdin;
+  const commands: ContainerCommand[] = [];
+  for (const container of containers) {
+    const shown = `${command[0]} in pod ${container.pod.namespace}/${container.pod.name}`;
+    const search = guardInput(attempt.kube, { ...container, command, stdin }, attempt.signal);
+    const guard = await withProgress(search, shown, attempt);
+    if (guard.kind === 'notStarted')
+      return concludeCommand(guard, { ...prepared, container, shown }, attempt);
+    commands.push({ container, command: guard.command, shown });
+  }
+  return commands;
+}
+
+async function withProgress<T>(work: Promise<T>, shown: string, attempt: Attempt): Promise<T> {
   const report = setTimeout(() => attempt.reportProgress(`waiting for ${shown}`), REPORT_AFTER_MS);
   try {
-    const guard = exec.directStdin === true ? undefined : await guardInput(kube, request, signal);
-    if (guard?.kind === 'notStarted') return guard;
-    attempt.beforeEffect();
-    return await execInPod(kube, { ...request, command: guard?.command ?? request.command }, signal);
+    return await work;
   } finally {
     clearTimeout(report);
   }

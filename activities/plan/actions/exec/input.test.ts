@@ -93,7 +93,7 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect(message).toContain('exited with 3');
   });
 
-  it.each(['', 'true\n', '#ELF\n', ' #!/bin/sh\n'])(
+  it.each(['', 'true\n', 'SELF=1\n', ' #!/bin/sh\n'])(
     'refuses a program or interpreter that consists of %j',
     async (text) => {
       const broken = writeProgram(text);
@@ -110,6 +110,27 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
       expect(message).toContain('exited with 0 (stdout: "ran")');
     },
   );
+
+  it('does not run a script as shell code if its interpreter is a damaged ELF file', async () => {
+    const script = writeProgram(`#!${writeProgram('\x7FELF\x02\x01\x01\0')}\ntrue\n`);
+    expect(await run([script], runsHere())).toMatchObject({ kind: 'failed', reason: 'CommandFailed' });
+  });
+
+  it('passes the rest of a #! line as one argument', async () => {
+    const script = writeProgram('#! /usr/bin/printf  [%s] * \n');
+    expect((await run([script, 'a'], runsHere())).message).toContain(`"[${script}] *[a] *"`);
+  });
+
+  it('refuses a script with Windows line endings', async () => {
+    const script = writeProgram('#!/bin/sh\r\ntrue\r\n');
+    expect(await run([script], runsHere())).toMatchObject(refusal(`${script} has Windows line endings`));
+  });
+
+  it('refuses a script that is its own interpreter', async () => {
+    const script = writeProgram('');
+    writeFileSync(script, `#!${script}\n`);
+    expect(await run([script], runsHere())).toMatchObject(refusal('too many nested interpreters'));
+  });
 
   it('traces no variable if sh is bash', () => {
     const result = spawnSync('bash', ['-c', RUN_AS_CHILD, 'sh', 'printenv', 'db.password'], {
@@ -134,17 +155,15 @@ describe('a command with input [S11.1]', () => {
     expect(programsOf(sessions)).toEqual(['cli']);
   });
 
-  it('has an effect if only the second pod has no shell', async () => {
+  it('starts in no pod if the second has no shell', async () => {
     const onSearch: Answer = (session) => {
       if (session.url.pathname.includes('/pods/b/')) return session.exit(127);
-      session.send(1, '/bin/cli');
+      session.send(1, '/bin/cli\0');
       session.exit(0);
     };
-    expect(await run(['cli'], onSearch, exits(0), ['a', 'b'])).toMatchObject({
-      ...refusal('it succeeded in a; then cli in pod plans/b did not start'),
-      effect: 'Done',
-      started: ['sh'],
-    });
+    expect(await run(['cli'], onSearch, exits(0), ['a', 'b'])).toMatchObject(
+      refusal('cli in pod plans/b did not start'),
+    );
   });
 
   it.each([
@@ -168,8 +187,8 @@ describe('a command with input [S11.1]', () => {
   });
 
   it.each([
-    { code: 403, kind: 'failed', text: '(the reason); set exec.directStdin' },
-    { code: 422, kind: 'failed', text: '(the reason); set exec.directStdin' },
+    { code: 403, kind: 'failed', text: '(the reason); if only the shell' },
+    { code: 422, kind: 'failed', text: '(the reason); if only the shell' },
     { code: 429, kind: 'retry', text: 'the reason' },
     { code: 500, kind: 'retry', text: 'the reason' },
   ])('does not start if the search for a shell gets status $code', async ({ code, kind, text }) => {
