@@ -7,7 +7,7 @@ export const NO_PROGRAM_EXIT_CODE = 3;
  * the kernel rejects its interpreter, and that can succeed.
  */
 const ADD_INTERPRETERS = [
-  String.raw`unset IFS; elf=$(printf '\177ELF'); cr=$(printf '\r'); set -- "$file"; role=`,
+  String.raw`unset IFS; LC_ALL=C; elf=$(printf '\177ELF'); cr=$(printf '\r'); set -- "$file"; role=`,
   'for depth in 1 2 3 4 5 6 last; do',
   '  [ $depth != last ] || no_program "$file has too many nested interpreters"',
   '  [ -f "$1" ] && [ -x "$1" ] && [ -s "$1" ] || no_program "$role$1 is missing, empty or not executable"',
@@ -15,12 +15,12 @@ const ADD_INTERPRETERS = [
   '  IFS= read -r start < "$1" || :',
   '  case $start in',
   '    "$elf"*) break ;;',
-  '    "#!"*"$cr") no_program "$role$1 has Windows line endings" ;;',
   '    "#!"*) read -r next option < "$1" || : ;;',
   '    *) no_program "$role$1 is neither an ELF file nor a script with a #! line" ;;',
   '  esac',
   '  next=${next#??}',
   '  [ -n "$next" ] || read -r start next option < "$1" || :',
+  '  case $next in *"$cr") no_program "$role$1 has Windows line endings" ;; esac',
   '  case $next in /*) ;; *) next=./$next ;; esac',
   '  [ -z "$option" ] || set -- "$option" "$@"',
   '  set -- "$next" "$@"; role="the interpreter "',

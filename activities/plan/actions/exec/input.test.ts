@@ -126,6 +126,11 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect(await run([script], runsHere())).toMatchObject(refusal(`${script} has Windows line endings`));
   });
 
+  it('leaves a Windows line ending after an option to the interpreter', async () => {
+    const script = writeProgram('#!/bin/echo -w\r\n');
+    expect(await run([script], runsHere())).toMatchObject({ kind: 'succeeded' });
+  });
+
   it('refuses a script that is its own interpreter', async () => {
     const script = writeProgram('');
     writeFileSync(script, `#!${script}\n`);
