@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import { duration } from '../../core/schema.js';
 import { checkExactlyOne, error, formatFieldValue, warning } from '../../core/schemas/fields.js';
@@ -116,7 +115,6 @@ export const exec = {
     ...checkPod(block, step, path),
     ...checkCommand(block, step, path),
     ...checkRepetition(block, step, path),
-    ...checkRollbackInput(block, step, path),
   ],
   refusals: ({ pod }, policy, planNamespace) =>
     checkPodAccess('exec', pod.namespace || planNamespace, policy, 'exec.pod.namespace'),
@@ -204,12 +202,15 @@ function checkRepetition(block: ExecAction, step: StepFields, path: string): Pro
 }
 
 /** A revert uses the run's snapshot, so it is then too late to add the field. */
-function checkRollbackInput({ directStdin }: ExecAction, step: StepFields, path: string): Problem[] {
-  const undo = 'rollback' in step && isObject(step.rollback) ? step.rollback.exec : undefined;
-  if (directStdin !== true || !isObject(undo) || !undo.stdin || undo.directStdin !== undefined) return [];
+export function checkRollbackInput(
+  exec: ExecAction | undefined,
+  undo: ExecAction | undefined,
+  path: string,
+): Problem[] {
+  if (exec?.directStdin !== true || !undo?.stdin || undo.directStdin !== undefined) return [];
   return [
     warning(
-      path.replace(/exec$/, 'rollback.exec.directStdin'),
+      `${path}.exec.directStdin`,
       'InvalidField',
       'is not inherited from the action, so the rollback fails in a container without a shell; set it to true or false',
     ),

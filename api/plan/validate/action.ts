@@ -11,6 +11,7 @@ import {
   acceptsTarget,
 } from '../actions/action-defaults.js';
 import type { ActionDescriptor } from '../actions/descriptor.js';
+import { checkRollbackInput } from '../actions/exec.js';
 import {
   ACTION_TYPES,
   ACTIONS,
@@ -282,6 +283,7 @@ function checkRollback(action: Action, path: string): Problem[] {
   const rollback = rollbackOf({ ...action, rollback: read.value });
   if (rollback === undefined) return [];
   const problems = checkStep({ ...rollback, outputs: undefined, secretOutputs: undefined }, where);
+  problems.push(...checkRollbackInput(action.exec, rollback.exec, where));
   if (action.resource?.onConflict !== undefined) {
     const message = 'applies only to the automatic undo, which the rollback replaces';
     problems.push(warning(`${path}.resource.onConflict`, 'IgnoredField', message));
