@@ -7,7 +7,7 @@ import type { KubeClient } from './client.js';
 import { KubeError } from './error.js';
 import { FIND_PROGRAM, NO_PROGRAM_EXIT_CODE, RUN_AS_CHILD } from './parent-shell.js';
 import type { CommandEnd, CommandExit, PodCommand } from './pod-exec.js';
-import { execInPod } from './pod-exec.js';
+import { commandNotStarted, execInPod } from './pod-exec.js';
 
 type InputGuard = { kind: 'ready'; command: readonly string[] } | Extract<CommandEnd, { kind: 'notStarted' }>;
 
@@ -15,7 +15,6 @@ type InputGuard = { kind: 'ready'; command: readonly string[] } | Extract<Comman
 const LASTING_REFUSALS = new Set([400, 403, 422]);
 const NO_SHELL_EXIT_CODES = new Set([1, 126, 127, 255]);
 const RBAC_REFUSAL = /cannot \w+ resource/;
-const NOT_STARTED = { code: 400, reason: 'CommandNotStarted' };
 
 /** Returns the command to start instead, or why there is none. It changes nothing in the container, and never throws. */
 export async function guardInput(
@@ -50,17 +49,17 @@ function explainSearch(search: CommandEnd): unknown {
 
 function explainExit({ exitCode, stdout }: CommandExit): Error {
   const cause = truncateWithEllipsis(printable(stdout.text), 300) || `sh exited with ${exitCode}`;
-  if (exitCode === NO_PROGRAM_EXIT_CODE) return new KubeError(cause, NOT_STARTED);
+  if (exitCode === NO_PROGRAM_EXIT_CODE) return commandNotStarted(cause);
   return NO_SHELL_EXIT_CODES.has(exitCode) ? noParentShell(cause) : noResult(cause);
 }
 
 const isShellRefused = (error: unknown): error is KubeError =>
   error instanceof KubeError && LASTING_REFUSALS.has(error.code) && !RBAC_REFUSAL.test(error.message);
 
-const noParentShell = (cause: string, reason = NOT_STARTED.reason): KubeError =>
-  new KubeError(
+const noParentShell = (cause: string, reason?: string): KubeError =>
+  commandNotStarted(
     `no parent shell can keep stdin from being cut (${cause}); if only the shell is affected, and the command reads all input before it closes an output, set exec.directStdin for new runs`,
-    { ...NOT_STARTED, reason },
+    { reason },
   );
 
 const noResult = (cause: string): Error =>

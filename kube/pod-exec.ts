@@ -39,6 +39,11 @@ export const MAX_COMMAND_OUTPUT_BYTES = 1024 * 1024;
 const NO_PROGRAM = /(unable to start|starting) container process.*(exec:|eaccess) /;
 const NO_CONTAINER = /error dialing backend|dial tcp \S+ connect: |container not found|pod does not exist/;
 
+export const commandNotStarted = (
+  why: string,
+  { code = 400, reason = 'CommandNotStarted' } = {},
+): KubeError => new KubeError(why, { code, reason });
+
 /** Never throws. */
 export async function execInPod(
   kube: KubeClient,
@@ -88,7 +93,7 @@ function readExitStatus(text: string, output: Pick<CommandExit, 'stdout' | 'stde
   if (/^\d+$/.test(code ?? '')) return { kind: 'exited', exitCode: Number(code), ...output };
   const refusal = (httpCode: number, why: string): CommandEnd => ({
     kind: 'notStarted',
-    error: new KubeError(why, { code: httpCode, reason: 'CommandNotStarted' }),
+    error: commandNotStarted(why, { code: httpCode }),
   });
   if (NO_PROGRAM.test(message)) return refusal(400, message.split(NO_PROGRAM).at(-1) ?? message);
   return NO_CONTAINER.test(message) ? refusal(503, message) : { kind: 'lost', cause: message };

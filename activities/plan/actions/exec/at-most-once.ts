@@ -13,7 +13,6 @@ import { formatTruncatedList } from '../../../../api/core/text.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import type { PermanentFailure } from '../../../core/attempt-failure.js';
 import { failedWithoutEffect } from '../../../core/attempt-failure.js';
-import type { KubeFailure } from '../../../core/kube-errors.js';
 import { withDeclaredOutputs } from '../../attempt/declared-outputs.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { nameStepRecord } from '../../objects/step-records.js';
@@ -36,7 +35,7 @@ const RACE_LOST: AttemptResult = {
 };
 
 export async function runAtMostOnce(
-  prepare: () => Promise<PreparedCommand | KubeFailure>,
+  prepare: () => Promise<PreparedCommand | AttemptResult>,
   attempt: Attempt,
 ): Promise<AttemptResult> {
   const marker = openMarker(attempt);

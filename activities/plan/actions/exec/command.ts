@@ -17,7 +17,7 @@ import { readActionSecrets } from '../../secrets/action-secrets.js';
 import type { CommandContext, CommandResult } from './command-result.js';
 import { concludeCommand } from './command-result.js';
 
-export interface PreparedCommand extends CommandContext {
+interface RenderedCommand extends CommandContext {
   containers: FoundContainer[];
   command: string[];
   stdin: string | undefined;
@@ -29,16 +29,20 @@ interface ContainerCommand {
   shown: string;
 }
 
+export interface PreparedCommand extends RenderedCommand {
+  commands: ContainerCommand[];
+}
+
 const REPORT_AFTER_MS = 2000;
 
 export const hasEffect = (result: CommandResult): boolean =>
   result.kind === 'succeeded' || (result.effect ?? 'None') !== 'None';
 
 /** @throws RenderError, KubeError */
-export async function prepareCommand(
+export async function renderCommand(
   exec: ExecAction,
   context: Attempt & PodContext,
-): Promise<PreparedCommand | KubeFailure> {
+): Promise<RenderedCommand | KubeFailure> {
   const secrets = createSecretRedactor();
   const withSecrets = await readActionSecrets(exec.stdin, A_POD, context, secrets);
   if ('kind' in withSecrets) return withSecrets;
@@ -60,11 +64,34 @@ export async function prepareCommand(
   };
 }
 
+/**
+ * Checks every container first, so that a refusal leaves the command in none of them.
+ *
+ * @throws RenderError, KubeError
+ */
+export async function prepareCommand(
+  exec: ExecAction,
+  attempt: Attempt & PodContext,
+): Promise<PreparedCommand | CommandResult> {
+  const rendered = await renderCommand(exec, attempt);
+  if ('kind' in rendered) return rendered;
+  const { containers, command } = rendered;
+  const stdin = exec.directStdin === true ? undefined : rendered.stdin;
+  const commands: ContainerCommand[] = [];
+  for (const container of containers) {
+    const shown = `${command[0]} in pod ${container.pod.namespace}/${container.pod.name}`;
+    const search = guardInput(attempt.kube, { ...container, command, stdin }, attempt.signal);
+    const guard = await withProgress(search, shown, attempt);
+    if (guard.kind === 'notStarted')
+      return concludeCommand(guard, { ...rendered, container, shown }, attempt);
+    commands.push({ container, command: guard.command, shown });
+  }
+  return { ...rendered, commands };
+}
+
 /** Stops at the first container in which the command does not succeed. */
 export async function runCommand(prepared: PreparedCommand, attempt: Attempt): Promise<CommandResult> {
-  const { containers, stdin, exec } = prepared;
-  const commands = await guardInputs(prepared, attempt);
-  if (!Array.isArray(commands)) return commands;
+  const { containers, commands, stdin, exec } = prepared;
   const done: string[] = [];
   let outputs: CommandResult['outputs'];
   for (const { container, command, shown } of commands) {
@@ -79,25 +106,6 @@ export async function runCommand(prepared: PreparedCommand, attempt: Attempt): P
     done.push(container.pod.name);
   }
   throw new Error('a command has no container');
-}
-
-/** Checks every container first, so that a refusal leaves the command in none of them. */
-async function guardInputs(
-  prepared: PreparedCommand,
-  attempt: Attempt,
-): Promise<ContainerCommand[] | CommandResult> {
-  const { containers, command, exec } = prepared;
-  const stdin = exec.directStdin === true ? undefined : prepared.stdin;
-  const commands: ContainerCommand[] = [];
-  for (const container of containers) {
-    const shown = `${command[0]} in pod ${container.pod.namespace}/${container.pod.name}`;
-    const search = guardInput(attempt.kube, { ...container, command, stdin }, attempt.signal);
-    const guard = await withProgress(search, shown, attempt);
-    if (guard.kind === 'notStarted')
-      return concludeCommand(guard, { ...prepared, container, shown }, attempt);
-    commands.push({ container, command: guard.command, shown });
-  }
-  return commands;
 }
 
 async function withProgress<T>(work: Promise<T>, shown: string, attempt: Attempt): Promise<T> {

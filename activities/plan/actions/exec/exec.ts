@@ -9,7 +9,6 @@ import { sleepUnlessAborted } from '../../../../runtime/poll.js';
 import { failedWithoutEffect } from '../../../core/attempt-failure.js';
 import type { EgressPolicy } from '../../../core/egress.js';
 import { untriedFinding } from '../../../core/finding.js';
-import type { KubeFailure } from '../../../core/kube-errors.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
 import { createPacedReporter } from '../../attempt/paced-reports.js';
@@ -17,14 +16,14 @@ import { toPodFinding } from '../../pods/pod-access.js';
 import { runAtMostOnce, settleCommand } from './at-most-once.js';
 import type { CommandResult } from './command-result.js';
 import type { PreparedCommand } from './command.js';
-import { hasEffect, prepareCommand, runCommand } from './command.js';
+import { hasEffect, prepareCommand, renderCommand, runCommand } from './command.js';
 
 export function createExecHandler(egress: EgressPolicy): PreflightHandler {
   return {
     async run(attempt) {
       const { exec } = attempt.action;
       if (exec === undefined) return NO_BLOCK;
-      const prepare = (): Promise<PreparedCommand | KubeFailure> =>
+      const prepare = (): Promise<PreparedCommand | CommandResult> =>
         prepareCommand(exec, { ...attempt, egress });
       if (!isRepeatable(exec)) return runAtMostOnce(prepare, attempt);
       const run = async (): Promise<CommandResult> => {
@@ -52,9 +51,9 @@ export function createExecHandler(egress: EgressPolicy): PreflightHandler {
       }),
     async inspect(attempt) {
       const { exec } = attempt.action;
-      const prepared = exec === undefined ? NO_BLOCK : await prepareCommand(exec, { ...attempt, egress });
-      return 'kind' in prepared
-        ? toPodFinding(prepared)
+      const rendered = exec === undefined ? NO_BLOCK : await renderCommand(exec, { ...attempt, egress });
+      return 'kind' in rendered
+        ? toPodFinding(rendered)
         : untriedFinding('the command is not run during preflight; its container is running');
     },
   };
