@@ -3,19 +3,41 @@
 export const NO_PROGRAM_EXIT_CODE = 3;
 
 /**
+ * Repeats the header checks of Linux's `load_elf_binary`. env runs a file that fails them as shell code, and that can
+ * succeed. The offsets are those of elf(5) for the word size of od itself, which also stands for the machine.
+ */
+const DEFINE_ELF_CHECK = [
+  'number() { echo $(od -An -j "$1" -N "$2" -t "u$2" -- "${3:-$elf}"); }',
+  'within() { [ "$1" -ge "$2" ] && [ "$1" -le "$3" ]; }',
+  'is_native_elf() (',
+  '  elf=$1; word=$(( $(number 4 1 /proc/self/exe) * 4 )); entry_size=$((8 + 6 * word))',
+  '  within "$(number 16 2)" 2 3 && [ "$(number 18 2)" = "$(number 18 2 /proc/self/exe)" ] || exit 1',
+  '  [ "$(number $((30 + 3 * word)) 2)" = $entry_size ] || exit 1',
+  '  entry=$(number $((24 + word)) $word); count=$(number $((32 + 3 * word)) 2)',
+  '  [ "$entry" -ge 0 ] && within "$count" 1 $((4096 / entry_size)) || exit 1',
+  '  end=$((entry + count * entry_size))',
+  '  [ -n "$(number $((end - 1)) 1)" ] || exit 1',
+  // An entry of type 3 locates the path of the dynamic loader, which must end with NUL.
+  '  until [ "$(number $entry 4)" = 3 ]; do entry=$((entry + entry_size)); [ $entry -lt $end ] || exit 0; done',
+  '  offset=$(number $((entry + word)) $word); size=$(number $((entry + 4 * word)) $word)',
+  '  [ "$offset" -ge 0 ] && within "$size" 2 4096 && [ "$(number $((offset + size - 1)) 1)" = 0 ]',
+  ')',
+].join('\n');
+
+/**
  * Puts the interpreters of `$file` before it, as the kernel would. Otherwise env would run a script as shell code if
  * the kernel rejects its interpreter, and that can succeed.
  */
 const ADD_INTERPRETERS = [
-  String.raw`unset IFS; LC_ALL=C; elf=$(printf '\177ELF'); cr=$(printf '\r'); set -- "$file"; role=`,
+  String.raw`unset IFS; LC_ALL=C; cr=$(printf '\r'); set -- "$file"; role=`,
   'for depth in 1 2 3 4 5 6 last; do',
   '  [ $depth != last ] || no_program "$file has too many nested interpreters"',
   '  [ -f "$1" ] && [ -x "$1" ] && [ -s "$1" ] || no_program "$role$1 is missing, empty or not executable"',
   '  [ -r "$1" ] || break',
-  '  IFS= read -r start < "$1" || :',
-  '  case $start in',
-  '    "$elf"*) break ;;',
-  '    "#!"*) read -r next option < "$1" || : ;;',
+  '  magic=$(od -An -N 4 -t x1 < "$1") || no_parent "od cannot read $1"',
+  '  case $magic in',
+  '    " 7f 45 4c 46") is_native_elf "$1" || no_parent "$role$1 is damaged or for another processor"; break ;;',
+  '    " 23 21"*) read -r next option < "$1" || : ;;',
   '    *) no_program "$role$1 is neither an ELF file nor a script with a #! line" ;;',
   '  esac',
   '  next=${next#??}',
@@ -31,7 +53,7 @@ const ADD_INTERPRETERS = [
 export const FIND_PROGRAM = [
   'no_parent() { printf %s "$1"; exit 1; }',
   `no_program() { printf %s "$1"; exit ${NO_PROGRAM_EXIT_CODE}; }`,
-  'for tool in cat env tr; do command -v $tool > /dev/null || no_parent "$tool is missing"; done',
+  'for tool in cat env od tr; do command -v $tool > /dev/null || no_parent "$tool is missing"; done',
   '[ -r /proc/$$/environ ] || no_parent "/proc is not readable"',
   // Given only a name, BusyBox prefers its own applet to the file.
   'set -f; IFS=:; file=',
@@ -39,6 +61,7 @@ export const FIND_PROGRAM = [
   '  if [ -f "$dir/$1" ] && [ -x "$dir/$1" ]; then file=$dir/$1; break; fi',
   'done ;; esac',
   `[ -n "$file" ] || no_program 'executable file not found in $PATH'`,
+  DEFINE_ELF_CHECK,
   ADD_INTERPRETERS,
   // env would take such a path for a variable.
   'case $1 in *=*) no_parent "the path $1 contains =" ;; esac',

@@ -1,11 +1,11 @@
 /** The parent shell of a command with input. This machine's shells stand in for those of a container. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { Action } from '../../../../api/plan/types.js';
-import { RUN_AS_CHILD } from '../../../../kube/parent-shell.js';
+import { FIND_PROGRAM, RUN_AS_CHILD } from '../../../../kube/parent-shell.js';
 import { runningPod, servePodApi } from '../../pods/testing/pod-api.js';
 import type { PodSession } from '../../pods/testing/pod-api.js';
 import { runStep } from '../../pods/testing/run-step.js';
@@ -56,12 +56,19 @@ async function run(command: string[], onSearch: Answer, onCommand = onSearch, po
   return { ...result, started: programsOf(sessions) };
 }
 
-function writeProgram(text: string) {
+function writeProgram(text: string | Buffer) {
   const folder = mkdtempSync(join(tmpdir(), 'drover-input-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'restore.sh');
   writeFileSync(file, text, { mode: 0o755 });
   return file;
+}
+
+/** For a 64-bit program with a dynamic loader. */
+function findLoaderEntry(elf: Buffer) {
+  let entry = elf.readUInt32LE(32);
+  while (elf.readUInt32LE(entry) !== 3) entry += 56;
+  return entry;
 }
 
 const refusal = (text: string) => ({
@@ -93,7 +100,7 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect(message).toContain('exited with 3');
   });
 
-  it.each(['', 'true\n', 'SELF=1\n', ' #!/bin/sh\n'])(
+  it.each(['', 'true\n', 'SELF=1\n', ' #!/bin/sh\n', '\0#!/bin/sh\n'])(
     'refuses a program or interpreter that consists of %j',
     async (text) => {
       const broken = writeProgram(text);
@@ -111,9 +118,32 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     },
   );
 
-  it('does not run a script as shell code if its interpreter is a damaged ELF file', async () => {
-    const script = writeProgram(`#!${writeProgram('\x7FELF\x02\x01\x01\0')}\ntrue\n`);
-    expect(await run([script], runsHere())).toMatchObject({ kind: 'failed', reason: 'CommandFailed' });
+  it.each<[string, (elf: Buffer, loader: number) => Buffer]>([
+    ['is cut in its header', (elf) => elf.subarray(0, 30)],
+    ['is cut in its program headers', (elf) => elf.subarray(0, 64 + 56 * elf.readUInt16LE(56) - 1)],
+    ['is an object file', (elf) => elf.fill(1, 16, 17)],
+    ['is for another processor', (elf) => elf.fill(2, 18, 19)],
+    ['has its program headers at offset -1', (elf) => elf.fill(255, 32, 40)],
+    ['has program headers of the wrong size', (elf) => elf.fill(32, 54, 55)],
+    ['has no program headers', (elf) => elf.fill(0, 56, 58)],
+    ['has an empty path to its loader', (elf, loader) => elf.fill(0, loader + 32, loader + 40)],
+    ['has a cut path to its loader', (elf, loader) => elf.fill(5, loader + 32, loader + 33)],
+  ])('refuses an ELF program or interpreter that %s', async (_, damage) => {
+    // With these bytes, a shell that reads the file as code ignores the failure of its first line.
+    const elf = readFileSync('/bin/true').fill('&#', 24, 26);
+    const broken = writeProgram(damage(elf, findLoaderEntry(elf)));
+    for (const file of [broken, writeProgram(`#!${broken}\ntrue\n`)])
+      expect(await run([file], runsHere())).toMatchObject(refusal(`${broken} is damaged`));
+  });
+
+  it('reads one line of a script that is not UTF-8 if sh is bash', () => {
+    const script = writeProgram(Buffer.from('#!/bin/echo \xE9\nsecond\n', 'latin1'));
+    const { stdout } = spawnSync('bash', ['-c', FIND_PROGRAM, 'sh', script], {
+      argv0: 'sh',
+      env: { PATH: '/usr/bin:/bin', LANG: 'C.UTF-8' },
+      encoding: 'latin1',
+    });
+    expect(stdout).toBe(`/bin/echo\0\xE9\0${script}\0`);
   });
 
   it('passes the rest of a #! line as one argument', async () => {
@@ -204,6 +234,28 @@ describe('a command with input [S11.1]', () => {
       message: expect.stringContaining(text),
     });
     expect(api.sessions).toEqual([]);
+  });
+
+  it('does not suggest directStdin if RBAC forbids every command', async () => {
+    const api = await servePodApi([runningPod('a')], exits(0));
+    api.shellSearchRefusal = { code: 403, message: 'User "ana" cannot create resource "pods/exec"' };
+    const { message } = await runStep(api.kube, withInput(['cli']));
+    expect(message).toContain('pods/exec');
+    expect(message).not.toContain('directStdin');
+  });
+
+  it('runs once, in the second attempt, if the first stalls in the search for a shell [S11.5]', async () => {
+    const searches: PodSession[] = [];
+    const { kube, sessions } = await servePodApi([runningPod('a')], exits(0), (session) => {
+      session.send(1, '/bin/cli\0');
+      if (searches.push(session) > 1) session.exit(0);
+    });
+    const first = runStep(kube, withInput(['cli']));
+    await expect.poll(() => searches.length, { timeout: 10_000 }).toBe(1);
+    expect(await runStep(kube, withInput(['cli']))).toMatchObject({ kind: 'succeeded' });
+    searches[0]!.exit(0);
+    expect(await first).toMatchObject({ kind: 'retry', reason: 'Conflict' });
+    expect(sessions).toHaveLength(1);
   });
 
   it('does not start if the attempt ends while the search for a shell is silent', async () => {

@@ -80,6 +80,17 @@ export function testExec({ namespace, target }: Place): void {
     expect((await run({ ...exec, directStdin: true })).message).toContain('exited with 0 (stdout: "200000")');
   });
 
+  it('refuses a cut program that would succeed as shell code', async ({ expect }) => {
+    const file = `/tmp/${createName()}`;
+    const write = `(head -c 24 /bin/wc; echo '&#') > ${file} && chmod +x ${file} && env ${file}`;
+    expect(await run({ command: ['sh', '-c', write] })).toMatchObject({ phase: 'Succeeded' });
+    expect(await run({ command: [file], stdin: 'x' })).toMatchObject({
+      phase: 'Failed',
+      effect: 'None',
+      message: expect.stringContaining(`${file} is damaged`),
+    });
+  });
+
   it('has an effect if only the second of all pods fails', async ({ expect }) => {
     const command = ['sh', '-c', '[ "$(hostname)" = web-0 ]'];
     expect(await run({ ...select('web'), select: 'All', command })).toMatchObject({
