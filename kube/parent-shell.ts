@@ -24,6 +24,16 @@ const DEFINE_ELF_CHECK = [
   ')',
 ].join('\n');
 
+/** The kernel ends a #! line at NUL or after 255 bytes, and `read` does not. */
+const DEFINE_LINE_CHECK = [
+  'has_plain_first_line() (',
+  '  bytes=$(od -An -v -N 256 -t x1 < "$1") || exit 1',
+  '  set -- ${bytes%% 0a*}',
+  '  case $* in *00*) exit 1 ;; esac',
+  '  [ $# -lt 256 ]',
+  ')',
+].join('\n');
+
 /**
  * Puts the interpreters of `$file` before it, as the kernel would. Otherwise env would run a script as shell code if
  * the kernel rejects its interpreter, and that can succeed.
@@ -37,9 +47,10 @@ const ADD_INTERPRETERS = [
   '  magic=$(od -An -N 4 -t x1 < "$1") || no_parent "od cannot read $1"',
   '  case $magic in',
   '    " 7f 45 4c 46") is_native_elf "$1" || no_parent "$role$1 is damaged or for another processor"; break ;;',
-  '    " 23 21"*) read -r next option < "$1" || : ;;',
+  '    " 23 21"*) has_plain_first_line "$1" || no_parent "the #! line of $role$1 has a NUL or over 255 bytes" ;;',
   '    *) no_program "$role$1 is neither an ELF file nor a script with a #! line" ;;',
   '  esac',
+  '  read -r next option < "$1" || :',
   '  next=${next#??}',
   '  [ -n "$next" ] || read -r start next option < "$1" || :',
   '  case $next in *"$cr") no_program "$role$1 has Windows line endings" ;; esac',
@@ -55,6 +66,7 @@ export const FIND_PROGRAM = [
   `no_program() { printf %s "$1"; exit ${NO_PROGRAM_EXIT_CODE}; }`,
   'for tool in cat env od tr; do command -v $tool > /dev/null || no_parent "$tool is missing"; done',
   '[ -r /proc/$$/environ ] || no_parent "/proc is not readable"',
+  'od -An -N 1 /proc/self/exe > /dev/null || no_parent "od cannot read /proc/self/exe"',
   // Given only a name, BusyBox prefers its own applet to the file.
   'set -f; IFS=:; file=',
   'case $1 in */*) file=$1 ;; *) for dir in $PATH; do',
@@ -62,6 +74,7 @@ export const FIND_PROGRAM = [
   'done ;; esac',
   `[ -n "$file" ] || no_program 'executable file not found in $PATH'`,
   DEFINE_ELF_CHECK,
+  DEFINE_LINE_CHECK,
   ADD_INTERPRETERS,
   // env would take such a path for a variable.
   'case $1 in *=*) no_parent "the path $1 contains =" ;; esac',

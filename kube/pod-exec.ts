@@ -41,7 +41,7 @@ const NO_CONTAINER = /error dialing backend|dial tcp \S+ connect: |container not
 
 export const commandNotStarted = (
   why: string,
-  { code = 400, reason = 'CommandNotStarted' } = {},
+  { code = 400, reason = 'CommandNotStarted' }: { code?: number; reason?: string } = {},
 ): KubeError => new KubeError(why, { code, reason });
 
 /** Never throws. */

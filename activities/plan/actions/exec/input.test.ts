@@ -136,6 +136,22 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
       expect(await run([file], runsHere())).toMatchObject(refusal(`${broken} is damaged`));
   });
 
+  it.each([
+    ['a NUL', '#!/bin/sh\0 -n', 'has a NUL'],
+    ['256 bytes', `#!${'/bin/sh'.padStart(254, '/')}`, 'over 255 bytes'],
+    ['a Latin-1 letter', '#!/bin/echo \xE9', 'is not UTF-8'],
+  ])('refuses a #! line with %s', async (_, line, text) => {
+    const script = writeProgram(Buffer.from(`${line}\necho ran\n`, 'latin1'));
+    expect(await run([script], runsHere())).toMatchObject(refusal(text));
+  });
+
+  it.each([
+    ['a #! line of 255 bytes', `#!${'/bin/sh'.padStart(253, '/')}\necho ran\n`],
+    ['binary data after its code', '#!/bin/sh\necho ran\nexit\n\0\0'],
+  ])('runs a script with %s', async (_, text) => {
+    expect((await run([writeProgram(text)], runsHere())).message).toContain('exited with 0 (stdout: "ran")');
+  });
+
   it('reads one line of a script that is not UTF-8 if sh is bash', () => {
     const script = writeProgram(Buffer.from('#!/bin/echo \xE9\nsecond\n', 'latin1'));
     const { stdout } = spawnSync('bash', ['-c', FIND_PROGRAM, 'sh', script], {
