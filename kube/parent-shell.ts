@@ -24,43 +24,39 @@ const DEFINE_ELF_CHECK = [
   ')',
 ].join('\n');
 
-/** The kernel ends a #! line at NUL or after 255 bytes, and `read` does not. */
+/** The kernel ends a #! line at NUL and, before Linux 5.1, after 127 bytes. `read` does not. */
 const DEFINE_LINE_CHECK = [
   'has_plain_first_line() (',
-  '  bytes=$(od -An -v -N 256 -t x1 < "$1") || exit 1',
+  '  bytes=$(od -An -v -N 128 -t x1 < "$1") || exit 1',
   '  set -- ${bytes%% 0a*}',
   '  case $* in *00*) exit 1 ;; esac',
-  '  [ $# -lt 256 ]',
+  '  [ $# -lt 128 ]',
   ')',
 ].join('\n');
 
-/**
- * Puts the interpreters of `$file` before it, as the kernel would. Otherwise env would run a script as shell code if
- * the kernel rejects its interpreter, and that can succeed.
- */
-const ADD_INTERPRETERS = [
+/** Follows `$file` to its last interpreter. If the kernel rejected one of them, env would run `$file` as shell code. */
+const CHECK_FORMATS = [
   String.raw`unset IFS; LC_ALL=C; cr=$(printf '\r'); set -- "$file"; role=`,
   'for depth in 1 2 3 4 5 6 last; do',
   '  [ $depth != last ] || no_program "$file has too many nested interpreters"',
   '  [ -f "$1" ] && [ -x "$1" ] && [ -s "$1" ] || no_program "$role$1 is missing, empty or not executable"',
-  '  [ -r "$1" ] || break',
-  '  magic=$(od -An -N 4 -t x1 < "$1") || no_parent "od cannot read $1"',
+  // A file that no shell can read cannot be run as shell code.
+  '  [ -r "$file" ] || break',
+  '  magic=$(od -An -N 4 -t x1 < "$1") || no_parent "$role$1 is not readable"',
   '  case $magic in',
   '    " 7f 45 4c 46") is_native_elf "$1" || no_parent "$role$1 is damaged or for another processor"; break ;;',
-  '    " 23 21"*) has_plain_first_line "$1" || no_parent "the #! line of $role$1 has a NUL or over 255 bytes" ;;',
+  '    " 23 21"*) has_plain_first_line "$1" || no_parent "the #! line of $role$1 has a NUL or over 127 bytes" ;;',
   '    *) no_program "$role$1 is neither an ELF file nor a script with a #! line" ;;',
   '  esac',
-  '  read -r next option < "$1" || :',
-  '  next=${next#??}',
-  '  [ -n "$next" ] || read -r start next option < "$1" || :',
+  '  read -r first second rest < "$1" || :',
+  '  next=${first#??}; next=${next:-$second}',
   '  case $next in *"$cr") no_program "$role$1 has Windows line endings" ;; esac',
   '  case $next in /*) ;; *) next=./$next ;; esac',
-  '  [ -z "$option" ] || set -- "$option" "$@"',
-  '  set -- "$next" "$@"; role="the interpreter "',
+  '  set -- "$next"; role="the interpreter "',
   'done',
 ].join('\n');
 
-/** Prints the words that `RUN_AS_CHILD` needs to start the program `$1`, each ended by NUL, or prints a reason and fails. */
+/** Prints the path with which `RUN_AS_CHILD` can start the program `$1`, ended by NUL, or prints a reason and fails. */
 export const FIND_PROGRAM = [
   'no_parent() { printf %s "$1"; exit 1; }',
   `no_program() { printf %s "$1"; exit ${NO_PROGRAM_EXIT_CODE}; }`,
@@ -70,15 +66,17 @@ export const FIND_PROGRAM = [
   // Given only a name, BusyBox prefers its own applet to the file.
   'set -f; IFS=:; file=',
   'case $1 in */*) file=$1 ;; *) for dir in $PATH; do',
-  '  if [ -f "$dir/$1" ] && [ -x "$dir/$1" ]; then file=$dir/$1; break; fi',
+  '  [ -f "${dir:-.}/$1" ] && [ -x "${dir:-.}/$1" ] || continue',
+  '  case $dir in /*) file=$dir/$1; break ;; esac',
+  '  no_program "a relative entry of PATH finds ${dir:-.}/$1; write the path of the program in the command"',
   'done ;; esac',
   `[ -n "$file" ] || no_program 'executable file not found in $PATH'`,
   DEFINE_ELF_CHECK,
   DEFINE_LINE_CHECK,
-  ADD_INTERPRETERS,
+  CHECK_FORMATS,
   // env would take such a path for a variable.
-  'case $1 in *=*) no_parent "the path $1 contains =" ;; esac',
-  String.raw`printf '%s\0' "$@"`,
+  'case $file in *=*) no_parent "the path $file contains =" ;; esac',
+  String.raw`printf '%s\0' "$file"`,
 ].join('\n');
 
 const SIGNALS = 'HUP INT QUIT TERM USR1 USR2';

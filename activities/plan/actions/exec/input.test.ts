@@ -1,8 +1,8 @@
 /** The parent shell of a command with input. This machine's shells stand in for those of a container. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { Action } from '../../../../api/plan/types.js';
 import { FIND_PROGRAM, RUN_AS_CHILD } from '../../../../kube/parent-shell.js';
@@ -27,11 +27,12 @@ const failsWith =
   };
 
 const runsHere =
-  (env = {}): Answer =>
+  (env = {}, cwd?: string): Answer =>
   (session) => {
     const [program, ...words] = session.url.searchParams.getAll('command');
     const { stdout, status } = spawnSync(program!, words, {
       env: { PATH: '/usr/bin:/bin', ...env },
+      cwd,
       stdio: ['ignore', 'pipe', 'ignore'],
     });
     session.send(1, stdout);
@@ -138,28 +139,46 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
 
   it.each([
     ['a NUL', '#!/bin/sh\0 -n', 'has a NUL'],
-    ['256 bytes', `#!${'/bin/sh'.padStart(254, '/')}`, 'over 255 bytes'],
-    ['a Latin-1 letter', '#!/bin/echo \xE9', 'is not UTF-8'],
+    ['128 bytes', `#!${'/bin/sh'.padStart(126, '/')}`, 'over 127 bytes'],
   ])('refuses a #! line with %s', async (_, line, text) => {
-    const script = writeProgram(Buffer.from(`${line}\necho ran\n`, 'latin1'));
+    const script = writeProgram(`${line}\necho ran\n`);
     expect(await run([script], runsHere())).toMatchObject(refusal(text));
   });
 
   it.each([
-    ['a #! line of 255 bytes', `#!${'/bin/sh'.padStart(253, '/')}\necho ran\n`],
+    ['a #! line of 127 bytes', `#!${'/bin/sh'.padStart(125, '/')}\necho ran\n`],
     ['binary data after its code', '#!/bin/sh\necho ran\nexit\n\0\0'],
   ])('runs a script with %s', async (_, text) => {
     expect((await run([writeProgram(text)], runsHere())).message).toContain('exited with 0 (stdout: "ran")');
   });
 
   it('reads one line of a script that is not UTF-8 if sh is bash', () => {
-    const script = writeProgram(Buffer.from('#!/bin/echo \xE9\nsecond\n', 'latin1'));
+    const script = writeProgram('');
+    writeFileSync(Buffer.from(`${script}\xE9`, 'latin1'), '#!/bin/sh\n', { mode: 0o755 });
+    writeFileSync(script, `#!${script}\xE9\nsecond\n`, 'latin1');
     const { stdout } = spawnSync('bash', ['-c', FIND_PROGRAM, 'sh', script], {
       argv0: 'sh',
       env: { PATH: '/usr/bin:/bin', LANG: 'C.UTF-8' },
-      encoding: 'latin1',
+      encoding: 'utf8',
     });
-    expect(stdout).toBe(`/bin/echo\0\xE9\0${script}\0`);
+    expect(stdout).toBe(`${script}\0`);
+  });
+
+  it('fails for a script that is still being written', async () => {
+    const script = writeProgram('#!/bin/sh\necho half\n');
+    const writer = openSync(script, 'a');
+    onTestFinished(() => closeSync(writer));
+    expect((await run([script], runsHere())).message).toContain('exited with 126');
+  });
+
+  it('fails for a script that is cut after a space in its #! line', async () => {
+    expect(await run([writeProgram('#!/bin/sh ')], runsHere())).toMatchObject({ reason: 'CommandFailed' });
+  });
+
+  it.each(['', '.'])('refuses a program that the PATH entry %j finds first', async (entry) => {
+    const [here, later] = [1, 2].map(() => dirname(writeProgram('#!/bin/sh\n')));
+    const answer = runsHere({ PATH: `${entry}:${later}:/usr/bin:/bin` }, here);
+    expect(await run(['restore.sh'], answer)).toMatchObject(refusal('PATH finds ./restore.sh'));
   });
 
   it('passes the rest of a #! line as one argument', async () => {
