@@ -35,26 +35,29 @@ const DEFINE_LINE_CHECK = [
 ].join('\n');
 
 /** Follows `$file` to its last interpreter. If the kernel rejected one of them, env would run `$file` as shell code. */
-const CHECK_FORMATS = [
-  String.raw`unset IFS; LC_ALL=C; cr=$(printf '\r'); set -- "$file"; role=`,
-  'for depth in 1 2 3 4 5 6 last; do',
-  '  [ $depth != last ] || no_program "$file has too many nested interpreters"',
-  '  [ -f "$1" ] && [ -x "$1" ] && [ -s "$1" ] || no_program "$role$1 is missing, empty or not executable"',
-  // A file that no shell can read cannot be run as shell code.
-  '  [ -r "$file" ] || break',
-  '  magic=$(od -An -N 4 -t x1 < "$1") || no_parent "$role$1 is not readable"',
-  '  case $magic in',
-  '    " 7f 45 4c 46") is_native_elf "$1" || no_parent "$role$1 is damaged or for another processor"; break ;;',
-  '    " 23 21"*) has_plain_first_line "$1" || no_parent "the #! line of $role$1 has a NUL or over 127 bytes" ;;',
-  '    *) no_program "$role$1 is neither an ELF file nor a script with a #! line" ;;',
-  '  esac',
-  '  read -r first second rest < "$1" || :',
-  '  next=${first#??}; next=${next:-$second}',
-  '  case $next in *"$cr") no_program "$role$1 has Windows line endings" ;; esac',
-  '  case $next in /*) ;; *) next=./$next ;; esac',
-  '  set -- "$next"; role="the interpreter "',
-  'done',
-].join('\n');
+const checkFormats = (refuse: (report: string) => string): string =>
+  [
+    DEFINE_ELF_CHECK,
+    DEFINE_LINE_CHECK,
+    String.raw`unset IFS; LC_ALL=C; cr=$(printf '\r'); set -- "$file"; role=`,
+    'for depth in 1 2 3 4 5 6 last; do',
+    `  [ $depth != last ] || ${refuse('no_program "$file has too many nested interpreters"')}`,
+    `  [ -f "$1" ] && [ -x "$1" ] && [ -s "$1" ] || ${refuse('no_program "$role$1 is missing, empty or not executable"')}`,
+    // A file that no shell can read cannot be run as shell code. BusyBox's `test -r` ignores ACLs.
+    '  true 2> /dev/null < "$file" || break',
+    `  magic=$(od -An -N 4 -t x1 < "$1") || ${refuse('no_parent "$role$1 is not readable"')}`,
+    '  case $magic in',
+    `    " 7f 45 4c 46") is_native_elf "$1" || ${refuse('no_parent "$role$1 is damaged or for another processor"')}; break ;;`,
+    `    " 23 21"*) has_plain_first_line "$1" || ${refuse('no_parent "the #! line of $role$1 has a NUL or over 127 bytes"')} ;;`,
+    `    *) ${refuse('no_program "$role$1 is neither an ELF file nor a script with a #! line"')} ;;`,
+    '  esac',
+    '  read -r first second rest < "$1" || :',
+    '  next=${first#??}; next=${next:-$second}',
+    `  case $next in *"$cr") ${refuse('no_program "$role$1 has Windows line endings"')} ;; esac`,
+    '  case $next in /*) ;; *) next=./$next ;; esac',
+    '  set -- "$next"; role="the interpreter "',
+    'done',
+  ].join('\n');
 
 /** Prints the path with which `RUN_AS_CHILD` can start the program `$1`, ended by NUL, or prints a reason and fails. */
 export const FIND_PROGRAM = [
@@ -71,9 +74,7 @@ export const FIND_PROGRAM = [
   '  no_program "a relative entry of PATH finds ${dir:-.}/$1; write the path of the program in the command"',
   'done ;; esac',
   `[ -n "$file" ] || no_program 'executable file not found in $PATH'`,
-  DEFINE_ELF_CHECK,
-  DEFINE_LINE_CHECK,
-  CHECK_FORMATS,
+  checkFormats((report) => report),
   // env would take such a path for a variable.
   'case $file in *=*) no_parent "the path $file contains =" ;; esac',
   String.raw`printf '%s\0' "$file"`,
@@ -87,7 +88,14 @@ const SIGNALS = 'HUP INT QUIT TERM USR1 USR2';
  */
 const PASS_INPUT = `trap '' ${SIGNALS}; cat || { [ $? = 141 ] || kill -9 $$; cat > /dev/null; }`;
 
+/** The file can change after the search. The reasons are left out, because `pgrep -f` would match their words. */
+const CHECK_AGAIN = [
+  `(file=$drover_file; ${checkFormats(() => 'exit 1')}) < /dev/null 2> /dev/null ||`,
+  `  { printf '%s changed before it could start' "$drover_file" >&2; exit 126; }`,
+].join('\n');
+
 const START_COMMAND = [
+  'drover_file=$1',
   // Restores the variables that bash rewrites, and those with names such as db.host, which dash and BusyBox drop.
   'set -f; IFS="\n"',
   String.raw`for drover_entry in $(tr '\0\n' '\n\1' < /proc/$$/environ); do`,
@@ -96,6 +104,7 @@ const START_COMMAND = [
   '    set -- "${drover_entry%.}" "$@" ;;',
   '  esac',
   'done',
+  CHECK_AGAIN,
   // The runtime gives a command its own process group.
   'if command -v setsid > /dev/null; then exec setsid env -- "$@"; fi',
   'exec env -- "$@"',

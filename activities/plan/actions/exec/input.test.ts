@@ -171,6 +171,18 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect((await run([script], runsHere())).message).toContain('exited with 126');
   });
 
+  it.each(['', 'true\n', '\x7FELF&#'])(
+    'fails for a script that becomes %j after the search',
+    async (text) => {
+      const script = writeProgram('#!/bin/sh\n');
+      const { message } = await run([script], runsHere(), (session) => {
+        writeFileSync(script, text);
+        runsHere()(session);
+      });
+      expect(message).toContain('exited with 126');
+    },
+  );
+
   it('fails for a script that is cut after a space in its #! line', async () => {
     expect(await run([writeProgram('#!/bin/sh ')], runsHere())).toMatchObject({ reason: 'CommandFailed' });
   });
@@ -203,7 +215,7 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
   });
 
   it('traces no variable if sh is bash', () => {
-    const result = spawnSync('bash', ['-c', RUN_AS_CHILD, 'sh', 'printenv', 'db.password'], {
+    const result = spawnSync('bash', ['-c', RUN_AS_CHILD, 'sh', '/usr/bin/printenv', 'db.password'], {
       argv0: 'sh',
       env: { PATH: '/usr/bin:/bin', SHELLOPTS: 'xtrace', 'db.password': 'canary' },
       encoding: 'utf8',
