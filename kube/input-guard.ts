@@ -29,9 +29,12 @@ export async function guardInput(
   const printed = found.kind === 'exited' && found.exitCode === 0 ? found.stdout.text : '';
   if (!printed.endsWith('\0')) return { kind: 'notStarted', error: explainSearch(found) };
   if (printed.includes('\uFFFD'))
-    return { kind: 'notStarted', error: noParentShell('the path of the program is not UTF-8') };
-  const program = printed.slice(0, -1);
-  return { kind: 'ready', command: ['sh', '-c', RUN_AS_CHILD, 'sh', program, ...command.slice(1)] };
+    return {
+      kind: 'notStarted',
+      error: noParentShell('the path of the program or its interpreter is not UTF-8'),
+    };
+  const program = printed.slice(0, -1).split('\0');
+  return { kind: 'ready', command: ['sh', '-c', RUN_AS_CHILD, 'sh', ...program, ...command.slice(1)] };
 }
 
 function explainSearch(search: CommandEnd): unknown {

@@ -34,36 +34,38 @@ const DEFINE_LINE_CHECK = [
   ')',
 ].join('\n');
 
-/** Follows `$file` to its last interpreter. If the kernel rejected one of them, env would run `$file` as shell code. */
-const checkFormats = (refuse: (report: string) => string): string =>
-  [
-    DEFINE_ELF_CHECK,
-    DEFINE_LINE_CHECK,
-    String.raw`unset IFS; LC_ALL=C; cr=$(printf '\r'); set -- "$file"; role=`,
-    'for depth in 1 2 3 4 5 6 last; do',
-    `  [ $depth != last ] || ${refuse('no_program "$file has too many nested interpreters"')}`,
-    `  [ -f "$1" ] && [ -x "$1" ] && [ -s "$1" ] || ${refuse('no_program "$role$1 is missing, empty or not executable"')}`,
-    // A file that no shell can read cannot be run as shell code. BusyBox's `test -r` ignores ACLs.
-    '  true 2> /dev/null < "$file" || break',
-    `  magic=$(od -An -N 4 -t x1 < "$1") || ${refuse('no_parent "$role$1 is not readable"')}`,
-    '  case $magic in',
-    `    " 7f 45 4c 46") is_native_elf "$1" || ${refuse('no_parent "$role$1 is damaged or for another processor"')}; break ;;`,
-    `    " 23 21"*) has_plain_first_line "$1" || ${refuse('no_parent "the #! line of $role$1 has a NUL or over 127 bytes"')} ;;`,
-    `    *) ${refuse('no_program "$role$1 is neither an ELF file nor a script with a #! line"')} ;;`,
-    '  esac',
-    '  read -r first second rest < "$1" || :',
-    '  next=${first#??}; next=${next:-$second}',
-    `  case $next in *"$cr") ${refuse('no_program "$role$1 has Windows line endings"')} ;; esac`,
-    '  case $next in /*) ;; *) next=./$next ;; esac',
-    '  set -- "$next"; role="the interpreter "',
-    'done',
-  ].join('\n');
+/** Prints the inode, size and change time of files. Letters replace the digits, so that `pgrep -f PORT` cannot match. */
+const DEFINE_STAMP = String.raw`stamp() { TZ=UTC0 stat -L -c %i,%s,%z -- "$@" | tr '0123456789\n' 'ABCDEFGHIJ;'; }`;
 
-/** Prints the path with which `RUN_AS_CHILD` can start the program `$1`, ended by NUL, or prints a reason and fails. */
+/** Follows `$file` to its last interpreter. If the kernel rejected one of them, env would run `$file` as shell code. */
+const CHECK_FORMATS = [
+  String.raw`unset IFS; LC_ALL=C; cr=$(printf '\r'); set -- "$file"; role=; stamps=; interpreters=`,
+  'for depth in 1 2 3 4 5 6 last; do',
+  '  [ $depth != last ] || no_program "$file has too many nested interpreters"',
+  '  [ -f "$1" ] && [ -x "$1" ] && [ -s "$1" ] || no_program "$role$1 is missing, empty or not executable"',
+  '  own=$(stamp "$1") && [ -n "$own" ] || no_parent "stat fails for $1"',
+  '  stamps=$stamps$own',
+  // A file that no shell can read cannot be run as shell code. BusyBox's `test -r` ignores ACLs.
+  '  true 2> /dev/null < "$file" || break',
+  '  magic=$(od -An -N 4 -t x1 < "$1") || no_parent "$role$1 is not readable"',
+  '  case $magic in',
+  '    " 7f 45 4c 46") is_native_elf "$1" || no_parent "$role$1 is damaged or for another processor"; break ;;',
+  '    " 23 21"*) has_plain_first_line "$1" || no_parent "the #! line of $role$1 has a NUL or over 127 bytes" ;;',
+  '    *) no_program "$role$1 is neither an ELF file nor a script with a #! line" ;;',
+  '  esac',
+  '  read -r first second rest < "$1" || :',
+  '  next=${first#??}; next=${next:-$second}',
+  '  case $next in *"$cr") no_program "$role$1 has Windows line endings" ;; esac',
+  '  case $next in /*) ;; *) next=./$next ;; esac',
+  '  set -- "$next"; role="the interpreter "; interpreters="$interpreters $next"',
+  'done',
+].join('\n');
+
+/** Prints the first three arguments of `RUN_AS_CHILD` for the program `$1`, each ended by NUL, or prints a reason and fails. */
 export const FIND_PROGRAM = [
   'no_parent() { printf %s "$1"; exit 1; }',
   `no_program() { printf %s "$1"; exit ${NO_PROGRAM_EXIT_CODE}; }`,
-  'for tool in cat env od tr; do command -v $tool > /dev/null || no_parent "$tool is missing"; done',
+  'for tool in cat env od stat tr; do command -v $tool > /dev/null || no_parent "$tool is missing"; done',
   '[ -r /proc/$$/environ ] || no_parent "/proc is not readable"',
   'od -An -N 1 /proc/self/exe > /dev/null || no_parent "od cannot read /proc/self/exe"',
   // Given only a name, BusyBox prefers its own applet to the file.
@@ -74,10 +76,13 @@ export const FIND_PROGRAM = [
   '  no_program "a relative entry of PATH finds ${dir:-.}/$1; write the path of the program in the command"',
   'done ;; esac',
   `[ -n "$file" ] || no_program 'executable file not found in $PATH'`,
-  checkFormats((report) => report),
+  DEFINE_ELF_CHECK,
+  DEFINE_LINE_CHECK,
+  DEFINE_STAMP,
+  CHECK_FORMATS,
   // env would take such a path for a variable.
   'case $file in *=*) no_parent "the path $file contains =" ;; esac',
-  String.raw`printf '%s\0' "$file"`,
+  String.raw`printf '%s\0' "$stamps" "$interpreters" "$file"`,
 ].join('\n');
 
 const SIGNALS = 'HUP INT QUIT TERM USR1 USR2';
@@ -88,14 +93,16 @@ const SIGNALS = 'HUP INT QUIT TERM USR1 USR2';
  */
 const PASS_INPUT = `trap '' ${SIGNALS}; cat || { [ $? = 141 ] || kill -9 $$; cat > /dev/null; }`;
 
-/** The file can change after the search. The reasons are left out, because `pgrep -f` would match their words. */
-const CHECK_AGAIN = [
-  `(file=$drover_file; ${checkFormats(() => 'exit 1')}) < /dev/null 2> /dev/null ||`,
-  `  { printf '%s changed before it could start' "$drover_file" >&2; exit 126; }`,
+/** Only a comparison after the command shows that env has started the files that `FIND_PROGRAM` checked. */
+const DEFINE_CHANGE_CHECK = [
+  'require_same() {',
+  '  [ "$({ set -f; unset IFS; stamp "$3" $2; } 2> /dev/null)" = "$1" ] && return',
+  `  printf '%s has changed since Drover looked it up' "$3\${2:+ or$2}" >&2; exit 126`,
+  '}',
 ].join('\n');
 
 const START_COMMAND = [
-  'drover_file=$1',
+  '(require_same "$@") 2> /dev/null || exit; shift 2',
   // Restores the variables that bash rewrites, and those with names such as db.host, which dash and BusyBox drop.
   'set -f; IFS="\n"',
   String.raw`for drover_entry in $(tr '\0\n' '\n\1' < /proc/$$/environ); do`,
@@ -104,7 +111,6 @@ const START_COMMAND = [
   '    set -- "${drover_entry%.}" "$@" ;;',
   '  esac',
   'done',
-  CHECK_AGAIN,
   // The runtime gives a command its own process group.
   'if command -v setsid > /dev/null; then exec setsid env -- "$@"; fi',
   'exec env -- "$@"',
@@ -113,5 +119,14 @@ const START_COMMAND = [
 /** bash takes options from SHELLOPTS, and a trace would print the values of variables. */
 const RESET_OPTIONS = '{ set +amvx; } 2> /dev/null';
 
-/** Runs its arguments. Without setsid, the traps outlast a signal that the command sends to its process group. */
-export const RUN_AS_CHILD = `${RESET_OPTIONS}; trap : ${SIGNALS}; { ${PASS_INPUT}; } 2> /dev/null | (${START_COMMAND}); exit`;
+/** Takes the stamps, the interpreters, the program and its arguments. */
+export const RUN_AS_CHILD = [
+  RESET_OPTIONS,
+  DEFINE_STAMP,
+  DEFINE_CHANGE_CHECK,
+  // Without setsid, the traps outlast a signal that the command sends to its process group.
+  `trap : ${SIGNALS}`,
+  // `&& :` keeps errexit from ending the shell.
+  `{ ${PASS_INPUT}; } 2> /dev/null | (${START_COMMAND}) && :`,
+  'drover_code=$?; require_same "$@"; exit $drover_code',
+].join('\n');

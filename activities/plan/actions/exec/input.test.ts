@@ -161,7 +161,7 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
       env: { PATH: '/usr/bin:/bin', LANG: 'C.UTF-8' },
       encoding: 'utf8',
     });
-    expect(stdout).toBe(`${script}\0`);
+    expect(stdout).toContain(`\0${script}\0`);
   });
 
   it('fails for a script that is still being written', async () => {
@@ -171,7 +171,7 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect((await run([script], runsHere())).message).toContain('exited with 126');
   });
 
-  it.each(['', 'true\n', '\x7FELF&#'])(
+  it.each(['', 'echo ran\n', '\x7FELF&#'])(
     'fails for a script that becomes %j after the search',
     async (text) => {
       const script = writeProgram('#!/bin/sh\n');
@@ -179,9 +179,16 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
         writeFileSync(script, text);
         runsHere()(session);
       });
-      expect(message).toContain('exited with 126');
+      expect(message).toMatch(/exited with 126$/);
     },
   );
+
+  it.each(['script', 'interpreter'] as const)('fails if the %s changes after the start', async (changed) => {
+    const interpreter = writeProgram('#!/bin/sh\necho ran; echo >> "$2"\n');
+    const files = { interpreter, script: writeProgram(`#!${interpreter}\n`) };
+    const { message } = await run([files.script, files[changed]], runsHere());
+    expect(message).toContain('exited with 126 (stdout: "ran")');
+  });
 
   it('fails for a script that is cut after a space in its #! line', async () => {
     expect(await run([writeProgram('#!/bin/sh ')], runsHere())).toMatchObject({ reason: 'CommandFailed' });
@@ -215,7 +222,9 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
   });
 
   it('traces no variable if sh is bash', () => {
-    const result = spawnSync('bash', ['-c', RUN_AS_CHILD, 'sh', '/usr/bin/printenv', 'db.password'], {
+    const found = spawnSync('sh', ['-c', FIND_PROGRAM, 'sh', '/usr/bin/printenv'], { encoding: 'utf8' });
+    const program = found.stdout.split('\0').slice(0, -1);
+    const result = spawnSync('bash', ['-c', RUN_AS_CHILD, 'sh', ...program, 'db.password'], {
       argv0: 'sh',
       env: { PATH: '/usr/bin:/bin', SHELLOPTS: 'xtrace', 'db.password': 'canary' },
       encoding: 'utf8',
