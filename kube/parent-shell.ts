@@ -2,6 +2,9 @@
 
 export const NO_PROGRAM_EXIT_CODE = 3;
 
+/** With these, `RUN_AS_CHILD` and env report that the program has changed or could not start. */
+export const PARENT_EXIT_CODES: ReadonlySet<number> = new Set([126, 127]);
+
 /**
  * Repeats the header checks of Linux's `load_elf_binary`. env runs a file that fails them as shell code, and that can
  * succeed. The offsets are those of elf(5) for the word size of od itself, which also stands for the machine.
@@ -34,8 +37,21 @@ const DEFINE_LINE_CHECK = [
   ')',
 ].join('\n');
 
-/** Prints the inode, size and change time of files. Letters replace the digits, so that `pgrep -f PORT` cannot match. */
-const DEFINE_STAMP = String.raw`stamp() { TZ=UTC0 stat -L -c %i,%s,%z -- "$@" | tr '0123456789\n' 'ABCDEFGHIJ;'; }`;
+/**
+ * Prints the inode, size and change time of files, and of the links in their paths, which can be switched and switched
+ * back. Letters replace the digits, so that `pgrep -f PORT` cannot match.
+ */
+const DEFINE_STAMP = [
+  'stamp() {',
+  '  for path do',
+  '    TZ=UTC0 stat -L -c %i,%s,%z -- "$path"',
+  '    while :; do',
+  '      [ ! -L "$path" ] || TZ=UTC0 stat -c %i,%z -- "$path"',
+  '      case $path in */*) path=${path%/*} ;; *) break ;; esac',
+  '    done',
+  String.raw`  done | tr '0-9\n' 'A-J;'`,
+  '}',
+].join('\n');
 
 /** Follows `$file` to its last interpreter. If the kernel rejected one of them, env would run `$file` as shell code. */
 const CHECK_FORMATS = [
@@ -93,11 +109,11 @@ const SIGNALS = 'HUP INT QUIT TERM USR1 USR2';
  */
 const PASS_INPUT = `trap '' ${SIGNALS}; cat || { [ $? = 141 ] || kill -9 $$; cat > /dev/null; }`;
 
-/** Only a comparison after the command shows that env has started the files that `FIND_PROGRAM` checked. */
+/** A file can change between any check and its start, so the comparison is repeated after the command. */
 const DEFINE_CHANGE_CHECK = [
   'require_same() {',
   '  [ "$({ set -f; unset IFS; stamp "$3" $2; } 2> /dev/null)" = "$1" ] && return',
-  `  printf '%s has changed since Drover looked it up' "$3\${2:+ or$2}" >&2; exit 126`,
+  `  printf '\\n%s has changed since Drover looked it up' "$3\${2:+ or$2}" >&2; exit 126`,
   '}',
 ].join('\n');
 

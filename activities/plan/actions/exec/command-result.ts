@@ -9,6 +9,7 @@ import { EXEC_VARIABLES, isRepeatable } from '../../../../api/plan/actions/exec.
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import { SECRET_NAME } from '../../../../api/plan/template/secret-names.js';
 import { KubeError, isNotFound } from '../../../../kube/error.js';
+import { PARENT_EXIT_CODES } from '../../../../kube/parent-shell.js';
 import type { CommandEnd, CommandExit, CommandOutput } from '../../../../kube/pod-exec.js';
 import { MAX_COMMAND_OUTPUT_BYTES } from '../../../../kube/pod-exec.js';
 import type { KubeFailure } from '../../../core/kube-errors.js';
@@ -23,6 +24,7 @@ export type CommandResult = Exclude<AttemptResult, { kind: 'skipped' }>;
 export interface CommandContext {
   exec: ExecAction;
   redact: Redactor;
+  hasParentShell: boolean;
 }
 
 type Started = CommandContext & { container: FoundContainer; shown: string };
@@ -77,7 +79,7 @@ function concludeLoss(
 
 function concludeExit(
   exit: CommandExit,
-  { exec, shown, container, redact }: Started,
+  { exec, shown, container, redact, hasParentShell }: Started,
   { action, scope }: Attempt,
 ): CommandResult {
   const { exitCode } = exit;
@@ -98,10 +100,14 @@ function concludeExit(
   );
   const guardText = `, and exec.failWhen ${quoteCondition(failWhen ?? '')}`;
   if (guard?.holds === true) return { kind: 'failed', ...failure(`${guardText} is true`) };
+  const retryOrFail = (why?: string): CommandResult =>
+    isRepeatable(exec)
+      ? { kind: 'retry', round: 'Unclear', ...failure(why) }
+      : { kind: 'failed', ...failure(why) };
   if (!(goal?.holds ?? successCodes.includes(exitCode)))
-    return isRepeatable(exec)
-      ? { kind: 'retry', round: 'Unclear', ...failure(goal?.error && ` (${goal.error})`) }
-      : { kind: 'failed', ...failure() };
+    return retryOrFail(goal?.error && ` (${goal.error})`);
+  if (hasParentShell && PARENT_EXIT_CODES.has(exitCode))
+    return retryOrFail('; with stdin that code is never a success, because the program may not have run');
   if (guard?.error !== undefined)
     return { kind: 'failed', ...failure(`${guardText} cannot be evaluated: ${guard.error}`) };
   return { kind: 'succeeded', outputs, source, message };

@@ -55,13 +55,9 @@ export async function renderCommand(
       'InvalidAction',
       `exec.command[${broken}] has a NUL character, which no argument can have; correct the value`,
     );
-  return {
-    exec,
-    containers,
-    command,
-    stdin: exec.stdin && renderString(exec.stdin, withSecrets),
-    redact: secrets.redact,
-  };
+  const stdin = exec.stdin && renderString(exec.stdin, withSecrets);
+  const hasParentShell = Boolean(stdin) && exec.directStdin !== true;
+  return { exec, containers, command, stdin, hasParentShell, redact: secrets.redact };
 }
 
 /**
@@ -76,7 +72,7 @@ export async function prepareCommand(
   const rendered = await renderCommand(exec, attempt);
   if ('kind' in rendered) return rendered;
   const { containers, command } = rendered;
-  const stdin = exec.directStdin === true ? undefined : rendered.stdin;
+  const stdin = rendered.hasParentShell ? rendered.stdin : undefined;
   const commands: ContainerCommand[] = [];
   for (const container of containers) {
     const shown = `${command[0]} in pod ${container.pod.namespace}/${container.pod.name}`;

@@ -1,6 +1,6 @@
 /** The parent shell of a command with input. This machine's shells stand in for those of a container. */
 import { spawnSync } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -190,6 +190,20 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect(message).toContain('exited with 126 (stdout: "ran")');
   });
 
+  it('fails if a link in the path is switched and switched back', async () => {
+    const release = dirname(writeProgram('#!/bin/sh\nln -sfn other "$1"; ln -sfn . "$1"; echo ran\n'));
+    const link = join(release, 'current');
+    symlinkSync('.', link);
+    const { message } = await run([join(link, 'restore.sh'), link], runsHere());
+    expect(message).toContain('exited with 126 (stdout: "ran")');
+  });
+
+  it('has no number that pgrep -f could take for a port', () => {
+    const { stdout } = spawnSync('sh', ['-c', FIND_PROGRAM, 'sh', '/bin/true'], { encoding: 'utf8' });
+    expect(stdout).toContain('/bin/true\0');
+    expect(RUN_AS_CHILD + stdout).not.toMatch(/\d{4}/);
+  });
+
   it('fails for a script that is cut after a space in its #! line', async () => {
     expect(await run([writeProgram('#!/bin/sh ')], runsHere())).toMatchObject({ reason: 'CommandFailed' });
   });
@@ -244,6 +258,20 @@ describe('a command with input [S11.1]', () => {
       kind: 'succeeded',
     });
     expect(programsOf(sessions)).toEqual(['cli']);
+  });
+
+  it.each([
+    { code: 126, more: { successCodes: [126] }, kind: 'failed' },
+    { code: 127, more: { successCodes: [127] }, kind: 'failed' },
+    { code: 126, more: { readOnly: true, until: 'stdout == ""' }, kind: 'failed' },
+    { code: 126, more: { successCodes: [126], directStdin: true }, kind: 'succeeded' },
+    { code: 126, more: { successCodes: [126], stdin: '' }, kind: 'succeeded' },
+  ])('has $kind with exit code $code and $more', async ({ code, more, kind }) => {
+    const { kube } = await servePodApi([runningPod('a')], exits(code));
+    expect(await runStep(kube, withInput(['cli'], more), { task: { timeoutMs: 1 } })).toMatchObject({
+      kind,
+      message: expect.stringContaining(`exited with ${code}`),
+    });
   });
 
   it('starts in no pod if the second has no shell', async () => {
