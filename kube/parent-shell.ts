@@ -1,9 +1,10 @@
 /** The POSIX shell scripts with which `guardInput` starts a command as the runtime would, but under a parent. */
+import { DEFINE_STAMP, DEFINE_STAMP_CHECK } from './path-stamps.js';
 
 export const NO_PROGRAM_EXIT_CODE = 3;
 
-/** With these, `RUN_AS_CHILD` and env report that the program has changed or could not start. */
-export const PARENT_EXIT_CODES: ReadonlySet<number> = new Set([126, 127]);
+/** The parent shell exits with such a code if the program changed or could not start, or if the shell was killed. */
+export const isParentExitCode = (code: number): boolean => code >= 126;
 
 /**
  * Repeats the header checks of Linux's `load_elf_binary`. env runs a file that fails them as shell code, and that can
@@ -37,22 +38,6 @@ const DEFINE_LINE_CHECK = [
   ')',
 ].join('\n');
 
-/**
- * Prints the inode, size and change time of files, and of the links in their paths, which can be switched and switched
- * back. Letters replace the digits, so that `pgrep -f PORT` cannot match.
- */
-const DEFINE_STAMP = [
-  'stamp() {',
-  '  for path do',
-  '    TZ=UTC0 stat -L -c %i,%s,%z -- "$path"',
-  '    while :; do',
-  '      [ ! -L "$path" ] || TZ=UTC0 stat -c %i,%z -- "$path"',
-  '      case $path in */*) path=${path%/*} ;; *) break ;; esac',
-  '    done',
-  String.raw`  done | tr '0-9\n' 'A-J;'`,
-  '}',
-].join('\n');
-
 /** Follows `$file` to its last interpreter. If the kernel rejected one of them, env would run `$file` as shell code. */
 const CHECK_FORMATS = [
   String.raw`unset IFS; LC_ALL=C; cr=$(printf '\r'); set -- "$file"; role=; stamps=; interpreters=`,
@@ -81,7 +66,7 @@ const CHECK_FORMATS = [
 export const FIND_PROGRAM = [
   'no_parent() { printf %s "$1"; exit 1; }',
   `no_program() { printf %s "$1"; exit ${NO_PROGRAM_EXIT_CODE}; }`,
-  'for tool in cat env od stat tr; do command -v $tool > /dev/null || no_parent "$tool is missing"; done',
+  'for tool in cat env od readlink stat tr; do command -v $tool > /dev/null || no_parent "$tool is missing"; done',
   '[ -r /proc/$$/environ ] || no_parent "/proc is not readable"',
   'od -An -N 1 /proc/self/exe > /dev/null || no_parent "od cannot read /proc/self/exe"',
   // Given only a name, BusyBox prefers its own applet to the file.
@@ -112,12 +97,16 @@ const PASS_INPUT = `trap '' ${SIGNALS}; cat || { [ $? = 141 ] || kill -9 $$; cat
 /** A file can change between any check and its start, so the comparison is repeated after the command. */
 const DEFINE_CHANGE_CHECK = [
   'require_same() {',
-  '  [ "$({ set -f; unset IFS; stamp "$3" $2; } 2> /dev/null)" = "$1" ] && return',
-  `  printf '\\n%s has changed since Drover looked it up' "$3\${2:+ or$2}" >&2; exit 126`,
+  '  (set -f; unset IFS; has_stamp "$1" "$3" $2) 2> /dev/null && return',
+  `  printf '\\n%s, or the way to it, may have changed since Drover looked it up' "$3\${2:+ or$2}" >&2; exit 126`,
   '}',
 ].join('\n');
 
+/** A shell that cannot fork exits with 2, which would pass for the code of the command. */
+const MARK_OWN_EXIT = "trap 'exit 126' EXIT";
+
 const START_COMMAND = [
+  MARK_OWN_EXIT,
   '(require_same "$@") 2> /dev/null || exit; shift 2',
   // Restores the variables that bash rewrites, and those with names such as db.host, which dash and BusyBox drop.
   'set -f; IFS="\n"',
@@ -139,10 +128,12 @@ const RESET_OPTIONS = '{ set +amvx; } 2> /dev/null';
 export const RUN_AS_CHILD = [
   RESET_OPTIONS,
   DEFINE_STAMP,
+  DEFINE_STAMP_CHECK,
   DEFINE_CHANGE_CHECK,
+  MARK_OWN_EXIT,
   // Without setsid, the traps outlast a signal that the command sends to its process group.
   `trap : ${SIGNALS}`,
   // `&& :` keeps errexit from ending the shell.
   `{ ${PASS_INPUT}; } 2> /dev/null | (${START_COMMAND}) && :`,
-  'drover_code=$?; require_same "$@"; exit $drover_code',
+  'drover_code=$?; require_same "$@"; trap - EXIT; exit $drover_code',
 ].join('\n');

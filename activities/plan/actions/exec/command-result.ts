@@ -9,7 +9,7 @@ import { EXEC_VARIABLES, isRepeatable } from '../../../../api/plan/actions/exec.
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import { SECRET_NAME } from '../../../../api/plan/template/secret-names.js';
 import { KubeError, isNotFound } from '../../../../kube/error.js';
-import { PARENT_EXIT_CODES } from '../../../../kube/parent-shell.js';
+import { isParentExitCode } from '../../../../kube/parent-shell.js';
 import type { CommandEnd, CommandExit, CommandOutput } from '../../../../kube/pod-exec.js';
 import { MAX_COMMAND_OUTPUT_BYTES } from '../../../../kube/pod-exec.js';
 import type { KubeFailure } from '../../../core/kube-errors.js';
@@ -106,7 +106,7 @@ function concludeExit(
       : { kind: 'failed', ...failure(why) };
   if (!(goal?.holds ?? successCodes.includes(exitCode)))
     return retryOrFail(goal?.error && ` (${goal.error})`);
-  if (hasParentShell && PARENT_EXIT_CODES.has(exitCode))
+  if (hasParentShell && isParentExitCode(exitCode))
     return retryOrFail('; with stdin that code is never a success, because the program may not have run');
   if (guard?.error !== undefined)
     return { kind: 'failed', ...failure(`${guardText} cannot be evaluated: ${guard.error}`) };

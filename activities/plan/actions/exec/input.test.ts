@@ -1,6 +1,15 @@
 /** The parent shell of a command with input. This machine's shells stand in for those of a container. */
 import { spawnSync } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -190,12 +199,24 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect(message).toContain('exited with 126 (stdout: "ran")');
   });
 
-  it('fails if a link in the path is switched and switched back', async () => {
-    const release = dirname(writeProgram('#!/bin/sh\nln -sfn other "$1"; ln -sfn . "$1"; echo ran\n'));
-    const link = join(release, 'current');
-    symlinkSync('.', link);
-    const { message } = await run([join(link, 'restore.sh'), link], runsHere());
-    expect(message).toContain('exited with 126 (stdout: "ran")');
+  it.each([
+    ['ln -sfn v2 current; ln -sfn v1 current', 126],
+    ['mv v1 old; mv old v1', 126],
+    ['touch v1/log', 0],
+    ['touch log', 0],
+  ])('answers "%s" on the way to the program with exit code %i', async (change, code) => {
+    // Other tests change the temporary directory, so the folder that this one changes is not directly in it.
+    const folder = join(dirname(writeProgram('')), 'app');
+    mkdirSync(join(folder, 'v1'), { recursive: true });
+    writeFileSync(join(folder, 'v1/restore'), `#!/bin/sh\n${change}; echo ran\n`, { mode: 0o755 });
+    symlinkSync('v1', join(folder, 'current'));
+    symlinkSync('current/restore', join(folder, 'restore'));
+    const { message } = await run([join(folder, 'restore')], runsHere({}, folder));
+    expect(message).toContain(`exited with ${code} (stdout: "ran")`);
+  });
+
+  it('runs a program through /proc/self', async () => {
+    expect(await run(['/proc/self/root/bin/true'], runsHere())).toMatchObject({ kind: 'succeeded' });
   });
 
   it('has no number that pgrep -f could take for a port', () => {
@@ -262,7 +283,7 @@ describe('a command with input [S11.1]', () => {
 
   it.each([
     { code: 126, more: { successCodes: [126] }, kind: 'failed' },
-    { code: 127, more: { successCodes: [127] }, kind: 'failed' },
+    { code: 137, more: { successCodes: [137] }, kind: 'failed' },
     { code: 126, more: { readOnly: true, until: 'stdout == ""' }, kind: 'failed' },
     { code: 126, more: { successCodes: [126], directStdin: true }, kind: 'succeeded' },
     { code: 126, more: { successCodes: [126], stdin: '' }, kind: 'succeeded' },
