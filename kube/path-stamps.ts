@@ -14,8 +14,8 @@ export const DEFINE_STAMP = [
   '  [ -e "$path" ] || exit 1',
   '  while parent=${path%/*}; [ "$parent" != "$path" ]; do',
   // Each process sees its own /proc/self.
-  '    case $path in /proc/*/*/*) ;; /proc/*) break ;; esac',
-  '    case $path in */ | */. | */..) ;; *) pair "$path" "$parent/" ;; esac',
+  '    if [ "$parent/" -ef /proc ] || [ "$parent/.." -ef /proc ]; then break; fi',
+  '    case $path in */ | */.) ;; */..) pair "$parent/" "$path" ;; *) pair "$path" "$parent/" ;; esac',
   '    if [ -L "$path" ]; then',
   '      to=$(readlink "$path") && case $to in /*) walk "$to" ;; *) walk "$parent/$to" ;; esac',
   '    fi',

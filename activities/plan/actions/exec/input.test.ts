@@ -215,8 +215,18 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect(message).toContain(`exited with ${code} (stdout: "ran")`);
   });
 
-  it('runs a program through /proc/self', async () => {
-    expect(await run(['/proc/self/root/bin/true'], runsHere())).toMatchObject({ kind: 'succeeded' });
+  it.each([
+    ['touch log', 0],
+    ['mv ../work ../old; mv ../old ../work', 126],
+  ])('answers "%s" in a program above the working directory with exit code %i', async (change, code) => {
+    const folder = join(dirname(writeProgram(`#!/bin/sh\n${change}; echo ran\n`)), 'work');
+    mkdirSync(folder);
+    const { message } = await run(['../restore.sh'], runsHere({}, folder));
+    expect(message).toContain(`exited with ${code} (stdout: "ran")`);
+  });
+
+  it.each(['/proc/self', '//proc/self'])('runs a program through %s', async (self) => {
+    expect(await run([`${self}/root/bin/true`], runsHere())).toMatchObject({ kind: 'succeeded' });
   });
 
   it('has no number that pgrep -f could take for a port', () => {
