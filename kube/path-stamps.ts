@@ -14,7 +14,9 @@ export const DEFINE_STAMP = [
   '  [ -e "$path" ] || exit 1',
   '  while parent=${path%/*}; [ "$parent" != "$path" ]; do',
   // Each process sees its own /proc/self.
-  '    if [ "$parent/" -ef /proc ] || [ "$parent/.." -ef /proc ]; then break; fi',
+  '    for up in . .. ../.. ../../..; do',
+  '      if [ "$parent/$up" -ef /proc ]; then path=$parent; continue 2; fi',
+  '    done',
   '    case $path in */ | */.) ;; */..) pair "$parent/" "$path" ;; *) pair "$path" "$parent/" ;; esac',
   '    if [ -L "$path" ]; then',
   '      to=$(readlink "$path") && case $to in /*) walk "$to" ;; *) walk "$parent/$to" ;; esac',

@@ -225,7 +225,14 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect(message).toContain(`exited with ${code} (stdout: "ran")`);
   });
 
-  it.each(['/proc/self', '//proc/self'])('runs a program through %s', async (self) => {
+  it('fails if a link into /proc on the way to the program is swapped', async () => {
+    const folder = dirname(writeProgram('#!/bin/sh\nmv self old; mv old self; echo ran\n'));
+    symlinkSync('/proc/self', join(folder, 'self'));
+    const { message } = await run(['self/cwd/restore.sh'], runsHere({}, folder));
+    expect(message).toContain('exited with 126 (stdout: "ran")');
+  });
+
+  it.each(['/proc/self', '//proc/self', '/proc/thread-self'])('runs a program through %s', async (self) => {
     expect(await run([`${self}/root/bin/true`], runsHere())).toMatchObject({ kind: 'succeeded' });
   });
 
