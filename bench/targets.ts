@@ -284,6 +284,12 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
   },
   {
     scenario: 'exec',
+    figure: 'Exec with stdin against kubectl exec plus an empty action',
+    must: { atMost: 1.5 },
+    sizes: { runs: 30 },
+  },
+  {
+    scenario: 'exec',
     figure: 'worker peak, tenfold output against output',
     must: { atMost: 1.1 },
     sizes: { megabytes: 100 },

@@ -20,18 +20,18 @@ const EMPTY: Action = {
   type: 'Wait',
   wait: { for: { apiVersion: 'v1', kind: 'Pod', name: POD }, ready: true },
 };
-const execAction = (...command: string[]): Action => ({
+const execAction = (command: string[], stdin?: string): Action => ({
   name: 'step',
   type: 'Exec',
   timeout: '10m',
-  exec: { pod: { name: POD }, command },
+  exec: { pod: { name: POD }, command, stdin },
 });
 
 export const execScenario: Scenario = {
   name: 'exec',
   summary: "an Exec action against kubectl exec, and the worker's memory while a command prints much",
   sizes: {
-    runs: { value: 30, meaning: 'rounds of an Exec, kubectl exec and an empty action' },
+    runs: { value: 30, meaning: 'rounds of two Execs, kubectl exec and an empty action' },
     megabytes: { value: 100, meaning: 'output of a command; another prints ten times as much' },
   },
   needs: 'containers',
@@ -104,27 +104,30 @@ async function timeAction(place: Place, name: string, action: Action): Promise<n
   }
 }
 
-/** The three alternate, so that a drift of the machine stays out of the ratio. */
+/** The four alternate, so that a drift of the machine stays out of the ratio. */
 async function measureTimes(place: Place): Promise<Figure[]> {
-  const rounds: Record<'exec' | 'empty' | 'kubectl', number>[] = [];
+  const rounds: Record<'exec' | 'input' | 'empty' | 'kubectl', number>[] = [];
   for (let round = 0; round < WARM_UP_ROUNDS + place.bench.size('runs'); round += 1)
     rounds.push({
-      exec: await timeAction(place, `exec-${round}`, execAction('true')),
+      exec: await timeAction(place, `exec-${round}`, execAction(['true'])),
+      input: await timeAction(place, `input-${round}`, execAction(['cat'], 'text')),
       empty: await timeAction(place, `empty-${round}`, EMPTY),
       kubectl: await runKubectl(place, `exec ${POD} -- true`),
     });
   const p50 = (key: keyof (typeof rounds)[number]): number =>
     median(rounds.slice(WARM_UP_ROUNDS).map((round) => round[key]));
+  const ratio = (name: string, ms: number): Figure => ({
+    name: `${name} against kubectl exec plus an empty action`,
+    value: ms / (p50('kubectl') + p50('empty')),
+    unit: 'times',
+    better: 'lower',
+  });
   return [
     { name: 'Exec p50', value: p50('exec'), unit: 'ms', better: 'lower' },
     { name: 'empty action p50', value: p50('empty'), unit: 'ms', better: 'lower' },
     { name: 'kubectl exec p50', value: p50('kubectl'), unit: 'ms' },
-    {
-      name: 'Exec against kubectl exec plus an empty action',
-      value: p50('exec') / (p50('kubectl') + p50('empty')),
-      unit: 'times',
-      better: 'lower',
-    },
+    ratio('Exec', p50('exec')),
+    ratio('Exec with stdin', p50('input')),
   ];
 }
 
@@ -139,7 +142,7 @@ async function measureMemory(place: Place): Promise<Figure[]> {
     await timeAction(
       place,
       `print-${megabytes}`,
-      execAction('dd', 'if=/dev/zero', 'bs=1000000', `count=${megabytes}`),
+      execAction(['dd', 'if=/dev/zero', 'bs=1000000', `count=${megabytes}`]),
     );
     const usage = await readProcessUsage(worker);
     if (usage === undefined) throw new Error(`the worker (process ${worker}) has exited`);

@@ -18,6 +18,7 @@ export function testBenchmark(): void {
         --pid worker=${await findWorkerPid()} ${options}`);
     process.stderr.write(report);
     expect(report).toMatch(/Exec against kubectl exec plus an empty action +\d/);
+    expect(report).toMatch(/Exec with stdin against kubectl exec plus an empty action +\d/);
     expect(report).toMatch(/worker peak, tenfold output against output +\d/);
   });
 }
