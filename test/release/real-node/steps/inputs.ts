@@ -91,6 +91,19 @@ export function testExec({ namespace, target }: Place): void {
     });
   });
 
+  it('runs a script from a ConfigMap while the kubelet refreshes its volume', async ({ expect }) => {
+    const file = `/tmp/${createName()}`;
+    const [{ message }] = await Promise.all([
+      run({ command: ['/www/cgi-bin/count', file], stdin: 'text' }),
+      // A change of the pod makes the kubelet set up its volumes again, which must not count as a new program.
+      site.admin.shell(`
+        kubectl exec -n ${namespace} web-0 -- timeout 120 sh -c 'until [ -e ${file} ]; do sleep 1; done'
+        for round in 1 2 3; do kubectl annotate -n ${namespace} pod/web-0 --overwrite round=$round; sleep 3; done
+        kubectl exec -n ${namespace} web-0 -- rm ${file}`),
+    ]);
+    expect(message).toContain('exited with 0 (stdout: "4")');
+  });
+
   it('has an effect if only the second of all pods fails', async ({ expect }) => {
     const command = ['sh', '-c', '[ "$(hostname)" = web-0 ]'];
     expect(await run({ ...select('web'), select: 'All', command })).toMatchObject({

@@ -16,6 +16,11 @@ data:
     printf 'Content-Type: text/plain\r\n\r\nthe first half'
     echo >> "/tmp/$QUERY_STRING"
     sleep 600
+  count: |
+    #!/bin/sh
+    touch "$1"
+    while [ -e "$1" ]; do sleep 1; done
+    wc -c
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -28,7 +33,8 @@ spec:
     metadata: { labels: { app: web } }
     spec:
       terminationGracePeriodSeconds: 1
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, seccompProfile: { type: RuntimeDefault } }
+      securityContext:
+        { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: server
           image: busybox:1
