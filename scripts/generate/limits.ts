@@ -225,7 +225,7 @@ const TEXT = `The admission webhook applies further [input limits](../plans/admi
 - **An HTTP call happens at least once.** It takes effect exactly once only if the endpoint honors \`Idempotency-Key\`. An email may arrive
   twice. [Guarantees](../plans/guarantees.md#what-is-not-guaranteed) has the full list.
 - **The \`stdin\` of an Exec needs a shell in the container.** With \`directStdin\` it does not, but a command that closes an output early can then succeed with a part of its input.
-  [Commands](../plans/commands.md#run-a-command-in-a-pod) lists what the container needs.
+  [Commands](../plans/commands.md#send-input-to-a-command) lists what the container needs.
 - **A revert is not a restore.** It undoes the run's changes, and only those that have not been modified since, unless you ask it to
   overwrite them. An HTTP action is undone
   only by the \`rollback\` that you write, and deleting a Job does not undo its work. Drover does not back up data or compare replicas.
