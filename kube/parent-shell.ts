@@ -67,7 +67,7 @@ export const FIND_PROGRAM = [
   'no_parent() { printf %s "$1"; exit 1; }',
   `no_program() { printf %s "$1"; exit ${NO_PROGRAM_EXIT_CODE}; }`,
   'for tool in cat env od readlink stat tr; do command -v $tool > /dev/null || no_parent "$tool is missing"; done',
-  '[ -r /proc/$$/environ ] || no_parent "/proc is not readable"',
+  '[ -r /proc/$$/environ ] && [ -r /proc/$$/comm ] || no_parent "/proc is not readable"',
   'od -An -N 1 /proc/self/exe > /dev/null || no_parent "od cannot read /proc/self/exe"',
   // Given only a name, BusyBox prefers its own applet to the file.
   'set -f; IFS=:; file=',
@@ -91,14 +91,15 @@ const SIGNALS = 'HUP INT QUIT TERM USR1 USR2';
 /**
  * Reads the input to its end, because containerd cuts it when the parent exits, and reports no exit while much is unread.
  * 141 means that the command has stopped reading. Any other failure has cut the input, and must not end in a success.
+ * The one line of `comm` shows `START_COMMAND` that cat is running.
  */
-const PASS_INPUT = `trap '' ${SIGNALS}; cat || { [ $? = 141 ] || kill -9 $$; cat > /dev/null; }`;
+const PASS_INPUT = `trap '' ${SIGNALS}; cat /proc/$$/comm - || { [ $? = 141 ] || kill -9 $$; cat > /dev/null; }`;
 
 /** A file can change between any check and its start, so the comparison is repeated after the command. */
 const DEFINE_CHANGE_CHECK = [
   'require_same() {',
   '  (set -f; unset IFS; has_stamp "$1" "$3" $2) 2> /dev/null && return',
-  `  printf '\\n%s, or the way to it, may have changed since Drover looked it up' "$3\${2:+ or$2}" >&2; exit 126`,
+  `  printf '\\n%s, or the way to it, may have changed since Drover looked it up, or the shell cannot fork' "$3\${2:+ or$2}" >&2; exit 126`,
   '}',
 ].join('\n');
 
@@ -107,12 +108,15 @@ const MARK_OWN_EXIT = "trap 'exit 126' EXIT";
 
 const START_COMMAND = [
   MARK_OWN_EXIT,
+  // Without cat, the command would get an empty input.
+  'read -r drover_entry || exit',
   '(require_same "$@") 2> /dev/null || exit; shift 2',
   // Restores the variables that bash rewrites, and those with names such as db.host, which dash and BusyBox drop.
   'set -f; IFS="\n"',
-  String.raw`for drover_entry in $(tr '\0\n' '\n\1' < /proc/$$/environ); do`,
+  String.raw`drover_entries=$(tr '\0\n' '\n\1' < /proc/$$/environ) || exit`,
+  'for drover_entry in $drover_entries; do',
   '  case ${drover_entry%%=*} in SHELLOPTS | BASHOPTS | IFS | [0-9]* | *[!A-Za-z0-9_]*)',
-  String.raw`    drover_entry=$(printf %s. "$drover_entry" | tr '\1' '\n')`,
+  String.raw`    drover_entry=$(printf %s. "$drover_entry" | tr '\1' '\n') || exit`,
   '    set -- "${drover_entry%.}" "$@" ;;',
   '  esac',
   'done',

@@ -45,7 +45,7 @@ const runsHere =
       stdio: ['ignore', 'pipe', 'ignore'],
     });
     session.send(1, stdout);
-    session.exit(status!);
+    session.exit(status ?? 137);
   };
 
 const withInput = (command: string[], more = {}): Action => ({
@@ -234,6 +234,21 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
 
   it.each(['/proc/self', '//proc/self', '/proc/thread-self'])('runs a program through %s', async (self) => {
     expect(await run([`${self}/root/bin/true`], runsHere())).toMatchObject({ kind: 'succeeded' });
+  });
+
+  it.each([
+    // The subshell ends as it does when it cannot fork.
+    ['cat', 'kill -9 $PPID'],
+    ['cat', 'exit 127'],
+    ['tr', 'case $1 in 0-9*) exec /usr/bin/tr "$@" ;; esac; exit 1'],
+  ])('does not start the command if %s fails with "%s"', async (tool, code) => {
+    const folder = dirname(writeProgram(''));
+    const data = join(folder, 'data');
+    writeFileSync(data, 'kept');
+    writeFileSync(join(folder, tool), `#!/bin/sh\n${code}\n`, { mode: 0o755 });
+    const result = await run(['dd', `of=${data}`], runsHere(), runsHere({ PATH: `${folder}:/usr/bin:/bin` }));
+    expect(result).toMatchObject({ kind: 'failed', reason: 'CommandFailed' });
+    expect(readFileSync(data, 'utf8')).toBe('kept');
   });
 
   it('has no number that pgrep -f could take for a port', () => {
