@@ -67,7 +67,7 @@ export const FIND_PROGRAM = [
   'no_parent() { printf %s "$1"; exit 1; }',
   `no_program() { printf %s "$1"; exit ${NO_PROGRAM_EXIT_CODE}; }`,
   'for tool in cat env od readlink stat tr; do command -v $tool > /dev/null || no_parent "$tool is missing"; done',
-  '[ -r /proc/$$/environ ] && [ -r /proc/$$/comm ] || no_parent "/proc is not readable"',
+  '[ -r /proc/$$/environ ] && [ -r /proc/$$/stat ] || no_parent "/proc is not readable"',
   'od -An -N 1 /proc/self/exe > /dev/null || no_parent "od cannot read /proc/self/exe"',
   // Given only a name, BusyBox prefers its own applet to the file.
   'set -f; IFS=:; file=',
@@ -91,9 +91,9 @@ const SIGNALS = 'HUP INT QUIT TERM USR1 USR2';
 /**
  * Reads the input to its end, because containerd cuts it when the parent exits, and reports no exit while much is unread.
  * 141 means that the command has stopped reading. Any other failure has cut the input, and must not end in a success.
- * The one line of `comm` shows `START_COMMAND` that cat is running.
+ * The one line of `stat` shows `START_COMMAND` that cat is running.
  */
-const PASS_INPUT = `trap '' ${SIGNALS}; cat /proc/$$/comm - || { [ $? = 141 ] || kill -9 $$; cat > /dev/null; }`;
+const PASS_INPUT = `trap '' ${SIGNALS}; cat /proc/$$/stat - || { [ $? = 141 ] || kill -9 $$; cat > /dev/null; }`;
 
 /** A file can change between any check and its start, so the comparison is repeated after the command. */
 const DEFINE_CHANGE_CHECK = [
@@ -106,20 +106,29 @@ const DEFINE_CHANGE_CHECK = [
 /** A shell that cannot fork exits with 2, which would pass for the code of the command. */
 const MARK_OWN_EXIT = "trap 'exit 126' EXIT";
 
+/**
+ * Restores the variables that bash rewrites, and those with names such as db.host, which dash and BusyBox drop.
+ * Each output is checked, because an exit status does not show every failure of a pipe.
+ */
+const RESTORE_VARIABLES = [
+  'set -f; IFS="\n"',
+  String.raw`drover_entries=$(tr '\0\n\1' '\n\1\2' < /proc/$$/environ && echo x) && [ -n "$drover_entries" ] || exit`,
+  'for drover_entry in $drover_entries; do',
+  '  case ${drover_entry%%=*} in SHELLOPTS | BASHOPTS | IFS | [0-9]* | *[!A-Za-z0-9_]*)',
+  // Byte 1 stands for a newline, so a value with byte 1 or 2 cannot be restored, and fails the check of its length.
+  String.raw`    drover_restored=$(printf %s. "$drover_entry" | tr -d '\2' | tr '\1' '\n')`,
+  '    [ ${#drover_restored} -gt ${#drover_entry} ] || { echo "cannot pass on ${drover_entry%%=*}" >&2; exit; }',
+  '    set -- "${drover_restored%.}" "$@" ;;',
+  '  esac',
+  'done',
+].join('\n');
+
 const START_COMMAND = [
   MARK_OWN_EXIT,
   // Without cat, the command would get an empty input.
-  'read -r drover_entry || exit',
+  'read -r drover_entry && [ "${drover_entry#"$$ ("}" != "$drover_entry" ] || exit',
   '(require_same "$@") 2> /dev/null || exit; shift 2',
-  // Restores the variables that bash rewrites, and those with names such as db.host, which dash and BusyBox drop.
-  'set -f; IFS="\n"',
-  String.raw`drover_entries=$(tr '\0\n' '\n\1' < /proc/$$/environ) || exit`,
-  'for drover_entry in $drover_entries; do',
-  '  case ${drover_entry%%=*} in SHELLOPTS | BASHOPTS | IFS | [0-9]* | *[!A-Za-z0-9_]*)',
-  String.raw`    drover_entry=$(printf %s. "$drover_entry" | tr '\1' '\n') || exit`,
-  '    set -- "${drover_entry%.}" "$@" ;;',
-  '  esac',
-  'done',
+  RESTORE_VARIABLES,
   // The runtime gives a command its own process group.
   'if command -v setsid > /dev/null; then exec setsid env -- "$@"; fi',
   'exec env -- "$@"',

@@ -240,15 +240,26 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     // The subshell ends as it does when it cannot fork.
     ['cat', 'kill -9 $PPID'],
     ['cat', 'exit 127'],
+    ['cat', 'echo the first line of the input'],
+    ['tr', 'case $1 in -d) exec head -c 9 ;; esac; exec /usr/bin/tr "$@"'],
     ['tr', 'case $1 in 0-9*) exec /usr/bin/tr "$@" ;; esac; exit 1'],
   ])('does not start the command if %s fails with "%s"', async (tool, code) => {
     const folder = dirname(writeProgram(''));
     const data = join(folder, 'data');
     writeFileSync(data, 'kept');
     writeFileSync(join(folder, tool), `#!/bin/sh\n${code}\n`, { mode: 0o755 });
-    const result = await run(['dd', `of=${data}`], runsHere(), runsHere({ PATH: `${folder}:/usr/bin:/bin` }));
+    const result = await run(
+      ['dd', `of=${data}`],
+      runsHere(),
+      runsHere({ PATH: `${folder}:/usr/bin:/bin`, 'db.host': 'west' }),
+    );
     expect(result).toMatchObject({ kind: 'failed', reason: 'CommandFailed' });
     expect(readFileSync(data, 'utf8')).toBe('kept');
+  });
+
+  it('fails rather than changes a variable that it cannot restore', async () => {
+    expect((await run(['true'], runsHere({ 'db.key': 'a\x01b' }))).message).toContain('exited with 126');
+    expect(await run(['true'], runsHere({ PROMPT: 'a\x01b' }))).toMatchObject({ kind: 'succeeded' });
   });
 
   it('has no number that pgrep -f could take for a port', () => {
