@@ -111,10 +111,11 @@ const MARK_OWN_EXIT = "trap 'exit 126' EXIT";
  * Each output is checked, because an exit status does not show every failure of a pipe.
  */
 const RESTORE_VARIABLES = [
-  'set -f; IFS="\n"',
+  // In other locales, lengths are not in bytes, and bash garbles values that are not valid text.
+  'LC_ALL=C; set -f; IFS="\n"',
   String.raw`drover_entries=$(tr '\0\n\1' '\n\1\2' < /proc/$$/environ && echo x) && [ -n "$drover_entries" ] || exit`,
   'for drover_entry in $drover_entries; do',
-  '  case ${drover_entry%%=*} in SHELLOPTS | BASHOPTS | IFS | [0-9]* | *[!A-Za-z0-9_]*)',
+  '  case ${drover_entry%%=*} in SHELLOPTS | BASHOPTS | IFS | LC_ALL | [0-9]* | *[!A-Za-z0-9_]*)',
   // Byte 1 stands for a newline, so a value with byte 1 or 2 cannot be restored, and fails the check of its length.
   String.raw`    drover_restored=$(printf %s. "$drover_entry" | tr -d '\2' | tr '\1' '\n')`,
   '    [ ${#drover_restored} -gt ${#drover_entry} ] || { echo "cannot pass on ${drover_entry%%=*}" >&2; exit; }',
@@ -130,7 +131,7 @@ const START_COMMAND = [
   '(require_same "$@") 2> /dev/null || exit; shift 2',
   RESTORE_VARIABLES,
   // The runtime gives a command its own process group.
-  'if command -v setsid > /dev/null; then exec setsid env -- "$@"; fi',
+  'if (command -v setsid) > /dev/null; then exec setsid env -- "$@"; fi',
   'exec env -- "$@"',
 ].join('\n');
 

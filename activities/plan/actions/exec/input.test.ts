@@ -81,6 +81,9 @@ function findLoaderEntry(elf: Buffer) {
   return entry;
 }
 
+const findProgram = (path: string) =>
+  spawnSync('sh', ['-c', FIND_PROGRAM, 'sh', path], { encoding: 'utf8' }).stdout.split('\0').slice(0, -1);
+
 const refusal = (text: string) => ({
   kind: 'failed',
   reason: 'CommandNotStarted',
@@ -299,9 +302,15 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect(await run([script], runsHere())).toMatchObject(refusal('too many nested interpreters'));
   });
 
+  it('keeps the locale, and a variable that is not valid in it, if sh is bash', () => {
+    const withValue = String.raw`exec env "db.host=$(printf '\134\351\134')" LC_ALL=C.UTF-8 bash --posix -c "$@"`;
+    const command = [RUN_AS_CHILD, 'sh', ...findProgram('/usr/bin/printenv'), 'db.host', 'LC_ALL'];
+    const { stdout } = spawnSync('sh', ['-c', withValue, 'sh', ...command], { encoding: 'latin1' });
+    expect(stdout).toBe('\\\xE9\\\nC.UTF-8\n');
+  });
+
   it('traces no variable if sh is bash', () => {
-    const found = spawnSync('sh', ['-c', FIND_PROGRAM, 'sh', '/usr/bin/printenv'], { encoding: 'utf8' });
-    const program = found.stdout.split('\0').slice(0, -1);
+    const program = findProgram('/usr/bin/printenv');
     const result = spawnSync('bash', ['-c', RUN_AS_CHILD, 'sh', ...program, 'db.password'], {
       argv0: 'sh',
       env: { PATH: '/usr/bin:/bin', SHELLOPTS: 'xtrace', 'db.password': 'canary' },
