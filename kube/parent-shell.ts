@@ -131,12 +131,12 @@ const START_COMMAND = [
   '(require_same "$@") 2> /dev/null || exit; shift 2',
   RESTORE_VARIABLES,
   // The runtime gives a command its own process group.
-  'if (hash setsid) 2> /dev/null; then exec setsid env -- "$@"; fi',
+  'if (hash setsid) 2>&-; then exec setsid env -- "$@"; fi',
   'exec env -- "$@"',
 ].join('\n');
 
 /** bash takes options from SHELLOPTS, and a trace would print the values of variables. */
-const RESET_OPTIONS = `{ set +amvx; ${MARK_OWN_EXIT}; } 2> /dev/null`;
+const RESET_OPTIONS = 'set +amvx';
 
 /** Takes the stamps, the interpreters, the program and its arguments. */
 export const RUN_AS_CHILD = [
@@ -144,7 +144,6 @@ export const RUN_AS_CHILD = [
   DEFINE_STAMP,
   DEFINE_STAMP_CHECK,
   DEFINE_CHANGE_CHECK,
-  // Again, because a failed redirection skips the one in `RESET_OPTIONS`.
   MARK_OWN_EXIT,
   // Without setsid, the traps outlast a signal that the command sends to its process group.
   `trap : ${SIGNALS}`,

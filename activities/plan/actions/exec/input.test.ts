@@ -316,7 +316,7 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
       env: { PATH: '/usr/bin:/bin', SHELLOPTS: 'xtrace', 'db.password': 'canary' },
       encoding: 'utf8',
     });
-    expect(result).toMatchObject({ stdout: 'canary\n', stderr: '' });
+    expect(result).toMatchObject({ stdout: 'canary\n', stderr: '+ set +amvx\n' });
   });
 
   it('refuses the name of a built-in command', async () => {
