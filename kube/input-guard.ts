@@ -5,7 +5,8 @@
 import { printable, truncateWithEllipsis } from '../api/core/text.js';
 import type { KubeClient } from './client.js';
 import { KubeError } from './error.js';
-import { FIND_PROGRAM, NO_PROGRAM_EXIT_CODE, RUN_AS_CHILD } from './parent-shell.js';
+import { FIND_PROGRAM, NO_PROGRAM_EXIT_CODE } from './find-program.js';
+import { RUN_AS_CHILD } from './parent-shell.js';
 import type { CommandEnd, CommandExit, PodCommand } from './pod-exec.js';
 import { commandNotStarted, execInPod } from './pod-exec.js';
 
@@ -19,11 +20,10 @@ const RBAC_REFUSAL = /cannot \w+ resource/;
 /** Returns the command to start instead, or why there is none. It changes nothing in the container, and never throws. */
 export async function guardInput(
   kube: KubeClient,
-  request: PodCommand,
+  request: Omit<PodCommand, 'stdin'>,
   signal: AbortSignal,
 ): Promise<InputGuard> {
-  const { command, stdin } = request;
-  if (!stdin) return { kind: 'ready', command };
+  const { command } = request;
   const search = ['sh', '-c', FIND_PROGRAM, 'sh', ...command.slice(0, 1)];
   const found = await execInPod(kube, { ...request, command: search, stdin: undefined }, signal);
   const printed = found.kind === 'exited' && found.exitCode === 0 ? found.stdout.text : '';

@@ -71,12 +71,15 @@ export async function prepareCommand(
 ): Promise<PreparedCommand | CommandResult> {
   const rendered = await renderCommand(exec, attempt);
   if ('kind' in rendered) return rendered;
-  const { containers, command } = rendered;
-  const stdin = rendered.hasParentShell ? rendered.stdin : undefined;
+  const { containers, command, hasParentShell } = rendered;
   const commands: ContainerCommand[] = [];
   for (const container of containers) {
     const shown = `${command[0]} in pod ${container.pod.namespace}/${container.pod.name}`;
-    const search = guardInput(attempt.kube, { ...container, command, stdin }, attempt.signal);
+    if (!hasParentShell) {
+      commands.push({ container, command, shown });
+      continue;
+    }
+    const search = guardInput(attempt.kube, { ...container, command }, attempt.signal);
     const guard = await withProgress(search, shown, attempt);
     if (guard.kind === 'notStarted')
       return concludeCommand(guard, { ...rendered, container, shown }, attempt);
