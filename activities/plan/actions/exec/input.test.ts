@@ -177,6 +177,13 @@ describe.runIf(process.platform === 'linux')('a parent shell [S11.1]', () => {
     expect(stdout).toContain(`\0${script}\0`);
   });
 
+  it('starts no script whose interpreter has a path that is not UTF-8', async () => {
+    const script = writeProgram('');
+    writeFileSync(Buffer.from(`${script}\xE9`, 'latin1'), '#!/bin/sh\n', { mode: 0o755 });
+    writeFileSync(script, `#!${script}\xE9\n`, 'latin1');
+    expect(await run([script], runsHere())).toMatchObject(refusal('is not UTF-8'));
+  });
+
   it('fails for a script that is still being written', async () => {
     const script = writeProgram('#!/bin/sh\necho half\n');
     const writer = openSync(script, 'a');

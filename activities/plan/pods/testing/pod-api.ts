@@ -51,7 +51,7 @@ export const runningPod = (name: string, { isReady = true, spec = {}, labels = {
 });
 
 function reportProgram(session: PodSession): void {
-  session.send(1, `/bin/${session.url.searchParams.getAll('command').at(-1)}\0`);
+  session.send(1, `stamps\0interpreters\0/bin/${session.url.searchParams.getAll('command').at(-1)}\0`);
   session.exit(0);
 }
 
