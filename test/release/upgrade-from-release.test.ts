@@ -1,4 +1,5 @@
 /** Builds each release from git history, leaves runs in a data directory with it, and continues them with this build. */
+import { existsSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
@@ -18,6 +19,8 @@ import { listWorkflows, type WorkflowSummary } from '../compat/systems/temporal.
 const TIMEOUT_MS = 1_200_000;
 /** It has DR plans only, and its runs have no seals. */
 const FIRST_RELEASE = '0.1.0-078949f';
+/** Releases before 0.3.0 have the second. */
+const BINARIES_MODULES = ['dist/local/binaries/binaries.js', 'dist/local/binaries.js'];
 
 /** Returns the CLIs of a release and of this build, for one new data directory. */
 async function openBuilds(release: Release): Promise<{ released: Cli; current: Cli }> {
@@ -31,7 +34,8 @@ async function openBuilds(release: Release): Promise<{ released: Cli; current: C
   const folders = Object.values(programs).map(({ path }) => dirname(path));
   const env = { ...(await ensureEngine({ progress })), PATH: [process.env.PATH, ...folders].join(delimiter) };
   // On a busy machine, the first build of that kwok would use up the time limit of `up`.
-  const binaries: { findPrograms: typeof findPrograms } = await import(join(root, 'dist/local/binaries.js'));
+  const module = BINARIES_MODULES.map((path) => join(root, path)).find((path) => existsSync(path));
+  const binaries: { findPrograms: typeof findPrograms } = await import(module);
   await binaries.findPrograms({ names: ['kwok'], env, progress });
   return { released: openCli(root, dataDir, env), current: openCli(packageRoot(), dataDir, env) };
 }

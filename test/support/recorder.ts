@@ -2,6 +2,7 @@
  * An HTTP endpoint, independent of the code under test, that records requests. It counts them by idempotency key, so
  * that a duplicated effect is detected.
  */
+import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
@@ -41,7 +42,7 @@ export interface Recorder {
  * - `together=20`: no response until that many such requests are in flight
  * - `held`: no response until {@link Recorder.release}
  */
-export async function startRecorder(): Promise<Recorder> {
+export async function startRecorder(port = 0): Promise<Recorder> {
   const requests: RecordedRequest[] = [];
   const open = new Set<RecordedRequest>();
   const together: (() => void)[] = [];
@@ -98,9 +99,7 @@ export async function startRecorder(): Promise<Recorder> {
       });
     });
   });
-  await new Promise<void>((resolve) => {
-    server.listen(0, '127.0.0.1', resolve);
-  });
+  await once(server.listen(port, '127.0.0.1'), 'listening');
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     requests,

@@ -4,5 +4,5 @@ import { servers } from '../../support/servers.js';
 import { withTemporal } from '../systems/temporal.js';
 import { recordDistinctHistories } from './distinct-histories.js';
 
-if (/test\/(e2e|triggers)\//.test(expect.getState().testPath ?? ''))
+if (/test\/(e2e|triggers|verdicts|outage)\//.test(expect.getState().testPath ?? ''))
   afterAll(() => withTemporal(servers.dataDir, recordDistinctHistories));

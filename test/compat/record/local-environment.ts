@@ -38,8 +38,10 @@ async function recordEnvironment(
     await cli.run('up', ...upFlags);
     await Promise.all(systems.map((system) => system.start(cli, packageVersion())));
     await recordLongestOfEachType(cli, 'RUNNING', 'live');
+    await recordHeldFailovers(cli);
     await withTemporal(cli.dataDir, recordDistinctHistories);
-    // Restarts what a scenario has killed.
+    // As in an upgrade, this restarts what a scenario has killed, and ends the simulators' delays.
+    await cli.run('down');
     await cli.run('up', ...upFlags);
     await Promise.all(systems.map((system) => system.finish(cli, packageVersion())));
     await withTemporal(cli.dataDir, recordDistinctHistories);
@@ -48,6 +50,20 @@ async function recordEnvironment(
   } finally {
     await cli.run('down');
   }
+}
+
+/** They differ in their state, not in their kinds of events, so `recordDistinctHistories` would keep only one. */
+async function recordHeldFailovers({ dataDir }: Cli): Promise<void> {
+  await withTemporal(dataDir, async (client) => {
+    for (const { type, status, workflowId } of await listWorkflows(dataDir)) {
+      if (type !== 'drPlacement' || status !== 'RUNNING') continue;
+      const application = workflowId.split('/').slice(2, 4).join('-');
+      await recordHistory(
+        `${type}.${application}`,
+        await client.workflow.getHandle(workflowId).fetchHistory(),
+      );
+    }
+  });
 }
 
 async function recordBackup(cli: Cli): Promise<void> {

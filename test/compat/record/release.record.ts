@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { readWorkflowBundles } from '../bundles.js';
 import { readHistories } from '../histories.js';
+import { recordJournal } from '../samples/journal.js';
 import { recordKeyrings } from '../samples/keyrings.js';
 import { listPublicSurface } from '../surface/index.js';
 import { recordLocalEnvironments } from './local-environment.js';
@@ -20,6 +21,10 @@ it('records keyrings and state stores', async () => {
   await expect(recordKeyrings(outputPath('keyrings'))).resolves.toBeUndefined();
   await recordFileStore(outputPath('state-store', 'files'));
   await recordPostgresStore(outputPath('state-store', 'postgres'));
+});
+
+it('records a journal with a half-done run', async () => {
+  await expect(recordJournal(outputPath('journal'))).resolves.toBeUndefined();
 });
 
 it('records a backup, and a live and a finished history of every workflow type', async () => {

@@ -9,6 +9,8 @@ export default defineConfig({
     include: [
       'test/compat/record/release.record.ts',
       'test/e2e/{drills,readiness,runbooks,steering}.test.ts',
+      'test/verdicts/{across-stages,commands,continue}.test.ts',
+      'test/outage/operator.test.ts',
       'test/triggers/proposals.test.ts',
       'test/migration/{events,native}.test.ts',
       'test/placement/{lifecycle,volsync}.test.ts',

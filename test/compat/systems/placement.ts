@@ -9,6 +9,7 @@ const control = (name: string): string[] => [`drplacementcontrol/${name}`, '-n',
 const applicationsOf = (version: string): Record<string, string> =>
   version === '0.1.0' ? { shop: '10-shop.yaml' } : { shop: '10-shop.yaml', files: '40-volsync.yaml' };
 const condition = (type: string): string => `.status.conditions[?(@.type=="${type}")].status`;
+const CURRENT_STEP = '.status.conditions[?(@.type=="Progressing")].reason';
 
 /** Speeds up the simulated storage so that one minute lasts three seconds, and ends any hold. */
 async function speedUpStorage({ dataDir }: Cli): Promise<void> {
@@ -38,7 +39,7 @@ async function holdFailovers(cli: Cli): Promise<void> {
   for (const [step, settings] of Object.entries(HOLDS)) {
     await (await openSimCluster(cli.dataDir, 'west')).updateSettings(settings);
     await cli.run('kubectl', 'patch', ...heldAt(step), '--type', 'merge', '-p', patch);
-    await cli.waitFor('.status.conditions[?(@.type=="Progressing")].reason', step, ...heldAt(step));
+    await cli.waitFor(CURRENT_STEP, step, ...heldAt(step));
   }
 }
 
@@ -61,6 +62,8 @@ export const placement: SystemScenario = {
       await cli.run('placement', 'failover', name, 'west', '-n', 'retail', '--watch', '--yes');
       expect(await cli.read(condition('PeerReady'), ...control(name))).toBe('False');
     }
+    // This is step F8.
+    await cli.waitFor(CURRENT_STEP, 'WaitingForOldHome', ...control('shop'));
     await holdFailovers(cli);
   },
 
