@@ -12,7 +12,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -33,7 +33,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 spec:
@@ -54,7 +54,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 ---
@@ -66,7 +66,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 ---
@@ -77,7 +77,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of bridge, by `npm run generate`
@@ -164,7 +164,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   - apiGroups: ['']
@@ -181,7 +181,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
@@ -207,7 +207,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     rbac.authorization.k8s.io/aggregate-to-admin: 'true'
@@ -253,7 +253,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of operator, by `npm run generate`
@@ -300,7 +300,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of driller, by `npm run generate`
@@ -328,7 +328,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of planner, by `npm run generate`
@@ -365,7 +365,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of approver, by `npm run generate`
@@ -401,7 +401,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
@@ -427,7 +427,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # Run snapshots.
@@ -447,7 +447,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # To update the CA bundle or, with DROVER_WEBHOOK_REGISTER=true, the whole webhook configurations.
@@ -472,7 +472,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -490,7 +490,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -508,7 +508,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -530,7 +530,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -566,7 +566,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -584,7 +584,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -606,7 +606,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -625,7 +625,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -644,7 +644,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -664,7 +664,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -683,7 +683,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -703,7 +703,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -722,7 +722,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -736,7 +736,7 @@ spec:
       labels:
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: bridge
     spec:
@@ -766,7 +766,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: bridge
-          image: "drover:0.3.0"
+          image: "drover:0.4.0"
           imagePullPolicy: IfNotPresent
           args: [dist/programs/crd-bridge.js]
           env:
@@ -819,7 +819,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 spec:
@@ -833,7 +833,7 @@ spec:
       labels:
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: worker
     spec:
@@ -863,7 +863,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: worker
-          image: "drover:0.3.0"
+          image: "drover:0.4.0"
           imagePullPolicy: IfNotPresent
           args: [dist/programs/worker.js]
           env:
@@ -915,7 +915,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 webhooks:
   - timeoutSeconds: 3
@@ -1150,7 +1150,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 webhooks:
   - name: validate.dr.bkbcs.tencent.com

@@ -12,7 +12,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -33,7 +33,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 spec:
@@ -53,7 +53,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 spec:
@@ -74,7 +74,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 ---
@@ -86,7 +86,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 ---
@@ -98,7 +98,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 ---
@@ -111,7 +111,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 data:
@@ -125,7 +125,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of bridge, by `npm run generate`
@@ -212,7 +212,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   - apiGroups: ['']
@@ -229,7 +229,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
@@ -255,7 +255,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     rbac.authorization.k8s.io/aggregate-to-admin: 'true'
@@ -301,7 +301,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of operator, by `npm run generate`
@@ -348,7 +348,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of driller, by `npm run generate`
@@ -376,7 +376,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of planner, by `npm run generate`
@@ -413,7 +413,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of approver, by `npm run generate`
@@ -449,7 +449,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
@@ -475,7 +475,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # Run snapshots.
@@ -495,7 +495,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 rules:
   # To update the CA bundle or, with DROVER_WEBHOOK_REGISTER=true, the whole webhook configurations.
@@ -521,7 +521,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 rules:
@@ -535,7 +535,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -553,7 +553,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -571,7 +571,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -590,7 +590,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-server }
@@ -607,7 +607,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -643,7 +643,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -661,7 +661,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -683,7 +683,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -703,7 +703,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 rules:
@@ -716,7 +716,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -735,7 +735,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -755,7 +755,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -774,7 +774,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -794,7 +794,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: drover-server-address }
@@ -810,7 +810,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 spec:
@@ -828,7 +828,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -847,7 +847,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -861,7 +861,7 @@ spec:
       labels:
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: bridge
     spec:
@@ -891,7 +891,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: bridge
-          image: "drover:0.3.0"
+          image: "drover:0.4.0"
           imagePullPolicy: IfNotPresent
           args: [dist/programs/crd-bridge.js]
           env:
@@ -964,7 +964,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 spec:
@@ -978,7 +978,7 @@ spec:
       labels:
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: server
     spec:
@@ -1008,7 +1008,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: server
-          image: "drover:0.3.0"
+          image: "drover:0.4.0"
           imagePullPolicy: IfNotPresent
           args: [dist/programs/drover-server.js]
           env:
@@ -1078,7 +1078,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 spec:
@@ -1092,7 +1092,7 @@ spec:
       labels:
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: worker
     spec:
@@ -1122,7 +1122,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: worker
-          image: "drover:0.3.0"
+          image: "drover:0.4.0"
           imagePullPolicy: IfNotPresent
           args: [dist/programs/worker.js]
           env:
@@ -1192,7 +1192,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 webhooks:
   - timeoutSeconds: 3
@@ -1427,7 +1427,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: drover
 webhooks:
   - name: validate.dr.bkbcs.tencent.com

@@ -7,10 +7,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -52,10 +52,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -93,10 +93,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -120,10 +120,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -175,10 +175,10 @@ metadata:
   name: drover-oceanbase-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -199,10 +199,10 @@ metadata:
   name: drover-oceanbase-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -229,10 +229,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -255,10 +255,10 @@ metadata:
   name: drover-to-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -283,10 +283,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -307,10 +307,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -331,10 +331,10 @@ metadata:
   name: drover-oceanbase-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -355,10 +355,10 @@ metadata:
   name: drover-oceanbase-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -379,10 +379,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -403,10 +403,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -428,10 +428,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -446,10 +446,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -463,10 +463,10 @@ metadata:
   name: oceanbase-operator-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -479,10 +479,10 @@ metadata:
   name: oceanbase-operator-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -495,10 +495,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -511,10 +511,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -528,10 +528,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -546,10 +546,10 @@ kind: ClusterRole
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -679,10 +679,10 @@ kind: ClusterRole
 metadata:
   name: oceanbase-operator-worker
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -771,10 +771,10 @@ kind: ClusterRole
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -862,10 +862,10 @@ kind: ClusterRole
 metadata:
   name: drover-codec
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -884,10 +884,10 @@ kind: ClusterRole
 metadata:
   name: drover-alarms
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -906,10 +906,10 @@ kind: ClusterRole
 metadata:
   name: drover-bridge-journal
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -927,10 +927,10 @@ kind: ClusterRole
 metadata:
   name: drover-profiles
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -950,10 +950,10 @@ kind: ClusterRole
 metadata:
   name: drover-profiler
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -970,10 +970,10 @@ kind: ClusterRole
 metadata:
   name: drover-view
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1000,10 +1000,10 @@ kind: ClusterRole
 metadata:
   name: drover-edit
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1050,10 +1050,10 @@ kind: ClusterRole
 metadata:
   name: drover-operator
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1101,10 +1101,10 @@ kind: ClusterRole
 metadata:
   name: drover-driller
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1133,10 +1133,10 @@ kind: ClusterRole
 metadata:
   name: drover-planner
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1174,10 +1174,10 @@ kind: ClusterRole
 metadata:
   name: drover-approver
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1214,10 +1214,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1245,10 +1245,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker-clusternet
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1268,10 +1268,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker-plans
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1292,10 +1292,10 @@ kind: ClusterRole
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1322,10 +1322,10 @@ kind: ClusterRole
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1340,10 +1340,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-codec
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1362,10 +1362,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-alarms
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1385,10 +1385,10 @@ kind: ClusterRoleBinding
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1407,10 +1407,10 @@ kind: ClusterRoleBinding
 metadata:
   name: oceanbase-operator-worker
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1430,10 +1430,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1452,10 +1452,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-profiles
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1477,10 +1477,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1499,10 +1499,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-worker-clusternet
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1521,10 +1521,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1544,10 +1544,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1562,10 +1562,10 @@ kind: Role
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1596,10 +1596,10 @@ kind: Role
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1636,10 +1636,10 @@ kind: Role
 metadata:
   name: drover-public-info
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1658,10 +1658,10 @@ kind: Role
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1684,10 +1684,10 @@ kind: Role
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1709,10 +1709,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1732,10 +1732,10 @@ metadata:
   name: drover-worker-tokens
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1754,10 +1754,10 @@ metadata:
   name: drover-account-users
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1777,10 +1777,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: bank
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1798,10 +1798,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1815,10 +1815,10 @@ kind: RoleBinding
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1838,10 +1838,10 @@ kind: RoleBinding
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1861,10 +1861,10 @@ kind: RoleBinding
 metadata:
   name: drover-public-info
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1885,10 +1885,10 @@ kind: RoleBinding
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1908,10 +1908,10 @@ kind: RoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1933,10 +1933,10 @@ metadata:
   name: drover-worker-plans
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1956,10 +1956,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1983,10 +1983,10 @@ metadata:
   name: drover-worker-tokens
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2007,10 +2007,10 @@ metadata:
   name: drover-operators
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2034,10 +2034,10 @@ metadata:
   name: drover-account-users
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2062,10 +2062,10 @@ metadata:
   name: drover-worker-plans
   namespace: bank
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2085,10 +2085,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: bank
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2113,10 +2113,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -2133,10 +2133,10 @@ metadata:
   name: drover-codec
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2156,10 +2156,10 @@ metadata:
   name: drover-alarms
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2179,10 +2179,10 @@ metadata:
   name: drover-vcs
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2201,10 +2201,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -2223,10 +2223,10 @@ metadata:
   name: oceanbase-operator
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -2245,10 +2245,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -2268,10 +2268,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2290,10 +2290,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2307,10 +2307,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.3.0
+        helm.sh/chart: drover-0.4.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: bridge
@@ -2517,10 +2517,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -2534,10 +2534,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.3.0
+        helm.sh/chart: drover-0.4.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: console
@@ -2673,10 +2673,10 @@ metadata:
   name: drover-oceanbase-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -2692,10 +2692,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.3.0
+        helm.sh/chart: drover-0.4.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: oceanbase-bridge
@@ -2835,10 +2835,10 @@ metadata:
   name: drover-oceanbase-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -2852,10 +2852,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.3.0
+        helm.sh/chart: drover-0.4.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: oceanbase-worker
@@ -2987,10 +2987,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -3004,10 +3004,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.3.0
+        helm.sh/chart: drover-0.4.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: server
@@ -3127,10 +3127,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -3144,10 +3144,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.3.0
+        helm.sh/chart: drover-0.4.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: worker
@@ -3301,10 +3301,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -3333,10 +3333,10 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: oceanbase-operator
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3416,10 +3416,10 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3655,10 +3655,10 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: oceanbase-operator
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3741,10 +3741,10 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3926,10 +3926,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -3951,10 +3951,10 @@ metadata:
   name: drover-webhook-authority
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3973,10 +3973,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -4001,10 +4001,10 @@ metadata:
   name: drover-self-signed
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -4018,10 +4018,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -4035,10 +4035,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -4057,10 +4057,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience

@@ -7,10 +7,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -45,10 +45,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
@@ -91,10 +91,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
@@ -114,10 +114,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
@@ -167,10 +167,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -190,10 +190,10 @@ metadata:
   name: drover-to-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -217,10 +217,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -240,10 +240,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -263,10 +263,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -287,10 +287,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -302,10 +302,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -318,10 +318,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -333,10 +333,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -349,10 +349,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -366,10 +366,10 @@ kind: ClusterRole
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -456,10 +456,10 @@ kind: ClusterRole
 metadata:
   name: drover-bridge-journal
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -474,10 +474,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -503,10 +503,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker-plans
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -526,10 +526,10 @@ kind: ClusterRole
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -555,10 +555,10 @@ kind: ClusterRole
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -572,10 +572,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 roleRef:
@@ -593,10 +593,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 roleRef:
@@ -614,10 +614,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 roleRef:
@@ -636,10 +636,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -656,10 +656,10 @@ kind: Role
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -695,10 +695,10 @@ kind: Role
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -720,10 +720,10 @@ kind: Role
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -743,10 +743,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -759,10 +759,10 @@ kind: RoleBinding
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -781,10 +781,10 @@ kind: RoleBinding
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -803,10 +803,10 @@ kind: RoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -826,10 +826,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -844,10 +844,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -865,10 +865,10 @@ metadata:
   name: drover-bridge-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -888,10 +888,10 @@ metadata:
   name: drover-worker-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -911,10 +911,10 @@ metadata:
   name: drover-server-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -934,10 +934,10 @@ metadata:
   name: drover-console-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -957,10 +957,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -978,10 +978,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -1000,10 +1000,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -1016,10 +1016,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.3.0
+        helm.sh/chart: drover-0.4.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: bridge
@@ -1138,10 +1138,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -1154,10 +1154,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.3.0
+        helm.sh/chart: drover-0.4.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: console
@@ -1260,10 +1260,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1277,10 +1277,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.3.0
+        helm.sh/chart: drover-0.4.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: server
@@ -1386,10 +1386,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -1402,10 +1402,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.3.0
+        helm.sh/chart: drover-0.4.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: worker
@@ -1511,10 +1511,10 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 webhooks:
@@ -1749,10 +1749,10 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 webhooks:
@@ -1933,10 +1933,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.3.0
+    helm.sh/chart: drover-0.4.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
