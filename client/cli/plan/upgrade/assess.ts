@@ -9,6 +9,7 @@ import type { FoundComponent } from './components.js';
 import { breakingChangesAfter } from './steps.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 import { EVIDENCE_CHANGE } from './evidence.js';
+import { JOURNAL_CHANGE } from './journal.js';
 import { OPERATIONS_CHANGE } from './operations.js';
 import { PLACEMENTS_CHANGE, WAITS_CHANGE } from './placements.js';
 import { WORKSPACES_CHANGE } from './workspaces.js';
@@ -31,6 +32,8 @@ export interface UpgradeState {
   evidence?: readonly string[];
   /** From `listWorkspaceFeaturesInUse`. */
   workspaces?: readonly string[];
+  /** From `listJournalsInUse`. */
+  journals?: readonly string[];
 }
 
 /** A reason why the upgrade is not safe. */
@@ -120,6 +123,7 @@ function findFeaturesInUse({
   placementWorkflows = [],
   evidence = [],
   workspaces = [],
+  journals = [],
 }: UpgradeState): UpgradeBlocker[] {
   const features = [
     {
@@ -152,6 +156,13 @@ function findFeaturesInUse({
       uses: workspaces,
       harm: 'an older release ignores these settings, and may destroy resources',
       advice: 'remove these settings, and put a generated configuration into files',
+    },
+    {
+      ...JOURNAL_CHANGE,
+      uses: journals,
+      harm: 'an older release has no journal or standby, so nothing is copied, and both sites start runs and fire triggers',
+      advice:
+        "uninstall the standby, remove the journal's settings from the active site, and delete its ConfigMap drover-journal",
     },
   ];
   return features

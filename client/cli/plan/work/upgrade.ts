@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { clusterId } from '../../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
+import { ownNamespace } from '../../../../kube/own-namespace.js';
 import { compareVersions, parseVersion } from '../../../../local/binaries/program-version.js';
 import { defaultBuildName } from '../../../../runtime/build-name.js';
 import { bundlePath } from '../../../../runtime/bundle-path.js';
@@ -19,6 +20,7 @@ import { upgradeLines } from '../upgrade/lines.js';
 import { findLiveRuns } from '../upgrade/live-runs.js';
 import { listDeployedComponents, componentsFromPollers } from '../upgrade/components.js';
 import { listEvidenceInUse } from '../upgrade/evidence.js';
+import { listJournalsInUse } from '../upgrade/journal.js';
 import { listOperationsInUse } from '../upgrade/operations.js';
 import { listPlacementFeaturesInUse, listPlacementWorkflowOwners } from '../upgrade/placements.js';
 import { listWorkspaceFeaturesInUse } from '../upgrade/workspaces.js';
@@ -59,6 +61,9 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
       findLiveRuns(executions, temporal.runs),
       target === packageVersion() ? readOwnBuildId(context) : undefined,
     ]);
+    const namespaces = deployments?.length
+      ? deployments.flatMap(({ namespace }) => namespace ?? [])
+      : [await ownNamespace(context.environment.env['DROVER_NAMESPACE'] || undefined)];
     const upgradeState: UpgradeState = {
       target: { version: target, ...(build !== undefined && { build }) },
       kept: options.keep ?? [],
@@ -74,6 +79,7 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
         placements: await listPlacementFeaturesInUse(kube),
         placementWorkflows: await listPlacementWorkflowOwners(kube),
         workspaces: await listWorkspaceFeaturesInUse(kube),
+        journals: await listJournalsInUse(kube, namespaces),
       }),
     };
     const assessment = assessUpgrade(upgradeState);
