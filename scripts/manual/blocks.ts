@@ -18,6 +18,10 @@ export interface WalkthroughStep {
   with?: Readonly<Record<string, string>>;
   /** A script that sets up what the page assumes at this point. */
   before?: string;
+  /** A script that checks what the page claims about the block. */
+  after?: string;
+  /** The shell that the page asks for, instead of `sh`. */
+  shell?: 'bash';
   /** Points kubectl at a separate cluster without Drover, instead of the one that `drover up` starts. */
   ownCluster?: boolean;
   /** Patterns that the output must match. */
@@ -31,6 +35,8 @@ export interface Walkthrough {
   page: string;
   /** Files that the page asks the reader to create: the file name and the 0-based index of its YAML block. */
   files?: Readonly<Record<string, number>>;
+  /** Commands that the page uses, each from the Debian package of its name. */
+  tools?: readonly string[];
   steps: readonly WalkthroughStep[];
 }
 

@@ -63,7 +63,7 @@ export function openFolder(path: string, walk: Walkthrough, machine: Machine): F
   const sh = async (script: string, step: WalkthroughStep): Promise<string> => {
     const file = join(path, '.output');
     const output = openSync(file, 'w');
-    const child = spawn('sh', ['-ec', [...exported, script].join('\n')], {
+    const child = spawn(step.shell ?? 'sh', ['-ec', [...exported, script].join('\n')], {
       cwd: path,
       env: { ...env, KUBECONFIG: step.ownCluster ? machine.ownCluster : join(path, '.drover/kubeconfig') },
       stdio: ['ignore', output, output],
@@ -92,6 +92,7 @@ export function openFolder(path: string, walk: Walkthrough, machine: Machine): F
         return whole.replaceAll(from, to);
       }, text);
       const output = await sh(script, step);
+      if (step.after !== undefined) await sh(step.after, step);
       // A reader uses one shell for the whole page, so exports carry over.
       exported.push(...script.split('\n').filter((line) => line.startsWith('export ')));
       return output;
@@ -120,7 +121,7 @@ function buildWrappers({ kubectl, temporal, helm }: Machine): Record<string, str
   const real = (name: string): string =>
     `PATH=$(printf %s "$PATH" | tr ${delimiter} '\\n' | grep -v /.programs$ | paste -sd ${delimiter} -) exec ${name} "$@"`;
   return {
-    drover: `case "$1" in up|run|revert|cancel|approve|check|uninstall) set -- "$@" --yes ;; esac
+    drover: `case "$1" in up|run|drill|clean-up|revert|cancel|approve|check|uninstall) set -- "$@" --yes ;; esac
 exec '${process.execPath}' '${resolve('bin/drover.js')}' "$@"`,
     npx: `if [ "$1" = drover ]; then shift; exec drover "$@"; fi\n${real('npx')}`,
     // node_modules is already linked, so `npm ci` is skipped.

@@ -7,6 +7,7 @@ import { findPrograms } from '../../../local/binaries/binaries.js';
 import { down, up } from '../../../local/index.js';
 import { dataPaths } from '../../../local/data/paths.js';
 import type { Walkthrough } from '../../../scripts/manual/blocks.js';
+import { ensureDebianTool } from '../../support/debian-packages.js';
 import { openFolder, stepsOf } from './folder.js';
 import { WALKS } from './walks.js';
 
@@ -47,6 +48,7 @@ export function followPages(area: keyof typeof AREAS): void {
 }
 
 async function prepareFolder(walk: Walkthrough) {
+  for (const tool of walk.tools ?? []) await ensureDebianTool(tool);
   const root = await mkdtemp(join(tmpdir(), 'drover-manual-'));
   onTestFinished(() => rm(root, { recursive: true, force: true }));
   const { kubectl, temporal, helm } = await findPrograms({

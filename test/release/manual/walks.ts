@@ -1,5 +1,6 @@
 /** Defines how each shell block in the manual is run. `scripts/manual/blocks.test.ts` checks that this matches the pages. */
 import type { WalkthroughStep, Walkthrough } from '../../../scripts/manual/blocks.js';
+import { DRILL_STEPS, ENCRYPTED_BACKUP } from './safety-claims.js';
 
 const CHART_TEST = 'test/release/chart/installation.test.ts';
 const byChart = (begins: string): WalkthroughStep => ({ begins, by: CHART_TEST });
@@ -152,13 +153,14 @@ done
         begins: 'drover run shop-switchover',
         before: MOVABLE_SHOP,
         with: {
-          'drover cancel drill': `until kubectl -n shop get drpx drill -o jsonpath='{.status.stageStatuses[0].workflowExecutions[0].actionStatuses[0].phase}' | grep -q Succeeded; do sleep 0.2; done
-drover cancel drill`,
-          'drover watch drill -n shop                  # exits with 2 (Cancelled)':
-            'drover watch drill -n shop || test $? -eq 2',
+          'drover cancel second': `until kubectl -n shop get drpx second -o jsonpath='{.status.stageStatuses[0].workflowExecutions[0].actionStatuses[0].phase}' | grep -q Succeeded; do sleep 0.2; done
+drover cancel second`,
+          'drover watch second -n shop                 # exits with 2 (Cancelled)':
+            'drover watch second -n shop || test $? -eq 2',
         },
         shows: [/Cancelled/],
       },
+      ...DRILL_STEPS,
       { begins: 'drover validate plans/', before: PLANS },
       { begins: 'drover preflight shop-switchover' },
     ],
@@ -171,6 +173,7 @@ drover cancel drill`,
     page: 'docs/operate/encryption.md',
     steps: [{ begins: 'kubectl create secret generic drover-encryption', before: 'drover up' }],
   },
+  ENCRYPTED_BACKUP,
   FIRST_HOUR,
   {
     page: 'docs/operator-kit/oceanbase.md',

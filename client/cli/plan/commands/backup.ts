@@ -32,8 +32,8 @@ export function addBackup(program: Command, perform: CommandRunner): void {
       'back up everything that a restore needs from this cluster',
     ],
     [
-      'backup - --with-secrets --use-current-cluster > drover.tar',
-      'write to standard output, for example to pipe the archive to an encryption tool',
+      'backup - --with-secrets --use-current-cluster | age -R recipients.txt -o drover.tar.age',
+      'encrypt the archive, which Drover writes in plain text',
     ],
   ]);
 }
