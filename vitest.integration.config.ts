@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config';
-import { groupOf, listTestFiles } from './scripts/verify/test-files.js';
+import { listTestFiles, needsServers } from './scripts/verify/test-files.js';
 import { FileOrder } from './test/file-order.js';
 
 /**
@@ -13,9 +13,9 @@ const stacks =
 export default defineConfig({
   resolve: { alias: { 'drover/operator': '/components/task-flow/kit/index.ts' } },
   test: {
-    include: listTestFiles().filter((file) => groupOf(file) !== 'unit'),
+    include: listTestFiles().filter(needsServers),
     globalSetup: ['test/setup.ts'],
-    setupFiles: ['test/support/before-each-file.ts'],
+    setupFiles: ['test/support/flush-coverage.ts', 'test/support/before-each-file.ts'],
     // A file's imports take two CPU seconds, so the files of a worker share them.
     isolate: false,
     maxWorkers: stacks,

@@ -32,7 +32,7 @@ const problems = [
 ];
 if (recorded.length === 0)
   problems.push(
-    `"${folder}" has no recorded statements: also run a step that starts the simulator, as in "npm run test:full -- task-flow sql-grammar"`,
+    `"${folder}" has no recorded statements: also run a step that starts the simulator, as in "npm run test:full -- task-flow"`,
   );
 
 console.log(

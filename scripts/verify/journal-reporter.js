@@ -1,14 +1,25 @@
 /** A Vitest reporter that appends the result of each file to the journal. */
-import { appendResult } from './journal.js';
+import { cpus } from 'node:os';
+import { relative } from 'node:path';
+import { appendResult, UNHANDLED_ERROR } from './journal.js';
 
 const { VERIFY_JOURNAL: folder, VERIFY_STEP: step } = process.env;
 
 const firstLine = (error) => String(error?.message ?? error).split('\n', 1)[0];
 
+/** @returns {import('./journal.js').CpuSeconds} the totals of the machine, which include the tests' servers */
+function readCpuSeconds() {
+  const sum = (read) => cpus().reduce((total, { times }) => total + read(times) / 1000, 0);
+  return { busy: sum(({ user, nice, sys, irq }) => user + nice + sys + irq), idle: sum(({ idle }) => idle) };
+}
+
 export default class JournalReporter {
   /** @type {import('vitest/node').Vitest} */
   #vitest;
   #recordedErrors = new Set();
+  /** @type {Map<string, import('./journal.js').CpuSeconds>} */
+  #running = new Map();
+  #lastCpu = readCpuSeconds();
 
   /** @param {import('vitest/node').Vitest} vitest */
   onInit(vitest) {
@@ -16,7 +27,25 @@ export default class JournalReporter {
   }
 
   /** @param {import('vitest/node').TestModule} module */
+  onTestModuleQueued(module) {
+    this.#shareCpuTime();
+    this.#running.set(module.moduleId, { busy: 0, idle: 0 });
+  }
+
+  /** Divides the time since the last call equally among the files that ran in it. */
+  #shareCpuTime() {
+    const now = readCpuSeconds();
+    for (const cpu of this.#running.values())
+      for (const kind of ['busy', 'idle'])
+        cpu[kind] += (now[kind] - this.#lastCpu[kind]) / this.#running.size;
+    this.#lastCpu = now;
+  }
+
+  /** @param {import('vitest/node').TestModule} module */
   onTestModuleEnd(module) {
+    this.#shareCpuTime();
+    const cpu = this.#running.get(module.moduleId);
+    this.#running.delete(module.moduleId);
     // Vitest reports these at the end, which an interrupted run does not reach.
     this.#recordUnhandled(this.#vitest.state.getUnhandledErrors());
     const tests = (state) => [...module.children.allTests(state)];
@@ -27,6 +56,7 @@ export default class JournalReporter {
       step,
       file: module.relativeModuleId,
       seconds: Math.round(setupDuration + collectDuration + duration) / 1000,
+      cpu,
       passed: tests('passed').length,
       failed: failed.map(({ test, error }) => ({ test, why: firstLine(error) })),
       skipped: tests('skipped').map((test) => ({ test: test.fullName, why: test.result().note ?? '' })),
@@ -43,8 +73,11 @@ export default class JournalReporter {
   #recordUnhandled(errors) {
     for (const error of errors.filter((each) => !this.#recordedErrors.has(each))) {
       this.#recordedErrors.add(error);
-      const failure = { test: error.VITEST_TEST_PATH ?? 'unknown file', why: firstLine(error) };
-      appendResult(folder, { step, file: '(unhandled error)', failed: [failure] });
+      const failure = {
+        test: relative('.', error.VITEST_TEST_PATH ?? 'unknown file'),
+        why: firstLine(error),
+      };
+      appendResult(folder, { step, file: UNHANDLED_ERROR, failed: [failure] });
     }
   }
 }

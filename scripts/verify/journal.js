@@ -2,8 +2,9 @@
  * The results of a run, one JSON line for each test file or check, written as soon as it ends. The journal keeps the
  * durations, and lets an interrupted run resume. Failures stay in it, so resuming never retries a test.
  *
+ * @typedef {{ busy: number, idle: number }} CpuSeconds
  * @typedef {{ test: string, why: string }} Finding
- * @typedef {{ step: string, file?: string, seconds: number, passed: number, failed: Finding[], skipped: Finding[] }} Result
+ * @typedef {{ step: string, file?: string, seconds: number, cpu?: CpuSeconds, passed: number, failed: Finding[], skipped: Finding[] }} Result
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -17,6 +18,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+
+/** The `file` of a result whose finding names the test file. */
+export const UNHANDLED_ERROR = '(unhandled error)';
 
 const resultsFile = (folder) => join(folder, 'results.jsonl');
 /** Exists until the run ends, and holds the digest of what the run tests. */
@@ -71,8 +75,11 @@ export const closeJournal = (folder) => rmSync(unfinishedFile(folder), { force: 
 const toLine = (result) => `${JSON.stringify(result)}\n`;
 
 /** @param {string} folder @param {Partial<Result>} result */
-export function appendResult(folder, { step, file, seconds = 0, passed = 0, failed = [], skipped = [] }) {
-  appendFileSync(resultsFile(folder), toLine({ step, file, seconds, passed, failed, skipped }));
+export function appendResult(
+  folder,
+  { step, file, seconds = 0, cpu, passed = 0, failed = [], skipped = [] },
+) {
+  appendFileSync(resultsFile(folder), toLine({ step, file, seconds, cpu, passed, failed, skipped }));
 }
 
 /** @param {string} folder @returns {Result[]} */

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { prepareCoverage } from './coverage.js';
 import { appendResult, readResults } from './journal.js';
 
 const REPORTER = fileURLToPath(new URL('journal-reporter.js', import.meta.url));
@@ -14,6 +15,7 @@ const KILL_AFTER_MS = 30_000;
  * @property {string} journal the folder of the run's journal
  * @property {boolean} live whether output is streamed; otherwise it is printed when the step ends
  * @property {AbortSignal} signal stops the step, and leaves its remainder for the next run
+ * @property {boolean} [coverage] whether the step's processes collect their calls
  * @property {number} minutesLeft what remains of the time budget
  */
 
@@ -48,16 +50,17 @@ export async function runStep(step, options) {
 }
 
 const isVitest = ({ command }) => command[0] === 'vitest';
+const isTest = (step) => isVitest(step) || step.command.some((word) => word.startsWith('dist/test/'));
 
 /** @returns {Promise<string | undefined>} why the command failed */
-function runCommand(step, files, { journal, live, signal }) {
+function runCommand(step, files, { journal, live, signal, coverage }) {
   const [program, ...args] = step.command;
   // Vitest takes a relative path as a substring, which may select other files too.
   if (isVitest(step))
     args.push('--reporter=default', `--reporter=${REPORTER}`, ...files.map((file) => resolve(file)));
   const child = spawn(program, args, {
     stdio: live ? ['ignore', 'inherit', 'inherit'] : ['ignore', 'pipe', 'pipe'],
-    env: buildEnvironment(step, journal),
+    env: { ...buildEnvironment(step, journal), ...(coverage && isTest(step) && prepareCoverage(journal)) },
   });
   const output = [];
   for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => output.push(chunk));

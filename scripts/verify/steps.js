@@ -8,7 +8,10 @@
  * @property {string[]} [files] the test files of a Vitest step, each of which must get a result
  * @property {number} [expectedMinutes] the step starts only if this much of the time budget is left
  * @property {Record<string, string>} [env] defaults for environment variables
- * @property {boolean} [isPrerequisite] if it fails, later phases do not start
+ * @property {boolean} [isPrerequisite] every selection runs it, and if it fails, no further step starts
+ * @property {boolean} [stopsRun] if it fails, no further step starts
+ * @property {string} [area] without it, each of its files has the area of its path
+ * @property {boolean} [needsArea] it checks what the other tests of its area have recorded in the same run
  * @property {boolean} [live] its output is streamed even if other steps run beside it
  * @property {boolean} [usesSqlLog] it writes or reads the statements that the OceanBase simulator receives
  * @property {string} [advice] how to fix a failure
@@ -18,7 +21,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
-import { groupOf, listTestFiles, SYSTEMS } from './test-files.js';
+import { areaOf, CHECKS, groupOf, listTestFiles } from './test-files.js';
 
 /** The memory that one stack and its tests need. */
 const STACK_BYTES = 3 * 1024 ** 3;
@@ -40,12 +43,15 @@ const onServers = (name, files, env = {}) => ({
 });
 const inOrder = (...steps) => steps.map((step) => [[step]]);
 
-const format = check('format', ['oxfmt', '--check'], { advice: 'run "npm run format"' });
+const staticCheck = (name, command, more) => check(name, command, { area: CHECKS, ...more });
+const format = staticCheck('format', ['oxfmt', '--check'], { advice: 'run "npm run format"' });
 const types = [
-  check('types', ['tsc', '-p', 'tsconfig.check.json']),
-  check('page-types', ['tsc', '-p', 'components/console/web']),
+  staticCheck('types', ['tsc', '-p', 'tsconfig.check.json'], { stopsRun: true }),
+  staticCheck('page-types', ['tsc', '-p', 'components/console/web'], { stopsRun: true }),
 ];
-const lint = check('lint', ['oxlint']);
+const lint = staticCheck('lint', ['oxlint'], { stopsRun: true });
+const generated = staticCheck('generated', node('scripts/generate', '--check'));
+const deadCode = staticCheck('dead-code', ['knip']);
 // Builds only what is outdated, and without a type check.
 const build = check('build', ['npm', 'run', '--silent', 'prepare'], { isPrerequisite: true });
 const programs = check('programs', node('scripts/test-programs'), {
@@ -57,13 +63,13 @@ const unit = check('unit', vitest('vitest.config.ts'), { files: filesOf('unit'),
 
 /** Most of these use one processor, and tests with servers use all of them. */
 const WITHOUT_SERVERS = [
-  [types, [build, check('generated', node('scripts/generate', '--check'))]],
-  [[programs, lint, check('dead-code', ['knip']), format], [unit]],
+  [types, [build, lint]],
+  [[programs, generated, deadCode, format], [unit]],
 ];
 
 /** @returns {Plan} */
 function planRelease() {
-  const onNode = filesOf('release').filter((file) => file.startsWith('test/release/real-node/'));
+  const onNode = filesOf('release').filter((file) => areaOf(file) === 'real-node');
   const others = filesOf('release').filter((file) => !onNode.includes(file));
   // With less than two processors for a node, its admission webhooks time out.
   const nodes = { DROVER_TEST_STACKS: String(Math.ceil(STACKS / 2)) };
@@ -74,6 +80,7 @@ function planRelease() {
 function planSoak(seed) {
   const taking = (expectedMinutes, step) => ({
     ...step,
+    area: step.name,
     expectedMinutes,
     limitMinutes: 15 + 3 * expectedMinutes,
   });
@@ -86,7 +93,7 @@ function planSoak(seed) {
     taking(minutes, {
       name,
       command: [...unit.command, '--testTimeout=0'],
-      files: unit.files.filter((file) => /^test\/fuzz\/(placement|migration|task-flow)\//.test(file)),
+      files: filesOf('models').filter((file) => file.startsWith('test/fuzz/')),
       env: { DROVER_PLACEMENT_CASES: cases, DROVER_SCHEDULES: cases, DROVER_FUZZ_CASES: cases },
     });
   const planModel = (name, minutes, cases) =>
@@ -161,8 +168,13 @@ export const SUITES = {
   full: () => [
     ...WITHOUT_SERVERS,
     ...inOrder(
-      onServers('integration', filesOf('systems', ...SYSTEMS)),
-      check('sql-grammar', node('scripts/sql-grammar'), { usesSqlLog: true }),
+      { ...unit, name: 'models', files: filesOf('models') },
+      onServers('integration', filesOf('systems', 'integration')),
+      check('sql-grammar', node('scripts/sql-grammar'), {
+        usesSqlLog: true,
+        area: 'task-flow',
+        needsArea: true,
+      }),
     ),
   ],
   release: planRelease,

@@ -1,4 +1,6 @@
 /** @typedef {import('./journal.js').Result} Result */
+import { estimateSeconds } from './durations.js';
+import { listAreas, listItems } from './select.js';
 
 /** Faster files are only in the journal: most of the unit test files take a few milliseconds. */
 const MIN_LISTED_SECONDS = 1;
@@ -37,4 +39,30 @@ export function listFindings(results) {
       ),
     );
   return [...list('skipped', 'skip'), ...list('failed', 'FAIL')];
+}
+
+/**
+ * @param {{ plan: import('./steps.js').Plan, failed?: boolean }} run
+ * @param {Result[]} results
+ * @returns {{ lastLine: string, exitCode: number }}
+ */
+export function concludeRun({ plan, failed: isPartial }, results) {
+  const tests = plan.flat(2).flatMap(({ name, isPrerequisite }) => (isPrerequisite ? [] : [name]));
+  const hasFailed = results.some(({ failed }) => failed.length > 0);
+  if (!hasFailed && !results.some(({ step, passed }) => tests.includes(step) && passed > 0))
+    return { lastLine: 'error: no test ran, because every selected one was skipped', exitCode: 1 };
+  const note = isPartial ? ' (a partial result: only the failures of the last run were repeated)' : '';
+  return { lastLine: formatCounts(results) + note, exitCode: hasFailed ? 1 : 0 };
+}
+
+/** @param {import('./steps.js').Plan} plan @returns {string[]} */
+export function describeAreas(plan) {
+  const items = listItems(plan);
+  const rows = listAreas(items).map((name) => {
+    const own = items.filter(({ area }) => area === name);
+    return [name, own.filter(({ file }) => file !== undefined).length, Math.ceil(estimateSeconds(own) / 60)];
+  });
+  return [['AREA', 'FILES', 'MINUTES'], ...rows].map(
+    ([name, ...figures]) => name.padEnd(18) + figures.map((figure) => String(figure).padStart(9)).join(''),
+  );
 }

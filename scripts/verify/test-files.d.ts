@@ -1,3 +1,3 @@
-export const SYSTEMS: string[];
 export function groupOf(file: string): string;
 export function listTestFiles(): string[];
+export function needsServers(file: string): boolean;

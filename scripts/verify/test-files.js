@@ -1,23 +1,55 @@
-/** Assigns every test file to one group, by its path. The groups have no gaps, so no file is left out of the suites. */
+/** Assigns every test file to one group and one area, by its path. Neither has gaps, so no file is left out. */
 import { readdirSync } from 'node:fs';
 
-/** The groups of `npm run test:full -- SYSTEM`, in the order in which they start: those with long files first. */
-export const SYSTEMS = ['placement', 'task-flow', 'migration', 'terraform', 'plans'];
-
-/** @type {[group: string, pattern: RegExp][]} The first match applies. */
+/** @type {[group: string, pattern: RegExp][]} The group decides which step runs a file. The first match applies. */
 const GROUPS = [
+  ['models', /^test\/(fuzz\/(placement|migration|task-flow)\/|compat\/changed-histories)/],
   ['unit', /^(?!test\/)|^test\/(fuzz|compat)\//],
   ['systems', /^test\/systems\//],
   ['release', /^test\/release\//],
   ['load', /^test\/soak\//],
   ['fault-samples', /^test\/faults\//],
-  ...SYSTEMS.map((system) => [system, new RegExp(`^test/(console/|workflows/)?${system}[/.]`)]),
+  ['integration', /^/],
+];
+
+const ofSystem = (name) => [name, new RegExp(`^test/(console/|fuzz/|systems/|workflows/)?${name}[/.]`)];
+const inFolders = (...names) => new RegExp(`^test/(${names.join('|')})[/.-]`);
+
+/** The area of the static checks and of the unit and compatibility tests. */
+export const CHECKS = 'checks';
+
+/** @type {[area: string, pattern: RegExp][]} Each takes at most 25 minutes on two cores. The first match applies. */
+const AREAS = [
+  [CHECKS, inFolders('compat')],
+  ['chart', inFolders('release/chart', 'release/deploy', 'release/restore')],
+  ['manual', inFolders('release/manual', 'release/site')],
+  ['demos', inFolders('release/demos', 'release/screenshots', 'release/quickstart')],
+  ['upgrades', inFolders('release/upgrade')],
+  ['real-node', inFolders('release/real-node')],
+  ['package', inFolders('release')],
+  ...['placement', 'task-flow', 'migration', 'terraform'].map(ofSystem),
+  ['plans-actions', inFolders('actions', 'clusternet', 'recipes')],
+  ['plans-access', inFolders('admission', 'permissions', 'security')],
+  ['plans-bridge', inFolders('bridge', 'contract', 'scale', 'triggers')],
+  ['plans-console', inFolders('console', 'systems/console')],
+  ['plans-platform', inFolders('local', 'observability', 'platforms')],
+  ['plans-takeover', inFolders('continuity')],
+  ['plans-verdicts', inFolders('verdicts', 'outage', 'drills', 'workflows')],
+  ['plans-runs', /^/],
 ];
 
 const NOT_SOURCE = /^(\..*|dist|site|coverage)$|(^|\/)node_modules$/;
 
+const findMatch = (table, file) => table.find(([, pattern]) => pattern.test(file))[0];
+
 /** @param {string} file a path from the repository's root @returns {string} */
-export const groupOf = (file) => GROUPS.find(([, pattern]) => pattern.test(file))?.[0] ?? 'plans';
+export const groupOf = (file) => findMatch(GROUPS, file);
+
+/** @param {string} file a path from the repository's root @returns {string} */
+export const areaOf = (file) => (groupOf(file) === 'unit' ? CHECKS : findMatch(AREAS, file));
+
+/** @param {string} file a path from the repository's root @returns {boolean} */
+export const needsServers = (file) => !['unit', 'models'].includes(groupOf(file));
 
 /** @returns {string[]} the paths of all test files, from the repository's root */
 export function listTestFiles(prefix = '') {

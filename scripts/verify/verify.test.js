@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { appendResult, closeJournal, lockJournal, openJournal, readResults } from './journal.js';
+import { runPlan } from './run-plan.js';
 import { runStep } from './run-step.js';
-import { selectSteps } from './select.js';
 import { SUITES } from './steps.js';
-import { formatCounts, listFindings } from './summary.js';
+import { concludeRun, formatCounts, listFindings } from './summary.js';
 
 function createJournal() {
   const folder = mkdtempSync(join(tmpdir(), 'journal-'));
@@ -34,21 +34,6 @@ describe('the four test commands', () => {
         .split('\n')
         .filter((file) => !planned.includes(file)),
     ).toEqual([]);
-  });
-
-  it('select a system with its console and crash tests, and keep the build', () => {
-    const plan = selectSteps(SUITES.full(1), ['placement']);
-    expect(plan.flat(2).map(({ name }) => name)).toEqual(['build', 'programs', 'integration']);
-    expect(filesOf(plan).filter((file) => !file.startsWith('test/placement/'))).toEqual([
-      'test/console/placement.test.ts',
-      'test/systems/placement.test.ts',
-    ]);
-  });
-
-  it('refuse a name that selects nothing', () => {
-    expect(() => selectSteps(SUITES.release(1), ['test/actions/'])).toThrow(
-      'this command has no "test/actions/"; give a path of its tests, or one of: build, programs, release',
-    );
   });
 });
 
@@ -79,8 +64,51 @@ describe('the journal', () => {
   });
 });
 
+const script = (code) => ({ command: [process.execPath, '-e', code] });
+
+describe('a run', () => {
+  it.each([
+    ['lint', 1],
+    ['types', 1],
+    ['page-types', 1],
+    ['format', 3],
+  ])('whose step %s fails ends after %i steps', async (name, count) => {
+    const log = vi.spyOn(console, 'log').mockReturnValue();
+    onTestFinished(() => log.mockRestore());
+    const failing = {
+      ...SUITES.full(1)
+        .flat(2)
+        .find((step) => step.name === name),
+      ...script('process.exit(1)'),
+    };
+    const [next, last] = ['next', 'last'].map((other) => ({ name: other, limitMinutes: 1, ...script('') }));
+    const journal = createJournal();
+    await runPlan({ plan: [[[failing, next]], [[last]]], minutes: 5, journal }, new AbortController().signal);
+    expect(readResults(journal)).toHaveLength(count);
+  });
+
+  const plan = SUITES.full(1);
+  const built = { step: 'build', passed: 1, failed: [], skipped: [] };
+
+  it('does not pass if only the build has', () => {
+    const skipped = { ...built, step: 'integration', passed: 0, skipped: [{}] };
+    expect(concludeRun({ plan }, [built, skipped])).toEqual({
+      exitCode: 1,
+      lastLine: expect.stringContaining('no test ran'),
+    });
+  });
+
+  it('of the last failures reports that it is partial', () => {
+    const results = [{ ...built, step: 'unit' }];
+    expect(concludeRun({ plan }, results)).toEqual({
+      exitCode: 0,
+      lastLine: '1 passed, 0 failed, 0 skipped',
+    });
+    expect(concludeRun({ plan, failed: true }, results).lastLine).toContain('a partial result');
+  });
+});
+
 describe('a step', () => {
-  const script = (code) => ({ command: [process.execPath, '-e', code] });
   const endless = script('setInterval(() => {}, 1000)');
 
   it('that has failed is not retried by a resumed run', async () => {

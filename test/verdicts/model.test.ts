@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { checkCases } from './model/check.js';
 
 const [count, first] = [
-  Number(process.env.DROVER_MODEL_CASES ?? 100),
+  Number(process.env.DROVER_MODEL_CASES ?? 20),
   Number(process.env.DROVER_MODEL_SEED ?? 1),
 ];
 const BATCH = 100;

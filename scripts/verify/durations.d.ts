@@ -1,0 +1,1 @@
+export function readDuration(name: string): number;
