@@ -22,10 +22,7 @@ x-postgres: &postgres
   POSTGRES_PWD: ${POSTGRES_PASSWORD:-temporal}
 
 x-drover: &drover
-  image: drover:${DROVER_VERSION:-0.3.0}
-  build:
-    context: .
-    dockerfile: deploy/Dockerfile
+  image: drover:${DROVER_VERSION:-0.4.0}
   restart: unless-stopped
   # Must be able to read the kubeconfig.
   user: ${DROVER_USER:-1000:1000}
@@ -144,6 +141,10 @@ services:
 
   bridge:
     <<: *drover
+    # Only one service builds the image, because parallel builds of one tag collide.
+    build:
+      context: .
+      dockerfile: deploy/Dockerfile
     command: [dist/programs/crd-bridge.js]
     environment:
       <<: *drover-environment
@@ -156,6 +157,8 @@ services:
 
   worker:
     <<: *drover
+    # The service "bridge" builds the image.
+    pull_policy: never
     command: [dist/programs/worker.js]
     # Lets running actions finish during shutdown.
     stop_grace_period: 45s

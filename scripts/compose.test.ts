@@ -95,6 +95,11 @@ test('the commands point to files that the build produces', () => {
   }
 });
 
+test('one service builds the image, and the other does not pull it', () => {
+  expect(Object.keys(services).filter((name) => 'build' in services[name])).toEqual(['bridge']);
+  expect(services.worker).toMatchObject({ image: services.bridge.image, pull_policy: 'never' });
+});
+
 test('the image build context includes every compiled directory', async () => {
   const config = JSON.parse(await readFile(`${root}tsconfig.build.json`, 'utf8')) as { include: string[] };
   const ignored = (await readFile(`${root}deploy/Dockerfile.dockerignore`, 'utf8')).split('\n');

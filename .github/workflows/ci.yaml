@@ -10,11 +10,12 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
         node: ['20.19', '22', '24']
+        shard: [1/4, 2/4, 3/4, 4/4]
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: { persist-credentials: false }
@@ -30,7 +31,7 @@ jobs:
           key: binaries-${{ runner.os }}-${{ hashFiles('local/binaries/versions.ts', 'local/build/**') }}
       - run: npm ci
       # The tests install Debian packages.
-      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" npm run test:full
+      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" npm run test:full -- --shard ${{ matrix.shard }}
   audit:
     runs-on: ubuntu-24.04
     steps:
@@ -38,6 +39,8 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with: { node-version: '24' }
+      # The signatures are those of the installed packages.
+      - run: npm ci --ignore-scripts
       - run: npm run audit
       - run: npm audit signatures
   # Scans for known vulnerable code patterns.
@@ -49,6 +52,6 @@ jobs:
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: { persist-credentials: false }
-      - uses: github/codeql-action/init@181d5eefc20863364f96762470ba6f862bdef56b # v3.29.2
+      - uses: github/codeql-action/init@9e907b5e64f6b83e7804b09294d44122997950d6 # v4.32.3
         with: { languages: javascript-typescript, queries: security-extended }
-      - uses: github/codeql-action/analyze@181d5eefc20863364f96762470ba6f862bdef56b # v3.29.2
+      - uses: github/codeql-action/analyze@9e907b5e64f6b83e7804b09294d44122997950d6 # v4.32.3

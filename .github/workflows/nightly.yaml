@@ -14,7 +14,8 @@ jobs:
       fail-fast: false
       matrix:
         command:
-          - test:release
+          - test:release -- --shard 1/2
+          - test:release -- --shard 2/2
           - test:soak -- --seed ${{ github.run_number }} faults-plans fault-samples fuzz-undo
           - test:soak -- mutations-unit mutations-servers mutations-faults
           - test:soak -- --seed ${{ github.run_number }} long-plans long-replicas

@@ -114,6 +114,7 @@ describe('workflows', () => {
     expect(stepCommands(ci)).toEqual(
       expect.arrayContaining(['npm audit signatures', 'github/codeql-action/analyze']),
     );
+    expect(ci.jobs.audit.steps.flatMap(({ run: command }) => command ?? [])[0]).toMatch(/^npm ci/);
     // A scheduled run finds new vulnerabilities even without a commit.
     expect(ci.on).toHaveProperty('schedule');
     const { scripts } = JSON.parse(await readFile('package.json', 'utf8')) as {
