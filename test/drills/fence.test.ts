@@ -92,8 +92,8 @@ beforeAll(async () => {
     workspace: 'site',
     secrets: { client: 'client', listed: 'listed', unlisted: 'unlisted' },
   };
-  listed = await startSecondCluster();
-  unlisted = await startSecondCluster();
+  listed = await startSecondCluster('deploy/crds');
+  unlisted = await startSecondCluster('deploy/crds');
   for (const { kube } of [listed, unlisted]) {
     const labelled = { name: world.sandbox.namespace, labels: { [LABELS.drillTarget]: 'allowed' } };
     for (const metadata of [{ name: namespace }, labelled])

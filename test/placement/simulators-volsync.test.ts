@@ -1,5 +1,5 @@
 /** Tests the simulated VolSync, and the agents that react to the hub's configuration, without Drover. */
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { KubeObject } from '../../kube/object.js';
 import { SIM_METRO_CLASSES, SIM_VOLSYNC_CLASS } from '../../local/placement/classes.js';
 import {
@@ -10,12 +10,8 @@ import {
 } from '../../local/placement/kinds.js';
 import { sampleApplication } from '../../local/placement/sample.js';
 import { poll } from '../support/poll.js';
-import {
-  findLostLines,
-  startPlacementTestEnv,
-  type PlacementTestEnv,
-  type TestSite,
-} from './support/environment.js';
+import { findLostLines, type PlacementTestEnv, type TestSite } from './support/environment.js';
+import { sharedPlacementEnv } from './support/shared-environment.js';
 import {
   createManualApplication,
   isVrgProtected,
@@ -35,9 +31,8 @@ let image: string;
 /** The `rdSpec` for the application's claim. */
 let rdSpec: SimVolSyncEntry[];
 beforeAll(async () => {
-  env = await startPlacementTestEnv();
+  env = await sharedPlacementEnv();
 });
-afterAll(() => env.close());
 afterEach(async () => {
   await app.close();
   await env.reset();

@@ -15,13 +15,14 @@ export interface SecondCluster {
   close(): Promise<void>;
 }
 
-export async function startSecondCluster(): Promise<SecondCluster> {
+/** Like a real target, it has none of Drover's CRDs unless `crdDir` names them. */
+export async function startSecondCluster(crdDir?: string): Promise<SecondCluster> {
   const options = {
     dataDir: await mkdtemp(join(tmpdir(), 'drover-second-')),
     ephemeral: true,
     temporal: servers.temporal,
     temporalNamespace: servers.temporalNamespace,
-    crdDir: 'deploy/crds',
+    crdDir,
     progress: () => undefined,
   };
   const { kubeconfig } = await up(options);

@@ -1,18 +1,12 @@
 /** End-to-end hub migration, on real hubs with simulated clusters. `audit` compares both hubs with the simulator. */
-import { mkdtemp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import {
-  startMigrationTestEnvironment,
-  type MigrationTestEnvironment,
-} from '../migration/support/environment.js';
+import { beforeAll, expect, it } from 'vitest';
+import type { MigrationTestEnvironment } from '../migration/support/environment.js';
+import { sharedMigrationEnvironment } from '../migration/support/shared-environment.js';
 
 let environment: MigrationTestEnvironment;
 beforeAll(async () => {
-  environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'hubs-')));
+  environment = await sharedMigrationEnvironment();
 });
-afterAll(() => environment.close());
 
 it('a migration moves a cluster to the other hub [M1.1]', async () => {
   const [cluster] = await environment.clusters(1);
