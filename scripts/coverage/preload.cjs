@@ -4,12 +4,12 @@
  */
 const { appendFileSync, existsSync, renameSync, writeFileSync } = require('node:fs');
 const { Session } = require('node:inspector');
-const { join, resolve } = require('node:path');
+const path = require('node:path');
 const { pathToFileURL } = require('node:url');
 const { threadId } = require('node:worker_threads');
 
 const FLUSH_MS = 1000;
-const ROOT = pathToFileURL(resolve(__dirname, '..', '..')).href;
+const ROOT = pathToFileURL(path.resolve(__dirname, '..', '..')).href;
 
 /** A workflow bundle is loaded from text, under a name of its own. */
 const isOwn = (url) =>
@@ -17,7 +17,7 @@ const isOwn = (url) =>
   (url.startsWith(ROOT) && !/\/node_modules\/|^\/(test|scripts)\/|\.test\./.test(url.slice(ROOT.length)));
 
 function collect(folder) {
-  const calls = join(folder, `${process.pid}-${threadId}.calls`);
+  const calls = path.join(folder, `${process.pid}-${threadId}.calls`);
   const session = new Session();
   /** A session with its own thread answers synchronously. */
   function request(method, parameters) {
@@ -31,7 +31,7 @@ function collect(folder) {
   function saveScript({ params: { scriptId, url, hash } }) {
     if (!isOwn(url)) return;
     hashes.set(scriptId, hash);
-    const file = join(folder, `${hash}.script`);
+    const file = path.join(folder, `${hash}.script`);
     if (existsSync(file)) return;
     const { scriptSource: code } = request('Debugger.getScriptSource', { scriptId });
     writeFileSync(`${calls}.draft`, JSON.stringify({ url, code }));

@@ -1,0 +1,1 @@
+export function prepareCoverage(journal: string): Record<string, string>;
