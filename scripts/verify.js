@@ -11,7 +11,7 @@ import { concludeRun, describeAreas, formatCounts, listDurations, listFindings }
 
 /** @returns {boolean} whether an interrupted run is resumed */
 function prepareJournal(run) {
-  const { suite, names, seed, minutes, changed, shard, coverage, journal, repeated } = run;
+  const { suite, names, seed, minutes, changed, shard, coverage, journal, earlierFailures } = run;
   if (run.fresh) rmSync(journal, { recursive: true, force: true });
   // Another commit may have been built since the interruption.
   const prerequisites = run.plan
@@ -20,7 +20,7 @@ function prepareJournal(run) {
   const canResume = suite !== 'quick' && !run.failed;
   const selection = [names, seed, minutes, changed, shard, coverage];
   openJournal(journal, canResume ? digestCheckout(selection) : undefined, prerequisites);
-  rememberRun(run.lastRunFile, { journal, seed, repeated });
+  rememberRun(run.lastRunFile, { journal, seed, earlierFailures });
   const kept = readResults(journal);
   if (kept.length > 0)
     console.log(`Resuming an interrupted run (${formatCounts(kept)}). --fresh starts again.`);

@@ -44,12 +44,16 @@ export function readArguments(args, folder) {
   if (changed && (failed || shard !== undefined || values.list))
     throw new Error('--changed cannot be combined with --failed, --shard or --list');
   const lastRunFile = resolve(folder, `${suite}.last`);
-  const last = failed ? readLastFailures(lastRunFile) : undefined;
-  const seed = readNumber(values, 'seed', last?.seed ?? 1);
+  const last = readLastFailures(lastRunFile);
+  if (failed && last === undefined)
+    throw new Error(
+      '--failed needs an earlier run of this command in this checkout; run the command without it',
+    );
+  const seed = readNumber(values, 'seed', failed ? last.seed : 1);
   const isSelection = names.length > 0 || changed || failed || shard !== undefined;
 
   let plan = changed ? planForChanges(names[0] ?? 'HEAD') : selectNamed(SUITES[suite](seed), names);
-  if (last !== undefined) plan = selectFailed(plan, last.failures);
+  if (failed) plan = selectFailed(plan, last.failures);
   if (shard !== undefined) plan = selectShard(plan, shard, estimateSeconds);
   return {
     ...values,
@@ -61,6 +65,6 @@ export function readArguments(args, folder) {
     // A run of a few files must not discard the results of an interrupted whole run.
     journal: resolve(folder, isSelection ? `${suite}-part` : suite),
     lastRunFile,
-    repeated: last?.failures ?? [],
+    earlierFailures: isSelection && last?.seed === seed ? last.failures : [],
   };
 }

@@ -75,9 +75,9 @@ describe('--failed', () => {
   const [JOB, WAIT] = ['test/actions/job.test.ts', 'test/actions/wait.test.ts'];
   const failed = [{ test: 'a test', why: '' }];
   function finishRun(line, ...results) {
-    const { journal, lastRunFile, seed, repeated } = read(line);
+    const { journal, lastRunFile, seed, earlierFailures } = read(line);
     openJournal(journal);
-    rememberRun(lastRunFile, { journal, seed, repeated });
+    rememberRun(lastRunFile, { journal, seed, earlierFailures });
     for (const result of results) appendResult(journal, { step: 'integration', ...result });
   }
 
@@ -85,7 +85,7 @@ describe('--failed', () => {
     finishRun('full', { file: JOB, failed }, { file: WAIT, passed: 1 }, { step: 'format', failed });
     expect(namesOf('full --failed')).toEqual(['format', JOB]);
     finishRun('full --failed', { step: 'build', failed });
-    finishRun('full --failed', { step: 'format', passed: 1 });
+    finishRun('full format', { step: 'format', passed: 1 });
     expect(namesOf('full --failed')).toEqual([JOB]);
     finishRun('full --failed', { file: JOB, passed: 1 });
     expect(() => read('full --failed')).toThrow('the last run has no failed test');

@@ -2,7 +2,7 @@
  * Remembers which journal belongs to the last run of a test command, for `--failed`.
  *
  * @typedef {{ step: string, file?: string }} Failure without a file, it stands for the whole step
- * @typedef {{ journal: string, seed: number, repeated: Failure[] }} LastRun
+ * @typedef {{ journal: string, seed: number, earlierFailures: Failure[] }} LastRun
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { readResults, UNHANDLED_ERROR } from './journal.js';
@@ -11,21 +11,20 @@ import { readResults, UNHANDLED_ERROR } from './journal.js';
 export const rememberRun = (file, run) => writeFileSync(file, JSON.stringify(run));
 
 /**
- * A failure that the last run was to repeat, but did not reach, still counts.
+ * An earlier failure that the last run has not repeated still counts.
  *
  * @param {string} file
- * @returns {{ seed: number, failures: Failure[] }}
- * @throws Error if there was no run
+ * @returns {{ seed: number, failures: Failure[] } | undefined} undefined if there was no run
  */
 export function readLastFailures(file) {
-  if (!existsSync(file))
-    throw new Error(
-      '--failed needs an earlier run of this command in this checkout; run the command without it',
-    );
-  const { journal, seed, repeated } = JSON.parse(readFileSync(file, 'utf8'));
+  if (!existsSync(file)) return undefined;
+  const { journal, seed, earlierFailures } = JSON.parse(readFileSync(file, 'utf8'));
   const results = readResults(journal);
-  const unreached = repeated.filter(
-    (failure) => !results.some((result) => result.step === failure.step && result.file === failure.file),
+  const unreached = earlierFailures.filter(
+    (failure) =>
+      !results.some(
+        (result) => result.step === failure.step && result.file === (failure.file ?? result.file),
+      ),
   );
   const failed = results.filter((result) => result.failed.length > 0);
   return { seed, failures: [...unreached, ...failed.flatMap((result) => findSuspects(result, results))] };

@@ -37,7 +37,7 @@ function findNamed(items, name) {
     return items.filter(
       ({ step, area }) => step.name === name || area === name || area.split('-')[0] === name,
     );
-  const named = items.filter(({ file }) => file?.startsWith(name));
+  const named = items.filter(({ file }) => file?.startsWith(name.replace(/^\.\//, '')));
   return named.filter((item) => named.find(({ file }) => file === item.file) === item);
 }
 

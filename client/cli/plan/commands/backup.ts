@@ -32,8 +32,8 @@ export function addBackup(program: Command, perform: CommandRunner): void {
       'back up everything that a restore needs from this cluster',
     ],
     [
-      'backup - --with-secrets --use-current-cluster | age -R recipients.txt -o drover.tar.age',
-      'encrypt the archive, which Drover writes in plain text',
+      'backup - --with-secrets --use-current-cluster | age -R recipients.txt -o new.tar.age',
+      'encrypt the archive; without "set -o pipefail", the shell hides a failed backup',
     ],
   ]);
 }

@@ -233,7 +233,7 @@ const newest = (versions: readonly string[]): string | undefined =>
   [...versions].sort(compareReleases).at(-1);
 
 /** Returns a negative number if `a` is older than `b`, zero if they are equal, and a positive number if it is newer. */
-function compareReleases(a: string, b: string): number {
+export function compareReleases(a: string, b: string): number {
   const [one, other] = [parseVersion(a), parseVersion(b)];
   return one === undefined || other === undefined ? 0 : compareVersions(one, other);
 }

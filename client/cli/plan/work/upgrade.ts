@@ -14,13 +14,13 @@ import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { listObjects } from '../resources.js';
 import { openClusterTemporal } from '../../core/temporal.js';
-import { assessUpgrade } from '../upgrade/assess.js';
+import { assessUpgrade, compareReleases } from '../upgrade/assess.js';
 import type { UpgradeState } from '../upgrade/assess.js';
 import { upgradeLines } from '../upgrade/lines.js';
 import { findLiveRuns } from '../upgrade/live-runs.js';
 import { listDeployedComponents, componentsFromPollers } from '../upgrade/components.js';
 import { listEvidenceInUse } from '../upgrade/evidence.js';
-import { listJournalsInUse } from '../upgrade/journal.js';
+import { JOURNAL_CHANGE, listJournalsInUse } from '../upgrade/journal.js';
 import { listOperationsInUse } from '../upgrade/operations.js';
 import { listPlacementFeaturesInUse, listPlacementWorkflowOwners } from '../upgrade/placements.js';
 import { listWorkspaceFeaturesInUse } from '../upgrade/workspaces.js';
@@ -79,7 +79,8 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
         placements: await listPlacementFeaturesInUse(kube),
         placementWorkflows: await listPlacementWorkflowOwners(kube),
         workspaces: await listWorkspaceFeaturesInUse(kube),
-        journals: await listJournalsInUse(kube, namespaces),
+        journals:
+          compareReleases(target, JOURNAL_CHANGE.since) < 0 ? await listJournalsInUse(kube, namespaces) : [],
       }),
     };
     const assessment = assessUpgrade(upgradeState);
