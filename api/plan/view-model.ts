@@ -2,7 +2,7 @@
 import { ANNOTATIONS } from '../core/group.js';
 import { toFacts, toLinks } from '../core/view/model.js';
 import type { Tone, ViewClock, ViewFact, ViewModel, ViewProblem } from '../core/view/model.js';
-import { readNesting } from './order/nesting.js';
+import { parentLinkOf } from './runs/links.js';
 import { TRIGGER_LABEL } from './triggers/names.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from './types.js';
 import { listAuditEntries } from './view/audit.js';
@@ -50,11 +50,7 @@ export function buildExecutionView(execution: DRPlanExecution, options: RunViewO
     links: [
       ...toLinks('Plan', 'DRPlan', spec.planRef),
       ...toLinks('Trigger', 'DRTrigger', metadata.labels?.[TRIGGER_LABEL]),
-      ...toLinks(
-        'Part of',
-        'DRPlanExecution',
-        readNesting(metadata.annotations?.[ANNOTATIONS.nestedIn])?.parent.name,
-      ),
+      ...toLinks('Part of', 'DRPlanExecution', parentLinkOf(execution)?.name),
       ...toLinks('Continues', 'DRPlanExecution', spec.continueExecutionRef),
       ...toLinks('Continued by', 'DRPlanExecution', status.continuedBy?.name),
       ...toLinks('Reverts', 'DRPlanExecution', spec.revertExecutionRef),

@@ -14,6 +14,7 @@ import { createRunController } from '../core/run/controller.js';
 import type { Services } from '../core/services.js';
 import { createStatusController } from '../core/status/controller.js';
 import type { ActionRuns } from '../terraform/action-runs.js';
+import { withRunGraph } from './executions.js';
 import { createJournalSweeps } from './journal/controller.js';
 import { createPlanJournal, isWhole } from './journal/plan-journal.js';
 import type { Site } from './journal/site.js';
@@ -141,11 +142,13 @@ function buildDependencies(
   const caches: DrDeps['caches'] = {
     workflows: cache<DRWorkflow>({ apiVersion: API_VERSION, kind: 'DRWorkflow' }),
     plans: cache<DRPlan>({ apiVersion: API_VERSION, kind: 'DRPlan' }),
-    executions: cache<CachedExecution>({
-      apiVersion: API_VERSION,
-      kind: 'DRPlanExecution',
-      trim: trimExecution,
-    }),
+    ...withRunGraph(
+      cache<CachedExecution>({
+        apiVersion: API_VERSION,
+        kind: 'DRPlanExecution',
+        trim: trimExecution,
+      }),
+    ),
   };
   const defaultAccount = config['default-service-account'];
   // The innermost wrapper, because it must see the status with its objectives.

@@ -1,4 +1,5 @@
 import type { Sealer } from '../../api/core/seal.js';
+import type { RunGraph } from '../../api/plan/runs/graph.js';
 import type { DRPolicy } from '../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../api/plan/types.js';
 import type { Runs } from '../../temporal/runs.js';
@@ -93,6 +94,7 @@ export interface DrDeps {
     workflows: Informer<DRWorkflow>;
     plans: Informer<DRPlan>;
     executions: Informer<CachedExecution>;
+    graph: RunGraph<CachedExecution>;
   };
   /** The first eight characters of the kube-system namespace's UID. */
   cluster: string;

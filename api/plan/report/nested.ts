@@ -1,7 +1,8 @@
 /** Adds the executions of nested plans to a report (O7.2). */
-import { ANNOTATIONS, API_VERSION, LABELS } from '../../core/group.js';
+import { API_VERSION, LABELS } from '../../core/group.js';
 import { oldestFirst, failuresFirst } from '../../core/view/parts.js';
-import { MAX_NESTING, readNesting } from '../order/nesting.js';
+import { MAX_NESTING } from '../order/nesting.js';
+import { listPartLinks, nestingOf } from '../runs/links.js';
 import type { DRPlanExecution } from '../types.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
 import type { RunReport } from './document.js';
@@ -29,7 +30,7 @@ const listPlanActions = ({ status }: DRPlanExecution): ReturnType<typeof listPla
 export async function findNestedRuns(kube: Lister, parent: DRPlanExecution, depth = 0): Promise<NestedRun[]> {
   if (depth > MAX_NESTING || listPlanActions(parent).length === 0) return [];
   const { namespace } = parent.metadata;
-  const uids = [parent.metadata, ...(parent.status?.continues?.parts ?? [])].map(({ uid }) => uid);
+  const uids = listPartLinks(parent).map(({ uid }) => uid);
   const { items } = await kube.list<DRPlanExecution>(
     { apiVersion: API_VERSION, kind: 'DRPlanExecution' },
     { namespace, labelSelector: `${LABELS.execution} in (${uids.join()})` },
@@ -38,7 +39,7 @@ export async function findNestedRuns(kube: Lister, parent: DRPlanExecution, dept
   for (const execution of items.toSorted((a, b) =>
     (a.status?.startTime ?? '').localeCompare(b.status?.startTime ?? ''),
   )) {
-    const nesting = readNesting(execution.metadata.annotations?.[ANNOTATIONS.nestedIn]);
+    const nesting = nestingOf(execution);
     if (nesting === undefined || !uids.includes(nesting.parent.uid)) continue;
     const below = await findNestedRuns(kube, execution, depth + 1);
     found.push(...[{ execution }, ...below].map((one) => ({ execution: one.execution, step: nesting.at })));

@@ -1,6 +1,4 @@
 /** The executions that continue each other, and so form one recovery (S9.4, S9.5). Pure. */
-import { FINALIZERS } from '../../../api/core/group.js';
-import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunChain } from '../../../workflows/plan/contract.js';
@@ -29,18 +27,3 @@ export const toRunChain = ({ parts, origin, restored }: ChainStatus): RunChain =
   ...(parts.some(({ reason = '' }) => hasUnknownEnd(reason)) && { lost: true }),
   parts: parts.map(({ uid }) => uid),
 });
-
-/** Finds the execution that continues this one or is about to. It needs the prior state that this one owns. */
-export const findSuccessor = <Execution extends DRPlanExecution>(
-  predecessor: DRPlanExecution,
-  executions: readonly Execution[],
-): Execution | undefined =>
-  executions.find(
-    ({ metadata, spec, status }) =>
-      spec.continueExecutionRef === predecessor.metadata.name &&
-      metadata.namespace === predecessor.metadata.namespace &&
-      (!isTerminalExecution(status?.phase) ||
-        status?.continues?.parts.at(-1)?.uid === predecessor.metadata.uid) &&
-      (metadata.deletionTimestamp === undefined ||
-        metadata.finalizers?.includes(FINALIZERS.execution) === true),
-  );

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
+import { createRunGraph } from '../../../api/plan/runs/graph.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
@@ -62,14 +63,14 @@ function ran(name: string, action: object, outcome: { phase: string } = DONE, st
   };
 }
 type Run = ReturnType<typeof ran>;
-const cachesOf = (runs: Run[]) => ({ executions: { list: () => runs.map(trimExecution) } });
+const graphOf = (runs: Run[]) => createRunGraph(runs.map(trimExecution));
 
 async function proceed(runs: Run[], spec = {}, { cluster = 'new', requester = 'ben' } = {}) {
   const get = ({ name }: { name: string }) => runs.find(({ metadata }) => metadata.name === name);
   const snapshots = { read: (ref: { name: string }) => Promise.resolve(get(ref).snapshot) };
   const [predecessor] = runs;
   const nested = await readNestedRuns(
-    { cluster, snapshots, kube: { get }, caches: cachesOf(runs) },
+    { cluster, snapshots, kube: { get }, caches: { graph: graphOf(runs) } },
     predecessor,
   );
   const work = compileContinuation({
@@ -163,12 +164,16 @@ describe('objects in another cluster [S10.7]', () => {
 
 describe('nested plans [S9.6]', () => {
   it('are not kept once an undo has begun', () => {
-    const predecessor = ran('e', PLAN, { ...DONE, outputs: { planExecutionRef: { uid: 'e-x' } } });
+    const predecessor = ran('e', PLAN, {
+      ...DONE,
+      outputs: { planExecutionRef: { name: 'e-x', uid: 'e-x' } },
+    });
     const check = (conditions: object[]) =>
-      checkPredecessor(
-        { caches: cachesOf([ran('e-x', PLAN), ran('e-x-x', WRITE, DONE, { conditions })]) },
-        { predecessor, execution: { metadata: {}, spec: {} }, plan: { metadata: { name: 'e' } } },
-      );
+      checkPredecessor(graphOf([ran('e-x', PLAN), ran('e-x-x', WRITE, DONE, { conditions })]), {
+        predecessor,
+        execution: { metadata: {}, spec: {} },
+        plan: { metadata: { name: 'e' } },
+      });
     expect(check([])).toBeUndefined();
     expect(check([{ type: 'FullyReverted', status: 'False' }]).message).toContain(
       '"e-x-x" that has been undone',
@@ -176,7 +181,10 @@ describe('nested plans [S9.6]', () => {
   });
 
   it('are kept although an earlier attempt inside them was rolled back', () => {
-    const predecessor = ran('e', PLAN, { ...DONE, outputs: { planExecutionRef: { uid: 'e-x' } } });
+    const predecessor = ran('e', PLAN, {
+      ...DONE,
+      outputs: { planExecutionRef: { name: 'e-x', uid: 'e-x' } },
+    });
     const runs = [
       ran('e-x', PLAN),
       ran('e-x-x', PLAN, FAILED, { conditions: [{ type: 'RolledBack', status: 'True' }] }),
@@ -188,7 +196,7 @@ describe('nested plans [S9.6]', () => {
       execution: { metadata: {}, spec: {} },
       plan: { metadata: { name: 'e' } },
     };
-    expect(checkPredecessor({ caches: cachesOf(runs) }, succession)).toBeUndefined();
+    expect(checkPredecessor(graphOf(runs), succession)).toBeUndefined();
   });
 
   it.each([

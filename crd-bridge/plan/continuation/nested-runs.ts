@@ -1,12 +1,13 @@
 /** Reads what the nested executions of a predecessor contain, because its own status does not show that (S9.6). */
-import { ANNOTATIONS, API_VERSION } from '../../../api/core/group.js';
 import { hasUndoBegun } from '../../../api/plan/continuation.js';
-import { readNesting } from '../../../api/plan/order/nesting.js';
+import { MAX_NESTING } from '../../../api/plan/order/nesting.js';
 import { withoutFinally } from '../../../api/plan/progress.js';
-import { findParentReference } from '../../../api/plan/related-executions.js';
+import { askLive } from '../../../api/plan/runs/graph.js';
+import { findNewestNested, followChain } from '../../../api/plan/runs/relations.js';
 import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
 import { mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
+import { readLiveExecution } from '../executions.js';
 import { nestedExecutionRef } from '../nested/outcome.js';
 import { readSnapshot } from '../start/work.js';
 import { findOtherCluster, locateEffects } from '../status/locate-effects.js';
@@ -17,56 +18,41 @@ import { findClusterToDecide, type NestedRun } from './treatment.js';
 type Deps = Pick<DrDeps, 'kube' | 'caches' | 'snapshots' | 'cluster'>;
 
 /** By the position of the Plan action. */
-export async function readNestedRuns(deps: Deps, parent: DRPlanExecution): Promise<Map<string, NestedRun>> {
+export async function readNestedRuns(
+  deps: Deps,
+  parent: DRPlanExecution,
+  depth = 0,
+): Promise<Map<string, NestedRun>> {
   const runs = new Map<string, NestedRun>();
+  if (depth > MAX_NESTING) return runs;
   const actions = listPlacedActions(expandStages(parent)).filter(({ type }) => type === 'Plan');
   await Promise.all(
     actions.map(async (action) => {
-      const execution = await readLastPart(deps, parent, findNewestName(deps, parent, action));
-      if (execution !== undefined) runs.set(action.position, await summarize(deps, execution));
+      const execution = await readLastPart(deps, parent, action);
+      if (execution !== undefined) runs.set(action.position, await summarize(deps, execution, depth + 1));
     }),
   );
   return runs;
 }
 
-/** The status of an interrupted action may lack the reference, and that of a failed one may name a refused execution. */
-function findNewestName(
-  { caches }: Deps,
-  { metadata, status }: DRPlanExecution,
-  action: PlacedAction,
-): string | undefined {
-  const recorded = action.status.outputs?.planExecutionRef?.name;
-  if (action.status.phase === 'Succeeded' && recorded !== undefined) return recorded;
-  const owners = [metadata, ...(status?.continues?.parts ?? [])].map(({ uid }) => uid);
-  const [newest] = caches.executions
-    .list()
-    .filter(
-      (one) => owners.includes(findParentReference(one)?.uid ?? '') && one.status?.startTime !== undefined,
-    )
-    .filter((one) => readNesting(one.metadata.annotations?.[ANNOTATIONS.nestedIn])?.at === action.position)
-    .sort((a, b) => Date.parse(b.status?.startTime ?? '') - Date.parse(a.status?.startTime ?? ''));
-  return newest?.metadata.name ?? recorded;
-}
-
 async function readLastPart(
-  deps: Deps,
+  { caches, kube }: Deps,
   parent: DRPlanExecution,
-  name: string | undefined,
+  { position, status }: PlacedAction,
 ): Promise<DRPlanExecution | undefined> {
-  if (name === undefined) return undefined;
-  const { namespace } = parent.metadata;
-  const found = await deps.kube.get<DRPlanExecution>({
-    apiVersion: API_VERSION,
-    kind: 'DRPlanExecution',
-    namespace,
-    name,
-  });
-  return (await readLastPart(deps, parent, found?.status?.continuedBy?.name)) ?? found;
+  const read = (name: string): Promise<DRPlanExecution | undefined> =>
+    readLiveExecution(kube, parent.metadata.namespace, name);
+  const recorded = status.outputs?.planExecutionRef?.name;
+  const newest = findNewestNested(caches.graph, parent, position)?.metadata.name;
+  // The status of a failed action may name a refused execution.
+  const name = status.phase === 'Succeeded' ? (recorded ?? newest) : (newest ?? recorded);
+  const first = name === undefined ? undefined : await read(name);
+  return first && askLive(read, (runs) => followChain(runs, first).last);
 }
 
-async function summarize(deps: Deps, execution: DRPlanExecution): Promise<NestedRun> {
+async function summarize(deps: Deps, execution: DRPlanExecution, depth: number): Promise<NestedRun> {
   const hasSucceeded = execution.status?.phase === 'Succeeded';
-  const inner = await readNestedRuns(deps, execution);
+  const inner = await readNestedRuns(deps, execution, depth);
   // The continuation of an unfinished one asks for its own decisions.
   const kept = hasSucceeded
     ? listPlacedActions(withoutFinally(await readLocatedStages(deps, execution)))

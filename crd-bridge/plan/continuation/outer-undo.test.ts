@@ -12,7 +12,7 @@ const run = (name: string, status: object, parent?: string, direction = 'forward
     ownerReferences: parent === undefined ? [] : [{ kind: 'DRPlanExecution', name: parent }],
   },
   spec: { operationType: 'Execute' },
-  status,
+  status: { phase: 'Failed', ...status },
 });
 
 /** Continues the first execution. Only those whose name begins with "saga" roll back. */

@@ -3,14 +3,16 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { hasUndoBegun } from '../../../api/plan/continuation.js';
 import { isUndoKey } from '../../../api/plan/naming.js';
-import { parentNameOf } from '../../../api/plan/related-executions.js';
+import { askLive, type RunFinder } from '../../../api/plan/runs/graph.js';
+import { parentNameOf } from '../../../api/plan/runs/links.js';
+import { followChain, listNestingLevels } from '../../../api/plan/runs/relations.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { findOriginalExecutionUid } from '../start/checks.js';
 import { mayLackLaterRuns } from '../status/unobserved.js';
 
 export interface OuterRunReader {
   /** Reads an execution in the namespace of the continuation. */
-  find(name: string): Promise<DRPlanExecution | undefined>;
+  find: (name: string) => Promise<DRPlanExecution | undefined>;
   /** Whether its snapshot has `onFailure: Rollback`, or cannot be read. */
   rollsBack(execution: DRPlanExecution): Promise<boolean>;
 }
@@ -23,41 +25,26 @@ export async function checkUnseenOuterUndo(
 ): Promise<Refusal | undefined> {
   if (execution.spec.force === true || parentNameOf(execution) !== undefined || !mayBeOutdated(predecessor))
     return undefined;
-  const outer = await findUndoingRun(reader, predecessor);
-  return (
-    outer && {
-      reason: 'MayHaveRolledBack',
-      message: `execution "${predecessor.metadata.name}" is nested in "${outer.metadata.name}", whose rollback or revert may have undone actions that its status shows as done; check their targets, then continue with --force (spec.force)`,
-    }
-  );
+  for (const outer of await askLive(reader.find, (runs) => listUndoers(runs, predecessor)))
+    if (hasUndoBegun(outer) || (mayLackLaterRuns(outer.status?.reason) && (await reader.rollsBack(outer))))
+      return {
+        reason: 'MayHaveRolledBack',
+        message: `execution "${predecessor.metadata.name}" is nested in "${outer.metadata.name}", whose rollback or revert may have undone actions that its status shows as done; check their targets, then continue with --force (spec.force)`,
+      };
+  return undefined;
 }
 
 /** Its own journal mode proves nothing, because the undo may have run in another. */
 const mayBeOutdated = (execution: DRPlanExecution): boolean =>
   mayLackLaterRuns(execution.status?.reason) || findOriginalExecutionUid(execution) !== undefined;
 
-async function findUndoingRun(
-  reader: OuterRunReader,
-  inner: DRPlanExecution,
-): Promise<DRPlanExecution | undefined> {
-  const first = await findFirstPart(reader, inner);
-  const name = parentNameOf(first);
-  // Nothing undoes the plan of a rollback.
-  if (name === undefined || isUndoKey(first.metadata.annotations?.[ANNOTATIONS.key])) return undefined;
-  const outer = await findLastPart(reader, name);
-  if (outer?.spec.operationType !== 'Execute') return undefined;
-  const mayHaveUndone =
-    hasUndoBegun(outer) || (mayLackLaterRuns(outer.status?.reason) && (await reader.rollsBack(outer)));
-  return mayHaveUndone ? outer : findUndoingRun(reader, outer);
-}
-
-async function findFirstPart(reader: OuterRunReader, execution: DRPlanExecution): Promise<DRPlanExecution> {
-  const [first] = execution.status?.continues?.parts ?? [];
-  return (first && (await reader.find(first.name))) ?? execution;
-}
-
-async function findLastPart(reader: OuterRunReader, name: string): Promise<DRPlanExecution | undefined> {
-  const found = await reader.find(name);
-  const link = found?.status?.continuedBy;
-  return (link && (await findLastPart(reader, link.name))) ?? found;
+/** The last part of each outer run whose undo would reach an execution. Nothing undoes the plan of a rollback. */
+function listUndoers(runs: RunFinder<DRPlanExecution>, execution: DRPlanExecution): DRPlanExecution[] {
+  const undoers: DRPlanExecution[] = [];
+  for (const { inner, outer } of listNestingLevels(runs, execution, 'chain')) {
+    if (outer?.spec.operationType !== 'Execute' || isUndoKey(inner.metadata.annotations?.[ANNOTATIONS.key]))
+      break;
+    undoers.push(followChain(runs, outer).last);
+  }
+  return undoers;
 }

@@ -1,14 +1,15 @@
 /** Finds the execution to continue, and checks that it may be continued (S9.1). Admission and the start share this. */
-import { API_VERSION } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { checkContinuable } from '../../../api/plan/continuation.js';
+import type { RunGraph } from '../../../api/plan/runs/graph.js';
+import { findSiblings, listFamily, listOpenReverts } from '../../../api/plan/runs/relations.js';
 import { MAX_EARLIER_PARTS } from '../../../api/plan/schema/continuation.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { isFencedDrill } from '../drill/result.js';
-import { findSiblings } from '../nested/siblings.js';
-import { checkTargetNotTerminating, listOpenReverts, findFamily } from '../start/revert-target.js';
+import { readLiveExecution } from '../executions.js';
+import { checkTargetNotTerminating } from '../start/revert-target.js';
 import { rejectStart, StartRejectedError } from '../start/start-rejected.js';
 import { hasOmittedOutcomes } from '../status/size-guard.js';
 import { hasUnknownEnd } from '../status/unobserved.js';
@@ -25,12 +26,7 @@ export async function readPredecessor(
   { metadata: { namespace }, spec }: DRPlanExecution,
 ): Promise<CachedExecution> {
   const name = spec.continueExecutionRef ?? '';
-  const found = await kube.get<CachedExecution>({
-    apiVersion: API_VERSION,
-    kind: 'DRPlanExecution',
-    namespace,
-    name,
-  });
+  const found = await readLiveExecution(kube, namespace, name);
   if (found === undefined)
     return rejectStart(
       'TargetNotFound',
@@ -68,15 +64,15 @@ export interface Succession {
 }
 
 export const checkPredecessor = (
-  { caches }: Pick<DrDeps, 'caches'>,
+  graph: RunGraph<CachedExecution>,
   succession: Succession,
 ): Refusal | undefined =>
   checkContinuable(succession.predecessor, succession.execution.spec) ??
   checkTargetNotTerminating(succession.predecessor) ??
   checkModes(succession) ??
-  checkIsNewest(succession, caches.executions.list()) ??
+  checkIsNewest(succession, graph) ??
   checkRecord(succession.predecessor) ??
-  checkNestedRuns(succession.predecessor, caches.executions);
+  checkNestedRuns(succession.predecessor, graph);
 
 function checkModes({ execution: { spec }, predecessor }: Succession): Refusal | undefined {
   const refuse = (field: string, value: string, recorded: string): Refusal => ({
@@ -92,13 +88,13 @@ function checkModes({ execution: { spec }, predecessor }: Succession): Refusal |
 /** A later run or revert may have changed what the predecessor did. */
 function checkIsNewest(
   { execution, predecessor, plan }: Succession,
-  executions: readonly CachedExecution[],
+  graph: RunGraph<CachedExecution>,
 ): Refusal | undefined {
   const { name, namespace, uid } = predecessor.metadata;
   const history = plan.status?.executionHistory ?? [];
   const place = history.findIndex((entry) => entry.uid === uid);
-  const present = executions
-    .filter(({ metadata, spec }) => metadata.namespace === namespace && spec.planRef === plan.metadata.name)
+  const present = graph
+    .ofPlan(namespace, plan.metadata.name)
     .filter(({ spec, status }) => spec.runMode !== 'Preview' && !isFencedDrill(status))
     .map(({ metadata, spec, status }) => ({
       ...metadata,
@@ -116,7 +112,7 @@ function checkIsNewest(
     place >= 0
       ? [...history.slice(0, place), ...present.filter((one) => one.mayLackEntry && isLater(one))]
       : [...history, ...present].filter(isLater);
-  const siblings = findSiblings(predecessor, executions).uids;
+  const siblings = findSiblings(graph, predecessor).uids;
   // The clock of another site can make an earlier part look later.
   const own = [execution.metadata, ...(predecessor.status?.continues?.parts ?? [])].map((one) => one.uid);
   const newest = later.find((entry) => !own.includes(entry.uid) && !siblings.has(entry.uid));
@@ -145,30 +141,22 @@ function checkRecord(predecessor: DRPlanExecution): Refusal | undefined {
 
 function checkNestedRuns(
   predecessor: DRPlanExecution,
-  executions: DrDeps['caches']['executions'],
+  graph: RunGraph<CachedExecution>,
 ): Refusal | undefined {
   const kept = listPlacedActions(predecessor.status?.stageStatuses ?? []).flatMap(({ status }) =>
-    status.phase === 'Succeeded' ? (status.outputs?.planExecutionRef?.uid ?? []) : [],
+    status.phase === 'Succeeded' ? (status.outputs?.planExecutionRef ?? []) : [],
   );
-  if (kept.length === 0) return undefined;
-  const all = executions.list();
-  const earlierParts = all.flatMap(({ metadata, status }) =>
-    kept.includes(metadata.uid ?? '') ? (status?.continues?.parts ?? []) : [],
-  );
-  const family = findFamily([...kept, ...earlierParts.map(({ uid }) => uid)], all);
+  const { namespace } = predecessor.metadata;
+  const earlierParts = kept.flatMap((link) => graph.find(namespace, link)?.status?.continues?.parts ?? []);
+  const family = listFamily(graph, namespace, [...kept, ...earlierParts], 'chain');
   // The success does not rest on an attempt that failed and was rolled back, or on what that attempt contains.
-  const rolledBack = all.filter(
-    ({ metadata, status, stub }) =>
-      family.has(metadata.uid) && status?.phase !== 'Succeeded' && stub?.hasUndoBegun === true,
+  const rolledBack = family.flatMap(({ metadata, status, stub }) =>
+    status?.phase !== 'Succeeded' && stub?.hasUndoBegun === true ? metadata : [],
   );
-  const discarded = findFamily(
-    rolledBack.map(({ metadata }) => metadata.uid),
-    all,
-  );
-  const undone = all
-    .filter(({ metadata: { uid } }) => family.has(uid) && !discarded.has(uid))
-    .filter((one) => one.status?.phase === 'Succeeded')
-    .find((one) => one.stub?.hasUndoBegun === true || listOpenReverts(one, all).length > 0);
+  const discarded = new Set(listFamily(graph, namespace, rolledBack, 'chain'));
+  const undone = family
+    .filter((one) => !discarded.has(one) && one.status?.phase === 'Succeeded')
+    .find((one) => one.stub?.hasUndoBegun === true || listOpenReverts(graph, one).length > 0);
   return (
     undone &&
     notContinuable(

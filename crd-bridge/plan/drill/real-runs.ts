@@ -1,14 +1,14 @@
 /** Keeps a fenced drill, and the revert of one, away from what the real runs of its plan have in effect (O4.10). */
-import { ANNOTATIONS, API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { findOverlaps, hasCustomUndo } from '../../../api/plan/drill/overlap.js';
 import type { ComparedRun, Overlap } from '../../../api/plan/drill/overlap.js';
-import { readNesting } from '../../../api/plan/order/nesting.js';
+import { nestingOf } from '../../../api/plan/runs/links.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { listEffectPositions } from '../../../api/plan/undo/effects.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { KubeError } from '../../../kube/error.js';
+import { readLiveExecution } from '../executions.js';
 import { rejectStart } from '../start/start-rejected.js';
 import type { RunWork } from '../start/work.js';
 import type { CachedExecution, DrDeps } from '../types.js';
@@ -126,7 +126,7 @@ function presumeDeletedRuns(
 }
 
 const listOuterPlans = (execution: DRPlanExecution | undefined): string[] =>
-  readNesting(execution?.metadata.annotations?.[ANNOTATIONS.nestedIn])?.plans ?? [];
+  (execution && nestingOf(execution))?.plans ?? [];
 
 /** Includes the runs of the plans that the drill is nested in, and the runs that are nested in any of these. */
 async function listRealRuns(
@@ -134,24 +134,22 @@ async function listRealRuns(
   { metadata: { name: plan, namespace } }: DRPlan,
   drill: string,
 ): Promise<DRPlanExecution[]> {
-  const plans = new Set([plan, ...listOuterPlans(caches.executions.get(namespace, drill))]);
+  const plans = [plan, ...listOuterPlans(caches.executions.get(namespace, drill))];
   const holder = caches.plans.get(namespace, plan)?.status?.currentExecution?.uid;
-  const cached = caches.executions
-    .list()
-    .filter(
-      ({ metadata, spec, status, stub }) =>
-        metadata.namespace === namespace &&
-        spec.operationType === 'Execute' &&
-        spec.runMode !== 'Preview' &&
-        !isFencedDrill(status) &&
-        (stub?.hasEffects ?? (status?.temporal !== undefined || metadata.uid === holder)),
-    )
-    .filter((run) => [run.spec.planRef, ...listOuterPlans(run)].some((name) => plans.has(name)));
-  // The cache drops the stages of finished executions.
+  const { graph } = caches;
+  const runs = plans.flatMap((name) => [
+    ...graph.ofPlan(namespace, name),
+    ...graph.withinPlan(namespace, name),
+  ]);
+  const cached = [...new Set(runs)].filter(
+    ({ metadata, spec, status, stub }) =>
+      spec.operationType === 'Execute' &&
+      spec.runMode !== 'Preview' &&
+      !isFencedDrill(status) &&
+      (stub?.hasEffects ?? (status?.temporal !== undefined || metadata.uid === holder)),
+  );
   const live = await Promise.all(
-    cached.map(({ metadata: { name } }) =>
-      kube.get<DRPlanExecution>({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name }),
-    ),
+    cached.map(({ metadata: { name } }) => readLiveExecution(kube, namespace, name)),
   );
   return live
     .filter((one) => one !== undefined)

@@ -9,7 +9,7 @@ import {
   parentNameOf,
   priorStateOwnerOf,
   earlierExecutionOf,
-} from '../../../api/plan/related-executions.js';
+} from '../../../api/plan/runs/links.js';
 import { REPORT_KEY_SECRET, REPORT_KEYS_CONFIG_MAP } from '../../../api/plan/report/names.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { isPassive, listEffectPositions } from '../../../api/plan/undo/effects.js';

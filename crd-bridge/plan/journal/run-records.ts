@@ -1,6 +1,6 @@
 /** The records that the bridge writes for a run: its start, and the steps that start nested runs (S10.2). */
 import { activityInfo, ApplicationFailure } from '@temporalio/activity';
-import { listReferencedExecutions, parentNameOf } from '../../../api/plan/related-executions.js';
+import { listReferencedExecutions } from '../../../api/plan/runs/links.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { Cacheable } from '../../../kube/informer.js';
 import { forEachWithLimit } from '../../../runtime/concurrency.js';
@@ -79,19 +79,20 @@ export async function recordStart(
 }
 
 /** The plan's previous run, and the runs that this one continues or undoes, with those nested in them. */
-function listEarlierRuns({ plans, executions }: DrDeps['caches'], run: RunIdentity): CachedExecution[] {
+function listEarlierRuns(
+  { plans, executions, graph }: DrDeps['caches'],
+  run: RunIdentity,
+): CachedExecution[] {
   const { namespace } = run;
   const previous = plans
     .get(namespace, run.plan.name)
     ?.status?.executionHistory?.find(({ uid }) => uid !== run.uid);
   const names = new Set([run.name, previous?.name ?? run.name]);
-  const nested = executions
-    .list()
-    .filter(({ metadata }) => metadata.namespace === namespace && metadata.ownerReferences !== undefined);
   for (const name of names) {
     const execution = executions.get(namespace, name);
-    for (const other of execution ? listReferencedExecutions(execution) : []) names.add(other);
-    for (const child of nested) if (parentNameOf(child) === name) names.add(child.metadata.name);
+    if (execution === undefined) continue;
+    for (const other of listReferencedExecutions(execution)) names.add(other);
+    for (const child of graph.nestedIn(namespace, execution.metadata)) names.add(child.metadata.name);
   }
   return [...names].slice(1).flatMap((name) => executions.get(namespace, name) ?? []);
 }

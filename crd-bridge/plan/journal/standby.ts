@@ -1,7 +1,7 @@
 /** What a standby does with executions (S10.5). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
-import { earlierExecutionOf } from '../../../api/plan/related-executions.js';
+import { earlierExecutionOf } from '../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { forEachWithLimit } from '../../../runtime/concurrency.js';
 import type { JournalTerms } from '../../../runtime/journal/journal.js';

@@ -4,14 +4,13 @@ import { parseCancelAnnotation, CANCEL_VALUES } from '../../../api/core/cancel.j
 import { ANNOTATIONS, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
+import { findSuccessor, listOpenReverts } from '../../../api/plan/runs/relations.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { sealedAnswer } from '../../../workflows/plan/seals/sealed.js';
 import type { RunState, RunView } from '../../core/kind.js';
-import { findSuccessor } from '../continuation/chain.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
 import { isUndecidedProposal } from '../proposals/status.js';
 import { executionIdentityOf } from '../start/identity.js';
-import { listOpenReverts } from '../start/revert-target.js';
 import { findApprovalAnswers } from '../status/answers.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { listRequestDeliveries } from '../steering/deliveries.js';
@@ -139,7 +138,7 @@ function findDeletionBlocker(
 ): Pick<RunView, 'needed'> {
   const { metadata, status } = execution;
   if (metadata.deletionTimestamp === undefined || !isTerminalExecution(status?.phase)) return {};
-  const successor = findSuccessor(execution, caches.executions.list())?.metadata.name;
+  const successor = findSuccessor(caches.graph, execution)?.metadata.name;
   if (successor !== undefined)
     return {
       needed: {
@@ -147,7 +146,7 @@ function findDeletionBlocker(
         message: `execution "${successor}" continues it and needs its saved data; delete that execution too`,
       },
     };
-  const [revert] = listOpenReverts(execution, caches.executions.list());
+  const [revert] = listOpenReverts(caches.graph, execution);
   if (revert === undefined) return {};
   const { name } = revert.metadata;
   return {

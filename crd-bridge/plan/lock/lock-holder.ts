@@ -2,8 +2,8 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
-import { API_VERSION } from '../../../api/core/group.js';
 import { isInOtherTemporal } from '../../core/temporal-identity.js';
+import { readLiveExecution } from '../executions.js';
 import { findHistoryEntry } from './history.js';
 import { executionIdentityOf, formatTemporalIdentity } from '../start/identity.js';
 import { recordEndOnPlan, clearPlanLock } from './plan-state.js';
@@ -50,12 +50,7 @@ export async function inspectLockHolder(
   if (cached !== undefined && matchesUid(cached, uid) && !isTerminalExecution(cached.status?.phase)) {
     return liveHolder(name, cached.status?.phase);
   }
-  const object = await deps.kube.get<CachedExecution>({
-    apiVersion: API_VERSION,
-    kind: 'DRPlanExecution',
-    namespace,
-    name,
-  });
+  const object = await readLiveExecution(deps.kube, namespace, name);
   if (object !== undefined && matchesUid(object, uid)) {
     const end = readExecutionEnd(object);
     if (end === undefined) return liveHolder(name, object.status?.phase);

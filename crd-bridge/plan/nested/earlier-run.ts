@@ -1,12 +1,14 @@
 /** Finds the nested execution that a Plan action continues instead of repeating it (S9.6). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { askLive } from '../../../api/plan/runs/graph.js';
+import { followChain } from '../../../api/plan/runs/relations.js';
 import type { ChainMember, RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { findCondition } from '../../core/status/conditions.js';
 import type { CachedExecution } from '../types.js';
 import { identifyNestedRun } from './identity.js';
 import { isNestedExecutionOf, type NestedObjects } from './objects.js';
-import { originOf } from '../../../api/plan/related-executions.js';
+import { originOf } from '../../../api/plan/runs/links.js';
 import { hasUnknownEnd } from '../status/unobserved.js';
 
 export type EarlierRun =
@@ -72,10 +74,9 @@ export async function findLastPart(
   run: RunIdentity,
   execution: CachedExecution,
 ): Promise<CachedExecution | undefined> {
-  const link = execution.status?.continuedBy;
-  if (link === undefined) return execution;
-  const next = await objects.find(run, link.name);
-  return next?.metadata.uid === link.uid ? findLastPart(objects, run, next) : undefined;
+  const read = (name: string): Promise<CachedExecution | undefined> => objects.find(run, name);
+  const { last, isWhole } = await askLive(read, (runs) => followChain(runs, execution));
+  return isWhole ? last : undefined;
 }
 
 /** Whether a backup may lack what an action created in this round, even if a continuation has since repeated it. */

@@ -8,6 +8,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { labelValue, positionLabel, runWorkflowId } from '../../../api/plan/naming.js';
 import type { Nesting } from '../../../api/plan/order/nesting.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { byNewestStart } from '../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../../kube/error.js';
@@ -17,6 +18,7 @@ import type { CancelRequest } from '../../../workflows/core/contract.js';
 import { listChainUids, type ChainMember, type RunIdentity } from '../../../workflows/plan/contract.js';
 import type { NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
+import { readLiveExecution } from '../executions.js';
 import { addAdmissionStamp } from '../start/admission-stamp.js';
 import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
@@ -82,8 +84,7 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
   const { kube, caches, runs } = deps;
   const workflowIdOf = ({ namespace }: RunIdentity, { name, uid = '' }: { name: string; uid?: string }) =>
     runWorkflowId({ cluster: deps.cluster, namespace, name, uid });
-  const find: NestedObjects['find'] = ({ namespace }, name) =>
-    kube.get<CachedExecution>({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name });
+  const find: NestedObjects['find'] = ({ namespace }, name) => readLiveExecution(kube, namespace, name);
 
   return {
     find,
@@ -153,16 +154,13 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
       listSuperseded(caches, parent, plan).includes(
         caches.plans.get(parent.metadata.namespace, plan)?.status?.executedBy?.uid ?? '',
       ),
-    listUnobserved: (parent) => listUnobservedNestedRuns(parent, caches.executions.list()),
+    listUnobserved: (parent) => listUnobservedNestedRuns(parent, caches.graph),
     listEarlierReverts: ({ namespace, uid, target }) =>
-      caches.executions
-        .list()
-        .filter(
-          ({ metadata, spec }) =>
-            metadata.namespace === namespace && spec.revertExecutionRef === target?.name,
-        )
+      caches.graph
+        .followersOf(namespace, target?.name ?? '')
+        .filter(({ spec }) => spec.operationType === 'Revert')
         .filter(({ metadata, status }) => metadata.uid !== uid && status?.startTime !== undefined)
-        .sort((a, b) => Date.parse(b.status?.startTime ?? '') - Date.parse(a.status?.startTime ?? ''))
+        .sort(byNewestStart)
         .map(({ metadata }) => metadata.name),
 
     async findUidInHistory(run, planName, name) {

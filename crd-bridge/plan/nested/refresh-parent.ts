@@ -1,7 +1,6 @@
-import { ANNOTATIONS } from '../../../api/core/group.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
-import { readNesting } from '../../../api/plan/order/nesting.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { nestingOf } from '../../../api/plan/runs/links.js';
 import type { Change } from '../../../kube/informer.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import { findCondition } from '../../core/status/conditions.js';
@@ -38,7 +37,7 @@ export function createParentRefreshHandler(
 
   return (change) => {
     const { object } = change;
-    const nesting = readNesting(object.metadata.annotations?.[ANNOTATIONS.nestedIn]);
+    const nesting = nestingOf(object);
     if (nesting === undefined || !(hasOutageChanged(change) || isRelevantChange(change))) return;
     const { parent, at } = nesting;
     const { namespace = '' } = object.metadata;

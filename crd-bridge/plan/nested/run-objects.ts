@@ -17,7 +17,7 @@ import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { isRunForEffect } from '../../terraform/action-runs.js';
 import type { ActionOrigin } from '../../terraform/action-runs.js';
-import type { CachedExecution } from '../types.js';
+import { readLiveExecution } from '../executions.js';
 import type { NestedDeps } from './objects.js';
 import { checkParentExecution, executionGone } from './objects.js';
 import { findVerifiedRequester } from './permission.js';
@@ -59,12 +59,7 @@ export function createNestedRunObjects(deps: NestedDeps): NestedRunObjects {
     async create(task, { name, key, spec }) {
       const { run } = task;
       const { namespace } = run;
-      const parent = await kube.get<CachedExecution>({
-        apiVersion: API_VERSION,
-        kind: 'DRPlanExecution',
-        namespace,
-        name: run.name,
-      });
+      const parent = await readLiveExecution(kube, namespace, run.name);
       const refusal = checkParentExecution(run, parent);
       if (refusal !== undefined || parent === undefined) return refusal ?? executionGone(run);
       const created = await actionRuns.create(

@@ -43,7 +43,7 @@ export function decidePreemption(
     return refuse(
       `its run is in another Temporal, so it cannot be stopped; if that is lost, run "drover cancel ${name} --temporal-lost"`,
     );
-  const outer = isCovered ? undefined : holder && findWaitingRoot(caches.executions, holder);
+  const outer = isCovered ? undefined : holder && findWaitingRoot(caches.graph, holder);
   if (outer !== undefined)
     return refuse(
       `it is part of execution "${outer.metadata.name}", which would then fail and may roll back; preempt plan "${outer.spec.planRef}" instead, or first run "drover cancel ${outer.metadata.name} --force"`,

@@ -1,49 +1,26 @@
-/** Finds the executions that are nested in each other. The cache keeps that link for finished executions too. */
-import { ANNOTATIONS } from '../../../api/core/group.js';
+/** Finds the runs that a preemption replaces (O2.7). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import { MAX_NESTING, readNesting } from '../../../api/plan/order/nesting.js';
+import type { RunFinder } from '../../../api/plan/runs/graph.js';
+import { listPartLinks, type RunLink } from '../../../api/plan/runs/links.js';
+import { listNestingLevels } from '../../../api/plan/runs/relations.js';
 import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
-import type { CachedExecution, DrDeps } from '../types.js';
+import type { DrDeps } from '../types.js';
 
-type Executions = DrDeps['caches']['executions'];
-
-/** Lists an execution and its ancestors, innermost first. The outermost one may have been deleted. */
-function listLineage(
-  executions: Executions,
-  { metadata }: DRPlanExecution,
-): { name: string; uid?: string }[] {
-  const lineage: { name: string; uid?: string }[] = [metadata];
-  for (let { annotations } = metadata; lineage.length <= MAX_NESTING;) {
-    const parent = readNesting(annotations?.[ANNOTATIONS.nestedIn])?.parent;
-    if (parent === undefined) break;
-    lineage.push(parent);
-    annotations = executions.get(metadata.namespace, parent.name)?.metadata.annotations;
-  }
-  return lineage;
-}
-
-/** Whether an execution has this UID, or is nested in the one that has it. */
-export const isPartOf = (executions: Executions, execution: DRPlanExecution, uid: string): boolean =>
-  listLineage(executions, execution).some((one) => one.uid === uid);
-
-/** Lists an execution and those nested in it, as far as they have not finished. */
-export const listOpenParts = (executions: Executions, uid: string): CachedExecution[] =>
-  executions
-    .list()
-    .filter((one) => !isTerminalExecution(one.status?.phase) && isPartOf(executions, one, uid));
+/** An execution and those that it is nested in, innermost first. The outermost one may have been deleted. */
+const listLineage = (runs: RunFinder<DRPlanExecution>, run: DRPlanExecution): RunLink[] => [
+  run.metadata,
+  ...listNestingLevels(runs, run).map(({ link }) => link),
+];
 
 /** Finds the outermost execution, if it would react to the end of a nested one, for example with a rollback. */
 export function findWaitingRoot(
-  executions: Executions,
+  runs: RunFinder<DRPlanExecution>,
   nested: DRPlanExecution,
 ): DRPlanExecution | undefined {
-  let inner = nested;
-  for (const { name, uid } of listLineage(executions, nested).slice(1)) {
-    const parent = executions.get(nested.metadata.namespace, name);
-    if (parent === undefined || parent.metadata.uid !== uid || !waitsFor(parent, inner)) return undefined;
-    inner = parent;
-  }
-  return inner === nested ? undefined : inner;
+  const levels = listNestingLevels(runs, nested);
+  return levels.every(({ outer, inner }) => outer !== undefined && waitsFor(outer, inner))
+    ? levels.at(-1)?.outer
+    : undefined;
 }
 
 function waitsFor({ status }: DRPlanExecution, { metadata }: DRPlanExecution): boolean {
@@ -61,7 +38,7 @@ function waitsFor({ status }: DRPlanExecution, { metadata }: DRPlanExecution): b
  * @returns their UIDs
  */
 export function listSuperseded(
-  { executions, plans }: DrDeps['caches'],
+  { graph, plans }: DrDeps['caches'],
   execution: DRPlanExecution,
   planName = execution.spec.planRef,
 ): string[] {
@@ -69,53 +46,43 @@ export function listSuperseded(
   const historyOf = (plan: string): ExecutionRecord[] =>
     plans.get(namespace, plan)?.status?.executionHistory ?? [];
   // A continuation replaces what its predecessors have replaced.
-  const withEarlierParts = (link: { name: string; uid?: string }): { name: string; uid?: string }[] => {
-    const earlier = executions.get(
-      namespace,
-      executions.get(namespace, link.name)?.spec.continueExecutionRef ?? '',
-    );
+  const withEarlierParts = (link: RunLink): RunLink[] => {
+    const name = graph.find(namespace, link)?.spec.continueExecutionRef ?? '';
+    const earlier = graph.find(namespace, { name });
     if (earlier === undefined) return [link];
     const known = historyOf(earlier.spec.planRef).map(({ uid }) => uid);
-    return [
-      link,
-      ...[earlier.metadata, ...(earlier.status?.continues?.parts ?? [])].filter(({ uid }) =>
-        known.includes(uid),
-      ),
-    ];
+    return [link, ...listPartLinks(earlier).filter(({ uid }) => known.includes(uid))];
   };
-  const preempted = listLineage(executions, execution)
+  const preempted = listLineage(graph, execution)
     .flatMap(withEarlierParts)
     .flatMap(({ name, uid: own = '' }) => {
-      const { spec } = executions.get(namespace, name) ?? {};
+      const { spec } = graph.find(namespace, { name }) ?? {};
       const newestFirst = spec?.preempt === true ? historyOf(spec.planRef).map(({ uid = '' }) => uid) : [];
       return newestFirst.slice(newestFirst.indexOf(own) + 1);
     });
   return historyOf(planName).flatMap(({ name, uid = '' }) => {
-    const run = executions.get(namespace, name);
-    return preempted.some(
-      (root) => root === uid || (run?.metadata.uid === uid && isPartOf(executions, run, root)),
-    )
-      ? uid
-      : [];
+    const run = graph.find(namespace, { name, uid });
+    const lineage = run === undefined ? [{ uid }] : listLineage(graph, run);
+    return lineage.some((one) => preempted.includes(one.uid ?? '')) ? uid : [];
   });
 }
 
 /** Those of them whose work it continues, so that a Create accepts their objects. Any other run's would be stale. */
 export function listContinued(caches: DrDeps['caches'], execution: DRPlanExecution): string[] {
-  const { executions, plans } = caches;
+  const { graph, plans } = caches;
   const { namespace } = execution.metadata;
   const wasPreempted = ({ name }: { name: string }): boolean =>
     plans
-      .get(namespace, executions.get(namespace, name)?.spec.planRef ?? execution.spec.planRef)
+      .get(namespace, graph.find(namespace, { name })?.spec.planRef ?? execution.spec.planRef)
       // A later success has settled the incident.
       ?.status?.executionHistory?.find((entry) => entry.name === name || entry.phase === 'Succeeded')
       ?.preemptedBy !== undefined;
   const superseded = listSuperseded(caches, execution);
   return (plans.get(namespace, execution.spec.planRef)?.status?.executionHistory ?? []).flatMap(
     ({ name, uid = '' }) => {
-      const run = executions.get(namespace, name);
+      const run = graph.find(namespace, { name });
       if (!superseded.includes(uid) || run?.status?.revertedBy !== undefined) return [];
-      return (run === undefined ? [{ name }] : listLineage(executions, run)).some(wasPreempted)
+      return (run === undefined ? [{ name }] : listLineage(graph, run)).some(wasPreempted)
         ? (run?.status?.continues?.origin ?? uid)
         : [];
     },

@@ -7,6 +7,8 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { STOP_GRACE_MS } from '../../../api/plan/outage.js';
+import { isOpenRun } from '../../../api/plan/runs/links.js';
+import { listFamily } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution, ExecutionRecord, Intervention } from '../../../api/plan/types.js';
 import { refOf } from '../../core/object-ref.js';
 import { UNVERIFIED_USER } from '../../core/admission/requests.js';
@@ -14,7 +16,6 @@ import { recordProgressEvents } from '../status/failure-events.js';
 import { withInterventions } from '../steering/projection.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { shareAbandonedActions, withAbandonedActions } from './abandoned.js';
-import { listOpenParts } from './family.js';
 
 const POLL_MS = 50;
 /** A nested run that was being created is found at the next check. */
@@ -41,13 +42,15 @@ const listHandovers = ({ metadata: { namespace = 'default' }, status }: DRPlan):
   );
 
 export function createPreemptionStopper(deps: DrDeps): PreemptionStopper {
-  const { executions, plans } = deps.caches;
+  const { graph, plans } = deps.caches;
   /** Each signal adds to the run's history, so a process sends it once. */
   const signalled = new Set<string>();
-  const isOpen = ({ from }: Handover): boolean => listOpenParts(executions, from.uid).length > 0;
+  const listOpenParts = ({ namespace, from }: Handover): CachedExecution[] =>
+    listFamily(graph, namespace, [from]).filter(isOpenRun);
+  const isOpen = (handover: Handover): boolean => listOpenParts(handover).length > 0;
 
   async function stop(handover: Handover): Promise<void> {
-    const parts = listOpenParts(executions, handover.from.uid);
+    const parts = listOpenParts(handover);
     const fresh = parts.filter(({ metadata }) => !signalled.has(metadata.uid ?? ''));
     if (fresh.length === 0 && signalled.has(handover.from.uid)) return;
     const audit = await recordOnNewRun(deps, handover);

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { reportNameOf, unpackReport } from '../../../api/plan/report/stored.js';
+import { createRunGraph } from '../../../api/plan/runs/graph.js';
 import type { DRReport } from '../../../api/plan/schema/report.js';
 import { largeRun, recoveredRun, sampleCondition } from '../../../api/plan/testing/sample-runs.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
@@ -105,10 +106,8 @@ describe('the condition ReportStored', () => {
     bridge.end('old', { from: { ...failed, status: { phase: 'Failed' } }, agoMs: HOUR_MS });
     const removable = (): number => {
       const view = {
-        ofPlan: () => [trimExecution(bridge.read('old'))],
+        graph: createRunGraph([trimExecution(bridge.read('old'))]),
         plan: (): DRPlan => bridge.world.plan(),
-        nestedIn: () => [],
-        withUid: () => undefined,
       };
       return findRemovableExecutions(view, 'ns/p', { ttlMs: 0 }, Date.now()).length;
     };

@@ -76,14 +76,11 @@ async function storeAndUpload(deps: ReportDeps, execution: DRPlanExecution): Pro
   return { status: 'True', reason: 'Stored', message };
 }
 
-/** The reports of the other executions in the namespace that are still being delivered. */
-function listUndelivered({ caches }: ReportDeps, { metadata: own }: DRPlanExecution): Set<string> {
-  const others = caches.executions
-    .list()
-    .filter(
-      (other) =>
-        isReportDue(other) && other.metadata.namespace === own.namespace && other.metadata.uid !== own.uid,
-    );
+/** The reports of the plan's other executions that are still being delivered. */
+function listUndelivered({ caches }: ReportDeps, { metadata: own, spec }: DRPlanExecution): Set<string> {
+  const others = caches.graph
+    .ofPlan(own.namespace, spec.planRef)
+    .filter((other) => isReportDue(other) && other.metadata.uid !== own.uid);
   return new Set(others.map(({ metadata }) => reportNameOf(metadata)));
 }
 

@@ -6,7 +6,6 @@ import type { CachedExecution, DrDeps } from '../types.js';
 import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
 import { executionLogFields } from '../log-fields.js';
 import type { RetentionMetrics } from '../metrics/plan-metrics.js';
-import { createRetentionIndex } from './retention-index.js';
 import { planKeyOf, findRemovableExecutions } from './retention.js';
 import type { RetentionDefaults, RetentionView } from './retention.js';
 
@@ -47,9 +46,8 @@ export function createRetentionSweep(
   const { kube, caches, log } = deps;
   const now = options.now ?? Date.now;
 
-  const index = createRetentionIndex(caches.executions);
   const view: RetentionView = {
-    ...index,
+    graph: caches.graph,
     plan: (plan) => {
       const [namespace, name = ''] = plan.split('/');
       return caches.plans.get(namespace, name);
@@ -94,7 +92,7 @@ export function createRetentionSweep(
   async function sweep(signal: AbortSignal): Promise<void> {
     if (!options.mayAct()) return;
     let count = 0;
-    for (const planKey of index.plans()) {
+    for (const planKey of new Set(caches.executions.list().map(planKeyOf))) {
       const due = findRemovableExecutions(view, planKey, options.defaults, now());
       count += due.length;
       if (due.length > 0) await sweepPlan(planKey, due, signal);

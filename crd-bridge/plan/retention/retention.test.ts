@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { createRunGraph } from '../../../api/plan/runs/graph.js';
 import type { DRPlan, DRPlanExecutionSpec, DRPlanExecutionStatus } from '../../../api/plan/types.js';
-import { planKeyOf, findRemovableExecutions } from './retention.js';
+import { findRemovableExecutions } from './retention.js';
 import type { RetentionDefaults } from './retention.js';
 import type { CachedExecution, ExecutionStub } from '../types.js';
 
@@ -66,10 +67,7 @@ function removableNames(
     ...(plan.status !== undefined && { status: plan.status }),
   };
   const view = {
-    ofPlan: (key: string) => executions.filter((execution) => planKeyOf(execution) === key),
-    withUid: (uid: string) => executions.find(({ metadata }) => metadata.uid === uid),
-    nestedIn: (uid: string) =>
-      executions.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid)),
+    graph: createRunGraph(executions),
     plan: (key: string) => (key === 'ns/p' ? object : undefined),
   };
   return findRemovableExecutions(view, 'ns/p', defaults, NOW).map(({ metadata }) => metadata.name);

@@ -3,10 +3,15 @@
  * The functions are pure, and use only the cached executions and the status of their plan.
  */
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import { lastPartOf } from '../../../api/plan/related-executions.js';
+import type { RunGraph } from '../../../api/plan/runs/graph.js';
+import { byNewestStart } from '../../../api/plan/runs/links.js';
+import {
+  findSuccessor,
+  followChain,
+  listFamily,
+  listNestingLevels,
+} from '../../../api/plan/runs/relations.js';
 import type { DRPlan } from '../../../api/plan/types.js';
-import { findSuccessor } from '../continuation/chain.js';
-import { listOuterRuns } from '../nested/siblings.js';
 import { findHistoryEntry } from '../lock/history.js';
 import { findExecutionInEffect } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';
@@ -23,17 +28,19 @@ export interface RetentionDefaults {
 
 /** The lookups that a retention decision needs. */
 export interface RetentionView {
-  /** Executions of a plan, by its `namespace/name`. */
-  ofPlan(plan: string): readonly CachedExecution[];
+  graph: RunGraph<CachedExecution>;
+  /** By `namespace/name`. */
   plan(plan: string): DRPlan | undefined;
-  /** The nested executions of a parent, by the parent's UID. */
-  nestedIn(uid: string): readonly CachedExecution[];
-  withUid(uid: string): CachedExecution | undefined;
 }
 
 /** Returns the `namespace/name` of an execution's plan. */
 export const planKeyOf = ({ metadata, spec }: CachedExecution): string =>
   `${metadata.namespace ?? ''}/${spec.planRef}`;
+
+function listRunsOfPlan({ graph }: RetentionView, planKey: string): CachedExecution[] {
+  const [namespace, ...name] = planKey.split('/');
+  return graph.ofPlan(namespace, name.join('/'));
+}
 
 /**
  * Returns the executions of a plan that have expired and are no longer needed, oldest first.
@@ -46,7 +53,7 @@ export function findRemovableExecutions(
   defaults: RetentionDefaults,
   now: number,
 ): CachedExecution[] {
-  const executions = view.ofPlan(planKey);
+  const executions = listRunsOfPlan(view, planKey);
   const due = [
     ...executions.filter((execution) => isPreview(execution) && hasPreviewExpired(execution, now)),
     ...findExpired(
@@ -61,7 +68,7 @@ export function findRemovableExecutions(
   const isExpired = (other: CachedExecution): boolean => {
     const key = planKeyOf(other);
     if (!expired.has(key)) {
-      const runs = view.ofPlan(key).filter((execution) => !isPreview(execution));
+      const runs = listRunsOfPlan(view, key).filter((execution) => !isPreview(execution));
       expired.set(key, new Set(findExpired(runs, view.plan(key), defaults, now)));
     }
     return expired.get(key)?.has(other) === true;
@@ -127,7 +134,7 @@ function createIsNeeded(
   function factsOf(key: string): { isBusy: boolean; inEffectUids: ReadonlySet<string> } {
     let facts = plans.get(key);
     if (facts === undefined) {
-      const executions = view.ofPlan(key);
+      const executions = listRunsOfPlan(view, key);
       // While an execution is running on the plan, none of the plan's executions are deleted, because it is not yet
       // known which ones it builds on or reverts.
       const isBusy =
@@ -159,9 +166,9 @@ function createIsNeeded(
   // A user's continuation of a nested execution has no owner, but the revert of the outer run needs it.
   const isNeededByOuterRun = (execution: CachedExecution): boolean =>
     !hasOwner(execution) &&
-    listOuterRuns(execution, (uid) => view.withUid(uid))
+    listNestingLevels(view.graph, execution, 'chain')
       // An earlier part is needed as long as its successor exists, and that may in turn wait for this execution.
-      .map((outer) => lastPartOf(outer, ({ uid }) => view.withUid(uid)))
+      .flatMap(({ outer }) => (outer ? followChain(view.graph, outer).last : []))
       .some(
         (outer) =>
           isNeededItself(outer) ||
@@ -169,17 +176,15 @@ function createIsNeeded(
       );
 
   // Deleting an execution also deletes all of its nested executions.
-  const isNeeded = (execution: CachedExecution): boolean =>
-    isNeededItself(execution) ||
-    isNeededByOuterRun(execution) ||
-    view.nestedIn(execution.metadata.uid ?? '').some(isNeeded);
-  return isNeeded;
+  return ({ metadata }) =>
+    listFamily(view.graph, metadata.namespace, [metadata]).some(
+      (one) => isNeededItself(one) || isNeededByOuterRun(one),
+    );
 }
 
 /** Parts that are nested in the same execution are deleted together. */
 function isNeededBySuccessor(execution: CachedExecution, view: RetentionView): boolean {
-  const successor =
-    execution.status?.continuedBy && findSuccessor(execution, view.ofPlan(planKeyOf(execution)));
+  const successor = execution.status?.continuedBy && findSuccessor(view.graph, execution);
   const [own, other] = [execution, successor].map((one) => one?.metadata.ownerReferences?.[0]?.uid);
   return successor !== undefined && (own === undefined || own !== other);
 }
@@ -201,7 +206,7 @@ function findExecutionsInEffect(
   const runs = executions
     .filter(({ spec, status }) => spec.operationType === 'Execute' && status?.revertedBy === undefined)
     .filter((execution) => !isPreview(execution) && !isFencedDrill(execution.status))
-    .sort((a, b) => startedAt(b) - startedAt(a));
+    .sort(byNewestStart);
   for (const run of runs) {
     const { metadata, spec, status, stub } = run;
     const hasSucceeded = status?.phase === 'Succeeded';
@@ -225,6 +230,3 @@ function hasLostSuccessor(
     ({ phase, revertOf }) => revertOf === link.uid && phase === 'Succeeded',
   );
 }
-
-const startedAt = ({ status, metadata }: CachedExecution): number =>
-  Date.parse(status?.startTime ?? metadata.creationTimestamp ?? '');

@@ -1,10 +1,9 @@
 /** Admission reviews for deletions: objects that are still in use cannot be deleted (S5.37). */
 import { ANNOTATIONS } from '../../../api/core/group.js';
+import { findSuccessor, isOpenRevert, listOpenReverts } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/status/conditions.js';
-import { findSuccessor } from '../continuation/chain.js';
 import { inspectLockHolder } from '../lock/lock-holder.js';
-import { isOpenRevert, listOpenReverts } from '../start/revert-target.js';
 import type { DrDeps } from '../types.js';
 import { listWorkflowRefs } from '../kinds/plan-references.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
@@ -78,14 +77,14 @@ export async function reviewExecutionDeletion(
   const { name, namespace = '', annotations, deletionTimestamp } = object.metadata;
   if (deletionTimestamp !== undefined || annotations?.[ANNOTATIONS.forceDelete] === 'true')
     return allowedResponse();
-  const cached = findSuccessor(object as unknown as DRPlanExecution, deps.dr.caches.executions.list());
+  const cached = findSuccessor(deps.dr.caches.graph, object as unknown as DRPlanExecution);
   const successor = cached && (await deps.lookups.liveExecution(namespace, cached.metadata.name));
   if (successor !== undefined && !(await deps.lookups.isTerminating(namespace)))
     return forbiddenResponse({
       reason: 'ExecutionInUse',
       message: `DRPlanExecution "${namespace}/${name}" is continued by execution "${successor.metadata.name}", which needs its saved data; delete that execution first`,
     });
-  const candidates = listOpenReverts(object as unknown as DRPlanExecution, deps.dr.caches.executions.list());
+  const candidates = listOpenReverts(deps.dr.caches.graph, object as unknown as DRPlanExecution);
   for (const { metadata } of candidates) {
     const revert = await deps.lookups.liveExecution(namespace, metadata.name);
     if (revert === undefined || !isOpenRevert(revert)) continue;

@@ -173,10 +173,7 @@ async function reviewStart(
     return refused === undefined
       ? {
           ...checked,
-          warnings: [
-            ...warnAboutUnobserved(execution, target, deps.dr.caches.executions.list()),
-            ...warnings,
-          ],
+          warnings: [...warnAboutUnobserved(execution, target, deps.dr.caches.graph), ...warnings],
         }
       : forbiddenResponse(refused, warnings);
   }
@@ -308,12 +305,7 @@ function checkRevert(
   if (refusal !== undefined || target === undefined) return refusal;
   const terminating = checkTargetNotTerminating(target);
   if (terminating !== undefined) return terminating;
-  const newer = checkTargetIsNewest(
-    revert,
-    target,
-    deps.dr.caches.executions.list(),
-    plan.status?.executionHistory,
-  );
+  const newer = checkTargetIsNewest(revert, target, deps.dr.caches.graph, plan.status?.executionHistory);
   if (newer !== undefined) return newer;
   const { phase, stageStatuses } = target.status ?? {};
   const { problems } = resolveRevertChoices(revert.spec, stageStatuses ?? []);

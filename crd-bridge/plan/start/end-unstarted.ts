@@ -1,13 +1,14 @@
-import { ANNOTATIONS, API_VERSION } from '../../../api/core/group.js';
+import { ANNOTATIONS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { SignalResult } from '../../../temporal/calls.js';
+import { readLiveExecution } from '../executions.js';
 import type { PlanLock } from '../lock/plan-lock.js';
 import { releaseFinishedExecution } from '../status/finalizer.js';
 import { refusedStatus } from '../status/projection.js';
-import type { CachedExecution, DrDeps } from '../types.js';
+import type { DrDeps } from '../types.js';
 import { ABANDONED_REASON } from './checks.js';
 import { refOf } from '../../core/object-ref.js';
 import { executionIdentityOf } from './identity.js';
@@ -32,12 +33,7 @@ export async function endUnstartedExecution(
   const workflowId = runWorkflowId({ cluster: deps.cluster, ...identity });
   const isDecided = ({ status }: DRPlanExecution): boolean =>
     isTerminalExecution(status?.phase) || status?.temporal?.workflowId === workflowId;
-  const live = await deps.kube.get<CachedExecution>({
-    apiVersion: API_VERSION,
-    kind: 'DRPlanExecution',
-    namespace: identity.namespace,
-    name: identity.name,
-  });
+  const live = await readLiveExecution(deps.kube, identity.namespace, identity.name);
   if (live === undefined || live.metadata.uid !== identity.uid) return;
   caches.executions.learn(live);
   // Another replica was faster, so the rejection is out of date.

@@ -1,3 +1,5 @@
+import { createRunGraph } from '../../../api/plan/runs/graph.js';
+import { listOpenReverts } from '../../../api/plan/runs/relations.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -6,7 +8,6 @@ import {
   checkTargetIsNewest,
   checkTargetNotTerminating,
   checkRevertTarget,
-  listOpenReverts,
   warnAboutUnobserved,
 } from './revert-target.js';
 import type { CachedExecution } from '../types.js';
@@ -28,6 +29,13 @@ const revert = (spec: Partial<DRPlanExecution['spec']> = {}): DRPlanExecution =>
   metadata: { name: 'back', namespace: 'ns', uid: 'back' },
   spec: { planRef: 'p', operationType: 'Revert', revertExecutionRef: 'old', ...spec },
 });
+
+const checkAmong = (
+  own: DRPlanExecution,
+  undone: DRPlanExecution,
+  all: CachedExecution[],
+  history?: object[],
+) => checkTargetIsNewest(own, undone, createRunGraph(all), history);
 
 describe('the target of a revert', () => {
   it.each([
@@ -64,7 +72,7 @@ describe('the target of a revert', () => {
     const deletionTimestamp = '2026-01-03T00:00:00Z';
     const held = { ...metadata, deletionTimestamp, finalizers: [FINALIZERS.execution] };
     const of = (part: Partial<DRPlanExecution>): number =>
-      listOpenReverts(target(), [{ ...revert(), ...part }]).length;
+      listOpenReverts(createRunGraph([{ ...revert(), ...part }]), target()).length;
     expect(of({})).toBe(1);
     expect(of({ status: { phase: 'Running' } })).toBe(1);
     expect(of({ status: { phase: 'Running' }, metadata: held })).toBe(1);
@@ -72,7 +80,7 @@ describe('the target of a revert', () => {
     expect(of({ status: { phase: 'Failed' } })).toBe(0);
     expect(of({ metadata: { ...metadata, namespace: 'other' } })).toBe(0);
     expect(of({ spec: { ...revert().spec, revertExecutionRef: 'another' } })).toBe(0);
-    expect(listOpenReverts(target(), [target({ phase: 'Running' }, 'run')])).toEqual([]);
+    expect(listOpenReverts(createRunGraph([target({ phase: 'Running' }, 'run')]), target())).toEqual([]);
   });
 
   it('must be the latest run that still has effects, unless forced [S5.45]', () => {
@@ -80,18 +88,12 @@ describe('the target of a revert', () => {
       ...target({ startTime: '2026-01-02T00:00:00Z' }, 'new'),
       stub: { hasEffects: true },
     };
-    expect(checkTargetIsNewest(revert(), target(), [target(), newer])).toMatchObject({ reason: 'NotNewest' });
-    expect(checkTargetIsNewest(revert({ force: true }), target(), [target(), newer])).toBeUndefined();
+    expect(checkAmong(revert(), target(), [target(), newer])).toMatchObject({ reason: 'NotNewest' });
+    expect(checkAmong(revert({ force: true }), target(), [target(), newer])).toBeUndefined();
+    expect(checkAmong(revert(), newer, [{ ...target(), stub: { hasEffects: true } }, newer])).toBeUndefined();
+    expect(checkAmong(revert(), target(), [{ ...newer, stub: { hasEffects: false } }])).toBeUndefined();
     expect(
-      checkTargetIsNewest(revert(), newer, [{ ...target(), stub: { hasEffects: true } }, newer]),
-    ).toBeUndefined();
-    expect(
-      checkTargetIsNewest(revert(), target(), [{ ...newer, stub: { hasEffects: false } }]),
-    ).toBeUndefined();
-    expect(
-      checkTargetIsNewest(revert(), target(), [
-        { ...newer, status: { ...newer.status, revertedBy: { name: 'r' } } },
-      ]),
+      checkAmong(revert(), target(), [{ ...newer, status: { ...newer.status, revertedBy: { name: 'r' } } }]),
     ).toBeUndefined();
   });
 
@@ -104,36 +106,32 @@ describe('the target of a revert', () => {
       [run('middle', 2), run('newest', 3)],
       [run('newest', 3), run('middle', 2)],
     ]) {
-      expect(checkTargetIsNewest(revert(), target(), [target(), ...runs])?.message).toContain('"newest"');
+      expect(checkAmong(revert(), target(), [target(), ...runs])?.message).toContain('"newest"');
     }
     const row = { operationType: 'Execute', phase: 'Succeeded', startTime: '2026-01-04T00:00:00Z' };
     const deleted = { ...row, name: 'deleted', uid: 'deleted' };
-    expect(checkTargetIsNewest(revert(), target(), [run('middle', 2)], [deleted])?.message).toContain(
-      '"deleted"',
-    );
+    expect(checkAmong(revert(), target(), [run('middle', 2)], [deleted])?.message).toContain('"deleted"');
   });
 
   it('must not predate a successful run that was deleted, unless that run was reverted or the revert is forced', () => {
     const row = { name: 'new', uid: 'new', operationType: 'Execute', phase: 'Succeeded' };
     const later = { ...row, startTime: '2026-01-02T00:00:00Z' };
-    expect(checkTargetIsNewest(revert(), target(), [target()], [later])).toMatchObject({
+    expect(checkAmong(revert(), target(), [target()], [later])).toMatchObject({
       reason: 'NotNewest',
       message: expect.stringContaining('"new"') as string,
     });
-    expect(checkTargetIsNewest(revert({ force: true }), target(), [target()], [later])).toBeUndefined();
+    expect(checkAmong(revert({ force: true }), target(), [target()], [later])).toBeUndefined();
     const back = { name: 'b', uid: 'b', operationType: 'Revert', phase: 'Succeeded', revertOf: 'new' };
-    expect(checkTargetIsNewest(revert(), target(), [target()], [back, later])).toBeUndefined();
-    expect(
-      checkTargetIsNewest(revert(), target(), [target()], [{ ...back, phase: 'Failed' }, later])?.reason,
-    ).toBe('NotNewest');
+    expect(checkAmong(revert(), target(), [target()], [back, later])).toBeUndefined();
+    expect(checkAmong(revert(), target(), [target()], [{ ...back, phase: 'Failed' }, later])?.reason).toBe(
+      'NotNewest',
+    );
     const earlier = { ...row, startTime: '2025-12-31T00:00:00Z' };
-    expect(checkTargetIsNewest(revert(), target(), [target()], [earlier])).toBeUndefined();
-    expect(
-      checkTargetIsNewest(revert(), target(), [target()], [{ ...later, phase: 'Cancelled' }]),
-    ).toBeUndefined();
+    expect(checkAmong(revert(), target(), [target()], [earlier])).toBeUndefined();
+    expect(checkAmong(revert(), target(), [target()], [{ ...later, phase: 'Cancelled' }])).toBeUndefined();
     // The execution object takes precedence over its history row.
     const present: CachedExecution = { ...target({}, 'new'), stub: { hasEffects: false } };
-    expect(checkTargetIsNewest(revert(), target(), [target(), present], [later])).toBeUndefined();
+    expect(checkAmong(revert(), target(), [target(), present], [later])).toBeUndefined();
   });
 });
 
@@ -179,8 +177,8 @@ it('names the unobserved actions that even undoUnknown leaves in effect [S5.62]'
     stageStatuses: [{ name: 's', phase: 'Failed', workflowExecutions }],
   });
   const left = expect.stringMatching(/not even --undo-unknown undoes.* first: [^,]*plan[^,]*$/);
-  expect(warnAboutUnobserved(revert({ undoUnknown: true }), lost, [])).toEqual([left]);
-  expect(warnAboutUnobserved(revert(), lost, [])).toEqual([
+  expect(warnAboutUnobserved(revert({ undoUnknown: true }), lost, createRunGraph())).toEqual([left]);
+  expect(warnAboutUnobserved(revert(), lost, createRunGraph())).toEqual([
     expect.stringMatching(/not undone without --undo-unknown.*plan.*kubernetesresource.*http/),
     left,
   ]);

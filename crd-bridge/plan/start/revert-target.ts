@@ -1,14 +1,14 @@
 /** Rules for which execution a Revert may target (S5.45). */
-import { FINALIZERS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { traitsOf } from '../../../api/plan/actions/traits.js';
+import type { RunGraph } from '../../../api/plan/runs/graph.js';
+import { findSiblings, listFamily } from '../../../api/plan/runs/relations.js';
 import type { ActionStatus, DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
 import { mayLackLaterRuns } from '../status/unobserved.js';
-import { findSiblings } from '../nested/siblings.js';
-import { findParentReference } from '../../../api/plan/related-executions.js';
+import { findParentReference, listPartLinks, startedAt } from '../../../api/plan/runs/links.js';
 import { listUnobservedPositions, mayHaveUnobserved, hasEffects } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
@@ -82,46 +82,17 @@ export function checkRevertTarget(
 export const isWorthReverting = ({ status }: DRPlanExecution): boolean =>
   status?.phase === 'Succeeded' || hasEffects({ ...status, continuedBy: undefined });
 
-/** Adds the UIDs of the executions that are nested in these or continue them. A restore keeps both links intact. */
-export function findFamily(
-  uids: readonly (string | undefined)[],
-  executions: readonly CachedExecution[],
-): Set<string | undefined> {
-  const nested = executions.filter(
-    (one) => one.metadata.ownerReferences !== undefined || one.status?.continues !== undefined,
-  );
-  const family = new Set(uids);
-  for (const member of family)
-    for (const one of nested)
-      if (
-        [...(one.metadata.ownerReferences ?? []), ...(one.status?.continues?.parts ?? [])].some(
-          ({ uid }) => uid === member,
-        )
-      )
-        family.add(one.metadata.uid);
-  return family;
-}
-
 /** The names of the executions within this one, at any depth, that have actions which may have run. */
-export function listUnobservedNestedRuns(
-  { metadata, status }: DRPlanExecution,
-  executions: readonly CachedExecution[],
-): string[] {
-  const family = findFamily(
-    [metadata.uid, ...(status?.continues?.parts ?? []).map(({ uid }) => uid)],
-    executions,
-  );
-  family.delete(metadata.uid);
-  return executions
-    .filter((one) => family.has(one.metadata.uid) && one.stub?.hasUnobserved === true)
-    .map((one) => one.metadata.name);
-}
+export const listUnobservedNestedRuns = (run: DRPlanExecution, graph: RunGraph<CachedExecution>): string[] =>
+  listFamily(graph, run.metadata.namespace, listPartLinks(run), 'chain')
+    .filter(({ metadata, stub }) => metadata.uid !== run.metadata.uid && stub?.hasUnobserved === true)
+    .map(({ metadata }) => metadata.name);
 
 /** Undoing only the earlier actions can, for example, enable a second writer. */
 export function warnAboutUnobserved(
   { spec }: DRPlanExecution,
   target: DRPlanExecution | undefined,
-  executions: readonly CachedExecution[],
+  graph: RunGraph<CachedExecution>,
 ): string[] {
   if (target === undefined) return [];
   const positions = new Set(listUnobservedPositions(target.status));
@@ -141,7 +112,7 @@ export function warnAboutUnobserved(
   const why = 'not undone without --undo-unknown (spec.undoUnknown), although they may have run';
   return [
     ...warn(why, actions),
-    ...listUnobservedNestedRuns(target, executions).map(
+    ...listUnobservedNestedRuns(target, graph).map(
       (name) => `MayHaveRun: ${why}: actions of the nested execution "${name}"`,
     ),
     ...left,
@@ -161,36 +132,18 @@ export function checkTargetNotTerminating({ metadata }: DRPlanExecution): Refusa
   };
 }
 
-/** Lists the unfinished reverts of an execution. They need its saved data, above all the prior state of objects. */
-export const listOpenReverts = (
-  { metadata: { name, namespace }, spec: { planRef } }: DRPlanExecution,
-  executions: readonly CachedExecution[],
-): CachedExecution[] =>
-  executions.filter(
-    (other) =>
-      isOpenRevert(other) &&
-      other.spec.revertExecutionRef === name &&
-      other.metadata.namespace === namespace &&
-      other.spec.planRef === planRef,
-  );
-
-/** Whether a revert can still act. A terminating revert whose finalizer has been removed no longer counts. */
-export const isOpenRevert = ({ spec, status, metadata }: DRPlanExecution): boolean =>
-  spec.operationType === 'Revert' &&
-  !isTerminalExecution(status?.phase) &&
-  (metadata.deletionTimestamp === undefined || metadata.finalizers?.includes(FINALIZERS.execution) === true);
-
 /** Rejects a revert that is out of order, because it would undo changes that a newer run depends on. */
 export function checkTargetIsNewest(
   revert: DRPlanExecution,
   target: DRPlanExecution,
-  executions: readonly CachedExecution[],
+  graph: RunGraph<CachedExecution>,
   history: readonly ExecutionRecord[] = [],
 ): Refusal | undefined {
+  const { namespace } = target.metadata;
   const successor = target.status?.continuedBy;
   if (
     successor !== undefined &&
-    (revert.spec.force !== true || executions.some(({ metadata }) => metadata.uid === successor.uid))
+    (revert.spec.force !== true || graph.find(namespace, successor) !== undefined)
   )
     return {
       reason: 'AlreadyContinued',
@@ -198,15 +151,13 @@ export function checkTargetIsNewest(
     };
   if (revert.spec.force === true || isFencedDrill(target.status)) return undefined;
   const since = startedAt(target);
-  const known = new Set(executions.map(({ metadata }) => metadata.uid));
-  const siblings = findParentReference(revert) && findSiblings(target, executions);
-  const present = executions
+  const siblings = findParentReference(revert) && findSiblings(graph, target);
+  const present = graph
+    .ofPlan(namespace, target.spec.planRef)
     .filter(
       (other) =>
         other.metadata.uid !== target.metadata.uid &&
         !(siblings?.isContinued === true && siblings.uids.has(other.metadata.uid)) &&
-        other.metadata.namespace === target.metadata.namespace &&
-        other.spec.planRef === target.spec.planRef &&
         other.spec.operationType === 'Execute' &&
         isTerminalExecution(other.status?.phase) &&
         other.status?.revertedBy === undefined &&
@@ -215,10 +166,10 @@ export function checkTargetIsNewest(
     .map((other) => ({ name: other.metadata.name, at: startedAt(other), why: PRESENT }));
   const deleted = history
     .filter(
-      ({ uid, operationType, phase }) =>
+      ({ name, uid, operationType, phase }) =>
         uid !== undefined &&
         uid !== target.metadata.uid &&
-        !known.has(uid) &&
+        graph.find(namespace, { name, uid }) === undefined &&
         operationType === 'Execute' &&
         phase === 'Succeeded' &&
         !history.some((entry) => entry.revertOf === uid && entry.phase === 'Succeeded'),
@@ -236,6 +187,3 @@ const notNewest = (name: string, why: string): Refusal => ({
   reason: 'NotNewest',
   message: `execution "${name}" of the same plan ${why}; revert it first if possible, or set spec.force: true`,
 });
-
-const startedAt = ({ status, metadata }: DRPlanExecution): number =>
-  Date.parse(status?.startTime ?? metadata.creationTimestamp ?? '');

@@ -2,11 +2,10 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { refuseUnlabelledNamespace } from '../../../api/plan/drill/fence.js';
+import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { DrillFence, DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { checkReadinessGate } from '../readiness/gate.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { ANNOTATIONS } from '../../../api/core/group.js';
-import { MAX_NESTING, readNesting } from '../../../api/plan/order/nesting.js';
 import { usesRecordedSnapshot } from './plan-checks.js';
 
 export const MAX_CONCURRENT_PREVIEWS = 3;
@@ -20,22 +19,22 @@ export async function checkRunMode(
 ): Promise<Refusal | undefined> {
   const { runMode, requireFence } = execution.spec;
   if (usesRecordedSnapshot(execution)) return undefined;
-  if (runMode === 'Preview') return checkPreviewCount(execution, listSiblings(deps, execution, plan));
+  const { graph } = deps.caches;
+  const listOthers = (): CachedExecution[] =>
+    graph
+      .ofPlan(plan.metadata.namespace, plan.metadata.name)
+      .filter(
+        ({ metadata }) =>
+          metadata.name !== execution.metadata.name && metadata.deletionTimestamp === undefined,
+      );
+  if (runMode === 'Preview') return checkPreviewCount(execution, listOthers());
   if (runMode !== 'Drill') return checkReadinessGate(execution, plan);
   const { drill } = plan.spec;
   if (drill === undefined) return requireFence === true ? drillNotFenced(plan) : undefined;
   // One drill can run a nested plan several times before it cleans up.
-  const root = findRootUid(deps, execution);
-  const others = listSiblings(deps, execution, plan).filter((one) => findRootUid(deps, one) !== root);
+  const root = findRoot(graph, execution).metadata.uid;
+  const others = listOthers().filter((one) => findRoot(graph, one).metadata.uid !== root);
   return checkNoLeftovers(plan, others) ?? checkDrillTargets(deps, drill.fence);
-}
-
-function findRootUid(deps: RunModeDeps, { metadata }: DRPlanExecution, depth = 0): string | undefined {
-  const link = readNesting(metadata.annotations?.[ANNOTATIONS.nestedIn])?.parent;
-  const parent = link && deps.caches.executions.get(metadata.namespace, link.name);
-  return parent === undefined || parent.metadata.uid !== link?.uid || depth > MAX_NESTING
-    ? metadata.uid
-    : findRootUid(deps, parent, depth + 1);
 }
 
 /** The warning for a drill that really executes its actions (O3.3). */
@@ -50,17 +49,6 @@ const drillNotFenced = ({ metadata }: DRPlan): Refusal => ({
   reason: 'DrillNotFenced',
   message: `plan "${metadata.name}" has no spec.drill, so a drill executes its actions against the real targets; add spec.drill with a fence`,
 });
-
-const listSiblings = ({ caches }: RunModeDeps, execution: DRPlanExecution, plan: DRPlan): CachedExecution[] =>
-  caches.executions
-    .list()
-    .filter(
-      ({ metadata, spec }) =>
-        spec.planRef === plan.metadata.name &&
-        metadata.namespace === plan.metadata.namespace &&
-        metadata.name !== execution.metadata.name &&
-        metadata.deletionTimestamp === undefined,
-    );
 
 /** Only earlier previews count, so that of several that were admitted together, the first ones start. */
 function checkPreviewCount(

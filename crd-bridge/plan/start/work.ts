@@ -16,6 +16,7 @@ import type { RunIdentity, RunInput, SnapshotRef } from '../../../workflows/plan
 import { toRunChain } from '../continuation/chain.js';
 import { checkPredecessor, checkUnseenRollback, readPredecessor } from '../continuation/predecessor.js';
 import { checkUnseenOuterUndo, type OuterRunReader } from '../continuation/outer-undo.js';
+import { readLiveExecution } from '../executions.js';
 import { hasUnknownEnd } from '../status/unobserved.js';
 import { findOriginalExecutionUid } from './checks.js';
 import { nothingToUndo } from './plan-checks.js';
@@ -131,9 +132,7 @@ async function findRevertWork(
   throwIfRejected(checkRevertTarget(execution, target));
   if (target?.status?.snapshotRef === undefined) throw new Error('unreachable: the target was checked');
   if (recorded === undefined) throwIfRejected(checkTargetNotTerminating(target));
-  throwIfRejected(
-    checkTargetIsNewest(execution, target, deps.caches.executions.list(), plan.status?.executionHistory),
-  );
+  throwIfRejected(checkTargetIsNewest(execution, target, deps.caches.graph, plan.status?.executionHistory));
   const snapshot = await readSnapshot(
     deps,
     recorded ?? { ...target.status.snapshotRef, namespace: execution.metadata.namespace ?? 'default' },
@@ -162,13 +161,13 @@ export async function findContinuedWork(
   // Another replica may have just started this very execution.
   const successor = predecessor.status?.continuedBy;
   if (successor === undefined || successor.uid !== execution.metadata.uid)
-    throwIfRejected(checkPredecessor(deps, succession));
+    throwIfRejected(checkPredecessor(deps.caches.graph, succession));
   const { namespace = 'default' } = execution.metadata;
   const readSnapshotOf = ({ status }: DRPlanExecution): Promise<Snapshot> =>
     readSnapshot(deps, { name: '', digest: '', ...status?.snapshotRef, namespace });
   const snapshot = await readSnapshotOf(predecessor);
   const outerRuns: OuterRunReader = {
-    find: (name) => deps.kube.get({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name }),
+    find: (name) => readLiveExecution(deps.kube, namespace, name),
     rollsBack: (outer) =>
       readSnapshotOf(outer).then(
         ({ plan: { spec } }) => spec.onFailure === 'Rollback',
@@ -204,13 +203,7 @@ export async function findTarget(
   const { namespace } = execution.metadata;
   const name = execution.spec.revertExecutionRef;
   if (name === undefined || name === '') return undefined;
-  // Read from the API server, because the cache drops the stages of finished executions.
-  return deps.kube.get<CachedExecution>({
-    apiVersion: API_VERSION,
-    kind: 'DRPlanExecution',
-    ...(namespace !== undefined && { namespace }),
-    name,
-  });
+  return readLiveExecution(deps.kube, namespace, name);
 }
 
 /**

@@ -1,6 +1,7 @@
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
+import { createRunGraph } from '../../../api/plan/runs/graph.js';
 import type { MetadataFields, StatusWriter } from '../../core/status/writer.js';
 import { createFinalizerSweep, holdRevertTarget, releaseFinishedExecution } from './finalizer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
@@ -34,7 +35,7 @@ function setup(completionTime?: string) {
     metadata: (_: unknown, __: unknown, project: never, options: { known: CachedExecution }) =>
       Promise.resolve(write(project, options.known)),
   } as unknown as StatusWriter;
-  const caches = { executions: { list: () => [] } } as unknown as DrDeps['caches'];
+  const caches = { executions: { list: () => [] }, graph: createRunGraph() } as unknown as DrDeps['caches'];
   return { deps: { writer, caches, log: pino({ level: 'silent' }) }, now: () => live };
 }
 
@@ -81,7 +82,10 @@ describe('the sweep for leftover finalizers', () => {
     ['removes', 'an execution without a completion time', undefined],
   ])('%s the finalizer of %s [S5.39]', async (verb, _, completionTime) => {
     const { deps, now } = setup(completionTime);
-    const caches = { executions: { list: () => [now()] } } as unknown as DrDeps['caches'];
+    const caches = {
+      executions: { list: () => [now()] },
+      graph: createRunGraph(),
+    } as unknown as DrDeps['caches'];
     const ending = new AbortController();
     let passes = 0;
     const sweep = createFinalizerSweep(

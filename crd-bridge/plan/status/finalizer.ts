@@ -7,12 +7,12 @@ import { ANNOTATIONS, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { labelValue } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { findSuccessor, listOpenReverts } from '../../../api/plan/runs/relations.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import type { MetadataFields } from '../../core/status/writer.js';
 import { refOf } from '../../core/object-ref.js';
-import { findSuccessor } from '../continuation/chain.js';
-import { checkTargetNotTerminating, listOpenReverts } from '../start/revert-target.js';
+import { checkTargetNotTerminating } from '../start/revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { executionLogFields } from '../log-fields.js';
 
@@ -39,14 +39,14 @@ export async function releaseFinishedExecution(
       if (!isTerminalExecution(current.status?.phase)) return undefined;
       const heldFor = current.metadata.annotations?.[ANNOTATIONS.heldFor];
       if (heldFor !== undefined && heldFor !== after) return undefined;
-      const all = caches.executions.list();
-      if (listOpenReverts(current, all).length > 0 || findSuccessor(current, all) !== undefined)
-        return undefined;
-      return buildReleasedMetadata(current, isForeign);
+      return isNeededByFollower(caches, current) ? undefined : buildReleasedMetadata(current, isForeign);
     },
     { known: execution },
   );
 }
+
+const isNeededByFollower = ({ graph }: Deps['caches'], execution: CachedExecution): boolean =>
+  listOpenReverts(graph, execution).length > 0 || findSuccessor(graph, execution) !== undefined;
 
 function buildReleasedMetadata(
   { metadata, spec }: CachedExecution,
@@ -153,19 +153,12 @@ export function createFinalizerSweep(
   let staleHolds = new Set<string>();
 
   async function sweep(signal: AbortSignal): Promise<void> {
-    const all = caches.executions.list();
-    const open = all.filter(
-      ({ spec, status }) => spec.operationType === 'Revert' && !isTerminalExecution(status?.phase),
-    );
-    const needed = new Set(
-      open.map(({ metadata, spec }) => `${metadata.namespace ?? ''}/${spec.revertExecutionRef ?? ''}`),
-    );
     const seen = staleHolds;
     staleHolds = new Set();
-    for (const execution of all.filter(hasLeftoverFinalizer)) {
+    for (const execution of caches.executions.list().filter(hasLeftoverFinalizer)) {
       if (signal.aborted) return;
-      const { namespace = '', name, uid = '', annotations } = execution.metadata;
-      if (needed.has(`${namespace}/${name}`) || findSuccessor(execution, all) !== undefined) continue;
+      const { uid = '', annotations } = execution.metadata;
+      if (isNeededByFollower(caches, execution)) continue;
       const after = annotations?.[ANNOTATIONS.heldFor];
       if (after !== undefined && !seen.has(uid)) {
         staleHolds.add(uid);

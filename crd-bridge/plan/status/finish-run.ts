@@ -2,6 +2,7 @@ import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
+import { readLiveExecution } from '../executions.js';
 import { recordEndOnPlan, holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from '../lock/plan-state.js';
 import { planRunLogFields } from '../log-fields.js';
@@ -119,12 +120,7 @@ async function findExecution(
   const cached = caches.executions.get(namespace, name);
   if (cached?.metadata.uid === uid) return cached;
   // An execution that is missing from a stale cache must not be treated as deleted.
-  const live = await kube.get<CachedExecution>({
-    apiVersion: API_VERSION,
-    kind: 'DRPlanExecution',
-    namespace,
-    name,
-  });
+  const live = await readLiveExecution(kube, namespace, name);
   return live?.metadata.uid === uid ? live : undefined;
 }
 

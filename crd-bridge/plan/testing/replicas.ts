@@ -14,6 +14,7 @@ import { createKeyedMutex } from '../../core/queue/mutex.js';
 import { createRunReconciler } from '../../core/run/reconciler.js';
 import { createStartLimiter } from '../../core/run/start-limiter.js';
 import { createStatusWriter } from '../../core/status/writer.js';
+import { withRunGraph } from '../executions.js';
 import { createExecutionKind } from '../kinds/dr-plan-execution.js';
 import { createPlanKind } from '../kinds/dr-plan.js';
 import { createWorkflowKind } from '../kinds/dr-workflow.js';
@@ -118,11 +119,13 @@ function createDeps(world: PlanTestWorld, temporal: Partial<DrDeps['temporal']>)
     caches: {
       workflows: createInformer<DRWorkflow>({ ...informer, kind: 'DRWorkflow' }),
       plans: createInformer<DRPlan>({ ...informer, kind: 'DRPlan' }),
-      executions: createInformer<CachedExecution>({
-        ...informer,
-        kind: 'DRPlanExecution',
-        trim: trimExecution,
-      }),
+      ...withRunGraph(
+        createInformer<CachedExecution>({
+          ...informer,
+          kind: 'DRPlanExecution',
+          trim: trimExecution,
+        }),
+      ),
     },
     cluster: 'c0ffee00',
     isAdmitted: () => true,

@@ -23,7 +23,8 @@ export function createTriggerController({ cache, config, gate }: Services, dr: D
     authority: createPlanAuthorizer(dr.kube, dr.settings.authorization),
     servesAlarms: config['alarm-port'] !== undefined,
   };
-  const isSynced = (): boolean => [triggers, ...Object.values(dr.caches)].every(({ synced }) => synced);
+  const isSynced = (): boolean =>
+    [triggers, dr.caches.workflows, dr.caches.plans, dr.caches.executions].every(({ synced }) => synced);
   const whyUnavailable = (): string | undefined => (isSynced() ? gate.closed() : 'the bridge is starting');
   return {
     cache: triggers,

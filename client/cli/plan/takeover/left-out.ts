@@ -1,7 +1,7 @@
 /** Restores what `--allow-partial` has left out. All else may have changed or been deleted since. */
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { canonicalJson } from '../../../../api/core/json.js';
-import { originOf, priorStateOwnerOf } from '../../../../api/plan/related-executions.js';
+import { originOf, priorStateOwnerOf } from '../../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { objectRecordId, readExecutionTags, type RecordCategory } from '../../../../runtime/journal/names.js';

@@ -1,6 +1,6 @@
 /** Restores executions with their snapshots and prior state. The journal replaces what a returning site still has. */
 import { ANNOTATIONS, API_VERSION, FIELD_MANAGER } from '../../../../api/core/group.js';
-import { originOf } from '../../../../api/plan/related-executions.js';
+import { originOf } from '../../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';

@@ -2,7 +2,7 @@
 import { formatDuration } from '../../../../api/core/duration.js';
 import { countOf, formatTruncatedList, printable } from '../../../../api/core/text.js';
 import { checkContinuable, PASSED_OVER } from '../../../../api/plan/continuation.js';
-import { hasStarted, parentNameOf } from '../../../../api/plan/related-executions.js';
+import { hasStarted, parentNameOf } from '../../../../api/plan/runs/links.js';
 import type { ActionStatus, DRPlanExecution } from '../../../../api/plan/types.js';
 import { hasEffects, isPassive, mayHaveEffect } from '../../../../api/plan/undo/effects.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';

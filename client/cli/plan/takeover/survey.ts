@@ -1,6 +1,6 @@
 /** Reads and verifies all that a takeover restores before this site becomes active. */
 import { isTerminalExecution } from '../../../../api/core/phase.js';
-import { hasStarted, priorStateOwnerOf } from '../../../../api/plan/related-executions.js';
+import { hasStarted, priorStateOwnerOf } from '../../../../api/plan/runs/links.js';
 import type { DrillRecord } from '../../../../api/plan/schema/plan.js';
 import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
 import { hasEffects } from '../../../../api/plan/undo/effects.js';

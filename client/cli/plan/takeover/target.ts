@@ -2,7 +2,7 @@
 import { API_VERSION, GROUP } from '../../../../api/core/group.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import { ALL_KINDS } from '../../../../api/kinds.js';
-import { hasStarted, originOf } from '../../../../api/plan/related-executions.js';
+import { hasStarted, originOf } from '../../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { reviewOwnAccess } from '../../../../kube/access-review.js';
 import type { KubeClient } from '../../../../kube/client.js';

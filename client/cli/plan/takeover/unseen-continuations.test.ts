@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
+import { createRunGraph } from '../../../../api/plan/runs/graph.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { objectRecordId } from '../../../../runtime/journal/names.js';
 import { markUnseenContinuations } from './unseen-continuations.js';
 
 const NOW = '2026-01-02T00:00:00Z';
@@ -40,9 +40,8 @@ function failed(name: string, { second = 0, parent = '', status = {} } = {}): DR
 
 function markAfterLoss(spec: object, executions: DRPlanExecution[]): void {
   const lost = { metadata: { name: 'lost', namespace: 'n' }, spec: { planRef: 'p', ...spec } };
-  const byId = new Map(executions.map((one) => [objectRecordId(one.metadata), one]));
   markUnseenContinuations(
-    byId,
+    createRunGraph(executions, 'name'),
     new Set([lost, ...executions.filter((one) => one.status.reason === 'JournalGap')]),
     lost,
     NOW,

@@ -1,55 +1,55 @@
 /** A journal with gaps can lack a continuation, a retry or a revert that has run. What it took up is then in doubt (S10.6). */
-import { ANNOTATIONS } from '../../../../api/core/group.js';
-import { readNesting } from '../../../../api/plan/order/nesting.js';
-import {
-  earlierExecutionOf,
-  hasStarted,
-  lastPartOf,
-  parentNameOf,
-} from '../../../../api/plan/related-executions.js';
+import { earlierExecutionOf, hasStarted } from '../../../../api/plan/runs/links.js';
+import type { RunFinder, RunGraph } from '../../../../api/plan/runs/graph.js';
+import { findNewestNested, followChain } from '../../../../api/plan/runs/relations.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import {
   applyUnseenContinuation,
   applyUnseenRevert,
 } from '../../../../crd-bridge/plan/journal/recovery/interrupted-run.js';
-import { objectRecordId } from '../../../../runtime/journal/names.js';
 
 /**
  * Marks, in place, the executions that an interrupted one may have taken up without a record.
  *
- * @param executions by record ID, with the links of the continuations that have started
+ * @param graph with the links of the continuations that have started
  * @param interrupted their status has the doubt about a continuation already
  */
 export function markUnseenContinuations(
-  executions: ReadonlyMap<string, DRPlanExecution>,
+  graph: RunGraph<DRPlanExecution>,
   interrupted: ReadonlySet<DRPlanExecution>,
   run: DRPlanExecution,
   now: string,
 ): void {
   const { metadata, spec } = run;
   if (spec.runMode === 'Preview') return;
-  const find = (name = ''): DRPlanExecution | undefined =>
-    executions.get(objectRecordId({ ...metadata, name }));
-  const findStarted = ({ name }: { name: string }): DRPlanExecution | undefined => {
-    const found = find(name);
-    return found !== undefined && hasStarted(found) ? found : undefined;
+  const started: RunFinder<DRPlanExecution> = {
+    find: (namespace, link) => [graph.find(namespace, link)].find((one) => one && hasStarted(one)),
   };
-  const listNested = (parent: DRPlanExecution | undefined): DRPlanExecution[] =>
-    listNewestNested(parent, [...executions.values()]).map((one) => lastPartOf(one, findStarted));
-  // Only the last part of a chain can be continued.
-  const withNested = (one: DRPlanExecution | undefined): DRPlanExecution[] =>
-    one === undefined || lastPartOf(one, findStarted) !== one
-      ? []
-      : [one, ...listNested(one).flatMap(withNested)];
-  const earlier = findStartedPart(find, earlierExecutionOf(spec));
+  const listNested = (parent: DRPlanExecution): DRPlanExecution[] =>
+    listPlacedActions(parent.status?.stageStatuses ?? [])
+      .filter(({ status }) => status.phase !== 'Succeeded')
+      .flatMap(({ position }) => findNewestNested(graph, parent, position) ?? [])
+      .map((one) => followChain(started, one).last);
+  const earlier = findStartedPart(
+    (name) => graph.find(metadata.namespace, { name }),
+    earlierExecutionOf(spec),
+  );
   // A run that has started has recorded that in the earlier one.
   if (spec.operationType === 'Revert') {
     if (earlier?.status !== undefined && !hasStarted(run))
       earlier.status = applyUnseenRevert(earlier.status, run, now);
     return;
   }
-  for (const one of (hasStarted(run) ? [earlier, run].flatMap(listNested) : [earlier]).flatMap(withNested))
+  const before = earlier === undefined ? [] : [earlier];
+  // Only the last part of a chain can be continued.
+  const takenUp = new Set(
+    hasStarted(run)
+      ? [...before, run].flatMap(listNested)
+      : before.filter((one) => followChain(started, one).last === one),
+  );
+  for (const one of takenUp) for (const nested of listNested(one)) takenUp.add(nested);
+  for (const one of takenUp)
     if (one.status !== undefined && one.status.phase !== 'Succeeded' && !interrupted.has(one))
       one.status = applyUnseenContinuation(one.status, metadata.name);
 }
@@ -67,26 +67,4 @@ function findStartedPart(
     if (found.spec.continueExecutionRef !== undefined) names.add(found.spec.continueExecutionRef);
   }
   return undefined;
-}
-
-/** The last execution of each action that has not succeeded. The status of an interrupted action may lack the reference. */
-function listNewestNested(
-  parent: DRPlanExecution | undefined,
-  executions: readonly DRPlanExecution[],
-): DRPlanExecution[] {
-  if (parent === undefined) return [];
-  const { metadata, status: { continues, stageStatuses = [] } = {} } = parent;
-  const parts = [metadata, ...(continues?.parts ?? [])].map(({ name }) => name);
-  const nested = executions
-    .filter((one) => one.metadata.namespace === metadata.namespace && parts.includes(parentNameOf(one) ?? ''))
-    .filter((one) => one.spec.operationType === 'Execute' && hasStarted(one))
-    .sort((a, b) => Date.parse(b.status?.startTime ?? '') - Date.parse(a.status?.startTime ?? ''));
-  return listPlacedActions(stageStatuses)
-    .filter(({ status }) => status.phase !== 'Succeeded')
-    .flatMap(
-      ({ position }) =>
-        nested.find(
-          (one) => readNesting(one.metadata.annotations?.[ANNOTATIONS.nestedIn])?.at === position,
-        ) ?? [],
-    );
 }

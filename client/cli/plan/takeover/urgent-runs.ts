@@ -1,13 +1,14 @@
 /** Finds the executions that a takeover restores first, and concludes the interrupted ones among them (S10.6). */
 import { LABELS } from '../../../../api/core/group.js';
-import { isTerminalExecution } from '../../../../api/core/phase.js';
 import { positionLabel, snapshotPartName } from '../../../../api/plan/naming.js';
+import { createRunGraph } from '../../../../api/plan/runs/graph.js';
 import {
+  earlierExecutionOf,
   hasStarted,
+  isOpenRun,
   listReferencedExecutions,
   parentNameOf,
-  earlierExecutionOf,
-} from '../../../../api/plan/related-executions.js';
+} from '../../../../api/plan/runs/links.js';
 import { compileRun } from '../../../../api/plan/snapshot/compile.js';
 import type { StageInput } from '../../../../api/plan/snapshot/run.js';
 import { decodeSnapshot } from '../../../../api/plan/snapshot/snapshot.js';
@@ -48,7 +49,7 @@ export async function readUrgentRuns(catalog: Catalog, plans: readonly DRPlan[])
     );
     for (const execution of await catalog.readAll<DRPlanExecution>(next)) {
       const { metadata } = execution;
-      const status = isOpen(execution)
+      const status = isOpenRun(execution)
         ? findLastStatus(execution, await readRunRecords(catalog, execution))
         : execution.status;
       found.set(objectRecordId(metadata), { ...execution, status });
@@ -59,7 +60,6 @@ export async function readUrgentRuns(catalog: Catalog, plans: readonly DRPlan[])
   return found;
 }
 
-const isOpen = ({ status }: DRPlanExecution): boolean => !isTerminalExecution(status?.phase);
 export const isUnstartedContinuation = (execution: DRPlanExecution): boolean =>
   execution.spec.continueExecutionRef !== undefined && !hasStarted(execution);
 
@@ -110,11 +110,11 @@ export async function concludeUrgentRuns(
 ): Promise<DRPlanExecution[]> {
   const findEarlier = ({ metadata, spec }: DRPlanExecution): DRPlanExecution | undefined =>
     executions.get(objectRecordId({ ...metadata, name: earlierExecutionOf(spec) ?? '' }));
-  const interrupted = new Set([...executions.values()].filter(isOpen));
+  const interrupted = new Set([...executions.values()].filter(isOpenRun));
   // Its parent creates it again under the same name.
   for (const [id, one] of executions)
-    if (isOpen(one) && !hasStarted(one) && parentNameOf(one) !== undefined) executions.delete(id);
-  const open = [...executions.values()].filter(isOpen);
+    if (isOpenRun(one) && !hasStarted(one) && parentNameOf(one) !== undefined) executions.delete(id);
+  const open = [...executions.values()].filter(isOpenRun);
   for (const execution of open) {
     const run = {
       execution,
@@ -129,9 +129,10 @@ export async function concludeUrgentRuns(
     const earlier = findEarlier(later);
     if (earlier?.status !== undefined) earlier.status = applyToEarlierRun(earlier.status, later);
   }
+  const graph = createRunGraph(executions.values(), 'name');
   for (const run of interrupted) {
     const hasGaps = hasStarted(run) ? run.status?.reason === 'JournalGap' : mayHaveGaps();
-    if (hasGaps) markUnseenContinuations(executions, interrupted, run, now);
+    if (hasGaps) markUnseenContinuations(graph, interrupted, run, now);
   }
   return open;
 }

@@ -3,6 +3,8 @@ import { API_VERSION, CHANGE_CAUSE } from '../../../../api/core/group.js';
 import { printable } from '../../../../api/core/text.js';
 import type { ViewModel, ViewOperation } from '../../../../api/core/view/model.js';
 import { optionalText, readTextInput } from '../../../../api/core/view/parts.js';
+import { askLive } from '../../../../api/plan/runs/graph.js';
+import { findReverted } from '../../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
 import { withoutConflictAdvice } from '../../../../api/plan/undo/conflict-advice.js';
 import { readPlanSources } from '../../../../api/plan/view/plan-sources.js';
@@ -58,19 +60,15 @@ async function loadRunView(
   run: KubeObject & DRPlanExecution,
   options: ViewOptions,
 ): Promise<ViewModel> {
-  const {
-    metadata: { namespace = '' },
-    spec: { revertExecutionRef: name = '' },
-  } = run;
+  const key = {
+    apiVersion: API_VERSION,
+    kind: 'DRPlanExecution',
+    namespace: run.metadata.namespace ?? '',
+  } as const;
   // Without the target, the operations are offered, and admission decides.
-  const reverted = isStoppedRevert(run)
-    ? await createObjectReader(user)<DRPlanExecution>({
-        apiVersion: API_VERSION,
-        kind: 'DRPlanExecution',
-        namespace,
-        name,
-      }).catch(() => undefined)
-    : undefined;
+  const read = (name: string): Promise<DRPlanExecution | undefined> =>
+    createObjectReader(user)<DRPlanExecution>({ ...key, name }).catch(() => undefined);
+  const reverted = isStoppedRevert(run) ? await askLive(read, (runs) => findReverted(runs, run)) : undefined;
   const view = buildView(run, { ...options, reverted });
   if (hasViewFailed(view)) return view;
   const problems = view.problems.map((one) => ({ ...one, message: withoutConflictAdvice(one.message) }));
