@@ -1,15 +1,11 @@
-import { defineSignal, patched, setHandler } from '@temporalio/workflow';
+import { defineSignal, setHandler } from '@temporalio/workflow';
 import type { CancellationScope } from '@temporalio/workflow';
 import { SIGNALS } from './contract.js';
 import type { CancelRecord, CancelRequest } from './contract.js';
+import { isPatched } from './patches.js';
 
 /** The `cancel` signal. Depending on the client, its argument is absent, a string or a {@link CancelRequest}. */
 export const cancelSignal = defineSignal<[unknown?]>(SIGNALS.cancel);
-
-/** A worker of release 0.2.0 treats a preemption as a forced cancel. */
-const PREEMPT_PATCH = 'preempts';
-/** A worker of release 0.2.0 cleans up everything. */
-const LEAVE_PATCH = 'leaves-to-real-run';
 
 /** A workflow's cancellation state. Every kind of cancel request goes through it. */
 export interface Cancellation {
@@ -47,8 +43,10 @@ export function listenForCancel(
   const accept = (request: CancelRequest, via: string): void => {
     const first = state.record === undefined;
     const firstForced = request.force === true && !state.forced;
-    const firstPreempted = request.preempt === true && !state.preempted && patched(PREEMPT_PATCH);
-    const added = (request.leave ?? []).filter((at) => !state.leave.includes(at) && patched(LEAVE_PATCH));
+    const firstPreempted = request.preempt === true && !state.preempted && isPatched('preempts');
+    const added = (request.leave ?? []).filter(
+      (at) => !state.leave.includes(at) && isPatched('leaves-to-real-run'),
+    );
     if (!first && !firstForced && !firstPreempted && added.length === 0) return;
     state.leave = [...state.leave, ...added];
     state.preempted ||= firstPreempted;

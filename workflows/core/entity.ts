@@ -6,7 +6,6 @@ import {
   condition,
   continueAsNew,
   defineSignal,
-  patched,
   proxyLocalActivities,
   setHandler,
   workflowInfo,
@@ -26,6 +25,7 @@ import type {
   Retirement,
 } from './contract-entity.js';
 import { startMirror } from './mirror.js';
+import { isPatched } from './patches.js';
 
 /** The interface that an entity's workflow code uses to receive changes and report status. */
 export interface Entity<S, C, U> {
@@ -196,7 +196,7 @@ export function createRepeatCheck(): (payload: unknown) => boolean {
     // The clock does not advance within a workflow task. A later copy gets another chance.
     const isRepeat = seen.get(text) === Date.now();
     seen.set(text, Date.now());
-    return isRepeat && patched('entity-verifies-signals-once');
+    return isRepeat && isPatched('entity-verifies-signals-once');
   };
 }
 

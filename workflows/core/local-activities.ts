@@ -2,10 +2,10 @@
  * Keeps a workflow from ending while a signal handler still waits for a local activity. The SDK would record that
  * activity after the workflow's last command, and the server would reject the workflow task on every retry.
  */
-import { CancellationScope, condition, patched, TemporalFailure } from '@temporalio/workflow';
+import { CancellationScope, condition, TemporalFailure } from '@temporalio/workflow';
 import type { WorkflowInterceptors } from '@temporalio/workflow';
+import { isPatched } from './patches.js';
 
-const AWAITS_LOCAL_ACTIVITIES = 'awaits-local-activities';
 /** A seal with an unknown key is retried for ever. */
 const MAX_WAIT_MS = 5000;
 
@@ -14,7 +14,7 @@ export function interceptors(): WorkflowInterceptors {
   let pending = 0;
   const ended = (): void => void (pending -= 1);
   async function awaitPending(): Promise<void> {
-    if (pending === 0 || !patched(AWAITS_LOCAL_ACTIVITIES)) return;
+    if (pending === 0 || !isPatched('awaits-local-activities')) return;
     await CancellationScope.nonCancellable(() => condition(() => pending === 0, MAX_WAIT_MS));
   }
   return {

@@ -7,7 +7,6 @@ import {
   condition,
   defineSignal,
   isCancellation,
-  patched,
   scheduleActivity,
   setHandler,
   sleep,
@@ -16,6 +15,7 @@ import {
 import type { MigrationFailure } from '../../api/migration/stages.js';
 import { listenForCancel } from '../core/cancel.js';
 import { taskQueues } from '../core/contract.js';
+import { isPatched } from '../core/patches.js';
 import { HUB_REPORT, type HubReport } from './contract-events.js';
 import { gatewayQueue, hubQueues, type MigrationInput } from './contract.js';
 import { isWaitingStep } from './contract-steps.js';
@@ -85,7 +85,7 @@ export function createEventPorts({ voucher }: MigrationInput): EventPorts {
   const gateway = { who: 'the gateway', taskQueue: gatewayQueue(voucher.value.cluster) };
   return {
     reports,
-    reportsEveryBlock: () => patched('migration-reports-every-block'),
+    reportsEveryBlock: () => isPatched('migration-reports-every-block'),
     send: (dispatch) => (bounds) =>
       callStep('sendEvent', { ...dispatch, voucher }, { ...gateway, ...bounds }),
     until: (test, ms) => condition(test, Math.max(1, Math.ceil(ms))),

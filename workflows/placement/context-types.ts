@@ -1,6 +1,7 @@
 /** What all parts of a placement's reconcile loop share: its side effects, its in-memory context and its waits. */
 import type { WaitRecord } from '../../api/core/wait.js';
 import type { Desired, Retirement } from '../core/contract-entity.js';
+import type { PatchId } from '../core/patches.js';
 import type { PlacementObservation } from './contract/observation.js';
 import type {
   PlacementDesired,
@@ -50,7 +51,7 @@ export interface PlacementEffects {
   /** Returns the manual requests received since the last call. */
   takeManualRequests: () => PlacementResolveRequest[];
   /** False only while a history that predates this change of behavior is replayed. */
-  isPatched: (id: string) => boolean;
+  isPatched: (id: PatchId) => boolean;
 }
 
 /** The in-memory context of one placement. It is mutated in place. */

@@ -44,8 +44,6 @@ export function queuePlacementEvent(
   placement.events.push({ type, reason, message });
 }
 
-const EXPLAINS_OUTAGE = 'placement-explains-outage';
-
 const omitMessages = (key: string, value: unknown): unknown => (key === 'message' ? '' : value);
 
 /**
@@ -89,7 +87,7 @@ function takeUpdate(placement: PlacementContext): { update: PlacementUpdate; isN
     // The explanation of a wait says whether the primary cluster responds.
     (placement.waiting !== undefined &&
       isDown !== placement.wasPrimaryDown &&
-      placement.effects.isPatched(EXPLAINS_OUTAGE));
+      placement.effects.isPatched('placement-explains-outage'));
   placement.sent = text;
   placement.sentTexts = texts;
   placement.wasPrimaryDown = isDown;

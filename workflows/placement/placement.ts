@@ -4,7 +4,6 @@ import {
   defineQuery,
   defineSignal,
   defineUpdate,
-  patched,
   setHandler,
   upsertSearchAttributes,
   workflowInfo,
@@ -15,6 +14,7 @@ import { listenForCancel } from '../core/cancel.js';
 import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { createRepeatCheck, openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
+import { isPatched } from '../core/patches.js';
 import {
   hubRefusalOf,
   observeHub,
@@ -47,7 +47,7 @@ import { buildPlacementProgress } from './status/progress.js';
 import { startPlacementReporter, type PlacementReporter } from './status/reporter.js';
 import { initialPlacementState } from './state.js';
 import type { PlacementState } from './state.js';
-import { upgradePlacementMessages, COMPARES_FIELDS } from './legacy/upgrade-messages.js';
+import { upgradePlacementMessages } from './legacy/upgrade-messages.js';
 import { validatePlacementManualRequest } from './requests/manual-requests.js';
 
 /** The state that one workflow run passes to the next. */
@@ -93,7 +93,7 @@ export async function drPlacement(
         collect: () => undefined,
       },
     );
-    const comparesFields = patched(COMPARES_FIELDS);
+    const comparesFields = isPatched('placement-compares-fields');
     const carried = input.carried?.state ?? { state: initialPlacementState(), sent: '' };
     const { state, sent = '' } = comparesFields ? carried : upgradePlacementMessages(carried);
     const placement = createPlacementContext(
@@ -283,7 +283,7 @@ function createEffects(
     desired: entity.desired,
     retiring: entity.retiring,
     takeManualRequests: () => manualRequests.splice(0),
-    isPatched: patched,
+    isPatched,
   };
 }
 

@@ -33,9 +33,6 @@ export const DELETE_STEPS = {
   },
 } as const;
 
-const KEEPS_ABANDONED = 'placement-keeps-abandoned';
-const DROPS_ABANDONED_DECISION = 'placement-drops-abandoned-decision';
-
 /** Runs the deletion steps and removes the finalizer. */
 export async function deletePlacement(placement: PlacementContext): Promise<void> {
   const { state, effects } = placement;
@@ -162,7 +159,7 @@ function keepAbandoned(
   cluster: string,
 ): void {
   const isLost = listAbandoned(state).includes(cluster) && clusterAnswerOf(obs, cluster).kind === 'Unknown';
-  if (isLost && !state.abandoned.includes(cluster) && effects.isPatched(KEEPS_ABANDONED))
+  if (isLost && !state.abandoned.includes(cluster) && effects.isPatched('placement-keeps-abandoned'))
     state.abandoned.push(cluster);
 }
 
@@ -242,7 +239,8 @@ async function dropAbandonedDecision(
   // Otherwise the retained cluster may have the only usable copy.
   if (current === undefined || current !== state.home || isAbandoned(current)) return undefined;
   if (obs.hub.drpc === undefined || obs.hub.placement === undefined) return undefined;
-  if (!retained.some(isAbandoned) || !effects.isPatched(DROPS_ABANDONED_DECISION)) return undefined;
+  if (!retained.some(isAbandoned) || !effects.isPatched('placement-drops-abandoned-decision'))
+    return undefined;
   const decision = { current, retained: retained.filter((cluster) => !isAbandoned(cluster)) };
   const result = await writePlacementObject(
     placement,

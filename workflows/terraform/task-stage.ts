@@ -4,11 +4,11 @@ import {
   defineSignal,
   getExternalWorkflowHandle,
   isCancellation,
-  patched,
   setHandler,
 } from '@temporalio/workflow';
 import { taskDigest } from '../../api/terraform/task-digest.js';
 import { SIGNALS } from '../core/contract.js';
+import { isPatched } from '../core/patches.js';
 import { outboundCallActivities, serverActivities, taskActivities } from './activities.js';
 import { TF_SIGNALS } from './contract.js';
 import { checkTasksOrigin } from './run/origin.js';
@@ -50,9 +50,6 @@ export async function tfTaskStage(input: TfTaskStageInput): Promise<TaskResult[]
   }
 }
 
-/** Patch: long-poll for a stage's results. Runs from earlier builds poll on a timer. */
-const PATCH_LONG_POLL_RESULTS = 'hears-task-results';
-
 interface StageRef {
   cluster: string;
   run: string;
@@ -67,7 +64,7 @@ interface ResultObserver {
 
 /** Waits until all results of a stage are final. Changes are received immediately. */
 export async function awaitTaskResults(input: StageRef, observer: ResultObserver): Promise<TaskResult[]> {
-  if (!patched(PATCH_LONG_POLL_RESULTS)) return pollTasks(input, observer);
+  if (!isPatched('hears-task-results')) return pollTasks(input, observer);
   const { cluster, run, stage, times } = input;
   const waitMs = times.maxTaskPoll;
   let seen: string | undefined;

@@ -29,7 +29,6 @@ import { adoptAtCluster, adoptEndedPlan, adoptRunningPlan } from './resuming.js'
 import type { PlacementState, RunningPlan } from '../state.js';
 import { pollAfter } from '../status/waits.js';
 
-const PAUSE_HAS_REMEDY = 'placement-pause-has-remedy';
 /** The longest delay with which Ramen's operator retries a VRG. */
 const CLAIM_LIST_MS = 60_000;
 
@@ -358,7 +357,7 @@ async function applyAdoption(
         answer: kind,
         message,
         ...(reason !== undefined && { reason }),
-        ...(remedy !== undefined && effects.isPatched(PAUSE_HAS_REMEDY) && { remedy }),
+        ...(remedy !== undefined && effects.isPatched('placement-pause-has-remedy') && { remedy }),
         generation: state.paused?.generation ?? effects.desired().generation,
         word: state.paused?.word ?? false,
         since: state.paused?.since ?? effects.now(),

@@ -17,7 +17,6 @@ import { reportPaused } from './pause.js';
 import { RECORDED_ANNOTATIONS, atStep } from '../moves/plan.js';
 import { enterStep, stepIndexOf } from '../moves/planning.js';
 import { isRevertOf, isSameIntent, placementIntentOf } from '../requests/requests.js';
-import { REVERT_ASKS_HOME } from '../requests/revert-gate.js';
 import { beginPlanInPlace } from '../moves/reverse-plan.js';
 import type { PlacementPause, PlacementState, RunningPlan, PlacementIntent } from '../state.js';
 import { PLACEMENT_SEQUENCES } from '../moves/steps.js';
@@ -44,7 +43,7 @@ const isEndOfTestRequested = (
   plan.sequence === 'test' &&
   isRevertOf(effects.desired().spec, plan) &&
   foundVrgOf(obs, plan.target)?.vrg.dryRun === true &&
-  effects.isPatched(REVERT_ASKS_HOME);
+  effects.isPatched('placement-revert-asks-home');
 
 /** Resumes a recorded plan at the step that the state of the clusters confirms. */
 export async function adoptRunningPlan(placement: PlacementContext, plan: RecordedPlan): Promise<void> {

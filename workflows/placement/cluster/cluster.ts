@@ -1,7 +1,8 @@
-import { ApplicationFailure, CancellationScope, patched } from '@temporalio/workflow';
+import { ApplicationFailure, CancellationScope } from '@temporalio/workflow';
 import type { EntityEnd, EntityInput } from '../../core/contract-entity.js';
 import { openEntity } from '../../core/entity.js';
 import type { Entity } from '../../core/entity.js';
+import { isPatched } from '../../core/patches.js';
 import { hubRefusalOf, runPlacementActivity, type FailureListener } from '../activities.js';
 import {
   decideDrClusterActions,
@@ -12,13 +13,12 @@ import {
 import type { ClusterMemory, DrClusterActions } from './rules.js';
 import type { DrClusterDesired, DrClusterUpdate, PlacementAuthority } from '../contract.js';
 import type { RemoveResult, WriteResult } from '../contract/activities.js';
-import { upgradeDrClusterMessages, COMPARES_FIELDS } from '../legacy/upgrade-messages.js';
+import { upgradeDrClusterMessages } from '../legacy/upgrade-messages.js';
 import { pollAfter, withDefaultTimes } from '../status/waits.js';
 
 /** Interval between checks of the S3 store (P14.2). */
 const STORE_MS = 600_000;
 const MIRROR = { debounceMs: 20, intervalMs: 200 };
-const REPORTS_REFUSED_WRITES = 'drcluster-reports-refused-writes';
 
 interface HubError {
   reason: string;
@@ -41,7 +41,7 @@ export async function drCluster(input: EntityInput<DrClusterDesired, ClusterMemo
       },
     });
     const carried = input.carried?.state ?? { wasFenced: false, told: [] };
-    let memory: ClusterMemory = patched(COMPARES_FIELDS)
+    let memory: ClusterMemory = isPatched('placement-compares-fields')
       ? withoutEventMessages(carried)
       : upgradeDrClusterMessages(carried);
     let inProgressSince: number | undefined;
@@ -66,7 +66,7 @@ export async function drCluster(input: EntityInput<DrClusterDesired, ClusterMemo
         return { kind: 'retired' };
       }
       refusal = await applyActions(entity, actions, onFailing);
-      if (refusal !== undefined && !patched(REPORTS_REFUSED_WRITES)) refusal = undefined;
+      if (refusal !== undefined && !isPatched('drcluster-reports-refused-writes')) refusal = undefined;
       if (entity.isHistoryLong()) await entity.continueAsNew(memory);
       inProgressSince =
         actions.isInProgress || refusal !== undefined ? (inProgressSince ?? Date.now()) : undefined;

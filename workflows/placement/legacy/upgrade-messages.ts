@@ -11,9 +11,6 @@ import { REWORDINGS } from './reworded-messages.js';
 import type { CarriedTextKind, Rewording, RewordingRule } from './reworded-messages.js';
 import type { PlacementState, RunningPlan } from '../state.js';
 
-/** Workflow runs with this patch compare no carried message, and need nothing from this folder. */
-export const COMPARES_FIELDS = 'placement-compares-fields';
-
 const PLACEHOLDER = /\{(\w+)\}/g;
 
 /** Returns a copy of a placement's carried state and last sent status, with their messages in the current wording. */

@@ -153,8 +153,6 @@ export function enterStep(placement: PlacementContext, plan: RunningPlan): void 
   reportStepMoment(placement, plan, 'enter');
 }
 
-const PROMPTS_UNTIL_DEMOTED = 'placement-prompts-until-demoted';
-
 /** Shows whether the operator or the user is removing a discovered application's virtual machines (P18.5). */
 export function reportCleanup({ state, obs }: PlacementContext, plan: RunningPlan): void {
   const { progression } = state.shown;
@@ -170,7 +168,7 @@ export function reportStepMoment(placement: PlacementContext, plan: RunningPlan,
   const name = stepNameOf(plan);
   const isDiscovered =
     effects.desired().spec.isDiscovered === true &&
-    (outlineOf(name).source !== 'stopped' || effects.isPatched(PROMPTS_UNTIL_DEMOTED));
+    (outlineOf(name).source !== 'stopped' || effects.isPatched('placement-prompts-until-demoted'));
   const isMetro = obs?.hub.policy?.isMetro === true;
   state.shown = statusAtMoment(state.shown, plan, at, { isDiscovered, isMetro });
   mirrorPlacementStatus(placement);

@@ -6,7 +6,6 @@ import { lastVrgOf } from '../contract/observation.js';
 import { clusterAnswerOf, describeClusterAnswer, isVrgPrimary } from '../facts.js';
 import type { RunningPlan } from '../state.js';
 
-export const REVERT_ASKS_HOME = 'placement-revert-asks-home';
 const RETURN = 'The return';
 /** The step that demotes the copy. */
 const STEP = 'V1';
@@ -16,7 +15,7 @@ export function findGuardedTest({ state, effects }: PlacementContext): RunningPl
   const { running, written } = state;
   const isPromoted =
     running !== undefined && written[running.record.target]?.replicationState !== 'secondary';
-  return isPromoted && effects.retiring() === undefined && effects.isPatched(REVERT_ASKS_HOME)
+  return isPromoted && effects.retiring() === undefined && effects.isPatched('placement-revert-asks-home')
     ? running
     : undefined;
 }

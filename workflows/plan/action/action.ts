@@ -4,13 +4,13 @@ import {
   CancellationScope,
   CancelledFailure,
   isCancellation,
-  patched,
   TimeoutFailure,
 } from '@temporalio/workflow';
 import { isDefaultRetry } from '../../../api/plan/actions/default-retry.js';
 import { activityOf, isStepType, traitsOf } from '../../../api/plan/actions/traits.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import { rootCauseMessage } from '../../core/failure.js';
+import { isPatched } from '../../core/patches.js';
 import { createActionCalls, SiteGone, siteGoneOutcome } from './calls.js';
 import type { ActionCalls } from './calls.js';
 import { UNSETTLED, expandOutcome } from '../contract/tasks.js';
@@ -21,9 +21,6 @@ import { prepareEffect } from './preparation.js';
 import type { SeriesSetup } from './series.js';
 import { withLastResort } from './site.js';
 import { runWorkflowStep } from './step.js';
-
-/** With this patch, a cancel abandons a wait activity. Runs started before 0.2 wait for the activity to end. */
-const ABANDON_WAIT_PATCH = 'wait-lets-go';
 
 type Series = SeriesSetup & { calls: ActionCalls };
 
@@ -180,7 +177,7 @@ async function runActionActivity(series: Series): Promise<ActionOutcome> {
   if (isStepType(type)) throw new Error(`action type ${type} has no activity`);
   const withPrior = withStop(prior === undefined ? task : { ...task, prior }, series.bounds);
   const abandonOnCancel =
-    task.poll === 'reads' || (traitsOf(type).isWait === true && patched(ABANDON_WAIT_PATCH));
+    task.poll === 'reads' || (traitsOf(type).isWait === true && isPatched('wait-lets-go'));
   const options = { scheduleToCloseMs: series.totalMs ?? serverTimeoutMs(input), abandonOnCancel };
   try {
     return expandOutcome(

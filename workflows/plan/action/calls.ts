@@ -1,14 +1,13 @@
 /** Sends the activities of one action, which share its limits (S3.69). */
-import { CancellationScope, condition, patched, sleep } from '@temporalio/workflow';
+import { CancellationScope, condition, sleep } from '@temporalio/workflow';
 import { describeUnreachable, fallbackWaitMs } from '../../../api/plan/outage.js';
 import type { Unreachable } from '../../../api/plan/types.js';
+import { isPatched } from '../../core/patches.js';
 import type { ActionOutcome, ActionTask, Spent } from '../contract/tasks.js';
 import type { ActionControls } from './series.js';
 import { withFallback } from './site.js';
 import { awaitManagement } from './site-watch.js';
 
-/** With this patch, a stage watches the sites at which it has activities. */
-const SITE_WATCH_PATCH = 'watches-sites';
 const MIN_WAIT_MS = 500;
 /** A timer that is handled this late shows an outage of Temporal or the regular workers. */
 const LATE_MS = 2_000;
@@ -55,7 +54,7 @@ export function createActionCalls(controls: ActionControls): ActionCalls {
     // Only a watched site adds a promise, because that could reorder the commands in recorded histories.
     send: (task, call) =>
       withFallback(withEarlyFallback({ ...task, spent }), (sent) =>
-        sent.site !== undefined && patched(SITE_WATCH_PATCH)
+        sent.site !== undefined && isPatched('watches-sites')
           ? callAtSite(sent, sent.site.name, controls, () => call(sent))
           : call(sent),
       ),

@@ -1,16 +1,10 @@
-import {
-  ActivityFailure,
-  CancellationScope,
-  condition,
-  isCancellation,
-  patched,
-  sleep,
-} from '@temporalio/workflow';
+import { ActivityFailure, CancellationScope, condition, isCancellation, sleep } from '@temporalio/workflow';
 import { formatDuration } from '../../../api/core/duration.js';
 import type { StepInput } from '../../../api/plan/actions/step-input.js';
 import { STOP_GRACE_MS } from '../../../api/plan/outage.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { rootCauseMessage } from '../../core/failure.js';
+import { isPatched } from '../../core/patches.js';
 import type { BridgeActivities, NestedOutcome, NestedState, NestedTask } from '../contract/bridge.js';
 import type { ActionOutcome } from '../contract/tasks.js';
 import { withUnconfirmedWork } from './give-up.js';
@@ -20,9 +14,6 @@ import type { ActionControls, SeriesSetup } from './series.js';
 const POLL_INTERVAL = { minMs: 2_000, maxMs: 900_000 };
 /** The poll interval after the nested plan has been asked to stop. */
 const STOP_POLL_INTERVAL = { minMs: 1_000, maxMs: 60_000 };
-
-/** With this patch, a step with emergency settings does not wait for its nested run beyond the grace period. */
-const ABANDON_NESTED_PATCH = 'abandons-nested';
 
 type Stop = 'Cancelled' | 'Timeout';
 type NestedStep = Extract<StepInput, { kind: 'plan' | 'terraform' }>;
@@ -62,7 +53,7 @@ export async function runNestedStep(series: SeriesSetup, step: NestedStep): Prom
         requestedStop === 'Timeout' &&
         task.limitMs !== undefined &&
         Date.now() - since >= STOP_GRACE_MS &&
-        patched(ABANDON_NESTED_PATCH);
+        isPatched('abandons-nested');
       let found: NestedState;
       try {
         state.pollScope = new CancellationScope();

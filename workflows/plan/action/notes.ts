@@ -1,8 +1,9 @@
-import { defineSignal, patched, setHandler } from '@temporalio/workflow';
+import { defineSignal, setHandler } from '@temporalio/workflow';
 import { isObject } from '../../../api/core/json.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
 import type { ActionAddress } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus, StageStatus, Unreachable } from '../../../api/plan/types.js';
+import { isPatched } from '../../core/patches.js';
 import { PLAN_SIGNALS } from '../contract.js';
 import type { AttemptNote } from '../contract/tasks.js';
 
@@ -45,13 +46,10 @@ function readUnreachable(value: unknown): Unreachable | undefined {
   return { kind, name, since, cause, ...(typeof secret === 'string' && { secret }) };
 }
 
-/** With this patch, a run shows workers' notes while they settle a terminated stage. Runs started before 0.2 do not. */
-const RUN_NOTES_PATCH = 'run-tells-notes';
-
 /** Shows workers' notes in the run's message, because the run has no actions of its own. */
 export function listenForRunNotes(report: (message: string) => void): void {
   listenForMessages((message) => {
-    if (patched(RUN_NOTES_PATCH)) report(message);
+    if (isPatched('run-tells-notes')) report(message);
   });
 }
 

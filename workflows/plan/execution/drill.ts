@@ -1,8 +1,9 @@
 /** Runs a fenced drill: preflight, stages, hold and clean-up (O4.2, O4.7). */
-import { condition, patched } from '@temporalio/workflow';
+import { condition } from '@temporalio/workflow';
 import { formatDuration } from '../../../api/core/duration.js';
 import { formatTruncatedList } from '../../../api/core/text.js';
 import { listPlacedInputs } from '../../../api/plan/drill/placed-inputs.js';
+import { isPatched } from '../../core/patches.js';
 import type { DrillTimes } from '../contract.js';
 import type { CleanUpResult } from '../contract/updates.js';
 import { checkActions } from './preview.js';
@@ -60,7 +61,7 @@ const isLeftToParent = ({ input, stages, isCancelled }: RunContext): boolean =>
   input.run.nesting?.parentCleansUp === true &&
   !isCancelled() &&
   planUndo({ stages: input.stages, statuses: stages, undone: [] }).some(({ steps }) => steps.length > 0) &&
-  patched('parent-cleans-up');
+  isPatched('parent-cleans-up');
 
 /** The timeout includes pauses, so that a forgotten drill does not keep its resources. */
 async function runStagesWithin(context: RunContext, timeoutMs: number): Promise<void> {

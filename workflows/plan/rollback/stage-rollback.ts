@@ -1,9 +1,10 @@
-import { CancellationScope, condition, patched } from '@temporalio/workflow';
+import { CancellationScope, condition } from '@temporalio/workflow';
 import type { UndoStep } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus, StageStatus } from '../../../api/plan/types.js';
 import { resolveStepViews } from '../../../api/plan/undo/shared-views.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { listenForCancel } from '../../core/cancel.js';
+import { isPatched } from '../../core/patches.js';
 import { listenForRefresh } from '../../core/refresh-signals.js';
 import type { RefreshSignals } from '../../core/refresh-signals.js';
 import { now, markSkipped } from '../../core/outcome.js';
@@ -27,10 +28,6 @@ import { createSealStore } from '../seals/seal-store.js';
 import type { SealStore } from '../seals/seal-store.js';
 import type { StartGate } from '../../core/concurrency.js';
 import { isPauseOrResume, listenForRequests } from '../steer-requests.js';
-
-/** With this patch, a rollback within a run reports a target that does not answer. */
-const REPORTS_OUTAGE_PATCH = 'rollback-reports-outage';
-const GIVES_UP_PATCH = 'rollback-gives-up';
 
 interface RollbackContext extends Pick<ActionControls, 'shield' | 'sites'> {
   settling: CancellationScope;
@@ -148,7 +145,7 @@ function openRollback(input: StageRollbackInput, isMirrored: boolean): RollbackC
 /** After a forced cancel, an undo does not wait for a dead cluster or site. A preempted run holds no lock, so it may. */
 async function giveUpOnOutage({ input, shield, settling, state }: RollbackContext): Promise<void> {
   await condition(() => (findCurrentStep(input)?.unreachable?.kind ?? 'Host') !== 'Host');
-  if (state.preempted === true || !patched(GIVES_UP_PATCH)) return;
+  if (state.preempted === true || !isPatched('rollback-gives-up')) return;
   shield.cancel();
   settling.cancel();
 }
@@ -164,7 +161,7 @@ function createOutageCollector(input: StageRollbackInput): () => RunContent | un
   let sentSince: string | undefined;
   return () => {
     const undoing = findCurrentStep(input);
-    if (undoing?.unreachable?.since === sentSince || !patched(REPORTS_OUTAGE_PATCH)) return undefined;
+    if (undoing?.unreachable?.since === sentSince || !isPatched('rollback-reports-outage')) return undefined;
     sentSince = undoing?.unreachable?.since;
     return { stages: [], undoing };
   };

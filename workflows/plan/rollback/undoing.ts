@@ -1,4 +1,4 @@
-import { patched, workflowInfo } from '@temporalio/workflow';
+import { workflowInfo } from '@temporalio/workflow';
 import type { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { UndoStageInput } from '../../../api/plan/snapshot/run.js';
@@ -13,6 +13,7 @@ import {
 import { planUndo, positionOf } from '../../../api/plan/undo/undo.js';
 import { now } from '../../core/outcome.js';
 import type { Cause } from '../../core/outcome.js';
+import { isPatched } from '../../core/patches.js';
 import { rollbackWorkflowId, WORKFLOW_TYPES } from '../contract.js';
 import type { SettledAction } from '../contract/updates.js';
 import type { RunContext, RunConclusion } from '../execution/run-context.js';
@@ -142,7 +143,7 @@ const isHeldByTerminatedStage = ({ input, stages }: RunContext): boolean =>
       workflows.some(({ actions }) =>
         actions.some((action) => action.harmless !== true && action.skip === undefined && !isPassive(action)),
       ),
-  ) && patched('terminated-stage-holds-undo');
+  ) && isPatched('terminated-stage-holds-undo');
 
 /** Undoes what the run has done. Only a forced cancel stops it. */
 export async function undoOwnEffects(context: RunContext, announcement: string): Promise<OwnUndo> {

@@ -3,7 +3,6 @@ import {
   CancellationScope,
   condition,
   defineSignal,
-  patched,
   proxyLocalActivities,
   setHandler,
 } from '@temporalio/workflow';
@@ -15,14 +14,10 @@ import {
 } from '../../../api/plan/actions/approval-answers.js';
 import type { ApprovalAnswer, ApprovalState } from '../../../api/plan/actions/approval-answers.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
+import { isPatched } from '../../core/patches.js';
 import { PLAN_SIGNALS } from '../contract.js';
 import type { ActionOutcome, StepDecision, VerifyAnswerTask, WorkerActivities } from '../contract/tasks.js';
 import { withFixedValues, formatInputFlags } from '../../../api/plan/actions/approval-inputs.js';
-
-/** Histories without this patch come from releases that did not verify that the bridge sent an answer. */
-const SEALED_ANSWERS = 'sealed-answers';
-/** A worker of release 0.2.0 counts an answer in any round. */
-const BOUND_ANSWERS = 'bound-answers';
 
 /** A user's answer to one of the stage's approvals. */
 export const answerSignal = defineSignal<[ApprovalAnswer]>(PLAN_SIGNALS.answer);
@@ -86,7 +81,7 @@ export function createApprovals({ run, stage }: Pick<VerifyAnswerTask, 'run' | '
     // A forged signal can have any argument.
     if (answer === undefined || answer === null) return;
     const approval = waiting.get(answer.at);
-    if (!patched(SEALED_ANSWERS)) {
+    if (!isPatched('sealed-answers')) {
       take(answer, approval);
       return;
     }
@@ -124,7 +119,7 @@ export function createApprovals({ run, stage }: Pick<VerifyAnswerTask, 'run' | '
           if (approvalOutcomeOf(state) !== undefined) return;
           const { round: given = round } = answer;
           const result =
-            given !== round && patched(BOUND_ANSWERS)
+            given !== round && isPatched('bound-answers')
               ? { problem: describeOtherRound(given, round) }
               : acceptApprovalAnswer(state, answer, requester);
           refused = 'problem' in result ? result.problem : undefined;

@@ -1,16 +1,16 @@
 /** Applies a user's retry or skip to the actions of a workflow that waits after a failure (O2.4, O2.10). */
-import { patched } from '@temporalio/workflow';
 import { isIntentionalSkip } from '../../../api/plan/progress.js';
 import { recordAttempt } from '../../../api/plan/steering/attempts.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
 import type { SteerRequest } from '../../../api/plan/steering/request.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
+import { isPatched } from '../../core/patches.js';
 import { isInterrupted } from '../action/outcome.js';
 
 export const UNKNOWN_USER = 'an unknown user';
 
 /** Without this patch, a skip also covers the actions that the failure interrupted, and a retry keeps no history. */
-export const repeatsInterrupted = (): boolean => patched('repeats-interrupted');
+export const repeatsInterrupted = (): boolean => isPatched('repeats-interrupted');
 
 /** The message of an action that a user skipped. */
 export function describeUserSkip({ user, verified, reason }: SteerRequest): string {

@@ -1,6 +1,7 @@
-import { condition, defineSignal, patched, setHandler } from '@temporalio/workflow';
+import { condition, defineSignal, setHandler } from '@temporalio/workflow';
 import type { CancellationScope } from '@temporalio/workflow';
 import type { StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
+import { isPatched } from '../../core/patches.js';
 import { PLAN_SIGNALS } from '../contract.js';
 import type { Resolution, StageRunInput } from '../contract.js';
 import type { MirrorUpdate } from '../contract/updates.js';
@@ -18,8 +19,6 @@ export const abortSignal = defineSignal<[Resolution?]>(PLAN_SIGNALS.abort);
 
 /** The limit per stage, across all its pauses (S4.12). */
 const MAX_REMINDERS = 100;
-/** Runs started before 0.2 may have sent more reminders. */
-const REMINDERS_BOUNDED = 'reminders-bounded';
 
 /** A workflow's wait for a decision. */
 interface FailureWait {
@@ -88,7 +87,7 @@ export function createPauses(setup: PauseSetup): Pauses {
         reminder += 1;
         setup.touch();
         // Every reminder adds to the history. After the limit, the pause is visible only in status.
-        if (reminder >= MAX_REMINDERS && patched(REMINDERS_BOUNDED)) await condition(decided);
+        if (reminder >= MAX_REMINDERS && isPatched('reminders-bounded')) await condition(decided);
         else await condition(decided, bounds.pauseReminderMs, { summary: 'waiting for a decision' });
       }
       waiting.delete(workflow);

@@ -1,11 +1,12 @@
 /** Applies the requests that a run forwards to one of its stages (O2). */
-import { CancellationScope, condition, patched } from '@temporalio/workflow';
+import { CancellationScope, condition } from '@temporalio/workflow';
 import { buildIntervention, parsePosition, stateChanged } from '../../../api/plan/steering/request.js';
 import type { SteerRequest, SteerResult } from '../../../api/plan/steering/request.js';
 import { findSteerTarget } from '../../../api/plan/steering/targets.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import type { StartGate } from '../../core/concurrency.js';
 import type { Cause } from '../../core/outcome.js';
+import { isPatched } from '../../core/patches.js';
 import type { AuditTrail } from '../audit-trail.js';
 import type { StageRunInput } from '../contract.js';
 import type { RunningWork } from '../action/give-up.js';
@@ -42,9 +43,6 @@ export interface StageSteeringSetup {
   trail: AuditTrail;
 }
 
-/** A worker of release 0.2.0 refuses a forced skip. */
-const FORCED_SKIP_PATCH = 'forced-skip';
-
 export function createActionSteering({
   input,
   status,
@@ -77,7 +75,7 @@ export function createActionSteering({
   }
 
   function apply(request: SteerRequest): SteerResult {
-    const force = request.force === true && (request.verb !== 'skip' || patched(FORCED_SKIP_PATCH));
+    const force = request.force === true && (request.verb !== 'skip' || isPatched('forced-skip'));
     const target = findSteerTarget(status, { ...request, force }, { ...steering, repeatsInterrupted });
     if ('reason' in target) return target;
     if (target.kind === 'failure') return pauses.decide(target.workflow, request);

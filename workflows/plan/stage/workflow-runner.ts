@@ -1,4 +1,4 @@
-import { CancellationScope, patched } from '@temporalio/workflow';
+import { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { hookRankOf, resolveActionDependencies, topologicalOrder } from '../../../api/plan/order/hooks.js';
 import { isIntentionalSkip } from '../../../api/plan/progress.js';
@@ -6,6 +6,7 @@ import { readsAnyAction } from '../../../api/plan/snapshot/views.js';
 import { runWhenReady } from '../../core/concurrency.js';
 import { now, markSkipped } from '../../core/outcome.js';
 import type { Cause } from '../../core/outcome.js';
+import { isPatched } from '../../core/patches.js';
 import { createDependencyCheck } from './action-order.js';
 import { findUserSkip, startWork } from '../action/work.js';
 import type { WorkflowRunner } from '../action/work.js';
@@ -17,9 +18,6 @@ const FAIL_FAST: Cause = { reason: 'FailFast', message: 'an action of the workfl
  * Maximum number of concurrent actions in one graph. It is below Temporal's limit of pending activities per workflow.
  */
 const MAX_PARALLEL_ACTIONS = 200;
-
-/** Without this patch, an action that has ended before its dependencies releases its dependents at once. */
-const SKIPS_KEEP_ORDER_PATCH = 'skips-keep-order';
 
 /**
  * Runs a workflow's actions in order, or as a graph if any has a dependency. Call it in a cancellable scope: a cancel
@@ -60,7 +58,7 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
     limit: MAX_PARALLEL_ACTIONS,
     createDecider: () => {
       const findBlock = createDependencyCheck(statuses, dependencies, order, () =>
-        patched(SKIPS_KEEP_ORDER_PATCH),
+        isPatched('skips-keep-order'),
       );
       /** The rank of the group (hooks or regular actions) that may run now. */
       const currentRank = Math.min(

@@ -1,5 +1,6 @@
-import { CancellationScope, condition, continueAsNew, patched } from '@temporalio/workflow';
+import { CancellationScope, condition, continueAsNew } from '@temporalio/workflow';
 import { parseOperationId } from '../../../api/terraform/operation/terms.js';
+import { isPatched } from '../../core/patches.js';
 import { startActivities, startQueue } from '../activities.js';
 import type { TfOperationInput } from '../contract.js';
 import type { OperationEndUpdate, TfRefusedAnswer } from '../contract/activities.js';
@@ -12,7 +13,6 @@ import { watchOperationOnHost } from './watch.js';
 const MAX_HOST_WAIT_MS = 30_000;
 /** The number of start attempts before the workflow continues as new. */
 const MAX_START_ATTEMPTS = 200;
-const BOUNDS_ASKS = 'bounds-asks-of-full-hosts';
 
 /**
  * Runs one plan or apply: hands it to a host and watches it until it ends. It outlives its run and never gives up, so
@@ -78,7 +78,7 @@ async function startOnAnyHost(
     }
     reporter.setWaiting({ reason: 'HostFull', message: answer.message });
     await condition(() => false, times.hostFull, { summary: 'the host is full' });
-    if (attempts >= MAX_START_ATTEMPTS && patched(BOUNDS_ASKS)) {
+    if (attempts >= MAX_START_ATTEMPTS && isPatched('bounds-asks-of-full-hosts')) {
       await reporter.flush();
       const { carried: _, ...unstarted } = input;
       // A cancellation does not carry over to the next Temporal run.

@@ -16,8 +16,6 @@ const operationSignal = defineSignal<[OperationReport]>(TF_SIGNALS.operation);
 /** The minimum interval between reports. Changes in between are sent with the next report. */
 const MIN_REPORT_INTERVAL_MS = 300;
 
-export const REPORTS_POD_PROBLEMS = 'reports-pod-problems';
-
 export const isPodReason = (reason: string | undefined): boolean =>
   reason === 'PodPending' || reason === 'PodNotStarted';
 

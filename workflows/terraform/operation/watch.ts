@@ -3,13 +3,12 @@ import {
   CancellationScope,
   condition,
   isCancellation,
-  patched,
   TimeoutFailure,
 } from '@temporalio/workflow';
+import { isPatched } from '../../core/patches.js';
 import { hostActivities, recordActivities } from '../activities.js';
 import type { TfOperationInput, WaitingReason } from '../contract.js';
 import type { OperationEndUpdate, OperationUpdate, WatchTask } from '../contract/activities.js';
-import { REPORTS_POD_PROBLEMS } from './reporter.js';
 import type { OperationReporter } from './reporter.js';
 
 /** The result of watching an operation. */
@@ -148,7 +147,7 @@ function describeUnstartedPod(
   message: string | undefined,
   isOverdue: boolean,
 ): WaitingReason | undefined {
-  if (state !== 'prepared' || message === undefined || !patched(REPORTS_POD_PROBLEMS)) return undefined;
+  if (state !== 'prepared' || message === undefined || !isPatched('reports-pod-problems')) return undefined;
   return { reason: isOverdue ? 'PodNotStarted' : 'PodPending', message };
 }
 

@@ -1,8 +1,9 @@
-import { condition, patched } from '@temporalio/workflow';
+import { condition } from '@temporalio/workflow';
 import { formatDuration } from '../../../api/core/duration.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
+import { isPatched } from '../../core/patches.js';
 import type { TfRunBridgeActivities } from '../contract/bridge.js';
-import { cancelledEnd, pinOf, RECHECKS_PATCH } from './context.js';
+import { cancelledEnd, pinOf } from './context.js';
 import type { TfRunContext } from './context.js';
 import type { RunEnd } from './phases.js';
 
@@ -22,7 +23,7 @@ export async function awaitPlanApproval(run: TfRunContext): Promise<RunEnd | und
     const ask: AskForPermit = () =>
       tfAutoPermit({ object: input.object, planDigest: digest, inDoubtCreated });
     let answer = await ask();
-    if (isLocked(answer) && patched(RECHECKS_PATCH)) answer = await awaitUnlock(run, ask, answer);
+    if (isLocked(answer) && isPatched('rechecks')) answer = await awaitUnlock(run, ask, answer);
     if (run.isCancelled()) return cancelledEnd(run);
     if (answer.kind === 'permitted') return undefined;
     cause = answer.message;

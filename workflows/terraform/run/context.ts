@@ -1,7 +1,8 @@
-import { patched, type CancellationScope } from '@temporalio/workflow';
+import { type CancellationScope } from '@temporalio/workflow';
 import type { OperationKind, OperationId } from '../../../api/terraform/operation/terms.js';
 import type { PlanFacts } from '../../../api/terraform/plans/facts.js';
 import type { CancelRecord } from '../../core/contract.js';
+import { isPatched } from '../../core/patches.js';
 import type {
   QueuedRun,
   RunEvent,
@@ -103,14 +104,11 @@ export const failedEnd = ({ reason, message }: { reason: string; message: string
   message,
 });
 
-/** A worker of release 0.2.0 ignores the signal `recheck`, and what the bridge then answers. */
-export const RECHECKS_PATCH = 'rechecks';
-
 const OBSOLETE_REASONS: ReadonlySet<string> = new Set(['Superseded', 'BranchChanged', 'PullRequestClosed']);
 
 /** A run that is no longer wanted has not failed. */
 export const refusedEnd = ({ reason, message }: { reason: string; message: string }): RunEnd => ({
-  phase: OBSOLETE_REASONS.has(reason) && patched(RECHECKS_PATCH) ? 'cancelled' : 'failed',
+  phase: OBSOLETE_REASONS.has(reason) && isPatched('rechecks') ? 'cancelled' : 'failed',
   reason,
   message,
 });

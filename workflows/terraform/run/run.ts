@@ -5,13 +5,13 @@ import {
   CancellationScope,
   condition,
   defineSignal,
-  patched,
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
 import { listenForCancel } from '../../core/cancel.js';
 import { SIGNALS } from '../../core/contract.js';
 import { rootCauseMessage } from '../../core/failure.js';
+import { isPatched } from '../../core/patches.js';
 import { applyPlan } from './applying.js';
 import { TF_SIGNALS, TF_TIMES } from '../contract.js';
 import type { TfRunInput, TfRunResult } from '../contract.js';
@@ -21,11 +21,11 @@ import { endRun } from './ending.js';
 import { areTaskResults, isOperationReport, isWaitingReason } from '../signal-guards.js';
 import { createRunNotifier, createProblemReporter } from './notifier.js';
 import type { RunNotifier } from './notifier.js';
-import { isPodReason, REPORTS_POD_PROBLEMS } from '../operation/reporter.js';
+import { isPodReason } from '../operation/reporter.js';
 import { endAfterPlan, fetchInputs, runPlanWithRetries } from './planning.js';
 import { listenForRequests } from './requests.js';
 import { cancelRun, reportCancelNeedsInterrupt } from './cancel.js';
-import { failedEnd, RECHECKS_PATCH } from './context.js';
+import { failedEnd } from './context.js';
 import type { TfRunContext, TfRunState } from './context.js';
 import { openRunStatus } from './status.js';
 import { callStageTasks, previewTaskResults } from './tasks.js';
@@ -43,7 +43,7 @@ export async function tfRun(input: TfRunInput): Promise<TfRunResult> {
     const end = await executeRun(run);
     await endRun(run, end);
     await notifier.allStarted();
-    if (patched(PATCH_FINAL_DELIVERIES)) {
+    if (isPatched('shows-last-deliveries')) {
       await notifier.allFinished();
       await run.status.mirrorFinalDeliveries();
     }
@@ -52,9 +52,6 @@ export async function tfRun(input: TfRunInput): Promise<TfRunResult> {
     return { phase, reason, message };
   });
 }
-
-/** Patch: status also shows the final deliveries. Runs from earlier builds end before those are known. */
-const PATCH_FINAL_DELIVERIES = 'shows-last-deliveries';
 
 type Step = (run: TfRunContext) => Promise<RunEnd | undefined> | RunEnd | undefined;
 
@@ -147,7 +144,7 @@ function listenForSignals(run: TfRunContext): void {
     state.refreshCount += 1;
   });
   setHandler(defineSignal(TF_SIGNALS.recheck), () => {
-    if (patched(RECHECKS_PATCH)) state.recheckCount += 1;
+    if (isPatched('rechecks')) state.recheckCount += 1;
   });
   setHandler(defineSignal(TF_SIGNALS.granted), async () => {
     state.isGranted = true;
@@ -178,9 +175,9 @@ function handleOperationReport(
     return;
   }
   problems.end('HostSilent');
-  if (waiting?.reason === 'PodNotStarted' && patched(REPORTS_POD_PROBLEMS))
+  if (waiting?.reason === 'PodNotStarted' && isPatched('reports-pod-problems'))
     problems.begin('PodNotStarted', waiting.message);
-  if (waiting === undefined && isPodReason(status.waitingReason()) && patched(REPORTS_POD_PROBLEMS))
+  if (waiting === undefined && isPodReason(status.waitingReason()) && isPatched('reports-pod-problems'))
     status.setWaiting(undefined);
   // Keep the run's own waiting reason for an engine that does not exit.
   if (waiting !== undefined) status.setWaiting(waiting);

@@ -1,15 +1,10 @@
-import {
-  ActivityFailure,
-  allHandlersFinished,
-  condition,
-  continueAsNew,
-  patched,
-} from '@temporalio/workflow';
+import { ActivityFailure, allHandlersFinished, condition, continueAsNew } from '@temporalio/workflow';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { rootCauseMessage } from '../../core/failure.js';
+import { isPatched } from '../../core/patches.js';
 import { serverActivities } from '../activities.js';
 import type { TfRunBridgeActivities } from '../contract/bridge.js';
-import { cancelledEnd, failedEnd, pinOf, RECHECKS_PATCH, refusedEnd } from './context.js';
+import { cancelledEnd, failedEnd, pinOf, refusedEnd } from './context.js';
 import type { TfRunContext, TfRunState } from './context.js';
 import type { RunEnd } from './phases.js';
 
@@ -43,7 +38,7 @@ export async function takeTurn(run: TfRunContext): Promise<RunEnd | undefined> {
       announce: requests === 0,
     });
     announce(run, result.notifications);
-    if (result.obsolete !== undefined && patched(RECHECKS_PATCH)) return refusedEnd(result.obsolete);
+    if (result.obsolete !== undefined && isPatched('rechecks')) return refusedEnd(result.obsolete);
     if (result.kind === 'gone')
       return failedEnd({
         reason: 'WorkspaceGone',
@@ -75,11 +70,8 @@ export async function takeTurn(run: TfRunContext): Promise<RunEnd | undefined> {
   return type === 'plan_and_apply' ? takeSlot(run) : undefined;
 }
 
-/** With this patch, a run sends events before it has its turn. */
-const ANNOUNCES_PATCH = 'announces';
-
 function announce({ state, notify }: TfRunContext, targets: TfRunState['announcedTo']): void {
-  if (targets === undefined || !patched(ANNOUNCES_PATCH)) return;
+  if (targets === undefined || !isPatched('announces')) return;
   state.announcedTo = targets;
   notify('task_created');
 }

@@ -6,9 +6,9 @@ import {
   condition,
   executeChild,
   isCancellation,
-  patched,
 } from '@temporalio/workflow';
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
+import { isPatched } from '../../core/patches.js';
 import { truncateSummary } from '../../core/text.js';
 import { runChildWorkflowIds, TF_TIMES, TF_WORKFLOWS } from '../contract.js';
 import type { ClosedRun, TfSettleInput } from '../contract.js';
@@ -93,16 +93,13 @@ async function settleAndEndRun(
   }
 }
 
-/** Patch: stop started plans instead of waiting for them. Epochs from earlier builds wait. */
-const PATCH_STOP_PLANS = 'stops-plans-of-closed-runs';
-
 /** Stops a run's plans while it is being settled, since they are no longer needed. Its apply is awaited (T16.3). */
 async function withPlansStopped<T>(
   { bridge, entity }: WorkspaceContext,
   { closed, times }: TfSettleInput,
   work: () => Promise<T>,
 ): Promise<T> {
-  if (!patched(PATCH_STOP_PLANS)) return work();
+  if (!isPatched('stops-plans-of-closed-runs')) return work();
   const stop = (order: 'interrupt' | 'kill') =>
     bridge.tfStopPlans(entity.buildEnvelope({ ...closed, order }));
   await stop('interrupt');

@@ -1,0 +1,62 @@
+import { patched } from '@temporalio/workflow';
+
+/**
+ * Every change to workflow code that earlier histories lack. Histories contain the IDs, so never rename one, and never
+ * move its call. See docs/dev/contributing.md#change-workflow-code.
+ */
+export const PATCHES = {
+  // All systems
+  preempts: ['0.3.0', 'A preemption is more than a forced cancel.'],
+  'leaves-to-real-run': ['0.3.0', "A drill's clean-up leaves out what a real run needs."],
+  'entity-verifies-signals-once': ['0.3.0', 'Copies of a signal in one workflow task are verified once.'],
+  'awaits-local-activities': ['0.3.0', 'A workflow waits for its local activities before it ends.'],
+
+  // DR plans
+  'sealed-answers': ['0.1.0', 'An answer to an approval counts only if the bridge has sealed it.'],
+  'wait-lets-go': ['0.1.0', 'A cancel abandons a wait activity.'],
+  'run-tells-notes': ['0.1.0', "A run shows workers' notes while they settle a terminated stage."],
+  'reminders-bounded': ['0.1.0', 'A paused stage sends a limited number of reminders.'],
+  'bound-answers': ['0.3.0', 'An answer counts only in its own round.'],
+  'watches-sites': ['0.3.0', 'A stage watches the sites at which it has activities.'],
+  'abandons-nested': ['0.3.0', 'An emergency step waits for its nested run only for the grace period.'],
+  'parent-cleans-up': ['0.3.0', 'A nested drill leaves its clean-up to its parent.'],
+  'rollback-reports-outage': ['0.3.0', 'A rollback reports a target that does not answer.'],
+  'rollback-gives-up': ['0.3.0', 'After a forced cancel, a rollback waits for no dead cluster or site.'],
+  'terminated-stage-holds-undo': ['0.3.0', 'A terminated stage with effects holds back the rollback.'],
+  'repeats-interrupted': ['0.3.0', 'A skip repeats interrupted actions, and a retry keeps their history.'],
+  'forced-skip': ['0.3.0', 'A forced skip gives up a running action.'],
+  'skips-keep-order': ['0.3.0', 'A skipped action releases its dependents only after its dependencies.'],
+
+  // Terraform runs
+  'bounds-asks-of-full-hosts': ['0.1.0', 'An operation that waits long for a host continues as new.'],
+  'shows-last-deliveries': ['0.1.0', 'A run waits for its final deliveries, so that status shows them.'],
+  'hears-task-results': ['0.1.0', 'A stage long-polls for the results of its tasks.'],
+  'stops-plans-of-closed-runs': ['0.1.0', 'A workspace stops the plan of a closed run.'],
+  'short-child-ids': ['0.2.0', 'The ID of a child workflow is shortened if it is too long.'],
+  'reports-pod-problems': ['0.3.0', 'A run reports why its pod does not start.'],
+  rechecks: ['0.3.0', 'A run handles the signal `recheck`, and what the bridge then answers.'],
+  announces: ['0.3.0', 'A run sends events before it has its turn.'],
+
+  // Placement
+  'placement-pause-has-remedy': ['0.2.0', 'A pause reports its remedy.'],
+  'placement-explains-outage': ['0.2.0', 'Status explains an outage.'],
+  'placement-prompts-until-demoted': ['0.2.0', 'A relocation prompts until its source is demoted.'],
+  'placement-drops-abandoned-decision': ['0.2.0', "A deletion drops an abandoned cluster's decision."],
+  'drcluster-reports-refused-writes': ['0.2.0', 'A DRCluster reports a write that was refused.'],
+  'placement-compares-fields': ['0.3.0', 'No carried message is compared, so `legacy/` is not needed.'],
+  'placement-pauses-for-silent-target': ['0.3.0', "Adoption pauses if a move's target does not answer."],
+  'placement-adopts-late': ['0.3.0', 'A cluster that did not answer at adoption is adopted later.'],
+  'placement-promotes-after-pause': ['0.3.0', 'A failover after a pause promotes the test copy.'],
+  'placement-recalls-metro-claims': ['0.3.0', 'After a pause, claims are recalled without VolSync too.'],
+  'placement-revert-asks-home': ['0.3.0', "A test's revert first reads the primary cluster."],
+  'placement-short-failover': ['0.3.0', 'A failover combines the writes of several steps.'],
+  'placement-keeps-abandoned': ['0.3.0', 'A deletion remembers the clusters that it has abandoned.'],
+
+  // Hub migration
+  'migration-reports-every-block': ['0.2.0', 'Every change in why a send fails is reported.'],
+} as const satisfies Record<string, readonly [firstRelease: string, purpose: string]>;
+
+export type PatchId = keyof typeof PATCHES;
+
+/** False only while replaying a history that passed this point without the patch. */
+export const isPatched = (id: PatchId): boolean => patched(id);
