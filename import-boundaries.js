@@ -143,13 +143,14 @@ const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|refusal|schema|sha256|text|trace-context|wait)',
   'placement/(awaited-claims|control|names|recorded-plan|requests|situation|steps|token)',
   'migration/(hub-link|messages|names|schema|signed-token|stages|warnings)',
-  'plan/(continuation|outage|progress|types)',
+  'plan/(continuation|outage|progress|reasons|types)',
   'plan/actions/(approval-answers|approval-inputs|default-retry|step-input|traits)',
   'plan/drill/placed-inputs',
   'plan/order/(hooks|nesting)',
   'plan/snapshot/(body-excerpt|parts|passed-values|run|views)',
   'plan/steering/(attempts|request|targets)',
-  'plan/undo/(effects|lean-outputs|other-cluster|report|shared-views|trace|undo)',
+  'plan/reasons/properties',
+  'plan/undo/(action-effect|effects|lean-outputs|other-cluster|report|shared-views|trace|undo)',
   'terraform/(engine/engine|operation/(operation|result|terms|verdict)|plans/facts|run-ends|run-stages|task-digest)',
 ];
 
@@ -171,7 +172,7 @@ export const SPECIFIER_RULES = [
   {
     files: /^workflows\//,
     except: [],
-    imports: /^(?!.*\/api\/(core\/schema|migration\/(schema|signed-token))\.js$)/,
+    imports: /^(?!.*\/api\/(core\/schema|plan\/reasons|migration\/(schema|signed-token))\.js$)/,
     types: false,
     message: 'Workflow code may import only the types of this file.',
   },

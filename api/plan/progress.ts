@@ -215,23 +215,6 @@ export const formatElapsed = (start: string, end: string): string =>
 export const lastOrderOf = (items: readonly { order?: number }[]): number =>
   Math.max(0, ...items.map(({ order = 0 }) => order));
 
-/** Reasons for intentional skips, which satisfy dependents. */
-const INTENTIONAL_SKIPS = new Set([
-  'WhenFalse',
-  'SkippedByUser',
-  'NotDelivered',
-  'OtherMode',
-  'NoDelete',
-  'NoItems',
-  'DryRun',
-  'SkippedInDrill',
-  'ToleratedInEmergency',
-]);
-
-/** Whether a skip was intentional, so that the item's dependents still run (S4.10). */
-export const isIntentionalSkip = (reason: string | undefined): boolean =>
-  reason !== undefined && INTENTIONAL_SKIPS.has(reason);
-
 /** The `finally` stages end the list, so the others keep their indexes. */
 export const withoutFinally = <T extends Pick<StageStatus, 'finally'>>(stages: readonly T[]): T[] =>
   stages.filter((stage) => stage.finally !== true);

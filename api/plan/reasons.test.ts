@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { findReason, REASON_GROUPS } from './reasons.js';
+import { hasUnknownEnd, mayHideRollback, mayLackLaterRuns, wasLost } from './reasons/properties.js';
 
 const readAll = (folder: string, pattern: RegExp): string[] =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
@@ -45,6 +46,22 @@ describe('the catalog of reasons', () => {
       .join('\n');
     const literals = new Set([...code.matchAll(/'([A-Z]\w+)'/g)].map(([, name]) => name));
     expect(catalog.filter((name) => !literals.has(name))).toEqual([]);
+  });
+
+  it.each([
+    ['StageFailed', [false, false, false, false]],
+    ['RunTerminated', [true, false, false, false]],
+    ['SiteLost', [false, true, false, false]],
+    ['RunLost', [true, true, true, false]],
+    ['TakenOver', [true, true, true, false]],
+    ['JournalGap', [true, true, true, true]],
+    ['RestoredCopy', [true, true, true, true]],
+    ['FromALaterRelease', [false, false, false, false]],
+    ['constructor', [false, false, false, false]],
+  ])('classifies the end %s', (reason, expected) => {
+    expect([mayHideRollback, wasLost, hasUnknownEnd, mayLackLaterRuns].map((has) => has(reason))).toEqual(
+      expected,
+    );
   });
 
   it('has no entry for an unknown reason, even one that names a property of every object [O9.2]', () => {

@@ -1,12 +1,12 @@
 /** The catalog of the reasons of DR plans (O9.2). `drover explain`, reports and the reference page all read it. */
 import { ANY_ACTION, KUBERNETES_ACTIONS, NETWORK_ACTIONS, SYSTEM_ACTIONS } from './reasons/actions.js';
-import type { ReasonGroup } from './reasons/entry.js';
+import type { ReasonGroup, ReasonOf } from './reasons/entry.js';
 import { CONDITIONS, REQUESTS, TRIGGERS } from './reasons/operations.js';
 import { POD_ACTIONS } from './reasons/pods.js';
 import { NOT_PROGRESSING, RUN_ENDED, SKIPS } from './reasons/run.js';
 import { NOT_STARTED, REVERTS } from './reasons/start.js';
 
-export const REASON_GROUPS: readonly ReasonGroup[] = [
+const GROUPS = [
   NOT_STARTED,
   NOT_PROGRESSING,
   RUN_ENDED,
@@ -20,7 +20,17 @@ export const REASON_GROUPS: readonly ReasonGroup[] = [
   REQUESTS,
   CONDITIONS,
   TRIGGERS,
-];
+] as const;
+
+export const REASON_GROUPS: readonly ReasonGroup[] = GROUPS;
+
+/** What this release reports. Stored data, and what other systems report, can have any other string. */
+export type Reason = ReasonOf<(typeof GROUPS)[number]>;
+
+export interface PlanRefusal {
+  reason: Reason;
+  message: string;
+}
 
 const ENTRIES = new Map(REASON_GROUPS.flatMap(({ reasons }) => Object.entries(reasons)));
 

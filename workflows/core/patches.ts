@@ -39,15 +39,18 @@ export const PATCHES = {
 
   // Placement
   'placement-pause-has-remedy': ['0.2.0', 'A pause reports its remedy.'],
-  'placement-explains-outage': ['0.2.0', 'Status explains an outage.'],
+  'placement-explains-outage': [
+    '0.2.0',
+    'A wait is reported again when the primary cluster fails or returns.',
+  ],
   'placement-prompts-until-demoted': ['0.2.0', 'A relocation prompts until its source is demoted.'],
   'placement-drops-abandoned-decision': ['0.2.0', "A deletion drops an abandoned cluster's decision."],
   'drcluster-reports-refused-writes': ['0.2.0', 'A DRCluster reports a write that was refused.'],
   'placement-compares-fields': ['0.3.0', 'No carried message is compared, so `legacy/` is not needed.'],
   'placement-pauses-for-silent-target': ['0.3.0', "Adoption pauses if a move's target does not answer."],
-  'placement-adopts-late': ['0.3.0', 'A cluster that did not answer at adoption is adopted later.'],
+  'placement-adopts-late': ['0.3.0', 'A cluster without a ManifestWork at adoption is adopted later.'],
   'placement-promotes-after-pause': ['0.3.0', 'A failover after a pause promotes the test copy.'],
-  'placement-recalls-metro-claims': ['0.3.0', 'After a pause, claims are recalled without VolSync too.'],
+  'placement-recalls-metro-claims': ['0.3.0', 'A silent source has its claims recalled without VolSync too.'],
   'placement-revert-asks-home': ['0.3.0', "A test's revert first reads the primary cluster."],
   'placement-short-failover': ['0.3.0', 'A failover combines the writes of several steps.'],
   'placement-keeps-abandoned': ['0.3.0', 'A deletion remembers the clusters that it has abandoned.'],

@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { isPassive } from '../../../api/plan/undo/action-effect.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import { warningFinding } from '../../core/finding.js';
@@ -14,7 +15,6 @@ import { preflight } from './preflight.js';
 import type { ActionPreflight, PreflightOptions } from './preflight.js';
 import { listPlannedSteps } from './steps.js';
 import type { PlannedStep } from './steps.js';
-import { isPassive } from '../../../api/plan/undo/effects.js';
 
 const RETRY_DELAYS_MS = [3000, 12_000];
 /** An error that has lasted this long is not brief. */

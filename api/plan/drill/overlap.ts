@@ -16,10 +16,10 @@ import { collectWhenReferences } from '../template/references.js';
 import { RenderError, renderDocuments, renderString } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
 import type { Action, Scalar, StageStatus } from '../types.js';
+import { isPassive } from '../undo/action-effect.js';
 import { positionOf } from '../undo/undo.js';
 import { evaluateWhen } from '../when/when.js';
 import { drillModeOf, drillSpecOf } from './fenced.js';
-import { isPassive } from '../undo/effects.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
 
 export interface ComparedRun {

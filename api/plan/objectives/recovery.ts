@@ -1,8 +1,8 @@
 /** Decides from a run's status whether it has recovered the service (O6.1). */
 import { isLegacyTimer } from '../legacy.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
-import { isPassive } from '../undo/effects.js';
 import { withoutFinally } from '../progress.js';
+import { isPassive } from '../undo/action-effect.js';
 
 export type Recovery =
   /** `at` is in Unix milliseconds. */

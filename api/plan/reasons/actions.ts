@@ -8,7 +8,7 @@ const malformed = (what: string): ReasonEntry => [
   'Correct the action, or the parameter that it uses.',
 ];
 
-export const ANY_ACTION: ReasonGroup = {
+export const ANY_ACTION = {
   title: 'An action failed',
   intro: 'These reasons can appear on several types of actions, and in the findings of a preflight.',
   reasons: {
@@ -59,9 +59,9 @@ export const ANY_ACTION: ReasonGroup = {
       'Correct the expression, or declare the type of the parameter.',
     ],
   },
-};
+} satisfies ReasonGroup;
 
-export const NETWORK_ACTIONS: ReasonGroup = {
+export const NETWORK_ACTIONS = {
   title: 'An HTTP or Notify action failed',
   intro: 'After `ConnectionLost`, the receiver may have acted on the request.',
   reasons: {
@@ -113,9 +113,9 @@ export const NETWORK_ACTIONS: ReasonGroup = {
       'Check the address, DNS and network policies. To go on without it, skip the action with `--force`, or stop an undo with `drover cancel --force`.',
     ],
   },
-};
+} satisfies ReasonGroup;
 
-export const KUBERNETES_ACTIONS: ReasonGroup = {
+export const KUBERNETES_ACTIONS = {
   title: 'An action on Kubernetes objects failed',
   intro: "A rejection by the API server can also pass on the server's own reason.",
   reasons: {
@@ -211,9 +211,9 @@ export const KUBERNETES_ACTIONS: ReasonGroup = {
     ],
     TooManySelected: ['The selector matches more than 256 objects.', 'Narrow it, and use several actions.'],
   },
-};
+} satisfies ReasonGroup;
 
-export const SYSTEM_ACTIONS: ReasonGroup = {
+export const SYSTEM_ACTIONS = {
   title: 'A Terraform, Failover or Relocate action failed',
   intro: 'The TerraformRun or the DRPlacementControl has the details.',
   reasons: {
@@ -233,4 +233,4 @@ export const SYSTEM_ACTIONS: ReasonGroup = {
     WaitForUser: ["The placement is waiting for a user's decision.", 'Resolve what its status reports.'],
     WorkspaceNotFound: ['The Workspace does not exist.', 'Create it, or correct its name.'],
   },
-};
+} satisfies ReasonGroup;

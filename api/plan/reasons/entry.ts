@@ -8,3 +8,5 @@ export interface ReasonGroup {
   intro: string;
   reasons: Readonly<Record<string, ReasonEntry>>;
 }
+
+export type ReasonOf<Group> = Group extends { reasons: infer Entries } ? keyof Entries : never;

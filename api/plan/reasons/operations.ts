@@ -3,7 +3,7 @@ import type { ReasonGroup } from './entry.js';
 const STORE =
   'Fix the cause in the message. If the DRReport does not exist, `drover report get` renders an unsigned report.';
 
-export const REQUESTS: ReasonGroup = {
+export const REQUESTS = {
   title: 'A request was refused',
   intro:
     'Admission rejects a pause, resume, retry, skip, abort or clean-up with these reasons, or the audit trail records them.',
@@ -40,9 +40,9 @@ export const REQUESTS: ReasonGroup = {
       'Wait for the pending requests, or abort or cancel the run.',
     ],
   },
-};
+} satisfies ReasonGroup;
 
-export const CONDITIONS: ReasonGroup = {
+export const CONDITIONS = {
   title: 'A condition needs attention',
   intro:
     'These are reasons of RecoveryReady on a plan, and of ObjectiveMet, CleanedUp, ReportStored and StopUnconfirmed on an execution.',
@@ -116,9 +116,9 @@ export const CONDITIONS: ReasonGroup = {
       'Read the checks with `drover ready PLAN`.',
     ],
   },
-};
+} satisfies ReasonGroup;
 
-export const TRIGGERS: ReasonGroup = {
+export const TRIGGERS = {
   title: 'A trigger does not fire',
   intro:
     'The condition `Active=False` also uses DrillNotFenced, InvalidSpec, NotAdmitted, NotAuthorized, PlanNotFound and RestoredCopy.',
@@ -137,4 +137,4 @@ export const TRIGGERS: ReasonGroup = {
     ],
     Suspended: ['The trigger is suspended.', 'Set `spec.suspend` to false.'],
   },
-};
+} satisfies ReasonGroup;

@@ -1,6 +1,6 @@
 import type { ReasonGroup } from './entry.js';
 
-export const POD_ACTIONS: ReasonGroup = {
+export const POD_ACTIONS = {
   title: 'A command or a Service call failed',
   intro:
     'These reasons appear on Exec actions, on HTTP actions with `service`, and on readers of secret outputs.',
@@ -36,4 +36,4 @@ export const POD_ACTIONS: ReasonGroup = {
     SeveralPods: ['Several ready pods match the selector.', 'Narrow the selector, or set `exec.select`.'],
     SimulatedPod: ['The local environment runs no containers.', 'Run the plan on a real cluster.'],
   },
-};
+} satisfies ReasonGroup;

@@ -4,7 +4,7 @@ const RETRIED = 'Fix the cause in the message. Drover retries by itself.';
 const CHECK_AND_REVERT =
   'Check what the interrupted actions did, then revert the execution or run the plan again.';
 
-export const NOT_PROGRESSING: ReasonGroup = {
+export const NOT_PROGRESSING = {
   title: 'A run is not progressing',
   intro:
     'These are reasons of the condition `Progressing=False`, and of Events about a cancel or a deletion.',
@@ -63,9 +63,9 @@ export const NOT_PROGRESSING: ReasonGroup = {
       'Start a worker of the build that started the run, or set the cancel annotation to `terminate`.',
     ],
   },
-};
+} satisfies ReasonGroup;
 
-export const RUN_ENDED: ReasonGroup = {
+export const RUN_ENDED = {
   title: 'A run failed or was cancelled',
   intro: 'These reasons appear on an execution, a stage or a workflow.',
   reasons: {
@@ -120,9 +120,9 @@ export const RUN_ENDED: ReasonGroup = {
     TakenOver: ['Another site has taken over.', 'Continue or revert it there.'],
     WorkflowFailed: ['A workflow of the stage failed.'],
   },
-};
+} satisfies ReasonGroup;
 
-export const SKIPS: ReasonGroup = {
+export const SKIPS = {
   title: 'A step was skipped',
   intro: 'These reasons appear on a stage, a workflow or an action whose phase is Skipped.',
   reasons: {
@@ -151,4 +151,4 @@ export const SKIPS: ReasonGroup = {
     UndoNone: ['A Terraform action is undone only with `undo: Destroy`.'],
     WhenFalse: ['The `when` condition is false.'],
   },
-};
+} satisfies ReasonGroup;

@@ -2,7 +2,7 @@ import type { ReasonGroup } from './entry.js';
 
 const AGAIN = 'Create a new execution.';
 
-export const NOT_STARTED: ReasonGroup = {
+export const NOT_STARTED = {
   title: 'An execution did not start',
   intro: 'Admission rejects the execution with these reasons, or it fails before any action runs.',
   reasons: {
@@ -161,9 +161,9 @@ export const NOT_STARTED: ReasonGroup = {
     ],
     WorkflowNotFound: ['A workflow of the plan does not exist.', 'Create it, or correct `workflowRef`.'],
   },
-};
+} satisfies ReasonGroup;
 
-export const REVERTS: ReasonGroup = {
+export const REVERTS = {
   title: 'A revert did not start or finish',
   intro:
     'These reasons appear on a Revert, on its steps, and in the conditions FullyReverted and RolledBack.',
@@ -244,4 +244,4 @@ export const REVERTS: ReasonGroup = {
     ],
     UndoStopped: ['The revert stopped before it reached the action.', 'Revert the same execution again.'],
   },
-};
+} satisfies ReasonGroup;

@@ -1,22 +1,9 @@
 /** Reads the outputs that stages pass on from the status of a run (S12.2, S12.4). Workflow code imports this file. */
-import { isTerminalItem } from '../../core/phase.js';
 import { isRollbackHook } from '../order/hooks.js';
-import { findActionStatus, isIntentionalSkip } from '../progress.js';
+import { findActionStatus } from '../progress.js';
 import type { ActionStatus, StageStatus } from '../types.js';
+import { mayHaveSucceeded } from '../undo/action-effect.js';
 import type { ActionInput, PassedValues, StageInput } from './run.js';
-
-/** With these reasons, an action may have had a result that status does not show. */
-const LOST_RESULTS: ReadonlySet<string | undefined> = new Set([
-  'Interrupted',
-  'PassedOver',
-  'RestoredCopy',
-  'RunLost',
-  'TakenOver',
-]);
-
-const mayHaveSucceeded = ({ phase, reason, unobserved }: ActionStatus): boolean =>
-  !isIntentionalSkip(reason) &&
-  (phase === 'Succeeded' || !isTerminalItem(phase) || unobserved === true || LOST_RESULTS.has(reason));
 
 /** @param own the status of the reader. The values that it has recorded take precedence. */
 export function readPassedValues(

@@ -4,6 +4,7 @@
  */
 import { isTerminalItem } from '../../core/phase.js';
 import type { Refusal } from '../../core/refusal.js';
+import { isBlockedByFailure } from '../reasons/properties.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../types.js';
 import { parsePosition, stateChanged } from './request.js';
 import type { SteerRequest } from './request.js';
@@ -41,9 +42,6 @@ export const wasInterrupted = ({ reason }: ActionStatus): boolean => reason === 
 const failureRoundOf = (failed: readonly ActionStatus[]): number =>
   Math.max(0, ...failed.map(({ round = 0 }) => round));
 
-/** Skip reasons of actions that a retry of their workflow runs after all. */
-export const BLOCKED_BY_FAILURE: ReadonlySet<string | undefined> = new Set(['FailFast', 'DependencyFailed']);
-
 interface TargetRules {
   requireAuthorization?: boolean | undefined;
   /** Whether a skip lets interrupted actions run again, which is false only in older histories. */
@@ -78,7 +76,7 @@ export function findSteerTarget(
   }
   if (action === undefined || position?.action === undefined)
     return stateChanged(`the workflow at ${at} is ${workflow.phase} and does not wait for a decision`);
-  const isPending = action.phase === 'Pending' || (isWaiting && BLOCKED_BY_FAILURE.has(action.reason));
+  const isPending = action.phase === 'Pending' || (isWaiting && isBlockedByFailure(action.reason));
   const placed = { action, position: positionOf({ ...position, action: position.action }) };
   return (
     (verb === 'skip' && request.round === undefined

@@ -1,7 +1,12 @@
-import { isTerminalItem } from '../../core/phase.js';
-import { PASSED_OVER } from '../continuation.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
-import { isUnobserved, positionOf } from './undo.js';
+import {
+  isPassive,
+  isUnobserved,
+  mayCommandOutlive,
+  mayHaveEffect,
+  type StatusSource,
+} from './action-effect.js';
+import { positionOf } from './undo.js';
 import { withoutFinally } from '../progress.js';
 
 /** Whether a revert has anything to do: an effect that has not been undone, or a rollback hook that has not finished. */
@@ -51,54 +56,12 @@ export const mayHaveUnobserved = (status: DRPlanExecutionStatus = {}): boolean =
     (action) => action.type === 'Plan' && action.phase !== 'Succeeded' && mayHaveEffect(action),
   ).length > 0;
 
-/** Whether the action's type changes nothing. */
-export const isPassive = ({ type }: Pick<ActionStatus, 'type'>): boolean =>
-  type === 'Wait' || type === 'Approval' || type === 'Notify';
-
-/** A skipped action can also have an effect, because a user can skip an action that failed. */
-export function mayHaveEffect(
-  action: Pick<ActionStatus, 'phase' | 'effect' | 'reason' | 'unobserved'>,
-): boolean {
-  const { phase, effect } = action;
-  return (
-    phase === 'Succeeded' ||
-    effect === 'Done' ||
-    effect === 'Unknown' ||
-    (phase === 'Failed' && effect !== 'None') ||
-    isUnobserved(action)
-  );
-}
-
-const mayNestedCommandRun = (outputs: ActionStatus['outputs']): boolean =>
-  outputs?.planExecutionRef?.commandMayRun === true;
-
-/** Whether an Exec of the run, or of a nested run, has ended without its command (S11.5). */
-export const mayCommandRun = (stages: readonly StageStatus[] | undefined): boolean =>
-  listEffectPositions(stages, [], ({ type, outputs }) =>
-    type === 'Exec' ? outputs?.stopUnconfirmed !== undefined : mayNestedCommandRun(outputs),
-  ).length > 0;
-
-/** The same for a run that has not ended. Its status may lag, so a pending command counts too. */
-export const hasUnfinishedCommand = (stages: readonly StageStatus[] | undefined): boolean =>
-  mayCommandRun(stages) ||
-  listEffectPositions(stages, [], ({ type, phase }) => type === 'Exec' && !isTerminalItem(phase)).length > 0;
-
-/** The same for a run that was lost or terminated, so that no worker may have reported how its commands ended. */
-const hasLostCommand = (stages: readonly StageStatus[] | undefined): boolean =>
-  mayCommandRun(stages) ||
-  listEffectPositions(
-    stages,
-    [],
-    (action) =>
-      action.type === 'Exec' &&
-      (action.reason === 'Interrupted' || action.reason === PASSED_OVER || isUnobserved(action)) &&
-      action.effect !== 'Done' &&
-      mayHaveEffect(action),
-  ).length > 0;
+export const mayCommandRun = (stages: readonly StageStatus[] | undefined, source: StatusSource): boolean =>
+  listEffectPositions(stages, [], (action) => mayCommandOutlive(action, source)).length > 0;
 
 /** Whether a run that has ended may have left a command running, in its forward actions or in its rollback. */
 export const mayHaveLeftCommand = (status: DRPlanExecutionStatus = {}): boolean =>
-  status.undoMayRun === true || hasLostCommand(status.stageStatuses);
+  status.undoMayRun === true || mayCommandRun(status.stageStatuses, 'endedRun');
 
 /** Whether an undo has stopped at a command, or at a step that may still run. The next undo would start it again. */
 export const mayUndoStepRun = (undoStages: readonly StageStatus[] = []): boolean =>
@@ -113,6 +76,7 @@ function wouldStartAgain({ type, phase, hookType, outputs }: ActionStatus): bool
   if (phase === 'Succeeded') return hookType !== undefined && type === 'Exec';
   return (
     phase === 'Failed' &&
-    ((outputs?.exec ?? outputs?.stopUnconfirmed) !== undefined || mayNestedCommandRun(outputs))
+    ((outputs?.exec ?? outputs?.stopUnconfirmed) !== undefined ||
+      outputs?.planExecutionRef?.commandMayRun === true)
   );
 }

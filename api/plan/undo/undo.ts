@@ -4,6 +4,7 @@ import type { HookPosition } from '../order/hooks.js';
 import type { ActionInput, StageInput, UndoStageInput, UndoStep, WorkflowInput } from '../snapshot/run.js';
 import { buildUndoViews, buildForwardViews } from '../snapshot/views.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../types.js';
+import { classifyEffect, isUnobserved } from './action-effect.js';
 import { buildUndoRecord } from './trace.js';
 import { withPassedValues } from '../snapshot/passed-values.js';
 import { LEFT_IN_OTHER_CLUSTER, leftInOtherClusters } from './other-cluster.js';
@@ -37,14 +38,6 @@ export interface UndoRequest {
   /** The run may have gone on after these statuses. */
   isLost?: boolean;
 }
-
-/** Earlier releases recorded such an action of a restored run only by its reason. */
-export const isUnobserved = ({
-  unobserved,
-  phase,
-  reason,
-}: Pick<ActionStatus, 'unobserved' | 'phase' | 'reason'>): boolean =>
-  unobserved ?? (phase === 'Skipped' && reason === 'RestoredCopy');
 
 /** How a revert differs from undoing every recorded effect. */
 interface Exempt {
@@ -218,13 +211,11 @@ function skipReason(
     return left ?? { reason: 'AlreadyUndone', message: 'an earlier revert has undone this action' };
   if (isLost && action !== undefined && lacksClusters(action, forward)) return CLUSTERS_UNKNOWN;
   if (action !== undefined && isUnobserved(forward)) return skipUnobserved(action, forward, undoUnknown);
-  const wasAttempted = forward.effect !== undefined && forward.effect !== 'None';
-  // A failed action that a user skipped may still have taken effect.
-  if (forward.phase === 'Pending' || (forward.phase === 'Skipped' && !wasAttempted))
-    return left ?? NOT_EXECUTED;
-  if (forward.phase === 'Failed' && forward.effect === 'None') {
-    return left ?? { reason: 'NoEffect', message: 'the action failed before it had an effect' };
-  }
+  if (
+    forward.phase === 'Pending' ||
+    classifyEffect({ phase: forward.phase, effect: forward.effect }) === 'None'
+  )
+    return left ?? (forward.phase === 'Failed' ? NO_EFFECT : NOT_EXECUTED);
   const noInverse = action && traitsOf(action.type).noInverse;
   if (noInverse === undefined || hasRollback) return undefined;
   return {
@@ -233,6 +224,7 @@ function skipReason(
   };
 }
 
+const NO_EFFECT = { reason: 'NoEffect', message: 'the action failed before it had an effect' };
 const NOT_EXECUTED = { reason: 'NotExecuted', message: 'the action was not executed' };
 
 const CLUSTERS_UNKNOWN = {

@@ -14,7 +14,7 @@ import { RenderError } from '../template/render.js';
 import { renderDocuments } from '../template/render-yaml.js';
 import { REDACTED_NAME } from '../template/secret-names.js';
 import type { Action, ActionType } from '../types.js';
-import { isPassive } from '../undo/effects.js';
+import { isPassive } from '../undo/action-effect.js';
 import { namingScope } from '../validate/sample.js';
 import { hideSecretArguments, hideSecretText } from './secret-text.js';
 

@@ -1,11 +1,10 @@
 /** The operations that continue a run (S9). Admission decides what is kept, and which actions need a decision. */
 import type { ViewInput, ViewInputs, ViewOperation } from '../../core/view/model.js';
 import { hasFlag, optionalFlags, optionalText, readNamesInput, requiredText } from '../../core/view/parts.js';
-import { buildContinuationSpec, checkContinuable, DECISION_NEEDED, PASSED_OVER } from '../continuation.js';
-import type { ActionStatus, DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
-import { isPassive } from '../undo/effects.js';
+import { buildContinuationSpec, checkContinuable } from '../continuation.js';
+import type { DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
+import { isInDoubt } from '../undo/action-effect.js';
 import { listPlacedActions, type PlacedAction } from '../undo/placed-actions.js';
-import { isUnobserved } from '../undo/undo.js';
 import { describeNewExecution, readParamsInput, readRunAccount } from './new-execution.js';
 import { listChangeableParams } from './steering.js';
 
@@ -72,13 +71,6 @@ function buildContinuation(
       }),
     }),
   };
-}
-
-function isInDoubt(action: ActionStatus): boolean {
-  const { phase, effect = 'None', reason } = action;
-  if (isPassive(action) || phase === 'Succeeded') return false;
-  if (phase === 'Skipped') return isUnobserved(action) || reason === PASSED_OVER;
-  return phase === 'Running' || (phase === 'Failed' && (effect !== 'None' || reason === DECISION_NEEDED));
 }
 
 const toInputName = ({ name, position }: PlacedAction): string => `${name} (${position})`;

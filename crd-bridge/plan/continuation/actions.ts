@@ -1,4 +1,5 @@
 /** The actions of an execution, as its continuation sees them. */
+import { hasUnknownEnd, mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import type { ActionAddress, StageInput } from '../../../api/plan/snapshot/run.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
@@ -7,7 +8,6 @@ import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/pla
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { rejectStart } from '../start/start-rejected.js';
 import { locateEffects } from '../status/locate-effects.js';
-import { hasUnknownEnd, mayLackLaterRuns } from '../status/unobserved.js';
 import type { NestedRun, RecordedAction, Treatment } from './treatment.js';
 
 export interface ContinuationRequest {

@@ -6,13 +6,13 @@ import type { ActionInput, StageInput } from '../../../api/plan/snapshot/run.js'
 import { recordAttempt } from '../../../api/plan/steering/attempts.js';
 import { resolveRunParamChanges } from '../../../api/plan/steering/params.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
-import { isUnobserved, positionOf } from '../../../api/plan/undo/undo.js';
-import { mayHaveEffect } from '../../../api/plan/undo/effects.js';
+import { isFinished, isUnobserved, mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
+import { positionOf } from '../../../api/plan/undo/undo.js';
 import { StartRejectedError } from '../start/start-rejected.js';
 import { buildChainStatus, toRunChain } from './chain.js';
 import { assignUndoOrder, findAncestors } from './order.js';
 import { isReopened, type ContinuationRequest, type OutlinedAction } from './actions.js';
-import { effectOf, isFinished, isHarmless, needsUndo } from './treatment.js';
+import { effectOf, isHarmless, needsUndo } from './treatment.js';
 import { carryUsedValues, findUsedInputs } from './used-values.js';
 
 /** @throws StartRejectedError if a parameter may not change */

@@ -3,12 +3,12 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { hasUndoBegun } from '../../../api/plan/continuation.js';
 import { isUndoKey } from '../../../api/plan/naming.js';
+import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import { askLive, type RunFinder } from '../../../api/plan/runs/graph.js';
 import { parentNameOf } from '../../../api/plan/runs/links.js';
 import { followChain, listNestingLevels } from '../../../api/plan/runs/relations.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { findOriginalExecutionUid } from '../start/checks.js';
-import { mayLackLaterRuns } from '../status/unobserved.js';
 
 export interface OuterRunReader {
   /** Reads an execution in the namespace of the continuation. */

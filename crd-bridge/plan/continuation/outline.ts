@@ -2,6 +2,7 @@
 import { error, formatFieldValue } from '../../../api/core/schemas/fields.js';
 import { DECISION_NEEDED, OUTLINE_LABELS } from '../../../api/plan/continuation.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
+import { isFinished } from '../../../api/plan/undo/action-effect.js';
 import { findPlacedAction, formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { problemsToRefusal, rejectStart, StartRejectedError } from '../start/start-rejected.js';
 import {
@@ -27,7 +28,6 @@ import { findPositionsBefore } from './order.js';
 import {
   decideTreatment,
   effectOf,
-  isFinished,
   isHarmless,
   refuseChoice,
   type Choice,

@@ -1,6 +1,7 @@
 /** Finds the execution to continue, and checks that it may be continued (S9.1). Admission and the start share this. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { checkContinuable } from '../../../api/plan/continuation.js';
+import { mayHideRollback } from '../../../api/plan/reasons/properties.js';
 import type { RunGraph } from '../../../api/plan/runs/graph.js';
 import { findSiblings, listFamily, listOpenReverts } from '../../../api/plan/runs/relations.js';
 import { MAX_EARLIER_PARTS } from '../../../api/plan/schema/continuation.js';
@@ -12,7 +13,6 @@ import { readLiveExecution } from '../executions.js';
 import { checkTargetNotTerminating } from '../start/revert-target.js';
 import { rejectStart, StartRejectedError } from '../start/start-rejected.js';
 import { hasOmittedOutcomes } from '../status/size-guard.js';
-import { hasUnknownEnd } from '../status/unobserved.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { withoutFinally } from '../../../api/plan/progress.js';
 
@@ -184,8 +184,7 @@ export function checkUnseenRollback(
       reason: 'NotContinuable',
       message: `execution "${predecessor.metadata.name}" is rolling back; wait for its end, or run the plan with --preempt`,
     };
-  const isUnseen = hasUnknownEnd(reason) || reason === 'RunTerminated';
-  if (!isUnseen || execution.spec.force === true) return undefined;
+  if (!mayHideRollback(reason) || execution.spec.force === true) return undefined;
   return {
     reason: 'MayHaveRolledBack',
     message: `execution "${predecessor.metadata.name}" has onFailure: Rollback and ended with ${reason}, so it may have undone actions that its status shows as done; check their targets, then continue with --force (spec.force)`,

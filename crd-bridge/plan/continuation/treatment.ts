@@ -1,11 +1,9 @@
 /** Decides what a continuation does with one action, by its recorded outcome (S9.3). Pure. */
 import { traitsOf } from '../../../api/plan/actions/traits.js';
-import { isIntentionalSkip } from '../../../api/plan/progress.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../../api/plan/types.js';
-import { isPassive } from '../../../api/plan/undo/effects.js';
-import { isUnobserved } from '../../../api/plan/undo/undo.js';
 import { DECISION_NEEDED, PASSED_OVER } from '../../../api/plan/continuation.js';
+import { classifyEffect, isFinished, isPassive } from '../../../api/plan/undo/action-effect.js';
 import type { NestedRef } from '../../../workflows/plan/contract/bridge.js';
 
 export type Choice = 'repeat' | 'skip';
@@ -43,13 +41,9 @@ export interface Circumstances {
   requester: string | undefined;
 }
 
-/** An action that ended with its run has no recorded effect. */
-export function effectOf({ input, status }: RecordedAction): NonNullable<ActionStatus['effect']> {
-  if (input.skip !== undefined) return 'None';
-  if (status.phase === 'Succeeded' || status.effect === 'Done') return 'Done';
-  if (status.phase === 'Running' || isUnobserved(status)) return 'Unknown';
-  return status.effect ?? (status.phase === 'Failed' ? 'Unknown' : 'None');
-}
+/** An action that the snapshot skips cannot have run, whatever a loss has marked. */
+export const effectOf = ({ input, status }: RecordedAction): NonNullable<ActionStatus['effect']> =>
+  input.skip === undefined ? classifyEffect(status) : 'None';
 
 export const isHarmless = ({ input }: RecordedAction): boolean => input.harmless === true || isPassive(input);
 
@@ -58,9 +52,6 @@ export const needsUndo = (action: RecordedAction): boolean =>
   action.isInFinally !== true &&
   effectOf(action) !== 'None' &&
   (!isHarmless(action) || action.input.rollback !== undefined);
-
-export const isFinished = ({ phase, reason }: Pick<ActionStatus, 'phase' | 'reason'>): boolean =>
-  phase === 'Succeeded' || (phase === 'Skipped' && isIntentionalSkip(reason));
 
 /** Once finished, these have done their work, wherever they ran. */
 const ONE_TIME_TYPES: readonly (string | undefined)[] = ['Job', 'Exec', 'HTTP'];

@@ -12,7 +12,8 @@ import {
 } from '../../../api/plan/runs/links.js';
 import { REPORT_KEY_SECRET, REPORT_KEYS_CONFIG_MAP } from '../../../api/plan/report/names.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import { isPassive, listEffectPositions } from '../../../api/plan/undo/effects.js';
+import { isPassive } from '../../../api/plan/undo/action-effect.js';
+import { listEffectPositions } from '../../../api/plan/undo/effects.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';

@@ -1,5 +1,6 @@
 /** Finds the nested execution that a Plan action continues instead of repeating it (S9.6). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { wasLost } from '../../../api/plan/reasons/properties.js';
 import { askLive } from '../../../api/plan/runs/graph.js';
 import { followChain } from '../../../api/plan/runs/relations.js';
 import type { ChainMember, RunIdentity } from '../../../workflows/plan/contract.js';
@@ -9,7 +10,6 @@ import type { CachedExecution } from '../types.js';
 import { identifyNestedRun } from './identity.js';
 import { isNestedExecutionOf, type NestedObjects } from './objects.js';
 import { originOf } from '../../../api/plan/runs/links.js';
-import { hasUnknownEnd } from '../status/unobserved.js';
 
 export type EarlierRun =
   | { kind: 'found'; execution: CachedExecution }
@@ -53,14 +53,13 @@ async function findLostRollback(
     if (found === undefined || !isNestedExecutionOf(found, owner, wanted.key) || wasRefused(found)) continue;
     // If its successor has been deleted, the continuation is refused with that name.
     const execution = (await findLastPart(objects, run, found)) ?? found;
-    const goesOn = wasLost(parent) || wasLost(found) || execution.status?.continues !== undefined;
+    const goesOn =
+      [parent, found].some(({ status }) => wasLost(status?.reason)) ||
+      execution.status?.continues !== undefined;
     return goesOn && !isUndone(execution) ? { kind: 'found', execution } : { kind: 'none' };
   }
   return { kind: 'none' };
 }
-
-const wasLost = ({ status: { reason = '' } = {} }: CachedExecution): boolean =>
-  reason === 'SiteLost' || hasUnknownEnd(reason);
 
 const wasRefused = ({ status }: CachedExecution): boolean =>
   isTerminalExecution(status?.phase) && status?.snapshotRef === undefined;

@@ -31,5 +31,7 @@ it.each([
   [{ type: 'Job', phase: 'Running' }, false],
 ])('giving up a nested plan with %j holds back a rollback: %s [S11.5]', (action, isHeld) => {
   for (const waiting of [nest(action), nest(nest(action))])
-    expect(mayCommandRun(stagesWith({ ...waiting, phase: 'Skipped', effect: 'Unknown' }))).toBe(isHeld);
+    expect(mayCommandRun(stagesWith({ ...waiting, phase: 'Skipped', effect: 'Unknown' }), 'ownRun')).toBe(
+      isHeld,
+    );
 });

@@ -1,6 +1,6 @@
 /** Maps the state of a nested execution to the state of the action that created it. */
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
-import { hasEffects, hasUnfinishedCommand, mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
+import { hasEffects, mayCommandRun, mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -49,7 +49,7 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
       ...nestedExecutionRef(execution),
       ...(wait && { waitingFor: wait.kind, waitingSince: wait.since }),
       // The action keeps this reference if it gives up the execution.
-      ...(hasUnfinishedCommand(status?.stageStatuses) && { commandMayRun: true }),
+      ...(mayCommandRun(status?.stageStatuses, 'openRun') && { commandMayRun: true }),
     },
     message: parts.filter((part) => part !== '').join('; '),
     ...(unreachable !== undefined && { unreachable }),

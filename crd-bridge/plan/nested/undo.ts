@@ -1,3 +1,4 @@
+import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import {
   hasEffects,
   listUnobservedPositions,
@@ -11,7 +12,6 @@ import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/typ
 import { undoneUid, effectOwnerOf } from '../../../workflows/plan/contract.js';
 import type { NestedRef, NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/status/conditions.js';
-import { mayLackLaterRuns } from '../status/unobserved.js';
 import type { CachedExecution } from '../types.js';
 import { findLastPart, mayBeLostWithSite } from './earlier-run.js';
 import { isNestedExecutionOf, executionNameTaken, readStopOptions } from './objects.js';

@@ -3,21 +3,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { MAX_ABANDONED } from '../../../api/plan/schema/outage.js';
 import type {
   AbandonedAction,
-  ActionStatus,
   DRPlanExecution,
   DRPlanExecutionStatus,
   Preemption,
 } from '../../../api/plan/types.js';
-import { positionOf } from '../../../api/plan/undo/undo.js';
+import { mayStillArrive } from '../../../api/plan/undo/action-effect.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import type { MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
 import type { DrDeps } from '../types.js';
-
-/** These write nothing themselves. A nested execution names its own actions. */
-const WRITES_NOTHING: ReadonlySet<string | undefined> = new Set(['Wait', 'Approval', 'Plan']);
-
-const isInDoubt = ({ type, phase, effect, outputs }: ActionStatus): boolean =>
-  !WRITES_NOTHING.has(type) &&
-  (phase === 'Running' || effect === 'Unknown' || outputs?.stopUnconfirmed !== undefined);
 
 /**
  * Brings a preempted execution's list of its own abandoned actions up to date.
@@ -32,20 +25,14 @@ export function withAbandonedActions(
   const { preemptedBy, stageStatuses = [], undone = [] } = status;
   if (preemptedBy === undefined) return status;
   const isRevert = operation === 'Revert';
-  const shown = stageStatuses.flatMap(({ workflowExecutions = [] }, stage) =>
-    workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
-      actionStatuses.flatMap((own, action) =>
-        isInDoubt(own)
-          ? {
-              execution: name,
-              at: positionOf({ stage, workflow, action }),
-              action: own.name,
-              ...(isRevert && { undo: true }),
-            }
-          : [],
-      ),
-    ),
-  );
+  const shown = listPlacedActions(stageStatuses)
+    .filter((action) => mayStillArrive(action.status))
+    .map(({ position, name: action }) => ({
+      execution: name,
+      at: position,
+      action,
+      ...(isRevert && { undo: true }),
+    }));
   const rollingBack =
     undoing?.isPreempted === true
       ? [{ execution: name, at: undoing.at, action: undoing.action, undo: true }]

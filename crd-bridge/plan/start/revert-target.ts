@@ -2,12 +2,12 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { traitsOf } from '../../../api/plan/actions/traits.js';
+import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import type { RunGraph } from '../../../api/plan/runs/graph.js';
 import { findSiblings, listFamily } from '../../../api/plan/runs/relations.js';
 import type { ActionStatus, DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
-import { mayLackLaterRuns } from '../status/unobserved.js';
 import { findParentReference, listPartLinks, startedAt } from '../../../api/plan/runs/links.js';
 import { listUnobservedPositions, mayHaveUnobserved, hasEffects } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';

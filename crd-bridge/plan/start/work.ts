@@ -1,5 +1,6 @@
 /** Determines the work of an execution, from the current plan or, for a revert, from what its target recorded. */
 import type { Refusal } from '../../../api/core/refusal.js';
+import { hasUnknownEnd } from '../../../api/plan/reasons/properties.js';
 import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
 import type { Intervention } from '../../../api/plan/schema/steering.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
@@ -17,7 +18,6 @@ import { toRunChain } from '../continuation/chain.js';
 import { checkPredecessor, checkUnseenRollback, readPredecessor } from '../continuation/predecessor.js';
 import { checkUnseenOuterUndo, type OuterRunReader } from '../continuation/outer-undo.js';
 import { readLiveExecution } from '../executions.js';
-import { hasUnknownEnd } from '../status/unobserved.js';
 import { findOriginalExecutionUid } from './checks.js';
 import { nothingToUndo } from './plan-checks.js';
 import { problemsToRefusal, rejectStart, StartRejectedError, throwIfRejected } from './start-rejected.js';
@@ -256,7 +256,7 @@ export function compileWork(
     undoUnknown,
     skip: choices.skip,
     hasFixedOrder: continues !== undefined || reason === 'JournalGap',
-    isLost: hasUnknownEnd(reason ?? '') || continues !== undefined,
+    isLost: hasUnknownEnd(reason) || continues !== undefined,
   }).map((stage) => withSteps(stage, withLostOutputs));
   if (!isWorthReverting(target)) {
     throw new StartRejectedError(nothingToUndo(target.metadata.name, phase));

@@ -4,7 +4,7 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
 import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
-import { mayHaveEffect } from '../../../api/plan/undo/effects.js';
+import { mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
 import { writesToOwnCluster } from '../../../api/plan/undo/other-cluster.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { expandStages } from './size-guard.js';

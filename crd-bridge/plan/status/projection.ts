@@ -5,6 +5,7 @@
 import { isTerminalExecution, isTerminalItem } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { formatElapsed, closeStage, summarizeStages, workflowLabel } from '../../../api/plan/progress.js';
+import { hasUnknownEnd } from '../../../api/plan/reasons/properties.js';
 import { listWaitingWorkflows } from '../../../api/plan/steering/targets.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
@@ -23,7 +24,7 @@ import { withDrillResult } from '../drill/result.js';
 import { withInterventions, withWaitingState } from '../steering/projection.js';
 import { withAbandonedActions } from '../preemption/abandoned.js';
 import { withUnreachable } from './unreachable.js';
-import { hasUnknownEnd, markUnobserved } from './unobserved.js';
+import { markUnobserved } from './unobserved.js';
 
 function withConditions(
   status: DRPlanExecutionStatus,

@@ -1,16 +1,7 @@
 import { isTerminalItem } from '../../../api/core/phase.js';
-import { isIntentionalSkip } from '../../../api/plan/progress.js';
-import { BLOCKED_BY_FAILURE } from '../../../api/plan/steering/targets.js';
+import { isBlockedByFailure, isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
 import type { ActionStatus, ClusterActionStatus, StageStatus } from '../../../api/plan/types.js';
-import { mayHaveEffect } from '../../../api/plan/undo/effects.js';
-
-/** With these reasons, the run may have gone on after the status that is known here. */
-export const hasUnknownEnd = (reason: string): boolean =>
-  ['JournalGap', 'RestoredCopy', 'RunLost', 'TakenOver'].includes(reason);
-
-/** With these, the executions that the run has created since may be missing too. */
-export const mayLackLaterRuns = (reason: string | undefined): boolean =>
-  reason === 'JournalGap' || reason === 'RestoredCopy';
+import { mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
 
 /** Marks the actions that the run could still have started, also after a retry (S5.62). */
 export const markUnobserved = (stage: StageStatus): StageStatus => ({
@@ -52,7 +43,7 @@ function markUnfinished(action: ActionStatus): ActionStatus {
 
 function markAction(action: ActionStatus): ActionStatus {
   const { phase, reason, effect = 'None' } = action;
-  const mayStart = phase === 'Pending' || phase === 'Failed' || BLOCKED_BY_FAILURE.has(reason);
+  const mayStart = phase === 'Pending' || phase === 'Failed' || isBlockedByFailure(reason);
   return mayStart && effect === 'None' ? markAsUnknown(action) : action;
 }
 

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { ActionStatus, ClusterActionStatus } from '../../../api/plan/types.js';
 
+import { mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
 import {
   addOutputs,
   applyInCluster,
   concludeClusters,
   concludeClusterUndo,
-  mayHaveEffect,
   reopenInCluster,
 } from './cluster-outcome.js';
 

@@ -152,7 +152,3 @@ export const describeClusters = (clusters: readonly ClusterActionStatus[]): stri
 /** Whether the cluster still has work that was not done, which a manual retry will run. */
 const isIncomplete = (status: ClusterActionStatus): boolean =>
   isInterrupted(status) || status.reason === 'DependencyFailed';
-
-/** Whether the cluster has, or may have, an effect to undo. Released histories depend on exactly this rule. */
-export const mayHaveEffect = ({ phase, effect }: ClusterActionStatus): boolean =>
-  phase === 'Succeeded' || (effect ?? (phase === 'Failed' ? 'Unknown' : 'None')) !== 'None';

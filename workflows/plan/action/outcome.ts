@@ -2,7 +2,8 @@
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 import { unnamedCommandOf } from '../../../api/plan/outage.js';
-import { formatElapsed, progressOf, isIntentionalSkip } from '../../../api/plan/progress.js';
+import { formatElapsed, progressOf } from '../../../api/plan/progress.js';
+import { isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import type { ScheduleDecision } from '../../core/concurrency.js';

@@ -8,5 +8,5 @@ export function findRollbackDoubt({
 }: Pick<RunContext, 'input' | 'stages'>): string | undefined {
   if (input.run.chain?.lost === true && mayHaveUnobserved({ stageStatuses: stages }))
     return 'an action of the lost run may have taken effect';
-  return mayCommandRun(stages) ? 'a command may still be running, or would start again' : undefined;
+  return mayCommandRun(stages, 'ownRun') ? 'a command may still be running, or would start again' : undefined;
 }

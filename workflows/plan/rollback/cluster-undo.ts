@@ -1,16 +1,12 @@
 import { CancellationScope } from '@temporalio/workflow';
 import type { ActionAddress, ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../../api/plan/types.js';
+import { mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
 import { buildClusterUndoRecord } from '../../../api/plan/undo/trace.js';
 import { forEachConcurrently } from '../../core/concurrency.js';
 import { markSkipped } from '../../core/outcome.js';
 import { executeAction } from '../action/action.js';
-import {
-  applyInCluster,
-  beginInCluster,
-  concludeClusterUndo,
-  mayHaveEffect,
-} from '../action/cluster-outcome.js';
+import { applyInCluster, beginInCluster, concludeClusterUndo } from '../action/cluster-outcome.js';
 import { inputInCluster, MAX_CLUSTERS_AT_ONCE, taskInCluster } from '../action/cluster-part.js';
 import type { RunBounds } from '../contract.js';
 import type { ActionOutcome, ActionTask, TaskSeals } from '../contract/tasks.js';
@@ -35,7 +31,10 @@ export async function undoInClusters(undo: {
 }): Promise<ActionOutcome> {
   const { input, status, task, forward, bounds, totalMs, changed, sealsOf } = undo;
   const scope = CancellationScope.current();
-  const records = (forward.clusterStatuses ?? []).filter(mayHaveEffect);
+  // Released histories depend on a cluster's reason not counting.
+  const records = (forward.clusterStatuses ?? []).filter(({ phase, effect }) =>
+    mayHaveEffect({ phase, effect }),
+  );
   status.clusterStatuses = records.map(({ cluster, clusterID }) => ({
     cluster,
     clusterID,

@@ -3,7 +3,8 @@ import type { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { UndoStageInput } from '../../../api/plan/snapshot/run.js';
 import type { StageStatus } from '../../../api/plan/types.js';
-import { isPassive, mayUndoStepRun } from '../../../api/plan/undo/effects.js';
+import { isPassive } from '../../../api/plan/undo/action-effect.js';
+import { mayUndoStepRun } from '../../../api/plan/undo/effects.js';
 import {
   listIrreversiblePositions,
   listUnrevertedPositions,

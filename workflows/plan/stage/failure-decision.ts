@@ -1,5 +1,5 @@
 /** Applies a user's retry or skip to the actions of a workflow that waits after a failure (O2.4, O2.10). */
-import { isIntentionalSkip } from '../../../api/plan/progress.js';
+import { isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
 import { recordAttempt } from '../../../api/plan/steering/attempts.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
 import type { SteerRequest } from '../../../api/plan/steering/request.js';

@@ -1,5 +1,6 @@
 /** Derives a stage's status from the statuses of its workflows. */
-import { formatElapsed, workflowLabel, isIntentionalSkip } from '../../../api/plan/progress.js';
+import { formatElapsed, workflowLabel } from '../../../api/plan/progress.js';
+import { isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import { now } from '../../core/outcome.js';
 import type { Cause } from '../../core/outcome.js';

@@ -1,7 +1,7 @@
 import { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { hookRankOf, resolveActionDependencies, topologicalOrder } from '../../../api/plan/order/hooks.js';
-import { isIntentionalSkip } from '../../../api/plan/progress.js';
+import { isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
 import { readsAnyAction } from '../../../api/plan/snapshot/views.js';
 import { runWhenReady } from '../../core/concurrency.js';
 import { now, markSkipped } from '../../core/outcome.js';

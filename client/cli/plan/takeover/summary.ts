@@ -1,10 +1,11 @@
 /** What `drover takeover` shows before it asks, and once this site is active. */
 import { formatDuration } from '../../../../api/core/duration.js';
 import { countOf, formatTruncatedList, printable } from '../../../../api/core/text.js';
-import { checkContinuable, PASSED_OVER } from '../../../../api/plan/continuation.js';
+import { checkContinuable } from '../../../../api/plan/continuation.js';
 import { hasStarted, parentNameOf } from '../../../../api/plan/runs/links.js';
-import type { ActionStatus, DRPlanExecution } from '../../../../api/plan/types.js';
-import { hasEffects, isPassive, mayHaveEffect } from '../../../../api/plan/undo/effects.js';
+import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { isInDoubt } from '../../../../api/plan/undo/action-effect.js';
+import { hasEffects } from '../../../../api/plan/undo/effects.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../../api/plan/undo/revert-choices.js';
 import type { JournalHeartbeat } from '../../../../runtime/journal/heartbeat.js';
@@ -108,10 +109,6 @@ function warnAboutHeartbeat(heartbeat: JournalHeartbeat | undefined, now: number
       : []),
   ];
 }
-
-const isInDoubt = (action: ActionStatus): boolean =>
-  !isPassive(action) &&
-  (action.reason === PASSED_OVER || (action.phase !== 'Succeeded' && mayHaveEffect(action)));
 
 export function describeInterruptedRun(
   context: CommandContext,

@@ -128,7 +128,8 @@ describe('with every record [S10.6]', () => {
 
   it('a command without a result holds back the rollback of a continuation that skips it [S11.5]', () => {
     const command = { name: 'a', type: 'Exec', exec: { pod: { name: 'db' }, command: ['promote'] } };
-    const mayRun = (steps: Step[]) => mayCommandRun(lose([command], steps).next({ skipActions: ['a'] }));
+    const mayRun = (steps: Step[]) =>
+      mayCommandRun(lose([command], steps).next({ skipActions: ['a'] }), 'ownRun');
     expect([mayRun([intent(0)]), mayRun(failed(0, 'Unknown', {}, 'CommandFailed'))]).toEqual([true, false]);
   });
 

@@ -11,6 +11,7 @@ import type {
   DRPlanExecutionStatus,
   StageStatus,
 } from '../../../../api/plan/types.js';
+import { isFinished } from '../../../../api/plan/undo/action-effect.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../../api/plan/undo/revert-choices.js';
 import { buildRevertReport } from '../../../../api/plan/undo/report.js';
@@ -18,7 +19,7 @@ import { planUndo } from '../../../../api/plan/undo/undo.js';
 import type { AttemptRecord, RunRecord } from '../../../../workflows/plan/contract/journal.js';
 import type { FinishUpdate } from '../../../../workflows/plan/contract/updates.js';
 import { assignUndoOrder, findPositionsBefore } from '../../continuation/order.js';
-import { isFinished, isHarmless } from '../../continuation/treatment.js';
+import { isHarmless } from '../../continuation/treatment.js';
 import { executionIdentityOf } from '../../start/identity.js';
 import { buildBaseUpdate } from '../../status/base-update.js';
 import { applyFinish, refusedStatus } from '../../status/projection.js';

@@ -5,6 +5,7 @@ import { progressOf, findActionStatus } from '../../../../api/plan/progress.js';
 import { withBodyExcerpt } from '../../../../api/plan/snapshot/body-excerpt.js';
 import type { ActionInput, StageInput } from '../../../../api/plan/snapshot/run.js';
 import type { ActionStatus, ClusterActionStatus, StageStatus } from '../../../../api/plan/types.js';
+import { isFinished, mayHaveEffect } from '../../../../api/plan/undo/action-effect.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import { combineEffects } from '../../../../workflows/core/outcome.js';
 import {
@@ -12,14 +13,12 @@ import {
   applyInCluster,
   concludeClusters,
   concludeClusterUndo,
-  mayHaveEffect,
   reopenInCluster,
   skipRemovedCluster,
 } from '../../../../workflows/plan/action/cluster-outcome.js';
 import { applyOutcome, tolerateFailure } from '../../../../workflows/plan/action/outcome.js';
 import type { AttemptRecord } from '../../../../workflows/plan/contract/journal.js';
 import type { ActionOutcome } from '../../../../workflows/plan/contract/tasks.js';
-import { isFinished } from '../../continuation/treatment.js';
 
 export interface Replay {
   records: readonly AttemptRecord[];
