@@ -27,12 +27,12 @@ const SEALS = [
 
 /** A top-level folder may import only those before it, so no two import each other. */
 const LAYERS =
-  'api runtime kube workflows temporal activities worker crd-bridge components local client examples scripts demo bench test'.split(
+  'api runtime kube shared workflows temporal activities worker crd-bridge restore components local client examples scripts demo bench test'.split(
     ' ',
   );
 
-const BASE = ['api', 'kube', 'runtime'];
-const RUNNER_PROTOCOL = 'activities/terraform/runner';
+const BASE = ['api', 'kube', 'runtime', 'shared/records'];
+const RUNNER_PROTOCOL = 'shared/terraform/operation';
 const MIGRATION_SHARED = 'activities/migration/shared';
 /** What the hub agent and the gateway have in common. */
 const REMOTE_HUBS = [...BASE, ...CONTRACTS, MIGRATION_SHARED, 'components/migration/shared'];
@@ -50,24 +50,35 @@ export const ALLOWED_IMPORTS = {
   api: [],
   kube: ['api/core'],
   runtime: [],
+  'shared/records': ['api/core', 'kube'],
   workflows: ['api'],
-  activities: [...BASE, ...CONTRACTS, ...SEALS],
-  worker: [...BASE, 'workflows', 'activities'],
+  activities: [...BASE, ...CONTRACTS, ...SEALS, RUNNER_PROTOCOL],
+  worker: [...BASE, RUNNER_PROTOCOL, 'workflows', 'activities'],
   'crd-bridge': [
     ...BASE,
     ...CONTRACTS,
     ...SEALS,
     'workflows/plan/seals/run-digest.ts',
     'workflows/plan/seals/seal-store.ts',
-    // A takeover applies recorded outcomes by the rules of the workflow.
-    'workflows/core/outcome.ts',
-    'workflows/plan/action/outcome.ts',
-    'workflows/plan/action/cluster-outcome.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
     'temporal',
     MIGRATION_SHARED,
   ],
 
+  restore: [
+    ...BASE,
+    ...CONTRACTS,
+    // A takeover applies recorded outcomes by the rules of the workflow.
+    'workflows/core/outcome.ts',
+    'workflows/plan/action/outcome.ts',
+    'workflows/plan/action/cluster-outcome.ts',
+    // It ends a run by the bridge's pure rules.
+    ...['base-update', 'projection', 'revert-end', 'unobserved'].map(
+      (name) => `crd-bridge/plan/status/${name}.ts`,
+    ),
+    ...['order', 'treatment'].map((name) => `crd-bridge/plan/continuation/${name}.ts`),
+    'crd-bridge/plan/start/identity.ts',
+  ],
   temporal: [...BASE, ...CONTRACTS],
   // `drover/client`, and the code that it shares with the CLI, never connect to Temporal.
   'client/shared': ['api', 'kube'],
@@ -83,7 +94,7 @@ export const ALLOWED_IMPORTS = {
     'activities/plan/preflight',
     'activities/plan/actions/clusternet/child-cluster.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
-    'crd-bridge/plan/journal/recovery',
+    'restore',
     'components/console/server/local.ts',
     'components/console/server/options.ts',
     'components/task-flow/kit/generate',
@@ -128,6 +139,7 @@ export const ALLOWED_IMPORTS = {
     'api/core',
     'kube',
     'runtime',
+    'shared/records',
     'api/task-flow/annotations.ts',
     'components/console/server/sign-in-link.ts',
     MIGRATION_SHARED,
@@ -247,6 +259,12 @@ export function explainForbiddenImport(from, to) {
   if (own >= 0 && other > own && !from.endsWith('.test.ts'))
     return `${LAYERS[own]}/ is a lower layer than ${LAYERS[other]}/: see import-boundaries.js.`;
   if (LEAVES.includes(to) && !isIn(from, 'components/task-flow/oceanbase')) return undefined;
+  // Their tests continue and revert the runs that a takeover has concluded.
+  if (
+    from.endsWith('.test.ts') &&
+    [from, to].every((path) => isIn(path, 'restore') || isIn(path, 'crd-bridge/plan'))
+  )
+    return undefined;
   // A test of shared code may use a real system as its example.
   const sharedCodeViolation = from.endsWith('.test.ts') ? undefined : explainSharedCodeViolation(from, to);
   return explainViolation(Object.entries(ALLOWED_IMPORTS), from, to) ?? sharedCodeViolation;

@@ -11,7 +11,7 @@ import type { KubeClient } from '../kube/client.js';
 import { readClusterUid } from '../kube/cluster-id.js';
 import { loadKubeConfig } from '../kube/config.js';
 import { ownNamespace } from '../kube/own-namespace.js';
-import { createSealSecretReader } from '../kube/seal-secret.js';
+import { createSealSecretReader } from '../shared/records/seal-secret.js';
 import { createClaimNote } from '../runtime/claim/note.js';
 import { createDataConverter } from '../runtime/encryption/data-converter.js';
 import { holdClaim } from '../runtime/claim/hold-claim.js';

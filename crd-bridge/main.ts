@@ -5,7 +5,7 @@ import { createRuns } from '../temporal/runs.js';
 import { createWorkflows } from '../temporal/workflows.js';
 import { authorizePaths } from '../kube/caller.js';
 import { ownNamespace } from '../kube/own-namespace.js';
-import { publishBridgeInfo } from '../kube/published-version.js';
+import { publishBridgeInfo } from '../shared/records/published-version.js';
 import { packageVersion } from '../runtime/package-version.js';
 import { installTemporalRuntime } from '../runtime/temporal/install-sdk.js';
 import { createComponentMetrics } from '../runtime/metrics/program-metrics.js';

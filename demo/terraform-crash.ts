@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readEndpoints } from '../local/endpoints.js';
 import type { DataPaths } from '../local/data/paths.js';
-import { listSessionProcesses } from '../activities/terraform/runner/process-session.js';
+import { listSessionProcesses } from '../shared/terraform/operation/process-session.js';
 
 /** Kills the worker of a data directory and returns its PID. */
 export async function killWorker(paths: DataPaths): Promise<number> {

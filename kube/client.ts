@@ -6,7 +6,7 @@ import {
   buildWriteQuery,
 } from './call-options.js';
 import type { GetOptions, WriteOptions, DeleteOptions, ListOptions } from './call-options.js';
-import type { ChannelOptions, Channels } from './channels.js';
+import type { ChannelOptions, Channels } from './pods/channels.js';
 import { createDiscovery } from './discovery.js';
 import type { Discovery, ResolveOptions, ResourceType } from './discovery.js';
 import { isNotFound, KubeError } from './error.js';

@@ -25,12 +25,12 @@ import { exists, createPrivateFolder, writeOnce } from '../../runtime/terraform/
 import { findEngines } from '../../runtime/terraform/engines.js';
 import { LockHeld, withLock } from '../../runtime/file-lock.js';
 import type { ServerAddress } from '../../runtime/terraform/server-requests.js';
-import { folderPaths, readRunnerOrder } from './runner/folder.js';
-import { inspectRunner, type RunnerLiveness } from './runner/inspect-runner.js';
-import { saveLateState } from './runner/late-state.js';
-import { salvage } from './runner/salvage.js';
-import { withServerClient } from './runner/server-client.js';
-import { startRunner, writeRunnerOrder } from './runner/start.js';
+import { folderPaths, readRunnerOrder } from '../../shared/terraform/operation/folder.js';
+import { inspectRunner, type RunnerLiveness } from '../../shared/terraform/operation/inspect-runner.js';
+import { saveLateState } from '../../shared/terraform/operation/late-state.js';
+import { salvage } from '../../shared/terraform/operation/salvage.js';
+import { withServerClient } from '../../shared/terraform/operation/server-client.js';
+import { startRunner, writeRunnerOrder } from '../../shared/terraform/operation/start.js';
 import { createCapacityQueue, type CapacityWaitOptions } from './capacity-queue.js';
 
 export interface HostSettings {

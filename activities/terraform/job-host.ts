@@ -7,7 +7,7 @@ import type { RunPin } from '../../api/terraform/run-pin.js';
 import { KubeError, isAlreadyExists } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import { ServerRefused } from '../../runtime/terraform/server-requests.js';
-import { OperationRefused } from './runner/refused.js';
+import { OperationRefused } from '../../shared/terraform/operation/refused.js';
 import type {
   OperationUpdate,
   StartAnswer,

@@ -9,7 +9,7 @@ import { SERVER_AUDIENCE, type RunPin } from '../../api/terraform/run-pin.js';
 import { POD_VARIABLES, type RunnerTimes } from '../../api/terraform/operation/runner-order.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import type { KubeObject } from '../../kube/object.js';
-import { OperationRefused } from './runner/refused.js';
+import { OperationRefused } from '../../shared/terraform/operation/refused.js';
 import type { ServerAddress } from '../../runtime/terraform/server-requests.js';
 
 /** The paths of node and the runner in the Drover image, which is the base of all engine images. */

@@ -15,7 +15,7 @@ import {
 } from '../../api/terraform/operation/verdict.js';
 import type { OperationEndUpdate, OperationUpdate } from '../../workflows/terraform/contract/activities.js';
 import type { IacServer } from './iac-server.js';
-import { readStateInstances } from './runner/state-file.js';
+import { readStateInstances } from '../../shared/terraform/operation/state-file.js';
 import { withStateFile, readPublicOutputs } from './outputs.js';
 
 const REPORT_LIMIT = `changes after the first ${MAX_RESOURCE_ROWS} may be in doubt without being listed`;

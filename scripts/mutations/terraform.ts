@@ -60,13 +60,13 @@ export const TERRAFORM_MUTATIONS: readonly Mutation[] = [
     breaks: 'the state is stored only after the engine has exited',
     edits: [
       {
-        file: 'activities/terraform/runner/state-mirror.ts',
+        file: 'shared/terraform/operation/state-mirror.ts',
         from: 'if (last === undefined || last.isStored) return;',
         to: "if (last === undefined || last.isStored || file !== '') return;",
       },
     ],
     guards: [
-      { kind: 'tests', files: ['activities/terraform/runner/state-mirror.test.ts'] },
+      { kind: 'tests', files: ['shared/terraform/operation/state-mirror.test.ts'] },
       { kind: 'servers', files: ['test/terraform/apply.test.ts'] },
     ],
   },
@@ -75,7 +75,7 @@ export const TERRAFORM_MUTATIONS: readonly Mutation[] = [
     breaks: 'a second SIGINT is forwarded to the engine',
     edits: [
       {
-        file: 'activities/terraform/runner/interruption.ts',
+        file: 'shared/terraform/operation/interruption.ts',
         from: 'if (cause !== undefined) return;',
         to: "if (first.reason === '') return;",
       },

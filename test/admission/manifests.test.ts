@@ -7,7 +7,7 @@ import { TLS_SECRET } from '../../crd-bridge/webhook/certificate-source.js';
 import { renewCertificates } from '../../crd-bridge/webhook/certificates.js';
 import { createCaInjectingRegistration } from '../../crd-bridge/webhook/registration.js';
 import type { WebhookConfiguration } from '../../crd-bridge/webhook/configuration.js';
-import { SEAL_SECRET } from '../../kube/seal-secret.js';
+import { SEAL_SECRET } from '../../shared/records/seal-secret.js';
 import type { KubeObject } from '../../kube/object.js';
 import { servers } from '../support/servers.js';
 import { openStack } from '../support/stack.js';

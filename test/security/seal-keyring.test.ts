@@ -1,7 +1,7 @@
 /** Creating, waiting for and updating the seal keyring on a real cluster. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { newSealKey, parseSealKeys } from '../../api/core/seal.js';
-import { SEAL_SECRET, createSealSecretReader } from '../../kube/seal-secret.js';
+import { SEAL_SECRET, createSealSecretReader } from '../../shared/records/seal-secret.js';
 import { openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 

@@ -10,7 +10,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
 import { sweepHost } from '../../activities/terraform/sweep.js';
 import { createLog } from '../../runtime/log.js';
-import { listSessionProcesses } from '../../activities/terraform/runner/process-session.js';
+import { listSessionProcesses } from '../../shared/terraform/operation/process-session.js';
 import { fastAndSlowResources, recordingResource } from './support/configurations.js';
 import { callActivity, openHostTestEnv, type HostTestEnv } from './support/hosts.js';
 import { expectOk } from './support/state-server.js';

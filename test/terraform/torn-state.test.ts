@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { openHost } from '../../activities/terraform/host.js';
 import { openIacServer } from '../../activities/terraform/iac-server.js';
 import { buildOperationUpdate } from '../../activities/terraform/operation-update.js';
-import { statePaths } from '../../activities/terraform/runner/local-backend.js';
+import { statePaths } from '../../shared/terraform/operation/local-backend.js';
 import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
 import { pollFor } from '../support/poll.js';
 import { fastAndSlowResources, recordingResource } from './support/configurations.js';

@@ -1,6 +1,6 @@
 import type { Signer } from '../../../api/core/signature.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { readSigningKeys } from '../../../kube/signing-keys.js';
+import { readSigningKeys } from '../../../shared/records/signing-keys.js';
 
 /** The Secret with the keys that sign migration tokens. The `current` entry signs, and every entry verifies. */
 export const TOKEN_KEYS_SECRET = 'drover-voucher';

@@ -1,6 +1,6 @@
 /** Puts every call of a Kubernetes client under the limits of an attempt, whatever signal the caller passes. */
 import { errorMessage } from '../../../api/core/errors.js';
-import type { Channels } from '../../../kube/channels.js';
+import type { Channels } from '../../../kube/pods/channels.js';
 import type { CallOptions, KubeClient } from '../../../kube/client.js';
 import { isTooLarge, KubeError } from '../../../kube/error.js';
 import { causesOf } from '../../core/causes.js';

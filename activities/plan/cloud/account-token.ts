@@ -4,7 +4,7 @@
  */
 import { accountUser } from '../../../api/core/service-account.js';
 import { describeReservedAudience } from '../../../api/plan/cloud/audiences.js';
-import { NEEDS_SERVICE_ACCOUNT } from '../../../api/plan/validate/policy-tokens.js';
+import { NEEDS_SERVICE_ACCOUNT } from '../../../api/plan/validate/policy/tokens.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import { policyRefused } from '../../core/attempt-failure.js';

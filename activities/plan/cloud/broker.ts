@@ -5,7 +5,7 @@ import { accountUser } from '../../../api/core/service-account.js';
 import { untraced } from '../../../api/core/trace-context.js';
 import type { TraceRequest } from '../../../api/core/trace-context.js';
 import type { Policy } from '../../../api/plan/policy.js';
-import { NEEDS_SERVICE_ACCOUNT } from '../../../api/plan/validate/policy-tokens.js';
+import { NEEDS_SERVICE_ACCOUNT } from '../../../api/plan/validate/policy/tokens.js';
 import { abortable } from '../../../kube/abortable.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { portOf } from '../../core/addresses.js';

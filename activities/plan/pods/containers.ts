@@ -6,7 +6,7 @@ import { formatTruncatedList } from '../../../api/core/text.js';
 import type { ExecAction } from '../../../api/plan/actions/exec.js';
 import { renderSelector } from '../../../api/plan/template/render-selector.js';
 import { listPages } from '../../../kube/pages.js';
-import type { PodCommand } from '../../../kube/pod-exec.js';
+import type { PodCommand } from '../../../kube/pods/pod-exec.js';
 import type { RetryableFailure } from '../../core/attempt-failure.js';
 import { failedWithoutEffect } from '../../core/attempt-failure.js';
 import type { KubeFailure } from '../../core/kube-errors.js';

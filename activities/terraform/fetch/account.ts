@@ -5,7 +5,7 @@ import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { withIdentityCheck, type ConfirmIdentity } from '../../core/identity.js';
 import { fromKubeError } from '../../core/kube-errors.js';
 import { openSecret, readSecretKey, type OpenedSecret } from '../../core/secrets.js';

@@ -9,7 +9,7 @@ import { Client } from 'undici';
 import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_DOWNLOAD_BYTES } from '../../../api/terraform/bounds.js';
 import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { EgressRefused, type EgressPolicy } from '../../core/egress.js';
 import { NotFetched } from './not-fetched.js';
 

@@ -14,7 +14,7 @@ import type { RunPin, RunSnapshot } from '../../../api/terraform/run-pin.js';
 import { describeRunVcs } from '../../../api/terraform/run-vcs.js';
 import type { ConfigurationSpec } from '../../../api/terraform/schema/common.js';
 import type { SourceNotes } from '../../../api/terraform/source/notes.js';
-import { OperationRefused, throwIfRefusal } from '../runner/refused.js';
+import { OperationRefused, throwIfRefusal } from '../../../shared/terraform/operation/refused.js';
 import type { FetchAnswer } from '../../../workflows/terraform/contract/activities.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { IacServer } from '../iac-server.js';

@@ -14,8 +14,8 @@ import {
   writeHttpsLogin,
   writeSshCommand,
   type GitSetting,
-} from '../runner/git-access.js';
-import { OperationRefused } from '../runner/refused.js';
+} from '../../../shared/terraform/operation/git-access.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 import { EgressRefused, type EgressPolicy } from '../../core/egress.js';
 import { explainGitError, knownHostName } from './git-errors.js';

@@ -2,7 +2,7 @@
 import type { GitCredentials } from '../../../api/terraform/source/git-credentials.js';
 import { parseGitUrl } from '../../../api/terraform/source/git-url.js';
 import type { ConfigurationSpec } from '../../../api/terraform/schema/common.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import type { AccountReader } from './account.js';
 
 /**

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { errorMessage } from '../../../api/core/errors.js';
 import { cutText, printable } from '../../../api/core/text.js';
 import { COMMIT_ID, MAX_COMMIT_MESSAGE } from '../../../api/terraform/schema/vcs.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import {
   openGitAccess,
   type GitAccess,

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../../../api/core/json.js';
 import { cutText, printable } from '../../../api/core/text.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { downloadFile, fetchFailure } from './download.js';
 import type { GitOptions } from './git-command.js';
 import type { FetchedCommit } from './git.js';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 
 /** A fetch failed, and a retry may help. */
 export class NotFetched extends Error {

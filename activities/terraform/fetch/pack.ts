@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
 import { checkArchive } from '../../../api/terraform/source/archive.js';
 import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
-import { throwIfRefusal } from '../runner/refused.js';
+import { throwIfRefusal } from '../../../shared/terraform/operation/refused.js';
 import { queueTarEntry } from '../../../runtime/tar-entry.js';
 import type { SourceEntry } from './source.js';
 

@@ -4,7 +4,7 @@ import { isEngineGenerated, mapSymlinks, resolveSymlink } from '../../../api/ter
 import { validateConfigFiles, type ConfigFile } from '../../../api/terraform/source/config-scan.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import { IGNORE_FILE } from '../../../api/terraform/source/terraformignore.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { createModuleReader, isWithin } from './references.js';
 import type { SourceEntry } from './source.js';
 

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { NotFetched } from './not-fetched.js';
 
 /** Only the end of the error output is kept. */

@@ -2,7 +2,7 @@
 import { cutText } from '../../../api/core/text.js';
 import { mapSymlinks, resolveSymlink } from '../../../api/terraform/source/archive.js';
 import { IGNORE_FILE, parseIgnoreFile } from '../../../api/terraform/source/terraformignore.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { findNamedPaths, isWithin, listAncestors, parentOf, type RootModule } from './references.js';
 import { createUnreadableEntry, type SourceEntry } from './source.js';
 

@@ -6,7 +6,7 @@ import { join, posix } from 'node:path';
 import { MAX_SUBMODULES } from '../../../api/terraform/bounds.js';
 import type { GitCredentials } from '../../../api/terraform/source/git-credentials.js';
 import { parseGitUrl, webOrigin } from '../../../api/terraform/source/git-url.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 import type { GitCommand, GitOptions } from './git-command.js';
 import { fetchCommit, type FetchedCommit, type GitSource } from './git.js';

@@ -4,7 +4,7 @@ import type { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Header } from 'tar-stream';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { createInMemoryFile, type SourceEntry } from './source.js';
 import { MAX_REPOSITORY_FILES } from '../../../api/terraform/bounds.js';
 

@@ -3,7 +3,7 @@ import { MAX_VARIABLES_BYTES } from '../../../api/terraform/bounds.js';
 import type { Variable } from '../../../api/terraform/operation/terms.js';
 import type { VariableSpec } from '../../../api/terraform/schema/common.js';
 import { validateVariableName } from '../../../api/terraform/variables.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import type { AccountReader } from './account.js';
 import { collectSecretValues, toMaskedEntries } from '../../../api/terraform/sensitive-values.js';
 import type { OutputTexts } from '../../../api/terraform/state/outputs.js';

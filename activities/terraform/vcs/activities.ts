@@ -1,7 +1,7 @@
 /** The activity that calls a git host for the bridge (T24). */
 import { ApplicationFailure } from '@temporalio/common';
 import type { Sealer } from '../../../api/core/seal.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import type { TfVcsActivities, VcsResult, VcsTask } from '../../../workflows/terraform/contract/vcs.js';
 import type { OutboundDeps } from '../../core/http-exchange.js';
 import { createAccountReader, type ClusterReader } from '../fetch/account.js';

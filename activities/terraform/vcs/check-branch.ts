@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { compileGlobs } from '../../../api/terraform/source/glob.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import type { BranchCheck, BranchCheckTask } from '../../../workflows/terraform/contract/vcs.js';
 import type { AccountReader } from '../fetch/account.js';
 import type { GitOptions } from '../fetch/git-command.js';

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { parseJson } from '../../../api/core/json.js';
 import { cutText } from '../../../api/core/text.js';
 import type { PlanExcerpt } from '../../../api/terraform/review.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import type { CommitStatusTask } from '../../../workflows/terraform/contract/vcs.js';
 import type { HostAnswer, HostApi } from './host-api.js';
 

@@ -6,7 +6,7 @@ import { toBranchName } from '../../../api/terraform/source/git-url.js';
 import type { PinnedSpecs } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { ReachedCommit, SourceNotes } from '../../../api/terraform/source/notes.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import type { FetchedCommit } from '../fetch/git.js';
 import { touchesWorkspace } from './check-branch.js';
 import { fetchBranchHistory, type BranchHistory } from './history.js';

@@ -1,5 +1,5 @@
 /** Answers questions about the history of a branch, and fetches only as much of it as they need. */
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import type { GitRepository } from '../fetch/git.js';
 
 /** Most pushes and pull requests are shorter than this. */

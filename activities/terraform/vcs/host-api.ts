@@ -6,7 +6,7 @@ import {
   webOrigin,
   type GitUrl,
 } from '../../../api/terraform/source/git-url.js';
-import { OperationRefused } from '../runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import type { CommitStatusTask } from '../../../workflows/terraform/contract/vcs.js';
 import type { OutboundDeps } from '../../core/http-exchange.js';
 import type { AccountReader } from '../fetch/account.js';

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { Problem } from '../../core/problem.js';
 import { ALARM_AUDIENCE } from '../triggers/names.js';
-import { checkPolicy } from './policy.js';
-import { validatePolicySpec } from './policy-spec.js';
+import { checkPolicy } from './policy/policy.js';
+import { validatePolicySpec } from './policy/spec.js';
 import { validateWorkflow } from './workflow.js';
 
 const tokenUrl = 'https://login.example/token';

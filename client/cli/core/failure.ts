@@ -1,6 +1,7 @@
 import { errorMessage } from '../../../api/core/errors.js';
 import { parseDenial, parseDroverDenial, parseWebhookCallFailure } from '../../../kube/admission-error.js';
 import { KubeError } from '../../../kube/error.js';
+import { RestoreError } from '../../../restore/error.js';
 import { CliError } from './cli-error.js';
 import { EXIT } from './exit-codes.js';
 import { shippedArgument } from './shipped-argument.js';
@@ -22,6 +23,8 @@ export function describeCliFailure(
   if (error instanceof CliError) {
     return { message: error.message, hints: [...error.hints, ...trace], exitCode: error.exitCode };
   }
+  if (error instanceof RestoreError)
+    return { message: error.message, hints: [...error.hints, ...trace], exitCode: EXIT.error };
   const webhookFailure = error instanceof KubeError ? parseWebhookCallFailure(error) : undefined;
   if (webhookFailure !== undefined) {
     return {

@@ -6,7 +6,7 @@ import { readClusterUid } from '../../../kube/cluster-id.js';
 import { isForbidden } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { ownNamespace } from '../../../kube/own-namespace.js';
-import { readBridgeInfo } from '../../../kube/published-version.js';
+import { readBridgeInfo } from '../../../shared/records/published-version.js';
 import { findDataDirForServer, type ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { openClusterTemporal, resolveTemporalTarget } from '../core/temporal.js';

@@ -1,7 +1,7 @@
 /** The finding of `drover doctor` about continuous backup. */
 import { errorMessage } from '../../../api/core/errors.js';
-import { evaluateJournal } from '../../../kube/journal-health.js';
-import { readJournalState } from '../../../kube/journal-state.js';
+import { evaluateJournal } from '../../../shared/records/journal-health.js';
+import { readJournalState } from '../../../shared/records/journal-state.js';
 import { ownNamespace } from '../../../kube/own-namespace.js';
 import type { DoctorFinding } from '../../../local/finding.js';
 import type { CommandContext } from '../core/context.js';

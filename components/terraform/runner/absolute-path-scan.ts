@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isConfigFile } from '../../../api/terraform/source/config-scan.js';
-import { readTextIfExists } from '../../../activities/terraform/runner/folder.js';
+import { readTextIfExists } from '../../../shared/terraform/operation/folder.js';
 
 /** A match in a comment or a string only causes a needless wait. */
 const ABSOLUTE_PATH = /\babspath\s*\(|\bpath\s*\.\s*cwd\b/;

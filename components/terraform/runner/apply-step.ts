@@ -7,15 +7,15 @@ import { retryBriefly } from './retry.js';
 import { processStart } from '../../../runtime/process-identity.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { createCommandRunner, parallelismArguments } from './engine-setup.js';
-import { statePaths } from '../../../activities/terraform/runner/local-backend.js';
+import { statePaths } from '../../../shared/terraform/operation/local-backend.js';
 import { writeDurably } from '../../../runtime/terraform/durable-files.js';
 import {
   hasStateChanged,
   readInstancesAfterApply,
   readStateFile,
   type StateFile,
-} from '../../../activities/terraform/runner/state-file.js';
-import { mirrorState } from '../../../activities/terraform/runner/state-mirror.js';
+} from '../../../shared/terraform/operation/state-file.js';
+import { mirrorState } from '../../../shared/terraform/operation/state-mirror.js';
 
 /** The state before an operation. */
 export interface StateBefore {

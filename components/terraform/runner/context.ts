@@ -5,10 +5,10 @@ import type { EngineIdentity } from '../../../api/terraform/engine/engine.js';
 import type { EngineEnd } from '../../../api/terraform/operation/result.js';
 import type { RunnerIdentity } from '../../../api/terraform/operation/terms.js';
 import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/operation/runner-order.js';
-import type { FolderPaths } from '../../../activities/terraform/runner/folder.js';
-import type { Interruption } from '../../../activities/terraform/runner/interruption.js';
-import type { RunnerHeartbeat } from '../../../activities/terraform/runner/heartbeat.js';
-import type { ServerClient } from '../../../activities/terraform/runner/server-client.js';
+import type { FolderPaths } from '../../../shared/terraform/operation/folder.js';
+import type { Interruption } from '../../../shared/terraform/operation/interruption.js';
+import type { RunnerHeartbeat } from '../../../shared/terraform/operation/heartbeat.js';
+import type { ServerClient } from '../../../shared/terraform/operation/server-client.js';
 
 /** The state and dependencies that all steps of a running operation share. */
 export interface OperationContext {

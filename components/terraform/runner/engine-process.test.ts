@@ -8,7 +8,7 @@ import {
   createInterruption,
   interruptOnSignals,
   type Interruption,
-} from '../../../activities/terraform/runner/interruption.js';
+} from '../../../shared/terraform/operation/interruption.js';
 
 let folder: string;
 let interruption: Interruption;

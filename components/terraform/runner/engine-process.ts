@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineEnd } from '../../../api/terraform/operation/result.js';
 import { clampTimerDelay } from '../../../runtime/poll.js';
 import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
-import type { Interruption } from '../../../activities/terraform/runner/interruption.js';
+import type { Interruption } from '../../../shared/terraform/operation/interruption.js';
 
 /** One invocation of the engine. */
 export interface EngineRun {

@@ -4,8 +4,8 @@ import { compareEngineVersions, type FoundEngine } from '../../../api/terraform/
 import { formatFirstDiagnosticError } from '../../../api/terraform/operation/verdict.js';
 import type { OperationContext, ReadyEngine, RunEngineCommand } from './context.js';
 import { runEngine } from './engine-process.js';
-import { recordInterrupt } from '../../../activities/terraform/runner/record-interrupt.js';
-import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
+import { recordInterrupt } from '../../../shared/terraform/operation/record-interrupt.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import type { Operation } from '../../../api/terraform/operation/operation.js';
 
 /** The first version of each engine whose `init` supports `-json`. */

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import type { EngineOptions } from '../../../api/terraform/engine/options.js';
 import type { Variable } from '../../../api/terraform/operation/terms.js';
 import type { RunnerOrder } from '../../../api/terraform/operation/runner-order.js';
-import { type FolderPaths } from '../../../activities/terraform/runner/folder.js';
+import { type FolderPaths } from '../../../shared/terraform/operation/folder.js';
 import { PRIVATE_FILE, createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 
 /** The runner's environment variables that the engine inherits if they are set. */

@@ -4,9 +4,9 @@ import { errorMessage } from '../../../api/core/errors.js';
 import type { EngineIdentity } from '../../../api/terraform/engine/engine.js';
 import { ENGINE_OPTION_NAMES } from '../../../api/terraform/engine/options.js';
 import type { OperationContext } from './context.js';
-import { readTextIfExists } from '../../../activities/terraform/runner/folder.js';
+import { readTextIfExists } from '../../../shared/terraform/operation/folder.js';
 import { writeOnce } from '../../../runtime/terraform/durable-files.js';
-import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { retryUntilAnswered } from './retry.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 

@@ -4,7 +4,7 @@ import { errorMessage } from '../../../api/core/errors.js';
 import { collectSecretValues } from '../../../api/terraform/sensitive-values.js';
 import type { ArtifactName, Variable } from '../../../api/terraform/operation/terms.js';
 import type { OperationContext } from './context.js';
-import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { retryUntilAnswered } from './retry.js';
 import { writeDurably } from '../../../runtime/terraform/durable-files.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';

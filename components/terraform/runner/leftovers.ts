@@ -1,4 +1,4 @@
-import { endSession } from '../../../activities/terraform/runner/process-session.js';
+import { endSession } from '../../../shared/terraform/operation/process-session.js';
 import type { OperationContext } from './context.js';
 import { retryBriefly } from './retry.js';
 

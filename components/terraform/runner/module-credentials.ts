@@ -11,7 +11,7 @@ import {
   writeHttpsLogin,
   writeSshCommand,
   type GitSetting,
-} from '../../../activities/terraform/runner/git-access.js';
+} from '../../../shared/terraform/operation/git-access.js';
 
 /** A workspace that sets one of these has its own way to reach SSH hosts. */
 const OWN_SSH_VARIABLES = ['GIT_SSH', 'GIT_SSH_COMMAND', 'SSH_AUTH_SOCK'];

@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { PLAN_DIRECTORY_RULES } from '../../../api/terraform/source/archive.js';
-import { unpackArchive } from '../../../activities/terraform/runner/archive-files.js';
+import { unpackArchive } from '../../../shared/terraform/operation/archive-files.js';
 import { digestPlanDirectory, packPlanDirectory } from './plan-directory.js';
 
 const KEPT = ['env/.terraform/modules/m/main.tf', 'env/fn.zip', 'other/terraform.tfstate'];

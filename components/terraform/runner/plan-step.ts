@@ -17,7 +17,7 @@ import { createCommandRunner, parallelismArguments } from './engine-setup.js';
 import { packPlanDirectory } from './plan-directory.js';
 import { storePlanText } from './plan-text.js';
 import { exists, PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
-import { OperationRefused, throwIfRefusal } from '../../../activities/terraform/runner/refused.js';
+import { OperationRefused, throwIfRefusal } from '../../../shared/terraform/operation/refused.js';
 import { retryUntilAnswered } from './retry.js';
 import { LOCK_FILE } from './work-folder.js';
 

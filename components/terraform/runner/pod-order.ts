@@ -14,7 +14,7 @@ import {
 import { writeDurably } from '../../../runtime/terraform/durable-files.js';
 import { openServerRequests } from '../../../runtime/terraform/server-requests.js';
 import { retryUntilAnswered } from './retry.js';
-import { writeRunnerOrder } from '../../../activities/terraform/runner/start.js';
+import { writeRunnerOrder } from '../../../shared/terraform/operation/start.js';
 
 /**
  * Creates the operation folder in a pod, if the environment names an operation.

@@ -5,7 +5,7 @@ import { exists } from '../../../runtime/terraform/durable-files.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { initializeEngine } from './engine-setup.js';
 import { fetchArtefact } from './inputs.js';
-import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { LOCK_FILE } from './work-folder.js';
 
 /** The error that both engines print when the configuration requires a different version than the lock file has. */

@@ -4,13 +4,13 @@ import { trackEngineProgress } from '../../../api/terraform/engine/apply-progres
 import type { RunnerIdentity } from '../../../api/terraform/operation/terms.js';
 import { resolveRunnerTimes } from '../../../api/terraform/operation/runner-order.js';
 import { bootId, processStart } from '../../../runtime/process-identity.js';
-import { StateServerUnavailable } from '../../../activities/terraform/runner/deliver.js';
-import { folderPaths, readRunnerOrder } from '../../../activities/terraform/runner/folder.js';
+import { StateServerUnavailable } from '../../../shared/terraform/operation/deliver.js';
+import { folderPaths, readRunnerOrder } from '../../../shared/terraform/operation/folder.js';
 import { writeOnce } from '../../../runtime/terraform/durable-files.js';
-import { createInterruption, interruptOnSignals } from '../../../activities/terraform/runner/interruption.js';
-import { startRunnerHeartbeat } from '../../../activities/terraform/runner/heartbeat.js';
+import { createInterruption, interruptOnSignals } from '../../../shared/terraform/operation/interruption.js';
+import { startRunnerHeartbeat } from '../../../shared/terraform/operation/heartbeat.js';
 import { runOperation } from './run-operation.js';
-import { createServerClient } from '../../../activities/terraform/runner/server-client.js';
+import { createServerClient } from '../../../shared/terraform/operation/server-client.js';
 
 export interface RunnerProcessOptions {
   folder: string;

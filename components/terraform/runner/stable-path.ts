@@ -15,9 +15,9 @@ import { createPrivateFolder, PRIVATE_FILE } from '../../../runtime/terraform/du
 import { usesAbsolutePath } from './absolute-path-scan.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { throwIfInterrupted } from './fence.js';
-import { folderPaths } from '../../../activities/terraform/runner/folder.js';
-import { inspectRunner } from '../../../activities/terraform/runner/inspect-runner.js';
-import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
+import { folderPaths } from '../../../shared/terraform/operation/folder.js';
+import { inspectRunner } from '../../../shared/terraform/operation/inspect-runner.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 
 const POLL_MS = 250;
 const LOCK_TIMEOUT_MS = 20_000;

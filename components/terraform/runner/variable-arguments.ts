@@ -5,7 +5,7 @@ import type { Variable } from '../../../api/terraform/operation/terms.js';
 import { passUndeclaredAsText, renderVariableFiles } from '../../../api/terraform/variables.js';
 import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 import type { OperationContext } from './context.js';
-import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
+import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { readConfigFiles } from './work-folder.js';
 
 /**

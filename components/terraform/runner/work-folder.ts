@@ -11,18 +11,14 @@ import {
   type ConfigFile,
 } from '../../../api/terraform/source/config-scan.js';
 import { canonicalJson } from '../../../api/core/json.js';
-import { CHECKOUT_FOLDER, unpackArchive } from '../../../activities/terraform/runner/archive-files.js';
+import { CHECKOUT_FOLDER, unpackArchive } from '../../../shared/terraform/operation/archive-files.js';
 import type { OperationContext } from './context.js';
-import {
-  folderPaths,
-  readTextIfExists,
-  resolveWorkdir,
-} from '../../../activities/terraform/runner/folder.js';
+import { folderPaths, readTextIfExists, resolveWorkdir } from '../../../shared/terraform/operation/folder.js';
 import { PRIVATE_FILE, createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 import { fetchArtefact } from './inputs.js';
-import { writeBackendOverride } from '../../../activities/terraform/runner/local-backend.js';
+import { writeBackendOverride } from '../../../shared/terraform/operation/local-backend.js';
 import { digestPlanDirectory } from './plan-directory.js';
-import { OperationRefused, throwIfRefusal } from '../../../activities/terraform/runner/refused.js';
+import { OperationRefused, throwIfRefusal } from '../../../shared/terraform/operation/refused.js';
 
 /** The dependency lock file, which records the selected providers. */
 export const LOCK_FILE = '.terraform.lock.hcl';

@@ -10,7 +10,7 @@ import { renderBody, renderString, renderUrl } from '../../../api/plan/template/
 import type { StageStatus } from '../../../api/plan/types.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
-import { concludeInterruptedRun } from '../journal/recovery/interrupted-run.js';
+import { concludeInterruptedRun } from '../../../restore/takeover/recovery/interrupted-run.js';
 import { pollNestedExecute } from '../nested/execute.js';
 import { compileWork } from '../start/work.js';
 import { smallestStatus } from '../status/size-guard.js';

@@ -1,7 +1,11 @@
 /** The bridge's background work for the journal: following the claims, copying changes, and reporting both. */
 import { errorMessage } from '../../../api/core/errors.js';
 import type { Informer } from '../../../kube/informer.js';
-import { updateJournalState, type JournalReport, readJournalState } from '../../../kube/journal-state.js';
+import {
+  updateJournalState,
+  type JournalReport,
+  readJournalState,
+} from '../../../shared/records/journal-state.js';
 import { findFailure } from '../../../runtime/journal/breaker.js';
 import { identifyJournal } from '../../../runtime/journal/claims.js';
 import { readJournalHeartbeat } from '../../../runtime/journal/heartbeat.js';

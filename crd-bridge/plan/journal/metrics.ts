@@ -1,5 +1,5 @@
 import type { Registry } from 'prom-client';
-import type { JournalReport } from '../../../kube/journal-state.js';
+import type { JournalReport } from '../../../shared/records/journal-state.js';
 import { createCallbackGauge } from '../../core/callback-gauge.js';
 
 export interface JournalMetrics {

@@ -1,5 +1,5 @@
 /** Keeps a cluster that has gone back in time from replacing the journal with its older objects (S10.5). */
-import { readJournalState, updateJournalState } from '../../../kube/journal-state.js';
+import { readJournalState, updateJournalState } from '../../../shared/records/journal-state.js';
 import { countJournalHeartbeats, type JournalHeartbeat } from '../../../runtime/journal/heartbeat.js';
 import { CLUSTER_IS_BEHIND } from '../../../runtime/journal/journal.js';
 import type { RecordIndex } from './record-index.js';

@@ -1,7 +1,11 @@
 /** Decides from the claims whether this installation is active or a standby (S10.5). */
 import { canonicalJson } from '../../../api/core/json.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { readJournalState, updateJournalState, type SiteState } from '../../../kube/journal-state.js';
+import {
+  readJournalState,
+  updateJournalState,
+  type SiteState,
+} from '../../../shared/records/journal-state.js';
 import {
   claimClusterOf,
   claimRecordName,

@@ -6,7 +6,7 @@ import { findNestedPlans } from '../../../api/plan/order/nested-plans.js';
 import type { WorkflowSpecLookup } from '../../../api/plan/order/nested-plans.js';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
 import { validatePlan } from '../../../api/plan/validate/index.js';
-import { checkPolicy } from '../../../api/plan/validate/policy.js';
+import { checkPolicy } from '../../../api/plan/validate/policy/policy.js';
 import type { Change } from '../../../kube/informer.js';
 import { noServiceAccountMessage } from '../start/account.js';
 import type { DrDeps, DrSettings } from '../types.js';

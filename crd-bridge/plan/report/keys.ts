@@ -6,7 +6,7 @@ import { REPORT_KEY_SECRET, REPORT_KEYS_CONFIG_MAP } from '../../../api/plan/rep
 import type { KubeClient } from '../../../kube/client.js';
 import { isAlreadyExists, isConflict } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { readSigningKeys } from '../../../kube/signing-keys.js';
+import { readSigningKeys } from '../../../shared/records/signing-keys.js';
 
 export interface ReportKeys {
   signer: Signer;

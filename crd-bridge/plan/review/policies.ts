@@ -2,7 +2,7 @@
 import { errorsOf } from '../../../api/core/problem.js';
 import type { DRPolicy, DRPolicySpec } from '../../../api/plan/schema/policy.js';
 import { validatePolicySpec } from '../../../api/plan/validate/index.js';
-import { checkPolicy } from '../../../api/plan/validate/policy.js';
+import { checkPolicy } from '../../../api/plan/validate/policy/policy.js';
 import { allowedResponse, responseForProblems } from '../../core/admission/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import type { DrDeps } from '../types.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { readJournalState } from '../../../kube/journal-state.js';
+import { readJournalState } from '../../../shared/records/journal-state.js';
 import { applyObject } from '../../../local/apply.js';
 import type { JournalBucket } from '../../../local/journal-bucket.js';
 import { destroyEnvironment } from '../../../local/lose-site.js';

@@ -8,7 +8,7 @@ import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { loadKubeConfig } from '../../../kube/config.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { SEAL_SECRET } from '../../../kube/seal-secret.js';
+import { SEAL_SECRET } from '../../../shared/records/seal-secret.js';
 import { findPrograms } from '../../../local/binaries/binaries.js';
 import { down, up } from '../../../local/index.js';
 import { dataPaths } from '../../../local/data/paths.js';

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { API_VERSION, LABELS } from '../../../api/core/group.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { SEAL_SECRET } from '../../../kube/seal-secret.js';
+import { SEAL_SECRET } from '../../../shared/records/seal-secret.js';
 import { parseKubeconfig } from '../../../local/kubeconfig.js';
 import { EVERYTHING_VALUES } from '../../../scripts/chart/renders.js';
 import { createAccount } from '../../support/accounts.js';

@@ -12,9 +12,9 @@ import { openIacServer, type IacServer } from '../../../activities/terraform/iac
 import { createLog } from '../../../runtime/log.js';
 import { mintServerToken } from '../../../runtime/terraform/server-tokens.js';
 import { processStart } from '../../../runtime/process-identity.js';
-import { listSessionProcesses } from '../../../activities/terraform/runner/process-session.js';
+import { listSessionProcesses } from '../../../shared/terraform/operation/process-session.js';
 import type { OperationUpdate, StartAnswer } from '../../../workflows/terraform/contract/activities.js';
-import { folderPaths } from '../../../activities/terraform/runner/folder.js';
+import { folderPaths } from '../../../shared/terraform/operation/folder.js';
 import { startTestStateServer, type TestStateServer } from './state-server.js';
 import { signalIfAlive } from './runner-env.js';
 import { seedRun, type RunInputs } from './runs.js';

@@ -10,8 +10,8 @@ import { pollFor } from '../../support/poll.js';
 import { SERVER_AUDIENCE } from '../../../api/terraform/run-pin.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { endSession } from '../../../activities/terraform/runner/process-session.js';
-import { runnerScriptPath } from '../../../activities/terraform/runner/start.js';
+import { endSession } from '../../../shared/terraform/operation/process-session.js';
+import { runnerScriptPath } from '../../../shared/terraform/operation/start.js';
 import { signalIfAlive } from './runner-env.js';
 
 interface Pod extends KubeObject {

@@ -27,12 +27,12 @@ import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/operation/
 import { createLog } from '../../../runtime/log.js';
 import { findEngines } from '../../../runtime/terraform/engines.js';
 import { processStart } from '../../../runtime/process-identity.js';
-import { listSessionProcesses } from '../../../activities/terraform/runner/process-session.js';
-import { folderPaths, type FolderPaths } from '../../../activities/terraform/runner/folder.js';
+import { listSessionProcesses } from '../../../shared/terraform/operation/process-session.js';
+import { folderPaths, type FolderPaths } from '../../../shared/terraform/operation/folder.js';
 import { exists } from '../../../runtime/terraform/durable-files.js';
-import { salvage, type SalvageResult } from '../../../activities/terraform/runner/salvage.js';
-import { createServerClient } from '../../../activities/terraform/runner/server-client.js';
-import { startRunner, writeRunnerOrder } from '../../../activities/terraform/runner/start.js';
+import { salvage, type SalvageResult } from '../../../shared/terraform/operation/salvage.js';
+import { createServerClient } from '../../../shared/terraform/operation/server-client.js';
+import { startRunner, writeRunnerOrder } from '../../../shared/terraform/operation/start.js';
 import { storeCompleteState } from '../../../components/terraform/server/state-reading.js';
 import {
   startRunnerFaultProxy,

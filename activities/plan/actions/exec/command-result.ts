@@ -9,9 +9,9 @@ import { EXEC_VARIABLES, isRepeatable } from '../../../../api/plan/actions/exec.
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import { SECRET_NAME } from '../../../../api/plan/template/secret-names.js';
 import { KubeError, isNotFound } from '../../../../kube/error.js';
-import { isParentExitCode } from '../../../../kube/parent-shell.js';
-import type { CommandEnd, CommandExit, CommandOutput } from '../../../../kube/pod-exec.js';
-import { MAX_COMMAND_OUTPUT_BYTES } from '../../../../kube/pod-exec.js';
+import { isParentExitCode } from '../../../../kube/pods/parent-shell.js';
+import type { CommandEnd, CommandExit, CommandOutput } from '../../../../kube/pods/pod-exec.js';
+import { MAX_COMMAND_OUTPUT_BYTES } from '../../../../kube/pods/pod-exec.js';
 import type { KubeFailure } from '../../../core/kube-errors.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
 import { evaluateResultCondition } from '../../attempt/declared-outputs.js';

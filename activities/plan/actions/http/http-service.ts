@@ -7,7 +7,7 @@ import { renderUrl } from '../../../../api/plan/template/render-http.js';
 import { RenderError } from '../../../../api/plan/template/render-scope.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import { KubeError, isNotFound } from '../../../../kube/error.js';
-import { forwardPort } from '../../../../kube/port-forward.js';
+import { forwardPort } from '../../../../kube/pods/port-forward.js';
 import type { EgressPolicy } from '../../../core/egress.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
 import type { Attempt } from '../../attempt/handler.js';

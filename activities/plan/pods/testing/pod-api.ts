@@ -6,9 +6,9 @@ import { WebSocketServer } from 'ws';
 import type { WebSocket } from 'ws';
 import { createEndpointClient } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { FIND_PROGRAM } from '../../../../kube/find-program.js';
+import { FIND_PROGRAM } from '../../../../kube/pods/find-program.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { FRAME, encodeFrame, readFrames, streamIdOf } from '../../../../kube/spdy.js';
+import { FRAME, encodeFrame, readFrames, streamIdOf } from '../../../../kube/pods/spdy.js';
 import { listen } from '../../actions/http/testing/requests.js';
 
 export interface PodSession {

@@ -2,7 +2,7 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import { clusterId } from '../../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { ownNamespace } from '../../../../kube/own-namespace.js';
-import { readBridgeInfo, VERSION_CONFIG_MAP } from '../../../../kube/published-version.js';
+import { readBridgeInfo, VERSION_CONFIG_MAP } from '../../../../shared/records/published-version.js';
 import { NoClusterError, type ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';

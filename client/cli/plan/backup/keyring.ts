@@ -3,16 +3,13 @@ import { existsSync } from 'node:fs';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isAlreadyExists, isConflict } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { SEAL_SECRET } from '../../../../kube/seal-secret.js';
+import { SEAL_SECRET, type EncodedKeyringKeys } from '../../../../shared/records/seal-secret.js';
 import { writeJson } from '../../../../local/data/state.js';
 import { readEntriesFile } from '../../../../runtime/entries-file.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 
 export type KeyringLocation = { kind: 'file'; path: string } | { kind: 'secret'; namespace: string };
-
-/** Base64-encoded keys by key ID. */
-export type EncodedKeyringKeys = Record<string, string>;
 
 type Secret = KubeObject & { data?: Record<string, string> };
 

@@ -6,7 +6,7 @@ import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { Archive } from './archive.js';
 import { BACKUP_CATEGORIES } from './manifest.js';
-import { stripServerFields } from './restorable.js';
+import { stripServerFields } from '../../../../restore/restorable.js';
 
 /** Empty until the bridge has signed its first report. */
 export async function readReportKeys(kube: KubeClient, namespace: string): Promise<KubeObject[]> {

@@ -24,16 +24,16 @@ import type { Archive } from './archive.js';
 import { BACKUP_CATEGORIES } from './manifest.js';
 import {
   buildRestoredExecution,
+  buildRestoredPlanStatus,
+  getRestorableStatus,
+  hasNoHistory,
   needsArchivedStatus,
   remapOwnerReferences,
-  buildRestoredPlanStatus,
-  stripServerFields,
   resolveRestoreStamp,
-  getRestorableStatus,
+  stripServerFields,
+  suspendIfTrigger,
   withNewUids,
-  hasNoHistory,
-} from './restorable.js';
-import { suspendIfTrigger } from './restored-triggers.js';
+} from '../../../../restore/restorable.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
 /** Counts for one category: `made` objects were created, and `kept` objects already existed. */

@@ -1,5 +1,5 @@
 /** A claim stops the other site, so this site's bridge must be able to take its place. */
-import { readJournalState, type JournalReport } from '../../../../kube/journal-state.js';
+import { readJournalState, type JournalReport } from '../../../../shared/records/journal-state.js';
 import { pollUntil } from '../../../../runtime/poll.js';
 import { CliError } from '../../core/cli-error.js';
 import type { TakeoverSession } from './restore.js';

@@ -1,7 +1,7 @@
 /** Opens the journal with the command's flags, then the environment, then the settings that the bridge has published. */
 import { resolve } from 'node:path';
 import type { KubeClient } from '../../../../kube/client.js';
-import type { JournalReport } from '../../../../kube/journal-state.js';
+import type { JournalReport } from '../../../../shared/records/journal-state.js';
 import { createDirectoryKeySource } from '../../../../runtime/encryption/key-folder.js';
 import { openKeyring } from '../../../../runtime/encryption/keyring.js';
 import { JOURNAL_OPTIONS, type JournalSettings } from '../../../../runtime/journal/settings.js';

@@ -1,5 +1,5 @@
 /** Lets the active site begin a new journal in an empty bucket (S10.5). */
-import { updateJournalState, type JournalState } from '../../../../kube/journal-state.js';
+import { updateJournalState, type JournalState } from '../../../../shared/records/journal-state.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { TakeoverSession } from './restore.js';
 

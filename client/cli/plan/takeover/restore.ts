@@ -9,37 +9,44 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { countOf, printable } from '../../../../api/core/text.js';
-import { updateJournalState, type SiteState, readJournalState } from '../../../../kube/journal-state.js';
 import type { KubeObject } from '../../../../kube/object.js';
+import {
+  createOwnerCheck,
+  enterPhase,
+  type ClaimedSite,
+  type TakeoverSite,
+} from '../../../../restore/takeover/phases.js';
 import { claimNumberOf } from '../../../../runtime/journal/claims.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { addKeysToKeyring, locateKeyring } from '../backup/keyring.js';
 import { restoreKeyObject } from '../backup/report-keys.js';
-import { stripServerFields } from '../backup/restorable.js';
-import type { CatalogSource } from './catalog.js';
-import { assertClaimHeld } from './claim.js';
-import { listObjects, restoreDefinitions, restorePlanStates, resetTriggers } from './restore-definitions.js';
-import { restoreRuns } from './restore-runs.js';
-import { createRestorer, type Restorer } from './restorer.js';
+import { stripServerFields } from '../../../../restore/restorable.js';
+import {
+  listObjects,
+  restoreDefinitions,
+  restorePlanStates,
+  resetTriggers,
+} from '../../../../restore/takeover/restore-definitions.js';
+import { restoreRuns } from '../../../../restore/takeover/restore-runs.js';
+import { createRestorer, type Restorer } from '../../../../restore/takeover/restorer.js';
 import { describeInterruptedRun } from './summary.js';
-import type { Survey } from './survey.js';
-import { listLeftOut, restoreLeftOutObjects, restoreLeftOutRuns } from './left-out.js';
+import type { Survey } from '../../../../restore/takeover/survey.js';
+import {
+  listLeftOut,
+  restoreLeftOutObjects,
+  restoreLeftOutRuns,
+} from '../../../../restore/takeover/left-out.js';
 
-export interface TakeoverSession extends CatalogSource {
+export interface TakeoverSession extends TakeoverSite {
   context: CommandContext;
   cluster: ClusterConnection;
-  /** The installation's namespace. */
-  namespace: string;
   options: { allowPartial?: boolean; replaceDefinitions?: boolean };
 }
 
-type ClaimedSite = SiteState & { claim: string };
-
 /** A component reloads its seal keys at most once in this time. */
 const KEY_RELOAD_MS = 1_000;
-const OWNER_CHECK_MS = 500;
 const MAX_LISTED = 20;
 
 export async function restoreJournal(
@@ -124,39 +131,6 @@ export async function completeTakeover(
   const problems = [...survey.catalog.damage, ...restorer.failures];
   assertNothingLeftOut(session, problems, 'this site stays active');
   for (const problem of problems) terminal.note(terminal.noteStyle.warn(`left out: ${printable(problem)}`));
-}
-
-async function enterPhase(
-  { store, cluster, namespace }: TakeoverSession,
-  next: ClaimedSite,
-  mayReplace = (site: SiteState): boolean => site.owner === next.owner,
-): Promise<void> {
-  await assertClaimHeld(store, next.claim);
-  const written = await updateJournalState(cluster.kube, namespace, ({ site }) =>
-    mayReplace(site) ? { site: next } : {},
-  );
-  await assertClaimHeld(store, next.claim);
-  assertOwner(written.site, next);
-}
-
-function assertOwner(found: SiteState, own: ClaimedSite): void {
-  if (found.owner !== own.owner)
-    throw new CliError('another takeover has begun since, so this one has stopped', {
-      hints: ['"drover doctor" shows whether this site is active'],
-    });
-}
-
-/** A command that was overtaken would overwrite what has happened here since. */
-function createOwnerCheck({ cluster, namespace }: TakeoverSession, own: ClaimedSite): () => Promise<void> {
-  let last = { at: 0, result: Promise.resolve() };
-  return () => {
-    if (Date.now() - last.at > OWNER_CHECK_MS)
-      last = {
-        at: Date.now(),
-        result: readJournalState(cluster.kube, namespace).then(({ site }) => assertOwner(site, own)),
-      };
-    return last.result;
-  };
 }
 
 async function restoreKeys(

@@ -11,11 +11,11 @@ import { formatActions } from '../../../../api/plan/undo/revert-choices.js';
 import type { JournalHeartbeat } from '../../../../runtime/journal/heartbeat.js';
 import type { ConfirmationPrompt } from '../../core/confirm.js';
 import { inNamespace, type CommandContext } from '../../core/context.js';
-import { describeObject } from './restore-definitions.js';
-import type { Survey } from './survey.js';
-import type { TargetFindings } from './target.js';
+import { describeObject } from '../../../../restore/takeover/restore-definitions.js';
+import type { Survey } from '../../../../restore/takeover/survey.js';
+import type { TargetFindings } from '../../../../restore/takeover/target.js';
 import { formatRepeatedRevert } from '../render/repeated-revert.js';
-import { UNDO_IN_DOUBT } from '../../../../crd-bridge/plan/journal/recovery/interrupted-run.js';
+import { UNDO_IN_DOUBT } from '../../../../restore/takeover/recovery/interrupted-run.js';
 
 const MAX_NAMED = 20;
 /** The bridge writes a heartbeat every 10 seconds. */

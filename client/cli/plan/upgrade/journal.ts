@@ -1,6 +1,6 @@
 /** Finds out whether this site has a journal, which release 0.2.0 would ignore. */
 import type { KubeClient } from '../../../../kube/client.js';
-import { readJournalState } from '../../../../kube/journal-state.js';
+import { readJournalState } from '../../../../shared/records/journal-state.js';
 
 /** The ID of this change in the changelog, and the first release that includes it. */
 export const JOURNAL_CHANGE = { id: 'journal', since: '0.3.0' } as const;

@@ -5,12 +5,13 @@ import type { KubeClient } from '../../../../kube/client.js';
 import { isAlreadyExists } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { ownNamespace } from '../../../../kube/own-namespace.js';
+import type { EncodedKeyringKeys } from '../../../../shared/records/seal-secret.js';
 import { InvalidArchiveError, openArchive } from '../backup/archive.js';
 import type { Archive } from '../backup/archive.js';
 import { BACKUP_CATEGORIES } from '../backup/manifest.js';
 import { createThrottledProgress } from '../backup/progress.js';
 import { restoreReportKeys } from '../backup/report-keys.js';
-import { stripServerFields } from '../backup/restorable.js';
+import { stripServerFields } from '../../../../restore/restorable.js';
 import { restoreObjects } from '../backup/restore-objects.js';
 import type { RestoreCounts } from '../backup/restore-objects.js';
 import {
@@ -19,10 +20,8 @@ import {
   readInstalledKeyring,
   locateKeyring,
 } from '../backup/keyring.js';
-import type { EncodedKeyringKeys } from '../backup/keyring.js';
-import { warnAboutRestoredTriggers } from '../backup/restored-triggers.js';
 import { compareArchiveWithCluster } from '../backup/target.js';
-import type { ArchiveComparison } from '../backup/target.js';
+import { warnAboutRestoredTriggers, type ArchiveComparison } from '../backup/target.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';

@@ -1,7 +1,8 @@
 import { clusterId } from '../../../../api/core/cluster-id.js';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
-import { readJournalState, type JournalState } from '../../../../kube/journal-state.js';
+import { RestoreError } from '../../../../restore/error.js';
+import { readJournalState, type JournalState } from '../../../../shared/records/journal-state.js';
 import { ownNamespace } from '../../../../kube/own-namespace.js';
 import { readState } from '../../../../local/data/state.js';
 import {
@@ -22,8 +23,8 @@ import { EXIT } from '../../core/exit-codes.js';
 import { assertKeysCompatible, locateKeyring } from '../backup/keyring.js';
 import { createThrottledProgress } from '../backup/progress.js';
 import { assertBridgeIsReady, assertBridgeSeesClaim } from '../takeover/bridge-checks.js';
-import { createCatalog, listCountedRecords } from '../takeover/catalog.js';
-import { claimJournal } from '../takeover/claim.js';
+import { createCatalog, listCountedRecords } from '../../../../restore/takeover/catalog.js';
+import { claimJournal } from '../../../../restore/takeover/claim.js';
 import { addJournalFlags, connectToJournal, type JournalFlags } from '../takeover/connect.js';
 import { awaitsMove, moveJournal } from '../takeover/move-journal.js';
 import {
@@ -33,8 +34,8 @@ import {
   completeTakeover,
 } from '../takeover/restore.js';
 import { isOldSiteFenced, listJournalFacts, listTakeoverWarnings } from '../takeover/summary.js';
-import { surveyJournal, type Survey } from '../takeover/survey.js';
-import { inspectTarget } from '../takeover/target.js';
+import { surveyJournal, type Survey } from '../../../../restore/takeover/survey.js';
+import { inspectTarget } from '../../../../restore/takeover/target.js';
 
 /** Options of `drover takeover`. */
 export interface TakeoverOptions extends JournalFlags {
@@ -118,7 +119,7 @@ async function takeOver(session: Session): Promise<void> {
 }
 
 function explainStop(error: unknown): never {
-  if (error instanceof CliError) throw error;
+  if (error instanceof CliError || error instanceof RestoreError) throw error;
   throw new CliError(`the takeover has stopped halfway: ${errorMessage(error)}`, {
     hints: ['the old site is a standby already; fix the cause, and run the command again'],
     cause: error,

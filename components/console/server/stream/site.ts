@@ -1,7 +1,7 @@
 /** Whether this installation is a standby, and whether its continuous backup works (S10.5). */
 import { isNotFound } from '../../../../kube/error.js';
-import { evaluateJournal } from '../../../../kube/journal-health.js';
-import { decodeJournalState, JOURNAL_CONFIG_MAP } from '../../../../kube/journal-state.js';
+import { evaluateJournal } from '../../../../shared/records/journal-health.js';
+import { decodeJournalState, JOURNAL_CONFIG_MAP } from '../../../../shared/records/journal-state.js';
 import type { SiteState, TopicMessage } from '../../protocol.js';
 import { pollState } from './poll.js';
 import type { TopicRequest } from './source.js';

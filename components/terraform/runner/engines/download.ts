@@ -21,7 +21,7 @@ import { withLock } from '../../../../runtime/file-lock.js';
 import { goTarget } from '../../../../runtime/go-target.js';
 import { unzipEntry } from '../../../../runtime/zip.js';
 import { createPrivateFolder, exists, writeDurably } from '../../../../runtime/terraform/durable-files.js';
-import { OperationRefused } from '../../../../activities/terraform/runner/refused.js';
+import { OperationRefused } from '../../../../shared/terraform/operation/refused.js';
 import { findReleaseChannel, type ReleaseChannel } from './releases.js';
 import { listSigners } from './signature.js';
 

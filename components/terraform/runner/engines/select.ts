@@ -14,8 +14,8 @@ import { deriveVersionRequest, VERSION_FILES } from '../../../../api/terraform/e
 import { PRIVATE_FILE } from '../../../../runtime/terraform/durable-files.js';
 import { fileDigest, findEngines } from '../../../../runtime/terraform/engines.js';
 import type { OperationContext } from '../context.js';
-import { readTextIfExists } from '../../../../activities/terraform/runner/folder.js';
-import { OperationRefused, throwIfRefusal } from '../../../../activities/terraform/runner/refused.js';
+import { readTextIfExists } from '../../../../shared/terraform/operation/folder.js';
+import { OperationRefused, throwIfRefusal } from '../../../../shared/terraform/operation/refused.js';
 import { readConfigFiles } from '../work-folder.js';
 
 export interface SelectedEngine {

@@ -1,0 +1,150 @@
+/** Pure functions that prepare archived objects for creation in another cluster. */
+import { ANNOTATIONS } from '../api/core/group.js';
+import { isTerminalExecution } from '../api/core/phase.js';
+import { TRIGGER_KIND_NAME } from '../api/plan/triggers/names.js';
+import type { DRPlanExecution, DRPlanStatus } from '../api/plan/types.js';
+import type { KubeMeta, KubeObject } from '../kube/object.js';
+
+/** Maps the archived UID of an execution to its UID in the target cluster. */
+export type RestoredUidMap = ReadonlyMap<string, string>;
+
+/** Returns the user-authored part of an object, without its status and server-set metadata. */
+export function stripServerFields(object: KubeObject, owners?: KubeMeta['ownerReferences']): KubeObject {
+  const { status: _, ...body } = object;
+  const { name, namespace, labels, annotations } = object.metadata;
+  return {
+    ...body,
+    metadata: {
+      name,
+      ...(namespace !== undefined && { namespace }),
+      ...(labels !== undefined && { labels }),
+      ...(annotations !== undefined && { annotations }),
+      ...(owners !== undefined && owners.length > 0 && { ownerReferences: owners }),
+    },
+  };
+}
+
+/** Number of UID characters at the end of a run ID. */
+const RUN_ID_DIGITS = 8;
+
+/**
+ * Returns the stamp for a restored execution: the UID of the execution that actually ran (S5.60). An execution that was
+ * restored before keeps its stamp.
+ */
+export function resolveRestoreStamp({ metadata, status }: DRPlanExecution): string {
+  const stamp = metadata.annotations?.[ANNOTATIONS.stamp];
+  const matchesRun =
+    stamp !== undefined &&
+    status?.temporal?.workflowId.endsWith(`/${stamp.slice(0, RUN_ID_DIGITS)}`) === true;
+  return matchesRun ? stamp : (metadata.uid ?? '');
+}
+
+/**
+ * Returns the object's references to owning executions, with their new UIDs, or undefined if one of them is not
+ * restored yet. Other owners are dropped: they are not restored, so the garbage collector would delete the object as an
+ * orphan.
+ */
+export function remapOwnerReferences(
+  { ownerReferences = [] }: Pick<KubeMeta, 'ownerReferences'>,
+  uids: RestoredUidMap,
+): NonNullable<KubeMeta['ownerReferences']> | undefined {
+  const executionOwners = ownerReferences.filter(({ kind }) => kind === 'DRPlanExecution');
+  const owners = executionOwners.flatMap((owner) => {
+    const uid = uids.get(owner.uid);
+    return uid === undefined ? [] : [{ ...owner, uid }];
+  });
+  return owners.length === executionOwners.length ? owners : undefined;
+}
+
+/**
+ * Builds a copy of an execution that never starts. Its stamp identifies the source execution. Finalizers are dropped,
+ * because the bridge adds them where they are needed.
+ *
+ * @param uids new UIDs of the executions that own it
+ * @returns undefined if an owner is not restored yet
+ */
+export function buildRestoredExecution(
+  execution: DRPlanExecution,
+  uids: RestoredUidMap,
+): KubeObject | undefined {
+  const { annotations = {} } = execution.metadata;
+  const owners = remapOwnerReferences(execution.metadata, uids);
+  if (owners === undefined) return undefined;
+  const { [ANNOTATIONS.heldFor]: _, ...kept } = annotations;
+  const object = execution as unknown as KubeObject;
+  const marked = {
+    ...object.metadata,
+    annotations: { ...kept, [ANNOTATIONS.stamp]: resolveRestoreStamp(execution) },
+  };
+  return stripServerFields({ ...object, metadata: marked }, owners);
+}
+
+/** Replaces archived execution UIDs with the new ones, recursively. */
+export function withNewUids<T>(value: T, uids: RestoredUidMap): T {
+  if (Array.isArray(value)) return value.map((item: unknown) => withNewUids(item, uids)) as T;
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]: [string, unknown]) => [
+      key,
+      (key === 'uid' || key === 'revertOf') && typeof item === 'string'
+        ? (uids.get(item) ?? item)
+        : withNewUids(item, uids),
+    ]),
+  ) as T;
+}
+
+/** The plan condition that reports whether the plan is executed, regardless of its phase. */
+const EXECUTED = 'Executed';
+
+/**
+ * Builds the status of a newly created plan by adding what only the archive knows: its history and whether it is
+ * executed. The plan is left unlocked. A run that was in progress during the backup does not run here, so its history
+ * entry is marked Failed.
+ */
+export function buildRestoredPlanStatus(
+  current: DRPlanStatus | undefined,
+  archived: DRPlanStatus,
+  { uids, takenAt }: { uids: RestoredUidMap; takenAt: string },
+): DRPlanStatus {
+  const { executedBy, executionHistory, drillHistory, lastExecutionRef, lastExecutionTime } = withNewUids(
+    archived,
+    uids,
+  );
+  const closeRecord = <Row extends { phase: string }>(record: Row): Row =>
+    isTerminalExecution(record.phase) ? record : { ...record, phase: 'Failed', completionTime: takenAt };
+  const executed = archived.conditions?.find(({ type }) => type === EXECUTED);
+  const others = (current?.conditions ?? []).filter(({ type }) => type !== EXECUTED);
+  const conditions = [...others, ...(executed === undefined ? [] : [executed])];
+  const wasExecuted =
+    archived.phase === EXECUTED || (archived.phase === 'Invalid' && executed?.status === 'True');
+  return {
+    ...current,
+    ...(executedBy !== undefined && { executedBy }),
+    ...(lastExecutionRef !== undefined && { lastExecutionRef }),
+    ...(lastExecutionTime !== undefined && { lastExecutionTime }),
+    ...(executionHistory !== undefined && { executionHistory: executionHistory.map(closeRecord) }),
+    ...(drillHistory !== undefined && { drillHistory: drillHistory.map(closeRecord) }),
+    ...(conditions.length > 0 && { conditions }),
+    // Until a bridge reconciles the plan, the phase decides whether it can be executed again.
+    ...(wasExecuted && current?.phase !== 'Invalid' && { phase: EXECUTED }),
+  };
+}
+
+/** Returns the status to write to a restored copy, or undefined if the archived execution never started. */
+export const getRestorableStatus = ({ status }: DRPlanExecution): DRPlanExecution['status'] =>
+  isTerminalExecution(status?.phase) || status?.temporal !== undefined ? status : undefined;
+
+/** Reports whether a copy still needs its archived status. A bridge may already have finished it as `RestoredCopy`. */
+export const needsArchivedStatus = (current: DRPlanExecution['status']): boolean =>
+  (current?.phase ?? '') === '' || (current?.reason === 'RestoredCopy' && current.temporal === undefined);
+
+export const hasNoHistory = (status: DRPlanStatus | undefined): boolean =>
+  (status?.executionHistory ?? []).length === 0 &&
+  (status?.drillHistory ?? []).length === 0 &&
+  status?.executedBy === undefined;
+
+/** The original of a restored trigger may still be firing on another hub (O11.5). */
+export const suspendIfTrigger = (object: KubeObject): KubeObject =>
+  object.kind === TRIGGER_KIND_NAME.kind
+    ? { ...object, spec: { ...(object.spec as object), suspend: true } }
+    : object;

@@ -1,0 +1,128 @@
+/** Restores policies, workflows, plans and triggers, and the state of plans. */
+import { API_VERSION, FIELD_MANAGER } from '../../api/core/group.js';
+import { canonicalJson } from '../../api/core/json.js';
+import type { ObjectMeta } from '../../api/core/schema.js';
+import type { DRPlan, DRPlanStatus } from '../../api/plan/types.js';
+import { keyOf, type KubeClient } from '../../kube/client.js';
+import { describeKey, type KubeObject } from '../../kube/object.js';
+import { listPages } from '../../kube/pages.js';
+import {
+  buildRestoredPlanStatus,
+  hasNoHistory,
+  stripServerFields,
+  suspendIfTrigger,
+  withNewUids,
+} from '../restorable.js';
+import type { Restorer } from './restorer.js';
+import { DEFINITION_KINDS, type Survey } from './survey.js';
+
+export const describeObject = ({ kind = '', metadata }: { kind?: string; metadata: ObjectMeta }): string =>
+  describeKey({ ...metadata, kind });
+
+/** By {@link describeObject}. */
+export async function listObjects<T extends { metadata: ObjectMeta } = KubeObject>(
+  kube: KubeClient,
+  kinds: readonly string[],
+): Promise<Map<string, T>> {
+  const found = new Map<string, T>();
+  for (const kind of kinds)
+    for await (const { items } of listPages<T>(kube, { apiVersion: API_VERSION, kind }))
+      for (const item of items) found.set(describeObject({ ...item, kind }), item);
+  return found;
+}
+
+export interface DefinitionComparison {
+  absent: KubeObject[];
+  differing: KubeObject[];
+}
+
+export async function compareDefinitions(
+  kube: KubeClient,
+  { definitions }: Survey,
+): Promise<DefinitionComparison> {
+  const present = await listObjects(kube, Object.values(DEFINITION_KINDS));
+  const specOf = (object: KubeObject): string =>
+    canonicalJson({ ...(object.spec as object), suspend: false });
+  return {
+    absent: definitions.filter((one) => !present.has(describeObject(one))),
+    differing: definitions.filter((one) => specOf(present.get(describeObject(one)) ?? one) !== specOf(one)),
+  };
+}
+
+/** @param options.replaces whether the journal's spec replaces a different one in this cluster */
+export async function restoreDefinitions(
+  restorer: Restorer,
+  survey: Survey,
+  { replaces }: { replaces: boolean },
+): Promise<void> {
+  const { absent, differing } = await compareDefinitions(restorer.kube, survey);
+  for (const [plural, kind] of Object.entries(DEFINITION_KINDS)) {
+    const select = (objects: KubeObject[]): KubeObject[] =>
+      objects.filter((one) => one.kind === kind).map(suspendIfTrigger);
+    await restorer.each(plural, select(absent), (one) => restorer.create(stripServerFields(one)));
+    await restorer.each(plural, select(replaces ? differing : []), (one) =>
+      restorer.kube.patch(keyOf(one), [{ op: 'add', path: '/spec', value: one.spec }], {
+        kind: 'json',
+        fieldManager: FIELD_MANAGER,
+      }),
+    );
+  }
+}
+
+/** The other site may have fired, suspended or deleted a trigger that this one still has. */
+export async function resetTriggers(restorer: Restorer, { definitions }: Survey): Promise<void> {
+  const { kube } = restorer;
+  const fires = ({ spec }: KubeObject): boolean => (spec as { suspend?: boolean }).suspend !== true;
+  const firing = new Set(definitions.filter(fires).map(describeObject));
+  const options = { kind: 'merge', fieldManager: FIELD_MANAGER } as const;
+  await restorer.each('triggers', [...(await listObjects(kube, ['DRTrigger']))], async ([name, trigger]) => {
+    if (fires(trigger) && !firing.has(name))
+      await kube.patch(keyOf(trigger), { spec: { suspend: true } }, options);
+    await kube.patch(keyOf(trigger), { status: { nextTime: null } }, { ...options, subresource: 'status' });
+  });
+}
+
+/** Once this site is active, a plan may have run here, so only the UIDs in its history are updated. */
+export async function restorePlanStates(
+  restorer: Restorer,
+  { plans }: Survey,
+  { isActive, now }: { isActive: boolean; now: string },
+): Promise<void> {
+  const { kube, uids } = restorer;
+  const listed = await listObjects<DRPlan>(kube, ['DRPlan']);
+  await restorer.each(
+    'the state of plans',
+    plans.filter(({ status }) => !hasNoHistory(status)),
+    async (plan) => {
+      const key = {
+        apiVersion: API_VERSION,
+        kind: 'DRPlan',
+        namespace: plan.metadata.namespace,
+        name: plan.metadata.name,
+      };
+      const current = listed.get(describeKey(key)) ?? (await kube.get<DRPlan>(key));
+      // After a conflict, it is read again.
+      listed.delete(describeKey(key));
+      if (current === undefined) return;
+      const status =
+        isActive && !hasNoHistory(current.status)
+          ? withNewUids(current.status, uids)
+          : buildRestoredPlanStatus(withoutRuns(current.status), plan.status ?? {}, { uids, takenAt: now });
+      if (canonicalJson(status) === canonicalJson(current.status ?? {})) return;
+      const operations = [
+        { op: 'replace', path: '/metadata/resourceVersion', value: current.metadata.resourceVersion },
+        { op: 'add', path: '/status', value: status },
+      ];
+      await kube.patch(key, operations, { kind: 'json', subresource: 'status', fieldManager: FIELD_MANAGER });
+    },
+  );
+}
+
+/** A returning site still has the state from before it was lost. */
+const withoutRuns = (status: DRPlanStatus | undefined): DRPlanStatus => ({
+  ...status,
+  phase: status?.phase === 'Executed' ? 'Ready' : status?.phase,
+  executedBy: undefined,
+  currentExecution: undefined,
+  currentDrill: undefined,
+});

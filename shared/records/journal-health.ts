@@ -1,0 +1,49 @@
+/** Evaluates the state of continuous backup, for `drover doctor` and the console. */
+import { formatDuration } from '../../api/core/duration.js';
+import type { JournalState } from './journal-state.js';
+
+interface JournalFinding {
+  subject: 'journal';
+  level: 'ok' | 'problem';
+  message: string;
+  advice?: string;
+}
+
+const MAX_LAG_MS = 60_000;
+const subject = 'journal';
+
+export function evaluateJournal({ site, report }: JournalState, now: number): JournalFinding[] {
+  if (report === undefined) return [];
+  const { time, claim, problem, settings, newestRecord = '', lagSeconds = 0 } = report;
+  const fail = (message: string, advice: string): JournalFinding[] => [
+    { subject, level: 'problem', message, advice },
+  ];
+  const ageOf = (since: string): number => Math.max(0, Math.round((now - Date.parse(since)) / 1000) * 1000);
+  if (ageOf(time) > MAX_LAG_MS)
+    return fail(
+      `no bridge has reported on it for ${formatDuration(ageOf(time))}`,
+      'check the bridge; if the journal is no longer used, delete the ConfigMap drover-journal',
+    );
+  if (site.phase === 'Claimed' || site.phase === 'Restoring')
+    return fail('a takeover has not finished', 'wait for "drover takeover", or run it again');
+  const role = claim === undefined ? 'standby' : 'active';
+  if (problem !== undefined)
+    return fail(
+      `${role}; ${problem}`,
+      "check the bucket, its credentials, the journal keys and the bridge's permissions",
+    );
+  const behindMs = claim === undefined ? ageOf(newestRecord) : lagSeconds * 1000;
+  if (Number.isNaN(behindMs))
+    return fail('standby; the active site has stored no heartbeat', 'run "drover doctor" at the active site');
+  const message =
+    claim === undefined
+      ? `standby; the newest record in ${settings['url']} is ${formatDuration(behindMs)} old`
+      : `active in mode ${settings['mode']}; ${settings['url']} is ${formatDuration(behindMs)} behind`;
+  if (behindMs <= MAX_LAG_MS) return [{ subject, level: 'ok', message }];
+  return fail(
+    message,
+    claim === undefined
+      ? 'check the active site; if it is lost, run "drover takeover"'
+      : "wait for the first copy, or see the bridge's log",
+  );
+}

@@ -1,0 +1,80 @@
+/** An installation's own record of its role, which also holds while the bucket does not answer (S10.5). */
+import { canonicalJson } from '../../api/core/json.js';
+import type { KubeClient } from '../../kube/client.js';
+import { isAlreadyExists, isConflict } from '../../kube/error.js';
+import type { KubeObject, ObjectKey } from '../../kube/object.js';
+
+export const JOURNAL_CONFIG_MAP = 'drover-journal';
+
+export interface SiteState {
+  /**
+   * - `Claimed`: a takeover restores plans and interrupted runs, and nothing starts yet
+   * - `Restoring`: runs start, while the takeover restores finished runs
+   */
+  phase?: 'Standby' | 'Claimed' | 'Restoring' | 'Active';
+  /** The claim that it holds, or held last. */
+  claim?: string;
+  /** The ID of the journal that it belongs to. */
+  journal?: string;
+  /** Where it found that journal. */
+  url?: string;
+  /** While `Restoring`: the UIDs of the executions that are whole already. */
+  restored?: string[];
+  /** The record IDs of what `--allow-partial` has left out. */
+  leftOut?: string[];
+  /** Identifies the `drover takeover` that may write. */
+  owner?: string;
+}
+
+/** What a bridge has observed, for `drover doctor` and `drover takeover`. */
+export interface JournalReport {
+  time: string;
+  /** Its `--journal-…` settings, as text. */
+  settings: Record<string, string | undefined>;
+  /** Absent on a standby. */
+  claim?: string;
+  lagSeconds?: number;
+  newestRecord?: string;
+  newestClaim?: string;
+  problem?: string;
+}
+
+export interface JournalState {
+  site: SiteState;
+  report?: JournalReport;
+  /** The number of heartbeats. It is raised before each is stored. */
+  heartbeats?: number;
+}
+
+type ConfigMap = KubeObject & { data?: Record<string, string> };
+const TYPE = { apiVersion: 'v1', kind: 'ConfigMap' };
+const MAX_ATTEMPTS = 10;
+const keyOf = (namespace: string): ObjectKey => ({ ...TYPE, namespace, name: JOURNAL_CONFIG_MAP });
+
+export const decodeJournalState = (found: Pick<ConfigMap, 'data'> | undefined): JournalState =>
+  JSON.parse(found?.data?.['state.json'] ?? '{"site":{}}') as JournalState;
+
+export const readJournalState = async (kube: KubeClient, namespace: string): Promise<JournalState> =>
+  decodeJournalState(await kube.get<ConfigMap>(keyOf(namespace)));
+
+/** @param change is called again after a conflict */
+export async function updateJournalState(
+  kube: KubeClient,
+  namespace: string,
+  change: (state: JournalState) => Partial<JournalState>,
+): Promise<JournalState> {
+  for (let attempt = 1; ; attempt += 1) {
+    const found = await kube.get<ConfigMap>(keyOf(namespace));
+    const state = decodeJournalState(found);
+    const next = { ...state, ...change(state) };
+    const data = { 'state.json': canonicalJson(next) };
+    try {
+      if (found === undefined)
+        await kube.create({ ...TYPE, metadata: { namespace, name: JOURNAL_CONFIG_MAP }, data });
+      else await kube.replace({ ...found, ...TYPE, data });
+      return next;
+    } catch (error) {
+      if (attempt === MAX_ATTEMPTS || !(isAlreadyExists(error) || isConflict(error))) throw error;
+    }
+  }
+}
