@@ -101,7 +101,7 @@ async function startEnvironment(
   const state = await loadState(paths, mode);
   // An ephemeral environment opens no stored data.
   const atLeast = mode.ephemeral ? {} : await readDataVersions(paths);
-  const programs = await unlessAborted(
+  const programs = await abortable(
     findPrograms({ names: programsFor(mode), progress, env, atLeast }),
     options.signal,
   );
@@ -112,7 +112,7 @@ async function startEnvironment(
   const placementPrograms =
     placement === undefined
       ? undefined
-      : await unlessAborted(findPrograms({ names: ['rclone'], progress, env }), options.signal);
+      : await abortable(findPrograms({ names: ['rclone'], progress, env }), options.signal);
   const tools = await lookupPrograms(['kubectl', 'temporal'], env);
   const ports = await assignPorts(state);
   await updateConsoleState(state, options);
@@ -211,22 +211,6 @@ const programsFor = ({ cluster, temporal }: LocalMode): Exclude<ProgramName, 'ku
   ...(cluster === 'embedded' ? controlPlanePrograms : []),
   ...(temporal === 'embedded' ? (['temporal'] as const) : []),
 ];
-
-/** Waits for `work` unless the signal aborts. A download or build that has started continues in the background. */
-async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return work;
-  let onAbort = (): void => undefined;
-  const aborted = new Promise<never>((_resolve, reject) => {
-    onAbort = () => reject(new UpInterrupted([]));
-    signal.addEventListener('abort', onAbort, { once: true });
-    if (signal.aborted) onAbort();
-  });
-  try {
-    return await Promise.race([work, aborted]);
-  } finally {
-    signal.removeEventListener('abort', onAbort);
-  }
-}
 
 async function openChosenCluster(
   options: UpOptions,

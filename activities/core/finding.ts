@@ -20,6 +20,8 @@ export interface PreflightFinding {
   verdict?: StepVerdict;
   /** For a problem: a run would retry. */
   isTransient?: true;
+  /** For a problem with an object: its kind. */
+  objectKind?: string | undefined;
 }
 
 export const acceptedFinding = (message: string): PreflightFinding => ({

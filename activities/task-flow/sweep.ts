@@ -8,6 +8,7 @@ import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kind.js';
 import { definitionOf } from '../../api/task-flow/operator.js';
 import { parseFlowSpec } from '../../api/task-flow/read-spec.js';
+import { forEachWithLimit } from '../../runtime/concurrency.js';
 import { READ_TIMEOUT_MS } from '../../workflows/task-flow/contract.js';
 import type { FlowReply } from '../../workflows/task-flow/contract.js';
 import { withBoundedSignal } from '../core/bounded-signal.js';
@@ -29,18 +30,15 @@ export async function sweepIdleObjects(options: SweepOptions, signal: AbortSigna
   if ((await options.guard.checkReplacedController()) !== undefined) return;
   const round = createSweepCache(options, signal);
   for (const definition of options.operator.definitions) {
-    const objects = (await round.all(definition.kind)).values();
-    const work = async (): Promise<void> => {
-      for (const object of objects) {
-        if (signal.aborted) return;
-        const reader = round.reader(definition, object.metadata.namespace ?? '');
-        const isDue = await withBoundedSignal(signal, READ_TIMEOUT_MS, (bounded) =>
-          needsRefresh(options, definition, { object, reader, signal: bounded }),
-        );
-        if (isDue) await options.sendRefresh(object);
-      }
+    const check = async (object: FlowObject): Promise<void> => {
+      if (signal.aborted) return;
+      const reader = round.reader(definition, object.metadata.namespace ?? '');
+      const isDue = await withBoundedSignal(signal, READ_TIMEOUT_MS, (bounded) =>
+        needsRefresh(options, definition, { object, reader, signal: bounded }),
+      );
+      if (isDue) await options.sendRefresh(object);
     };
-    await Promise.all(Array.from({ length: CONCURRENCY }, work));
+    await forEachWithLimit(await round.all(definition.kind), CONCURRENCY, check, 'continue');
   }
 }
 

@@ -45,7 +45,7 @@ const ownerOf = ({
   uid: run,
 });
 
-/** @throws Refused `InvalidWorkspace` */
+/** @throws OperationRefused `InvalidWorkspace` */
 export async function buildOperationJob(
   pin: RunPin,
   operation: string,

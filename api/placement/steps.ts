@@ -23,19 +23,27 @@ export interface PlacementStepOutline {
   runsFinalSync?: true;
   /** It lasts until the user ends the test or keeps its copy. */
   holdsTest?: true;
+  /** A failover retains the old decision, and then promotes its target. */
+  failsOver?: 'retain' | 'promote';
+  /** With VolSync, the step that `stopsReceiving` comes next. */
+  placesCopy?: true;
+  stopsReceiving?: true;
+  /** Skipping it would start without the data that the S3 stores may hold. */
+  createsPrimary?: true;
+  discardsTestCopy?: true;
 }
 
 export const PLACEMENT_OUTLINE = {
   D1: { title: 'begin' },
-  D2: { title: 'create on {target}', skippable: true, restoresTarget: true },
+  D2: { title: 'create on {target}', skippable: true, restoresTarget: true, createsPrimary: true },
   D3: { title: 'place on {target}', makesAvailable: true },
   D4: { title: 'set up {old}', makesPeerReady: true, followsPlacing: true },
   F2: { title: 'begin the failover to {target}' },
   F3: { title: 'check prerequisites for leaving {home}', skippable: true },
-  F4: { title: 'retain the decision on {home}' },
-  F5: { title: 'promote {target}' },
+  F4: { title: 'retain the decision on {home}', failsOver: 'retain' },
+  F5: { title: 'promote {target}', failsOver: 'promote' },
   F6: { title: 'restore on {target}', restoresTarget: true, makesAvailable: true },
-  F7: { title: 'place on {target}' },
+  F7: { title: 'place on {target}', placesCopy: true },
   F8: { title: 'demote {old}', followsPlacing: true, cleansOldPrimary: 'demote' },
   F9: { title: 'release {old}', followsPlacing: true, cleansOldPrimary: 'release' },
   F10: { title: 'protect {target}', makesPeerReady: true, followsPlacing: true },
@@ -45,13 +53,13 @@ export const PLACEMENT_OUTLINE = {
   R4: { title: 'run the final sync on {home}', skippable: true, source: 'stopped', runsFinalSync: true },
   R5: { title: 'demote {home}', source: 'stopped' },
   R6: { title: 'promote {target}', restoresTarget: true },
-  R7: { title: 'place on {target}', makesAvailable: true },
+  R7: { title: 'place on {target}', makesAvailable: true, placesCopy: true },
   R8: { title: 'protect {target}', makesPeerReady: true, followsPlacing: true },
   RH: { title: 'stay on {target}' },
-  S1: { title: 'stop receiving on {target}', followsPlacing: true },
+  S1: { title: 'stop receiving on {target}', followsPlacing: true, stopsReceiving: true },
   T1: { title: 'test on {target}', holdsTest: true },
   P1: { title: 'keep {target}' },
-  V1: { title: 'demote {target}' },
+  V1: { title: 'demote {target}', discardsTestCopy: true },
   V2: { title: 'keep only the decision for {home}' },
   V3: { title: 'resync {target}' },
   V4: { title: 'end the test', makesPeerReady: true },
@@ -88,7 +96,7 @@ export function planStepsOf({
 }: Pick<RecordedPlan, 'sequence' | 'volSync'>): readonly PlacementStepName[] {
   const steps: readonly PlacementStepName[] = PLACEMENT_SEQUENCES[sequence];
   if (volSync !== true || sequence === 'test') return steps;
-  return steps.flatMap((name) => (name === 'F7' || name === 'R7' ? [name, 'S1'] : [name]));
+  return steps.flatMap((name) => (outlineOf(name).placesCopy ? [name, 'S1'] : [name]));
 }
 
 /** The value of the `steps` annotation: when the steps of one plan started (P4.5). */

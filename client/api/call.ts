@@ -44,26 +44,13 @@ export async function runCall<T>(
   const call = beginCall(what, options);
   const { signal } = call;
   try {
-    return await untilAborted(signal, () => work({ signal }));
+    signal.throwIfAborted();
+    // API discovery and credential plugins do not take a signal themselves.
+    return await abortable(work({ signal }), signal);
   } catch (error) {
     throw toDroverError(error);
   } finally {
     call.end();
-  }
-}
-
-/** Rejects as soon as the signal aborts. API discovery and credential plugins do not take a signal themselves. */
-export async function untilAborted<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-  signal.throwIfAborted();
-  let onAbort = (): void => undefined;
-  try {
-    return await new Promise<T>((resolve, reject) => {
-      onAbort = () => reject(signal.reason as Error);
-      signal.addEventListener('abort', onAbort);
-      work().then(resolve, reject);
-    });
-  } finally {
-    signal.removeEventListener('abort', onAbort);
   }
 }
 

@@ -1,5 +1,5 @@
 import { followExecution } from '../shared/follow.js';
-import { beginCall, toDroverError, untilAborted } from './call.js';
+import { beginCall, toDroverError } from './call.js';
 import type { Connection } from './connect.js';
 import { toExecution } from './execution.js';
 import { describeTarget, notFound, resolveRef } from './lookup.js';
@@ -15,7 +15,8 @@ export async function* watchExecution(
   const events = followExecution(connection.kube, target, call.signal);
   try {
     for (;;) {
-      const next = await untilAborted(call.signal, () => events.next());
+      call.signal.throwIfAborted();
+      const next = await abortable(events.next(), call.signal);
       if (next.done === true || next.value.kind === 'deleted') throw notFound(target);
       if (next.value.kind === 'unreachable') {
         options.onDisconnect?.(next.value.message);

@@ -8,6 +8,7 @@ import { viewState } from '../../api/placement/managed-objects.js';
 import { moveOf } from '../../api/placement/move.js';
 import { vrgViewName } from '../../api/placement/names.js';
 import { priorityOf } from '../../api/placement/priority.js';
+import { outlineOf } from '../../api/placement/steps.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { getCachedObject, type WatchHandler } from '../core/controller.js';
 import { keyOf } from '../core/object-ref.js';
@@ -185,7 +186,7 @@ export const mustYieldCleanup = ({ controls }: Pick<Caches, 'controls'>, key: st
   const control = getCachedObject(controls, key);
   return (
     control !== undefined &&
-    progressOf(control) === 'F8' &&
+    outlineOf(progressOf(control)).cleansOldPrimary === 'demote' &&
     !isFailingOver(control) &&
     controls.list().filter((one) => isMoving(one) && isFailingOver(one)).length >= CROWD_SIZE
   );

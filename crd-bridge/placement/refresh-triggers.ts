@@ -26,6 +26,7 @@ import {
   vrgWorkName,
 } from '../../api/placement/names.js';
 import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
+import { outlineOf } from '../../api/placement/steps.js';
 import { compareFencingTokens } from '../../api/placement/token.js';
 import type {
   DRPlacementControl,
@@ -221,7 +222,7 @@ function isExternalRuleChange(change: Change<PlacementRule>): boolean {
 function lostSourceTrigger({ controls, managed }: PlacementCaches): WatchHandler {
   const awaitsLostSource = (control: DRPlacementControl | undefined): boolean =>
     control !== undefined &&
-    progressOf(control) === 'F8' &&
+    outlineOf(progressOf(control)).cleansOldPrimary === 'demote' &&
     !isManagedClusterAvailable(managed.get(undefined, recordedPlanOf(control)?.home ?? ''));
   return onLiveChange(controls, (change) =>
     change.kind === 'set' && awaitsLostSource(change.object) && !awaitsLostSource(change.previous)

@@ -4,6 +4,7 @@ import { hasStarted, priorStateOwnerOf } from '../../api/plan/runs/links.js';
 import type { DrillRecord } from '../../api/plan/schema/plan.js';
 import type { DRPlan, DRPlanExecution } from '../../api/plan/types.js';
 import { hasEffects } from '../../api/plan/undo/effects.js';
+import type { PlacedAction } from '../../api/plan/undo/placed-actions.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { JournalHeartbeat } from '../../runtime/journal/heartbeat.js';
 import { readExecutionTags, type RecordCategory, type RecordName } from '../../runtime/journal/names.js';
@@ -39,6 +40,7 @@ export interface Survey {
   /** The executions of `first`, with the status to restore. */
   urgent: ExecutionsById;
   interrupted: DRPlanExecution[];
+  undoInDoubt: ReadonlyMap<DRPlanExecution, PlacedAction[]>;
   /** `namespace/name` of runs that have left traces, but cannot be restored. */
   missing: string[];
   mayHaveGaps: boolean;
@@ -83,8 +85,9 @@ export async function surveyJournal(catalog: Catalog, now: string): Promise<Surv
   );
   // Reading further records can find more damage.
   const mayHaveGaps = (): boolean => heartbeat?.mode !== 'Required' || catalog.damage.size > 0;
-  const interrupted = await concludeUrgentRuns(catalog, urgent, { now, mayHaveGaps });
+  const undoInDoubt = await concludeUrgentRuns(catalog, urgent, { now, mayHaveGaps });
 
+  const interrupted = [...undoInDoubt.keys()];
   const isComplete = !mayHaveGaps();
   const isUnknown = ({ uid = '', phase }: { uid?: string; phase: string }): boolean =>
     !isTerminalExecution(phase) && !runs.has(uid);
@@ -110,6 +113,7 @@ export async function surveyJournal(catalog: Catalog, now: string): Promise<Surv
     })),
     urgent,
     interrupted,
+    undoInDoubt,
     missing: [...new Set([...strays.map(({ execution }) => execution), ...(isComplete ? [] : holders)])],
     mayHaveGaps: !isComplete,
     first: select(true),

@@ -13,6 +13,7 @@ import { compileRun } from '../../api/plan/snapshot/compile.js';
 import type { StageInput } from '../../api/plan/snapshot/run.js';
 import { decodeSnapshot } from '../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution } from '../../api/plan/types.js';
+import type { PlacedAction } from '../../api/plan/undo/placed-actions.js';
 import {
   applyToEarlierRun,
   concludeInterruptedRun,
@@ -101,13 +102,13 @@ async function readStageInputs(
 /**
  * Gives every open execution its final status, in place.
  *
- * @returns those executions
+ * @returns those executions, each with the undo steps that are in doubt
  */
 export async function concludeUrgentRuns(
   catalog: Catalog,
   executions: ExecutionsById,
   { now, mayHaveGaps }: { now: string; mayHaveGaps: () => boolean },
-): Promise<DRPlanExecution[]> {
+): Promise<Map<DRPlanExecution, PlacedAction[]>> {
   const findEarlier = ({ metadata, spec }: DRPlanExecution): DRPlanExecution | undefined =>
     executions.get(objectRecordId({ ...metadata, name: earlierExecutionOf(spec) ?? '' }));
   const interrupted = new Set([...executions.values()].filter(isOpenRun));
@@ -115,6 +116,7 @@ export async function concludeUrgentRuns(
   for (const [id, one] of executions)
     if (isOpenRun(one) && !hasStarted(one) && parentNameOf(one) !== undefined) executions.delete(id);
   const open = [...executions.values()].filter(isOpenRun);
+  const concluded = new Map<DRPlanExecution, PlacedAction[]>();
   for (const execution of open) {
     const run = {
       execution,
@@ -123,7 +125,12 @@ export async function concludeUrgentRuns(
       forward: findEarlier(execution)?.status?.stageStatuses,
       hasDamage: catalog.damage.size > 0,
     };
-    execution.status = concludeInterruptedRun(withoutIdleIntents(run, [...executions.values()]), now);
+    const { status, undoInDoubt = [] } = concludeInterruptedRun(
+      withoutIdleIntents(run, [...executions.values()]),
+      now,
+    );
+    execution.status = status;
+    concluded.set(execution, undoInDoubt);
   }
   for (const later of open) {
     const earlier = findEarlier(later);
@@ -134,7 +141,7 @@ export async function concludeUrgentRuns(
     const hasGaps = hasStarted(run) ? run.status?.reason === 'JournalGap' : mayHaveGaps();
     if (hasGaps) markUnseenContinuations(graph, interrupted, run, now);
   }
-  return open;
+  return concluded;
 }
 
 /** A nested run stores its own start, so a Plan action without one has done nothing. */

@@ -7,7 +7,7 @@ import type { PlacementObservation } from './contract/observation.js';
 import type { PlacementEvent, PlacementTimes, PlacementUpdate, WriteToken } from './contract.js';
 import { clusterAnswerOf, foundVrgOf, isSecondaryProven } from './facts.js';
 import { PLACEMENT_ANNOTATIONS, vrgWorkName } from '../../api/placement/names.js';
-import { formatRecordedSteps } from '../../api/placement/steps.js';
+import { formatRecordedSteps, outlineOf } from '../../api/placement/steps.js';
 import { compareFencingTokens, parseFencingToken } from '../../api/placement/token.js';
 import { formatAwaitedClaims } from '../../api/placement/awaited-claims.js';
 import { awaitedClaimsOf, observeProtectedClaims } from './claims.js';
@@ -220,7 +220,10 @@ export function pollDelayOf(placement: PlacementContext, ageMs: number): number 
   // The bridge does not signal the late answer to a request that it has not seen waiting.
   const awaitsAnswer = request !== undefined && obs?.pendingViews?.[request.cluster] !== undefined;
   if (!isCrowded(obs) || awaitsAnswer) return pollAfter(ageMs, times);
-  const yields = running !== undefined && request === undefined && stepNameOf(running) === 'F8';
+  const yields =
+    running !== undefined &&
+    request === undefined &&
+    outlineOf(stepNameOf(running)).cleansOldPrimary === 'demote';
   return yields ? slowPollAfter(ageMs, times) : crowdedPollAfter(ageMs, times);
 }
 

@@ -62,9 +62,13 @@ export function slowDownAt(placement: PlacementContext): number | undefined {
   return isFast ? watchedUntil(placement) : undefined;
 }
 
-const isLastWaitForTarget = (plan: RunningPlan): boolean =>
-  plan.sequence === 'failover' &&
-  (plan.record.volSync ? ['S1'] : ['F5', 'F6', 'F7']).includes(stepNameOf(plan) ?? '');
+function isLastWaitForTarget(plan: RunningPlan): boolean {
+  const { stopsReceiving, failsOver, restoresTarget, placesCopy } = outlineOf(stepNameOf(plan));
+  const isLast = plan.record.volSync
+    ? stopsReceiving
+    : failsOver === 'promote' || restoresTarget || placesCopy;
+  return plan.sequence === 'failover' && isLast === true;
+}
 
 const fastForMs = ({ pollScale }: PlacementTimes): number => Math.max(3_600_000 * pollScale, 30_000);
 

@@ -41,8 +41,8 @@ export async function deletePlacement(placement: PlacementContext): Promise<void
   // A fence of 0 means that nothing was ever adopted.
   if (a !== undefined && b !== undefined && state.fence > 0) {
     const home = state.home ?? a;
-    await deleteVrg(placement, 'X1', otherClusterOf([a, b], home));
-    await deleteVrg(placement, 'X2', home);
+    await deleteVrg(placement, otherClusterOf([a, b], home), { isHome: false });
+    await deleteVrg(placement, home, { isHome: true });
     await cleanUp(placement, [a, b]);
   } else await cleanUp(placement, undefined);
   state.shown = { ...state.shown, progression: 'Deleted' };
@@ -101,7 +101,12 @@ const isForeign = ({ name }: PlacementContext, work: WorkFacts | undefined): boo
   work?.drpcUid !== undefined && work.drpcUid !== name.uid;
 
 /** Requests the deletion of a cluster's VRG, and waits until it is gone. */
-async function deleteVrg(placement: PlacementContext, step: 'X1' | 'X2', cluster: string): Promise<void> {
+async function deleteVrg(
+  placement: PlacementContext,
+  cluster: string,
+  { isHome }: { isHome: boolean },
+): Promise<void> {
+  const step = isHome ? 'X2' : 'X1';
   const { state, effects } = placement;
   const since = effects.now();
   for (;;) {
@@ -113,7 +118,7 @@ async function deleteVrg(placement: PlacementContext, step: 'X1' | 'X2', cluster
     let refused: string | undefined;
     if (work !== undefined && !work.deleting) {
       const unsafe =
-        step === 'X2' || work.replicationState === 'primary'
+        isHome || work.replicationState === 'primary'
           ? findUnsafeDeletion(state, obs, { cluster, work })
           : undefined;
       if (unsafe !== undefined) {

@@ -148,7 +148,9 @@ export type AttemptResult =
   | (RetryableFailure & { outputs?: ActionOutputs });
 
 /** The writes that an action would send to the Kubernetes API, in order, or why they cannot be determined. */
-export type PlannedWrites = { ok: true; tasks: ObjectTask[]; warning?: string } | ({ ok: false } & Refusal);
+export type PlannedWrites =
+  | { ok: true; tasks: ObjectTask[]; warning?: string }
+  | ({ ok: false; objectKind?: string } & Refusal);
 
 export interface HandlerPreflightOptions {
   /** Whether the workers' egress lists may differ from those known here. */

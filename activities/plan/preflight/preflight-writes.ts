@@ -75,7 +75,7 @@ async function tryWrite(
   // The dry run of a Create validates only the new object, so no deletion can make it valid.
   if (reason === 'Invalid' && (task.operation === 'Create' || !IMMUTABLE.test(message))) return found;
   const why = explainAway(reason, task.object, predicted);
-  return why === undefined ? found : [untriedFinding(why)];
+  return why === undefined ? found.map((one) => ({ ...one, objectKind: key.kind })) : [untriedFinding(why)];
 }
 
 /** How the API server refuses a change that a new object could have. */

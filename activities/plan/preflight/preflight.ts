@@ -329,7 +329,9 @@ async function tryHandler(
     const mayAppear =
       writes.reason === 'NothingSelected' && predicted.some(({ operation }) => operation !== 'Delete');
     findings.push(
-      mayAppear ? warningFinding('notChecked', writes.reason, writes.message) : problemFinding(writes),
+      mayAppear
+        ? warningFinding('notChecked', writes.reason, writes.message)
+        : { ...problemFinding(writes), objectKind: writes.objectKind },
     );
     return;
   }

@@ -134,11 +134,12 @@ function findCure(problem: PreflightFinding, earlier: readonly Earlier[]): Excus
 
 function mayCure(
   { step, result: { type, writes } }: Earlier,
-  { reason, message }: PreflightFinding,
+  { reason, message, objectKind = '' }: PreflightFinding,
 ): boolean {
   const { wait, http } = step.body.action;
   const kinds = wait?.for === undefined ? writes.map(({ object }) => object) : [wait.for];
   const hasKind = (pattern: RegExp): boolean => kinds.some(({ kind = '' }) => pattern.test(kind));
+  // oxlint-disable-next-line decisions/messages -- the API server reports this only as text
   if (message.includes('exceeded quota') && writes.some(({ operation }) => operation !== 'Create'))
     return true;
   if (reason === 'Forbidden') return hasKind(/Role(Binding)?$|^ResourceQuota$/);
@@ -152,11 +153,11 @@ function mayCure(
   if (reason === 'SecretNotFound' && (kinds.length > 0 || http !== undefined)) return hasKind(/^Secret$/);
   if (http !== undefined) return !['GET', 'HEAD'].includes(http.method ?? 'GET') || http.until !== undefined;
   // A plan waits for an object because something else creates or deletes it.
-  if (wait?.for !== undefined) return wait.for.kind === 'Namespace' || message.includes(wait.for.kind);
+  if (wait?.for !== undefined) return wait.for.kind === 'Namespace' || wait.for.kind === objectKind;
   if (kinds.length > 0)
-    return hasKind(/^(Deployment|\w+Set|Service|Namespace)$/) && CREATED_BY_KUBERNETES.test(message);
+    return hasKind(/^(Deployment|\w+Set|Service|Namespace)$/) && CREATED_BY_KUBERNETES.test(objectKind);
   return !isPassive({ type });
 }
 
 const CREATED_BY_KUBERNETES =
-  /\b(Pod|ReplicaSet|PersistentVolumeClaim|Endpoints|EndpointSlice|ServiceAccount)\b/;
+  /^(Pod|ReplicaSet|PersistentVolumeClaim|Endpoints|EndpointSlice|ServiceAccount)$/;

@@ -39,7 +39,7 @@ export interface WorkspaceIdentity {
 /**
  * Returns a cluster client that impersonates the workspace's service account.
  *
- * @throws Refused `NoServiceAccount`
+ * @throws OperationRefused `NoServiceAccount`
  */
 export function createWorkspaceKubeClient(
   { kube, confirmIdentity, controllerIdentity }: ClusterReader,
@@ -64,7 +64,7 @@ export function createWorkspaceKubeClient(
   return { kube: withIdentityCheck(kube.as({ user }), user, { confirm: confirmIdentity, signal }), user };
 }
 
-/** @throws Refused `NoServiceAccount` */
+/** @throws OperationRefused `NoServiceAccount` */
 export function createAccountReader(
   cluster: ClusterReader,
   of: RunPin | WorkspaceIdentity,

@@ -25,7 +25,7 @@ const MAX_TAR_BYTES = MAX_DOWNLOAD_BYTES + 16 * 1024 ** 2;
 /**
  * Downloads an archive to a file.
  *
- * @throws Refused `InvalidArchive` for a digest mismatch, `TooLarge`, `EgressRefused`, or `FetchFailed` for a permanent
+ * @throws OperationRefused `InvalidArchive` for a digest mismatch, `TooLarge`, `EgressRefused`, or `FetchFailed` for a permanent
  *   failure
  * @throws NotFetched if a retry may help
  */
@@ -167,7 +167,7 @@ const limitBytes = (maxBytes: number, onChunk: (chunk: Buffer) => void = () => u
 /**
  * Returns the path of the tar file, after decompressing it if it is gzipped.
  *
- * @throws Refused `InvalidArchive`, `TooLarge`
+ * @throws OperationRefused `InvalidArchive`, `TooLarge`
  */
 export async function decompressArchive(file: string): Promise<string> {
   const handle = await open(file, 'r');

@@ -40,7 +40,7 @@ export interface GitOptions {
 /**
  * Runs git. @returns its output
  *
- * @throws Refused `FetchFailed`
+ * @throws OperationRefused `FetchFailed`
  * @throws NotFetched if a retry may help
  */
 export type GitCommand = (args: string[]) => Promise<string>;
@@ -74,7 +74,7 @@ export interface GitAccess {
 type Route = { addresses: Addresses } | { tunnel: GitTunnel };
 
 /**
- * @throws Refused `EgressRefused`, `FetchFailed`
+ * @throws OperationRefused `EgressRefused`, `FetchFailed`
  * @throws NotFetched if the host cannot be resolved
  */
 export async function openGitAccess(

@@ -8,7 +8,7 @@ import type { AccountReader } from './account.js';
 /**
  * The keys for the URL's protocol are required. Those for the other protocol serve submodules and modules.
  *
- * @throws Refused `SecretNotFound`, `SecretHostRefused`, `Forbidden`, `FetchFailed`
+ * @throws OperationRefused `SecretNotFound`, `SecretHostRefused`, `Forbidden`, `FetchFailed`
  */
 export async function readGitCredentials(
   { url, credentialsSecretRef }: NonNullable<ConfigurationSpec['git']>,

@@ -91,7 +91,7 @@ export async function openRepository(remote: GitRemote, options: GitOptions): Pr
 /**
  * Fetches a commit as a tar file, without its submodules.
  *
- * @throws Refused `EgressRefused`, `FetchFailed`
+ * @throws OperationRefused `EgressRefused`, `FetchFailed`
  * @throws NotFetched if a retry may help
  */
 export async function fetchCommit(source: GitSource, options: GitOptions): Promise<FetchedCommit> {

@@ -18,7 +18,7 @@ export interface LfsRequest {
   headers: Record<string, string>;
 }
 
-/** @throws Refused `FetchFailed` @throws NotFetched if a retry may help */
+/** @throws OperationRefused `FetchFailed` @throws NotFetched if a retry may help */
 export async function findLfsEndpoint(from: FetchedCommit): Promise<LfsRequest> {
   const { url, overSsh } = from.repository;
   const configured = await readConfiguredUrl(from);
@@ -50,7 +50,7 @@ async function readConfiguredUrl({
  * Adds the repository's password only for its own origin, because a commit or a server chooses the URL.
  *
  * @param isAuthenticated whether the link needs no credentials
- * @throws Refused `FetchFailed`
+ * @throws OperationRefused `FetchFailed`
  */
 export function toLfsRequest(
   { href = '', header }: LfsLink,

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../../../api/core/json.js';
 import { cutText, printable } from '../../../api/core/text.js';
+import { forEachWithLimit } from '../../../runtime/concurrency.js';
 import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import { downloadFile, fetchFailure } from './download.js';
 import type { GitOptions } from './git-command.js';
@@ -87,20 +88,15 @@ async function downloadBatch(
   session: Session,
 ): Promise<void> {
   const offers = await requestOffers(objects, session);
-  const queue = objects.values();
-  async function work(): Promise<void> {
-    for (const object of queue) {
-      try {
-        const offer = offers.find(({ oid }) => oid === object.oid);
-        results.set(object.oid, { file: await downloadObject(object, offer, session) });
-      } catch (error) {
-        if (!(error instanceof OperationRefused)) throw error;
-        results.set(object.oid, { cause: error.message });
-      }
+  await forEachWithLimit(objects, PARALLEL_DOWNLOADS, async (object) => {
+    try {
+      const offer = offers.find(({ oid }) => oid === object.oid);
+      results.set(object.oid, { file: await downloadObject(object, offer, session) });
+    } catch (error) {
+      if (!(error instanceof OperationRefused)) throw error;
+      results.set(object.oid, { cause: error.message });
     }
-  }
-  for (const ended of await Promise.allSettled(Array.from({ length: PARALLEL_DOWNLOADS }, work)))
-    if (ended.status === 'rejected') throw ended.reason;
+  });
 }
 
 async function requestOffers(objects: readonly LfsObject[], session: Session): Promise<Offer[]> {

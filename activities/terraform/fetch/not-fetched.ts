@@ -12,7 +12,7 @@ const MAX_ATTEMPTS = 4;
  * Runs `work`, making up to four attempts (T5.2).
  *
  * @param pauseMs the delay before the second attempt; it doubles for each later attempt
- * @throws Refused `FetchFailed` if every attempt fails
+ * @throws OperationRefused `FetchFailed` if every attempt fails
  */
 export async function withFetchRetries<T>(
   work: (attempt: number) => Promise<T>,

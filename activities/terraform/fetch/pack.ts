@@ -12,7 +12,7 @@ import type { SourceEntry } from './source.js';
 /**
  * Validates the entries and writes them to a sorted archive.
  *
- * @throws Refused `InvalidArchive`
+ * @throws OperationRefused `InvalidArchive`
  */
 export async function packArchive(entries: readonly SourceEntry[], file: string): Promise<void> {
   const checked = throwIfRefusal(checkArchive(entries.map((entry) => ({ size: 0, ...entry }))));

@@ -23,7 +23,7 @@ export interface RemoteData {
   outputs: OutputTexts[];
 }
 
-/** @throws Refused `OutputsNotShared`, `NoOutputs`, `InvalidConfiguration` */
+/** @throws OperationRefused `OutputsNotShared`, `NoOutputs`, `InvalidConfiguration` */
 export async function buildRemoteData(
   server: Pick<IacServer, 'remoteOutputs' | 'remoteSecrets'>,
   run: string,
@@ -83,7 +83,7 @@ async function readSourceState(
   return Buffer.concat([Buffer.from(before), outputs, Buffer.from(',"resources":[]}')]);
 }
 
-/** @throws Refused `InvalidConfiguration` if the block reads several states */
+/** @throws OperationRefused `InvalidConfiguration` if the block reads several states */
 function hasOwnBlock(files: readonly ConfigFile[], dataName: string): boolean {
   const blocks = files
     .filter(({ name }) => !/(^|_)override\.(tf|tofu)(\.json)?$/.test(name))

@@ -23,7 +23,7 @@ interface Options extends GitOptions {
   lastApply: EarlierRuns['lastApply'];
 }
 
-/** @throws Refused `TooLarge`, or `FetchFailed` if a used file is missing from Git LFS */
+/** @throws OperationRefused `TooLarge`, or `FetchFailed` if a used file is missing from Git LFS */
 export async function selectRepositoryFiles(
   checkout: readonly SourceEntry[],
   root: RootModule,

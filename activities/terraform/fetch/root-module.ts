@@ -17,7 +17,7 @@ export interface RootFiles {
 export const invalidConfiguration = (message: string): OperationRefused =>
   new OperationRefused({ reason: 'InvalidConfiguration', message });
 
-/** @throws Refused `InvalidConfiguration`, `BackendConflict`, `EncryptionUnsupported` */
+/** @throws OperationRefused `InvalidConfiguration`, `BackendConflict`, `EncryptionUnsupported` */
 export async function readRootModule(
   entries: readonly SourceEntry[],
   { workdir, engine, isDestroy, options }: RunPin,

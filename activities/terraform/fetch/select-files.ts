@@ -58,7 +58,7 @@ interface Group {
  * Keeps the whole repository if it fits, because a configuration can compute the path of any file. Otherwise it drops
  * the largest unused directories, each as a whole.
  *
- * @throws Refused `TooLarge` if the files that the configuration names do not fit
+ * @throws OperationRefused `TooLarge` if the files that the configuration names do not fit
  */
 export async function fitRepository(
   entries: SourceEntry[],

@@ -16,7 +16,7 @@ import { NotFetched } from './not-fetched.js';
  * Fetches a commit and, recursively, its submodules. Only the repository's own host receives the credentials.
  *
  * @returns the repository's own commit first. The paths in each tar file start at the root of the configuration.
- * @throws Refused `EgressRefused`, `FetchFailed`, `TooLarge`
+ * @throws OperationRefused `EgressRefused`, `FetchFailed`, `TooLarge`
  * @throws NotFetched if a retry may help
  */
 export async function fetchWithSubmodules(source: GitSource, options: GitOptions): Promise<FetchedCommit[]> {

@@ -13,7 +13,7 @@ const BLOCK_BYTES = 512;
 /**
  * Lists the files and symbolic links of tar files that `git archive` wrote.
  *
- * @throws Refused `TooLarge`
+ * @throws OperationRefused `TooLarge`
  */
 export async function listTarEntries(tars: readonly string[]): Promise<SourceEntry[]> {
   const entries: SourceEntry[] = [];

@@ -12,7 +12,7 @@ import type { OutputTexts } from '../../../api/terraform/state/outputs.js';
  * Resolves and sorts the workspace's variables. A run variable overrides the workspace variable with the same type and
  * key.
  *
- * @throws Refused `InvalidVariable`, `SecretNotFound`, `ConfigMapNotFound`, `Forbidden`
+ * @throws OperationRefused `InvalidVariable`, `SecretNotFound`, `ConfigMapNotFound`, `Forbidden`
  */
 export async function resolveRunVariables(
   workspace: readonly VariableSpec[],
@@ -57,7 +57,7 @@ export function listMaskedEntries(
   ];
 }
 
-/** @throws Refused `TooLarge` */
+/** @throws OperationRefused `TooLarge` */
 export function serializeVariables(variables: readonly Variable[]): Buffer {
   const bytes = Buffer.from(JSON.stringify(variables));
   if (bytes.length > MAX_VARIABLES_BYTES)

@@ -18,7 +18,7 @@ import { fetchBranchHistory } from './history.js';
 import { toBranchName } from '../../../api/terraform/source/git-url.js';
 
 /**
- * @throws Refused `NotABranch`, and the reasons of a fetch
+ * @throws OperationRefused `NotABranch`, and the reasons of a fetch
  * @throws NotFetched if a retry may help
  */
 export async function checkBranch(

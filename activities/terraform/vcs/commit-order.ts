@@ -18,7 +18,7 @@ interface Run {
   reached: readonly ReachedCommit[] | undefined;
 }
 
-/** @throws Refused `Superseded` if applying the commit would undo a later one */
+/** @throws OperationRefused `Superseded` if applying the commit would undo a later one */
 export async function compareWithBranch(fetched: FetchedCommit, run: Run): Promise<SourceNotes> {
   const { commit, repository } = fetched;
   const { workspace, run: spec, isPush } = run.specs;

@@ -1,5 +1,6 @@
 import { cutText } from '../../../api/core/text.js';
 import { isConflict } from '../../../kube/error.js';
+import { forEachWithLimit } from '../../../runtime/concurrency.js';
 import type { ClusterSelection, ClusterTally } from '../../../workflows/migration/contract-steps.js';
 import type { HubStepContext } from './hub.js';
 
@@ -22,16 +23,11 @@ export async function forEachClusterInParallel(
   names: readonly string[],
   work: (name: string) => Promise<void>,
 ): Promise<void> {
-  const queue = names.values();
-  const runSlot = async (): Promise<void> => {
-    for (const name of queue) {
-      signal.throwIfAborted();
-      await work(name);
-    }
+  const workUnlessAborted = async (name: string): Promise<void> => {
+    signal.throwIfAborted();
+    await work(name);
   };
-  const slots = Array.from({ length: Math.min(MAX_REQUESTS, names.length) }, runSlot);
-  await Promise.allSettled(slots);
-  await Promise.all(slots);
+  await forEachWithLimit(names, MAX_REQUESTS, workUnlessAborted, 'continue');
 }
 
 /** Retries a read and its conditional write after an update conflict. */

@@ -181,7 +181,7 @@ describe('a stage output', () => {
       time: NOW,
       passed: { id: { value: 'a' } },
     };
-    const status = concludeInterruptedRun(
+    const { status } = concludeInterruptedRun(
       { execution: { ...run, status: start }, inputs, records: [{ kind: 'start', status: start }, intent] },
       NOW,
     );

@@ -25,7 +25,7 @@ export interface PlanLock {
    * executions and replicas.
    *
    * @returns false if the plan has changed since it was compiled, or the holder to preempt is still starting
-   * @throws {@link Refused} if another execution holds the lock, or the plan's phase no longer allows the operation
+   * @throws StartRejectedError if another execution holds the lock, or the plan's phase no longer allows the operation
    */
   take(execution: DRPlanExecution, plan: DRPlan, identity: ExecutionIdentity): Promise<boolean>;
   /** Releases the lock of an execution that acquired it but did not start, and removes its history entry. */

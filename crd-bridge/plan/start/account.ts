@@ -9,7 +9,7 @@ import type { DrSettings } from '../types.js';
  *
  * An empty or invalid name is rejected. It never falls back to the default account or the controller.
  *
- * @throws {@link Refused} if no valid identity is configured
+ * @throws StartRejectedError if no valid identity is configured
  */
 export function resolvePlanServiceAccount(
   plan: { name: string; spec: Pick<DRPlanSpec, 'serviceAccountName'> },

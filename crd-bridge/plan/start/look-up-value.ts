@@ -41,7 +41,7 @@ export interface FoundValue {
  *
  * @param ref the reference, with placeholders already rendered
  * @param paramLabel the parameter's name as it appears in messages
- * @throws {@link Refused} `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid`, `ValueForbidden` or `SecretRefused`;
+ * @throws StartRejectedError `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid`, `ValueForbidden` or `SecretRefused`;
  *   `KubeError` if a retry may succeed
  */
 export async function lookUpValue(

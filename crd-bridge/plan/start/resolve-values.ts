@@ -26,7 +26,7 @@ type Values = Record<string, Scalar>;
  * entry that a higher level overrides is not looked up. Placeholders in a reference can use the literal values of the
  * plan and the execution, the values already resolved for lower levels, and the item of a `forEach`.
  *
- * @throws {@link Refused} `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid` or `ValueForbidden`; `KubeError` if a retry
+ * @throws StartRejectedError `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid` or `ValueForbidden`; `KubeError` if a retry
  *   may succeed
  */
 export async function resolveParameterValues(snapshot: Snapshot, context: ResolveContext): Promise<Snapshot> {

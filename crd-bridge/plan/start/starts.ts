@@ -348,7 +348,7 @@ const wasWithdrawn = (before: CachedExecution, latest: CachedExecution | undefin
 /**
  * Returns an execution's plan. Reads from the API server if the cached plan is missing or terminating.
  *
- * @throws {@link Refused} if the plan does not exist
+ * @throws StartRejectedError if the plan does not exist
  */
 async function requirePlan(
   { kube, caches }: Pick<DrDeps, 'caches' | 'kube'>,

@@ -71,7 +71,7 @@ export interface WorkSource {
  * Finds the snapshot to run.
  *
  * @param recorded the snapshot of a run that an interrupted attempt already started. If given, it is used.
- * @throws {@link Refused}
+ * @throws StartRejectedError
  */
 export async function findWorkSource(
   deps: Pick<DrDeps, 'kube' | 'caches' | 'snapshots'>,
@@ -97,7 +97,7 @@ export async function findWorkSource(
  * watch, and a user who has just fixed a workflow must not see the old version run. Newer workflows are added to the
  * cache for the next attempt.
  *
- * @throws {@link Refused} if a workflow has been deleted
+ * @throws StartRejectedError if a workflow has been deleted
  */
 export async function areWorkflowsOutdated(
   { kube, caches }: Pick<DrDeps, 'kube' | 'caches'>,
@@ -211,7 +211,7 @@ export async function findTarget(
  *
  * @param request the spec of the revert
  * @param cluster where the revert runs, if that may differ from its target
- * @throws {@link Refused}
+ * @throws StartRejectedError
  */
 export function compileWork(
   snapshot: Snapshot,

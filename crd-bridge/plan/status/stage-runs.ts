@@ -2,6 +2,7 @@
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import { listUndonePositions } from '../../../api/plan/undo/report.js';
+import { forEachWithLimit } from '../../../runtime/concurrency.js';
 import type { RunDescription, Runs } from '../../../temporal/runs.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { PlanOperation } from '../../../workflows/plan/contract.js';
@@ -72,11 +73,6 @@ export async function inspectStageRuns(
     });
   }
 
-  const queue = [...run.stages.entries()];
-  await Promise.all(
-    Array.from({ length: CONCURRENCY }, async () => {
-      for (let next = queue.shift(); next !== undefined; next = queue.shift()) await inspect(...next);
-    }),
-  );
+  await forEachWithLimit([...run.stages.entries()], CONCURRENCY, (entry) => inspect(...entry));
   return found;
 }

@@ -76,7 +76,7 @@ function lose(
     status: last,
   };
   const inputs = compileWork(snapshot, undefined).input.stages;
-  const status = concludeInterruptedRun(
+  const { status } = concludeInterruptedRun(
     { execution, inputs, hasDamage, records: [{ kind: 'start', status: start }, ...records.reverse()] },
     NOW,
   );

@@ -11,8 +11,8 @@ import type {
   DRPlanExecutionStatus,
   StageStatus,
 } from '../../../api/plan/types.js';
-import { isFinished } from '../../../api/plan/undo/action-effect.js';
-import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
+import { isFinished, mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
+import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { buildRevertReport } from '../../../api/plan/undo/report.js';
 import { planUndo } from '../../../api/plan/undo/undo.js';
@@ -79,11 +79,19 @@ const ENDINGS = {
   },
 };
 
-export function concludeInterruptedRun(run: InterruptedRun, now: string): DRPlanExecutionStatus {
+export interface ConcludedRun {
+  status: DRPlanExecutionStatus;
+  /** The steps of its own rollback that may have run. Status has them only in its message. */
+  undoInDoubt?: PlacedAction[] | undefined;
+}
+
+export function concludeInterruptedRun(run: InterruptedRun, now: string): ConcludedRun {
   const { execution, inputs = [] } = run;
   const { status } = execution;
   if (status?.temporal === undefined)
-    return refusedStatus(status, { ...ENDINGS.unstarted, phase: 'Failed', generation: undefined }, now);
+    return {
+      status: refusedStatus(status, { ...ENDINGS.unstarted, phase: 'Failed', generation: undefined }, now),
+    };
 
   const isComplete = hasCompleteRecords(run);
   const isRevert = execution.spec.operationType === 'Revert';
@@ -110,7 +118,9 @@ export function concludeInterruptedRun(run: InterruptedRun, now: string): DRPlan
     if (passed.includes(position)) markPassedOver(action);
 
   const ending = isComplete ? ENDINGS.complete : ENDINGS.withGaps;
-  const undo = isRevert ? buildRevertReport(stages) : replayRollback(run, stages, now, ending.message);
+  const { undoInDoubt, ...undo }: ReplayedUndo = isRevert
+    ? buildRevertReport(stages)
+    : replayRollback(run, stages, now, ending.message);
   const update = {
     ...buildBaseUpdate({ cluster: '' }, execution),
     phase: 'Failed' as const,
@@ -118,7 +128,7 @@ export function concludeInterruptedRun(run: InterruptedRun, now: string): DRPlan
     ...ending,
     ...undo,
   };
-  return applyFinish({ ...status, stageStatuses: stages }, update) ?? status;
+  return { status: applyFinish({ ...status, stageStatuses: stages }, update) ?? status, undoInDoubt };
 }
 
 const closeLostStage = (stage: StageStatus, at: string, unstarted = 'Interrupted'): StageStatus =>
@@ -180,8 +190,8 @@ function markPassedOver(action: ActionStatus): void {
   action.message = `${failure}the run went on to later steps, and the journal does not show how this one ended`;
 }
 
-/** In the message of an interrupted run, this precedes the list of those actions. */
-export const UNDO_IN_DOUBT = 'undo in doubt: ';
+type ReplayedUndo = Pick<ConcludedRun, 'undoInDoubt'> &
+  Partial<Pick<FinishUpdate, 'undone' | 'unfinishedHooks' | 'rolledBack' | 'message'>>;
 
 /** The part of a rollback within the run, or of a drill's clean-up, that had been done. */
 function replayRollback(
@@ -189,7 +199,7 @@ function replayRollback(
   statuses: readonly StageStatus[],
   now: string,
   message: string,
-): Partial<Pick<FinishUpdate, 'undone' | 'unfinishedHooks' | 'rolledBack' | 'message'>> {
+): ReplayedUndo {
   const records = all.filter((record): record is AttemptRecord => record.kind !== 'start' && record.isUndo);
   if (records.length === 0) return {};
   const planned = planUndo({ stages: inputs, statuses, undone: [], hasFixedOrder: true });
@@ -201,7 +211,7 @@ function replayRollback(
   );
   const { undone, unfinishedHooks } = buildRevertReport(replayed);
   const doubts = listPlacedActions(replayed).filter(
-    ({ status }) => status.phase === 'Failed' && status.effect !== 'None',
+    ({ status }) => status.phase === 'Failed' && mayHaveEffect(status),
   );
   const rolledBack = {
     complete: false,
@@ -210,7 +220,8 @@ function replayRollback(
   return {
     undone,
     unfinishedHooks,
-    ...(doubts.length > 0 && { message: `${message}; ${UNDO_IN_DOUBT}${formatActions(doubts)}` }),
+    undoInDoubt: doubts,
+    ...(doubts.length > 0 && { message: `${message}; undo in doubt: ${formatActions(doubts)}` }),
     ...(execution.status?.drillCoverage === undefined && { rolledBack }),
   };
 }

@@ -106,7 +106,7 @@ export async function runPlanSteps(placement: PlacementContext): Promise<void> {
         break;
       case 'write': {
         const name = stepNameOf(plan);
-        if (isPromoted && name === 'F5') {
+        if (isPromoted && outlineOf(name).failsOver === 'promote') {
           state.running = advancePastWrite(plan);
           break;
         }

@@ -1,4 +1,5 @@
 /** The round trips that a failover saves on its way to the decision (P6.2). */
+import { outlineOf } from '../../../api/placement/steps.js';
 import type { PlacementContext } from '../context-types.js';
 import { placementTimesFor } from '../context.js';
 import { lastVrgOf, type PlacementObservation } from '../contract/observation.js';
@@ -39,11 +40,13 @@ export function canSkipAskingSource(placement: PlacementContext, plan: RunningPl
 
 /** Whether the write of the current step also makes those of F5. */
 export const promotesWithDecision = (placement: PlacementContext, plan: RunningPlan): boolean =>
-  stepNameOf(plan) === 'F4' && !plan.isPromoted && takesShortPath(placement, plan);
+  outlineOf(stepNameOf(plan)).failsOver === 'retain' && !plan.isPromoted && takesShortPath(placement, plan);
 
 /** In a crowd, the record that ends F7 also reports F8, which then needs no report until its proof is read. */
 export const reportsCleanupEarly = (placement: PlacementContext, plan: RunningPlan): boolean =>
-  stepAt(plan.record, plan.index + 1) === 'F8' && isCrowded(placement.obs) && takesShortPath(placement, plan);
+  outlineOf(stepAt(plan.record, plan.index + 1)).cleansOldPrimary === 'demote' &&
+  isCrowded(placement.obs) &&
+  takesShortPath(placement, plan);
 
 /** Whether F8 has waited so long for a source that F2 did not ask, that it must ask now. */
 export const mustAskSource = (placement: PlacementContext, plan: RunningPlan): boolean =>

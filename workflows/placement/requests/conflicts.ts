@@ -166,7 +166,8 @@ function commonRowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
 }
 
 const isBeforeRetaining = ({ part, isPromoted }: RunningPlan, name: PlacementStepName | undefined): boolean =>
-  name !== undefined && (DROPPABLE.has(name) || (name === 'F4' && part === 'write' && !isPromoted));
+  name !== undefined &&
+  (DROPPABLE.has(name) || (outlineOf(name).failsOver === 'retain' && part === 'write' && !isPromoted));
 
 /** Whether the retained decision may already have been removed. */
 const isReleasing = ({ part }: RunningPlan, name: PlacementStepName | undefined): boolean =>

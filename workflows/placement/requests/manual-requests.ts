@@ -97,7 +97,7 @@ async function storeRefusal(
   { effects }: PlacementContext,
   request: PlacementResolveRequest,
 ): Promise<string | undefined> {
-  if (request.verb !== 'skip' || request.step !== 'D2') return undefined;
+  if (request.verb !== 'skip' || !outlineOf(request.step).createsPrimary) return undefined;
   const store = await effects.store('query the S3 stores');
   return store.kind === 'None'
     ? undefined

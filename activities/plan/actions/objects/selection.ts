@@ -2,10 +2,9 @@
  * Finds the objects of an action with a label selector (S8.13). They are listed once and recorded, so every attempt, and
  * the undo, acts on the same objects even if the labels have changed since.
  */
-import type { Refusal } from '../../../../api/core/refusal.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import type { Attempt } from '../../attempt/handler.js';
+import type { Attempt, PlannedWrites } from '../../attempt/handler.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { isSameKey } from '../../objects/objects.js';
 import type { PriorDocument, PriorState } from '../../objects/prior.js';
@@ -24,8 +23,6 @@ export interface Selection {
   allowEmpty: boolean;
 }
 
-type Selected = { ok: true; tasks: ObjectTask[] } | ({ ok: false } & Refusal);
-
 /**
  * Returns one task for each selected object. Before the prior state is recorded, that lists the objects.
  *
@@ -35,7 +32,7 @@ export async function selectObjects(
   selection: Selection,
   attempt: Attempt,
   purpose: 'act' | 'find',
-): Promise<Selected> {
+): Promise<PlannedWrites> {
   const { task, priors } = attempt;
   if (task.direction === 'undo') return selectForRollback(selection, attempt);
   if (renewsPriorState(task)) return listSelected(selection, attempt);
@@ -63,7 +60,7 @@ export function recordOfEmptySelection({
 }
 
 /** A rollback with the action's own selector acts on the objects that the action selected. Any other records its own. */
-async function selectForRollback(selection: Selection, attempt: Attempt): Promise<Selected> {
+async function selectForRollback(selection: Selection, attempt: Attempt): Promise<PlannedWrites> {
   const forward = await loadRecordedState(attempt);
   if (!forward.ok) return forward;
   if (forward.state?.documents.every((document) => isOfSelection(document, selection)) === true)
@@ -96,7 +93,7 @@ function recordedTasks(
   return { ok: true, tasks };
 }
 
-async function listSelected(selection: Selection, { kube, signal }: Attempt): Promise<Selected> {
+async function listSelected(selection: Selection, { kube, signal }: Attempt): Promise<PlannedWrites> {
   const { apiVersion, kind, namespace } = keyOf(selection.template.object);
   const objects: KubeObject[] = [];
   let page: string | undefined;
@@ -114,7 +111,7 @@ async function listSelected(selection: Selection, { kube, signal }: Attempt): Pr
   }
   if (objects.length === 0 && !selection.allowEmpty) {
     const message = `${describeSelection(selection, 0)}; correct resource.selector, or set resource.allowEmpty`;
-    return { ok: false, reason: 'NothingSelected', message };
+    return { ok: false, reason: 'NothingSelected', message, objectKind: kind };
   }
   return { ok: true, tasks: objects.map((object) => toTask(selection, object)) };
 }

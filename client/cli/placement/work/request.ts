@@ -3,6 +3,7 @@ import { findRamenCondition } from '../../../../api/placement/control.js';
 import { PLACEMENT_ANNOTATIONS } from '../../../../api/placement/names.js';
 import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 import { parsePlacementRequest, type ParsedPlacementRequest } from '../../../../api/placement/requests.js';
+import { outlineOf } from '../../../../api/placement/steps.js';
 import { readPlacementWaits } from '../../../../api/placement/waits.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import { confirmAction } from '../../core/confirm.js';
@@ -45,7 +46,7 @@ export async function sendPlacementRequest(
     ({ reason }) => reason === 'ClaimsMissing' || reason === 'ClaimsNotStored',
   );
   const warnings =
-    parsed.verb === 'skip' && parsed.step !== 'V1' && lacksClaims
+    parsed.verb === 'skip' && !outlineOf(parsed.step).discardsTestCopy && lacksClaims
       ? [LOSS_WARNING]
       : listRequestWarnings(parsed);
   await confirmAction(
@@ -98,7 +99,7 @@ export function listRequestWarnings(
         ? ['if the spec requests a Failover, it starts now: writes since the last sync are lost']
         : [];
     case 'skip':
-      if (parsed.step === 'V1')
+      if (outlineOf(parsed.step).discardsTestCopy)
         return ['the test copy is discarded, although it may have data that the primary cluster has lost'];
       return [`if ${parsed.step} can be skipped, the plan continues without what that step is waiting for`];
     case 'acceptLoss':

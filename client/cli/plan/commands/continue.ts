@@ -1,13 +1,7 @@
 import { Option, type Command } from 'commander';
-import {
-  addExamples,
-  collectRepeatedOption,
-  outputOption,
-  type CommandRunner,
-  yesOption,
-} from '../../core/commands/shared.js';
+import { addExamples, collectRepeatedOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { ContinueOptions } from '../work/continue.js';
-import { addWatchOptions } from '../../core/watch-options.js';
+import { addNewExecutionOptions } from './shared.js';
 
 export function addContinue(program: Command, perform: CommandRunner): void {
   const command = program
@@ -40,15 +34,12 @@ export function addContinue(program: Command, perform: CommandRunner): void {
       '--reason <text>',
       'why you continue the run; required with --repeat, --skip, -p, --preempt and --force',
     )
-    .option('--name <name>', 'name of the new execution')
-    .addOption(yesOption())
-    .addOption(outputOption())
     .action((execution: string, options: ContinueOptions, self: Command) =>
       perform(self, async (context) =>
         (await import('../work/continue.js')).runContinueCommand(context, execution, options),
       ),
     );
-  addWatchOptions(command);
+  addNewExecutionOptions(command);
   addExamples(command, [
     ['continue shop-switchover-x7k2p --watch', 'go on after fixing the cause of a failure'],
     [

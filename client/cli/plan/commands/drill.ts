@@ -1,13 +1,7 @@
 import type { Command } from 'commander';
-import {
-  addExamples,
-  collectRepeatedOption,
-  outputOption,
-  type CommandRunner,
-  yesOption,
-} from '../../core/commands/shared.js';
+import { addExamples, collectRepeatedOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { RunOptions } from '../work/run.js';
-import { addWatchOptions } from '../../core/watch-options.js';
+import { addNewExecutionOptions } from './shared.js';
 
 export function addDrill(program: Command, perform: CommandRunner): void {
   const command = program
@@ -18,10 +12,7 @@ export function addDrill(program: Command, perform: CommandRunner): void {
     )
     .argument('<plan>', 'name of the plan')
     .option('-p, --param <name=value>', 'set a parameter for this drill (repeatable)', collectRepeatedOption)
-    .option('--name <name>', 'name of the execution (default: the plan name with a random suffix)')
     .option('--reason <text>', 'why you run the drill; stored in the execution')
-    .addOption(yesOption())
-    .addOption(outputOption())
     .action((plan: string, options: RunOptions, self: Command) =>
       perform(self, async (context) =>
         (await import('../work/run.js')).executePlanCommand(context, plan, {
@@ -31,6 +22,6 @@ export function addDrill(program: Command, perform: CommandRunner): void {
         }),
       ),
     );
-  addWatchOptions(command);
+  addNewExecutionOptions(command);
   addExamples(command, [['drill shop-switchover --watch', 'rehearse a plan and watch the progress']]);
 }

@@ -1,13 +1,7 @@
 import type { Command } from 'commander';
-import {
-  addExamples,
-  collectRepeatedOption,
-  outputOption,
-  type CommandRunner,
-  yesOption,
-} from '../../core/commands/shared.js';
+import { addExamples, collectRepeatedOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { RevertOptions } from '../work/revert.js';
-import { addWatchOptions } from '../../core/watch-options.js';
+import { addNewExecutionOptions } from './shared.js';
 
 export function addRevert(program: Command, perform: CommandRunner): void {
   const command = program
@@ -30,15 +24,12 @@ export function addRevert(program: Command, perform: CommandRunner): void {
     )
     .option('--undo-unknown', 'also undo the actions that a restored or lost run may have taken')
     .option('--reason <text>', 'why you revert the run; stored in the execution')
-    .option('--name <name>', 'name of the new execution')
-    .addOption(yesOption())
-    .addOption(outputOption())
     .action((execution: string, options: RevertOptions, self: Command) =>
       perform(self, async (context) =>
         (await import('../work/revert.js')).runRevertCommand(context, execution, options),
       ),
     );
-  addWatchOptions(command);
+  addNewExecutionOptions(command);
   addExamples(command, [
     ['revert shop-switchover-x7k2p --watch', 'revert a run and watch the progress'],
     [

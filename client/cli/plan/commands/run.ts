@@ -1,14 +1,8 @@
 import { type Command, Option } from 'commander';
 import { MODES } from '../../../../api/plan/order/hooks.js';
-import {
-  addExamples,
-  collectRepeatedOption,
-  outputOption,
-  type CommandRunner,
-  yesOption,
-} from '../../core/commands/shared.js';
+import { addExamples, collectRepeatedOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { RunOptions } from '../work/run.js';
-import { addWatchOptions } from '../../core/watch-options.js';
+import { addNewExecutionOptions } from './shared.js';
 
 export function addRun(program: Command, perform: CommandRunner): void {
   const command = program
@@ -37,7 +31,6 @@ export function addRun(program: Command, perform: CommandRunner): void {
         'purpose of the run; selects hooks, and conditions can read it as mode',
       ).choices([...MODES]),
     )
-    .option('--name <name>', 'name of the execution (default: the plan name with a random suffix)')
     .option('--reason <text>', 'why you run the plan; stored in the execution')
     .option(
       '--approver <user>',
@@ -60,14 +53,12 @@ export function addRun(program: Command, perform: CommandRunner): void {
     .option('--preempt', 'with --run-mode Emergency and --reason: take the plan from the run that holds it')
     .option('--rerun', 'run the plan again even though its last run was not reverted')
     .option('--preflight', 'test every action with a server-side dry run first, and stop if one would fail')
-    .addOption(yesOption())
-    .addOption(outputOption())
     .action((plan: string, options: RunOptions, self: Command) =>
       perform(self, async (context) =>
         (await import('../work/run.js')).executePlanCommand(context, plan, options),
       ),
     );
-  addWatchOptions(command);
+  addNewExecutionOptions(command);
   addExamples(command, [
     ['run shop-switchover --watch', 'execute a plan and watch the progress'],
     ['run shop-switchover -p to=site-b -p from=site-a --run-mode Emergency', 'fail over with parameters'],

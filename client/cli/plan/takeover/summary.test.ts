@@ -2,16 +2,16 @@ import { expect, it } from 'vitest';
 import { describeInterruptedRun } from './summary.js';
 
 const context = { options: {}, environment: { env: {} }, formatCommand: (command: string) => command };
-const describeRun = (spec: object, message = '') =>
+const describeRun = (spec: object, undoing: object[] = []) =>
   describeInterruptedRun(
     context,
     {
       metadata: { name: 'e', namespace: 'n', uid: 'u' },
       spec,
-      status: { phase: 'Failed', temporal: {}, message },
+      status: { phase: 'Failed', temporal: {} },
     },
     new Map([['u', 'u']]),
-    { mayHaveGaps: false },
+    { mayHaveGaps: false, undoInDoubt: { get: () => undoing } },
   );
 
 it('prints a lost revert with all of its flags [S10.6]', () => {
@@ -28,7 +28,7 @@ it('prints a lost revert with all of its flags [S10.6]', () => {
 });
 
 it('prints the undo in doubt [S10.6]', () => {
-  expect(describeRun({ operationType: 'Execute' }, 'lost; undo in doubt: 0/0/1 (s/w/b)')).toContain(
+  expect(describeRun({ operationType: 'Execute' }, [{ position: '0/0/1', path: 's/w/b' }])).toContain(
     '  undo in doubt: 0/0/1 (s/w/b)',
   );
 });

@@ -15,7 +15,6 @@ import { describeObject } from '../../../../restore/takeover/restore-definitions
 import type { Survey } from '../../../../restore/takeover/survey.js';
 import type { TargetFindings } from '../../../../restore/takeover/target.js';
 import { formatRepeatedRevert } from '../render/repeated-revert.js';
-import { UNDO_IN_DOUBT } from '../../../../restore/takeover/recovery/interrupted-run.js';
 
 const MAX_NAMED = 20;
 /** The bridge writes a heartbeat every 10 seconds. */
@@ -114,7 +113,7 @@ export function describeInterruptedRun(
   context: CommandContext,
   execution: DRPlanExecution,
   restoredUids: ReadonlyMap<string, string>,
-  { mayHaveGaps }: Pick<Survey, 'mayHaveGaps'>,
+  { mayHaveGaps, undoInDoubt }: Pick<Survey, 'mayHaveGaps' | 'undoInDoubt'>,
 ): string[] {
   const {
     metadata: { name, namespace = '', uid = '' },
@@ -143,11 +142,11 @@ export function describeInterruptedRun(
           ...(checkContinuable(execution) === undefined ? [`continue ${name}`] : []),
           ...(hasEffects(status) ? [`revert ${name}`] : []),
         ].map((command) => formatCommand(command));
-  const [, undoing] = status?.message?.split(UNDO_IN_DOUBT) ?? [];
+  const undoing = undoInDoubt.get(execution) ?? [];
   return [
     `${title}: ${actions.filter((action) => action.status.phase === 'Succeeded').length} of ${countOf(actions.length, 'action')} succeeded`,
     ...(doubts.length === 0 ? [] : [`  in doubt: ${printable(formatActions(doubts, doubts.length))}`]),
-    ...(undoing === undefined ? [] : [`  ${UNDO_IN_DOUBT}${printable(undoing)}`]),
+    ...(undoing.length === 0 ? [] : [`  undo in doubt: ${printable(formatActions(undoing))}`]),
     ...(parent === undefined ? commands.map((command) => `  ${command}`) : []),
   ];
 }

@@ -8,19 +8,15 @@ import { buildContinueSpec, type ContinueRequest } from '../../../shared/executi
 import { CliError, usageError } from '../../core/cli-error.js';
 import { confirmAction, type ConfirmationPrompt } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
-import type { OutputFormat } from '../../core/output-format.js';
+import type { NewExecutionOptions } from '../commands/shared.js';
 import { parseExecutionArgument } from '../name-argument.js';
 import { parseParams } from '../params.js';
 import { getObject } from '../resources.js';
 import { createExecution, reportCreatedExecution } from '../start-execution.js';
 
 /** Options of `drover continue`. */
-export interface ContinueOptions extends ContinueRequest {
+export interface ContinueOptions extends ContinueRequest, NewExecutionOptions {
   param?: string[];
-  watch?: boolean;
-  name?: string;
-  yes?: boolean;
-  output?: OutputFormat;
 }
 
 /** Creates the execution that continues another execution. */

@@ -10,8 +10,8 @@ import type { ConfirmationPrompt } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { inspectRestoredExecution } from '../backup/restored-from.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
-import type { OutputFormat } from '../../core/output-format.js';
 import { age } from '../../core/render/time.js';
+import type { NewExecutionOptions } from '../commands/shared.js';
 import { getObject } from '../resources.js';
 import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
 import { parseExecutionArgument } from '../name-argument.js';
@@ -21,12 +21,7 @@ import { resolveRevertChoices } from '../../../../api/plan/undo/revert-choices.j
 import { EXIT } from '../../core/exit-codes.js';
 
 /** Options of `drover revert`. */
-export interface RevertOptions extends RevertRequest {
-  watch?: boolean;
-  name?: string;
-  yes?: boolean;
-  output?: OutputFormat;
-}
+export type RevertOptions = RevertRequest & NewExecutionOptions;
 
 /** Creates the execution that reverts another execution. */
 export async function runRevertCommand(

@@ -10,8 +10,8 @@ import type { ConfirmationPrompt } from '../../core/confirm.js';
 import { type CommandContext, quoteShellWord, temporalAddress } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
+import type { NewExecutionOptions } from '../commands/shared.js';
 import { checkServiceAccountExists } from '../missing-account.js';
-import type { OutputFormat } from '../../core/output-format.js';
 import { parseParams } from '../params.js';
 import { buildProposalSpec, type ProposalOptions } from '../proposal-options.js';
 import { preflightPlan } from '../preflight.js';
@@ -25,22 +25,18 @@ import { drillSpecOf } from '../../../../api/plan/drill/fenced.js';
 import { listWorkflowReferences } from '../../../../api/plan/workflow-references.js';
 
 /** Options of `drover run`. */
-export interface RunOptions extends ProposalOptions {
+export interface RunOptions extends ProposalOptions, NewExecutionOptions {
   param?: string[];
-  watch?: boolean;
   runMode?: 'Planned' | 'Emergency' | 'Drill' | 'Preview';
   previewOf?: 'Planned' | 'Emergency';
   /** Set by `drover drill`. */
   requireFence?: true;
-  name?: string;
   mode?: Mode;
   reason?: string;
   rerun?: boolean;
   preempt?: boolean;
   preflight?: boolean;
   dryRun?: boolean;
-  yes?: boolean;
-  output?: OutputFormat;
 }
 
 const NOT_FENCED =

@@ -40,6 +40,7 @@ function locateCause(path: string, message: string, inputs: readonly ViewInput[]
     const field =
       input.type === 'params'
         ? input.fields?.find(({ name }) =>
+            // oxlint-disable-next-line decisions/messages -- a Status cause has no field for the name
             ['parameter', 'input'].some((noun) => message.includes(`${noun} "${name}"`)),
           )
         : undefined;

@@ -1,0 +1,17 @@
+import type { Command } from 'commander';
+import { outputOption, yesOption } from '../../core/commands/shared.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { addWatchOptions } from '../../core/watch-options.js';
+
+/** The options of every command that creates an execution. */
+export interface NewExecutionOptions {
+  name?: string;
+  yes?: boolean;
+  output?: OutputFormat;
+  watch?: boolean;
+}
+
+export function addNewExecutionOptions(command: Command): void {
+  command.option('--name <name>', 'name of the new execution (default: the plan name with a random suffix)');
+  addWatchOptions(command.addOption(yesOption()).addOption(outputOption()));
+}
