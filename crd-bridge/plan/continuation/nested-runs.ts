@@ -9,7 +9,7 @@ import { mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { readLiveExecution } from '../executions.js';
 import { nestedExecutionRef } from '../nested/outcome.js';
-import { readSnapshot } from '../start/work.js';
+import { readSnapshot } from '../start/work-source.js';
 import { findOtherCluster, locateEffects } from '../status/locate-effects.js';
 import { expandStages } from '../status/size-guard.js';
 import type { DrDeps } from '../types.js';

@@ -1,4 +1,4 @@
-/** Finds the execution to continue, and checks that it may be continued (S9.1). Admission and the start share this. */
+/** Decides whether an execution may be continued (S9.1). Admission and the start share this. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { checkContinuable } from '../../../api/plan/continuation.js';
 import { mayHideRollback } from '../../../api/plan/reasons/properties.js';
@@ -9,53 +9,10 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { isFencedDrill } from '../drill/result.js';
-import { readLiveExecution } from '../executions.js';
 import { checkTargetNotTerminating } from '../start/revert-target.js';
-import { rejectStart, StartRejectedError } from '../start/start-rejected.js';
 import { hasOmittedOutcomes } from '../status/size-guard.js';
-import type { CachedExecution, DrDeps } from '../types.js';
+import type { CachedExecution } from '../types.js';
 import { withoutFinally } from '../../../api/plan/progress.js';
-
-/**
- * Reads from the API server, because the cache drops the stages of finished executions.
- *
- * @throws StartRejectedError
- */
-export async function readPredecessor(
-  { kube }: Pick<DrDeps, 'kube'>,
-  { metadata: { namespace }, spec }: DRPlanExecution,
-): Promise<CachedExecution> {
-  const name = spec.continueExecutionRef ?? '';
-  const found = await readLiveExecution(kube, namespace, name);
-  if (found === undefined)
-    return rejectStart(
-      'TargetNotFound',
-      `there is no DRPlanExecution "${name}" in namespace "${namespace}"; set spec.continueExecutionRef to one that exists`,
-    );
-  return found.spec.planRef === spec.planRef
-    ? found
-    : rejectStart(
-        'TargetOfAnotherPlan',
-        `execution "${name}" ran plan "${found.spec.planRef}", not "${spec.planRef}"; set spec.planRef to its plan`,
-      );
-}
-
-/** Why the account of a continuation is unknown, so that it cannot be authorized. */
-export const explainMissingSnapshot = (
-  deps: Pick<DrDeps, 'kube'>,
-  execution: DRPlanExecution,
-): Promise<Refusal> =>
-  readPredecessor(deps, execution).then(
-    (found) =>
-      checkContinuable(found, execution.spec) ?? {
-        reason: 'SnapshotUnreadable',
-        message: `the snapshot of execution "${found.metadata.name}" is lost or names no usable service account; run the plan again`,
-      },
-    (error: unknown) => {
-      if (error instanceof StartRejectedError) return error.refusal;
-      throw error;
-    },
-  );
 
 export interface Succession {
   execution: DRPlanExecution;

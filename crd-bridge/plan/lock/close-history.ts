@@ -6,11 +6,11 @@ import { refOf } from '../../core/object-ref.js';
 import { executionIdentityOf } from '../start/identity.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { upsertHistoryEntry, findHistoryEntry } from './history.js';
-import { readExecutionEnd } from './lock-holder.js';
 import { recordEndOnPlan, isPlanLockHeldBy } from './plan-state.js';
 import { lockViewOf, updateLockOf } from './drill-lock.js';
 import type { DRPlanStatus } from '../../../api/plan/types.js';
 import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
+import { readExecutionEnd } from './rules.js';
 
 /**
  * Closes the plan's history entry for an execution that is being deleted, because the entry outlives the execution. If

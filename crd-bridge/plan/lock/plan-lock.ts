@@ -2,21 +2,15 @@ import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/ty
 import { lockHolderLogFields } from '../log-fields.js';
 import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
-import { inspectLockHolder, releaseFinishedHolder } from './lock-holder.js';
-import { checkPlanPhase, planBusy } from '../start/plan-checks.js';
-import {
-  recordAbandonedOnPlan,
-  clearPlanLock,
-  displaceHolder,
-  findBlockingHolder,
-  isPlanLockHeldBy,
-  acquirePlanLock,
-} from './plan-state.js';
+import { inspectLockHolder } from './lock-holder.js';
+import { planBusy } from '../start/plan-checks.js';
+import { recordAbandonedOnPlan, clearPlanLock, isPlanLockHeldBy } from './plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
-import { rejectStart, StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
+import { rejectStart, StartRejectedError } from '../start/start-rejected.js';
 import type { DrDeps } from '../types.js';
 import { updateLockOf } from './drill-lock.js';
 import { decidePreemption } from '../preemption/decide.js';
+import { decideLock, releaseFinishedHolder, type LockDecision, type LockRequest } from './rules.js';
 
 /** Acquires and releases plan locks for executions that are about to start. */
 export interface PlanLock {
@@ -84,29 +78,20 @@ async function take(
   identity: ExecutionIdentity,
 ): Promise<boolean> {
   const { caches, writer } = deps;
-  let preemptedUid: string | undefined;
+  const request: LockRequest = { execution, identity, generation: plan.metadata.generation };
   for (;;) {
-    let busy: DRPlanStatus['currentExecution'];
-    let changed = false;
+    let lock: LockDecision | undefined;
     const result = await writer.status(caches.plans, refOf(plan), (current) => {
-      busy = undefined;
-      changed = current.metadata.generation !== plan.metadata.generation;
-      if (changed) return undefined;
-      throwIfRejected(checkPlanPhase(execution, current, identity));
-      const { status: held = {} } = current;
-      const status =
-        preemptedUid !== undefined && held.currentExecution?.uid === preemptedUid
-          ? displaceHolder(held, identity)
-          : held;
-      busy = findBlockingHolder(status, identity);
       // Entries written by different replicas are compared, so all use the API server's clock.
-      return acquirePlanLock(status, identity, new Date(deps.kube.now()).toISOString(), deps.temporal);
+      const now = new Date(deps.kube.now()).toISOString();
+      lock = decideLock(current, request, { now, temporal: deps.temporal });
+      if (lock.kind === 'refuse') throw new StartRejectedError(lock.refusal);
+      return lock.kind === 'take' ? lock.status : undefined;
     });
     if (result.kind === 'gone')
       return rejectStart('PlanNotFound', `DRPlan "${plan.metadata.name}" was deleted`);
-    if (changed) return false;
-    if (busy === undefined) return true;
-    const holder = busy;
+    if (lock?.kind !== 'busy') return lock?.kind === 'take';
+    const { holder } = lock;
     const state = await inspectLockHolder(deps, result.object, holder);
     if (state.kind === 'over') {
       deps.log.warn({ ...lockHolderLogFields(plan, holder), why: state.why }, 'releasing a stale plan lock');
@@ -122,6 +107,6 @@ async function take(
     if (decision.kind === 'notRequested' || identity.isFenced === true)
       throw new StartRejectedError(planBusy(plan.metadata.name, state.why));
     if (decision.kind === 'holderIsStarting') return false;
-    preemptedUid = holder.uid;
+    request.preemptedUid = holder.uid;
   }
 }

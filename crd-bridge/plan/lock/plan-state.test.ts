@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanStatus } from '../../../api/plan/types.js';
 import { upsertHistoryEntry } from './history.js';
-import { releaseFinishedHolder } from './lock-holder.js';
 import {
   recordAbandonedOnPlan,
   recordEndOnPlan,
@@ -12,6 +11,7 @@ import {
   isPlanExecuted,
 } from './plan-state.js';
 import type { ExecutionIdentity } from './plan-state.js';
+import { releaseFinishedHolder } from './rules.js';
 
 const execution = (
   uid: string,

@@ -21,7 +21,8 @@ import { resolvePlanServiceAccount } from '../start/account.js';
 import { buildAccountContext } from '../start/account-context.js';
 import { resolveParameterValues } from '../start/resolve-values.js';
 import { rejectStart, StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
-import { checkRunInputSize, compileWork, findWorkSource } from '../start/work.js';
+import { findWorkSource } from '../start/work-source.js';
+import { checkRunInputSize, compileWork } from '../start/work.js';
 import type { DrDeps } from '../types.js';
 import type { ReadinessFacts } from './checks.js';
 

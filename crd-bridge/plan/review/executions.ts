@@ -11,7 +11,6 @@ import type { Problem } from '../../../api/core/problem.js';
 import { takeSnapshot, valuePlanOf } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateNewExecutionSpec } from '../../../api/plan/validate/index.js';
-import { explainMissingSnapshot } from '../continuation/predecessor.js';
 import { compileContinuation } from '../continuation/work.js';
 import { checkSiteRole } from '../journal/standby.js';
 import { executionStamps } from '../start/admission-stamp.js';
@@ -36,6 +35,7 @@ import {
   warnAboutUnobserved,
   isWorthReverting,
 } from '../start/revert-target.js';
+import { explainMissingSnapshot, findContinuedWork, findTarget } from '../start/work-source.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import { resolveRequiredAccess } from './required-access.js';
@@ -60,7 +60,7 @@ import { checkRunMode, warnAboutUnfencedDrill } from '../start/run-mode-checks.j
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 import { decidePreemption } from '../preemption/decide.js';
 import { listForEachWarnings } from '../../../api/plan/snapshot/copies.js';
-import { findTarget, checkRunInputSize, findContinuedWork } from '../start/work.js';
+import { checkRunInputSize } from '../start/work.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
 
 export interface ExecutionReviewDeps {

@@ -1,13 +1,10 @@
-import { parseCancelAnnotation } from '../../../api/core/cancel.js';
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import { errorsOf } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { accountUser } from '../../../api/core/service-account.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { validateExecutionSpec } from '../../../api/plan/validate/index.js';
 import type { RunMemo } from '../../../temporal/runs.js';
 import type { StartDecision } from '../../core/kind.js';
 import { compileContinuation } from '../continuation/work.js';
@@ -24,20 +21,13 @@ import type { CachedExecution, DrDeps } from '../types.js';
 import { resolvePlanServiceAccount } from './account.js';
 import { buildAccountContext } from './account-context.js';
 import { endUnstartedExecution } from './end-unstarted.js';
-import {
-  checkAbandoned,
-  checkAuthorizedAs,
-  checkDeadline,
-  checkNameReused,
-  checkPreempted,
-  checkRequestedAt,
-  checkRestored,
-} from './checks.js';
+import { checkAuthorizedAs, checkDeadline, checkPreempted } from './checks.js';
 import { holdExecution, claimExecution, holdExecutionAndRequeue } from './hold.js';
 import { executionIdentityOf } from './identity.js';
 import { checkPlanPhase, planNotFound, usesRecordedSnapshot } from './plan-checks.js';
 import { prepareRun, type RunToStart } from './prepared-run.js';
-import { StartRejectedError, problemsToRefusal, throwIfRejected } from './start-rejected.js';
+import { checkRequest, checkStillWanted, wasWithdrawn } from './rules.js';
+import { StartRejectedError, throwIfRejected } from './start-rejected.js';
 import { relayReadinessRequest } from '../readiness/relay-request.js';
 import { resolveParameterValues } from './resolve-values.js';
 import { buildRunIdentity, findRequester } from './run-identity.js';
@@ -50,13 +40,8 @@ import {
   awaitPredecessorEnd,
 } from './waits.js';
 import type { PlanWait } from './waits.js';
-import {
-  areWorkflowsOutdated,
-  checkRunInputSize,
-  findWorkSource,
-  compileWork,
-  type WorkSource,
-} from './work.js';
+import { areWorkflowsOutdated, findWorkSource, type WorkSource } from './work-source.js';
+import { checkRunInputSize, compileWork } from './work.js';
 import { checkRunMode } from './run-mode-checks.js';
 import { createPreemptionStopper, type PreemptionStopper } from '../preemption/stop.js';
 import { preemptDrill } from '../drill/preempt.js';
@@ -130,10 +115,7 @@ export function createExecutionStarts(deps: DrDeps): ExecutionStarts {
 
 async function decideStart(context: StartContext, execution: CachedExecution): Promise<StartDecision> {
   const { deps } = context;
-  throwIfRejected(checkAbandoned(execution));
-  throwIfRejected(checkRestored(execution));
-  const problems = errorsOf(validateExecutionSpec(execution));
-  if (problems.length > 0) throw new StartRejectedError(problemsToRefusal(problems));
+  throwIfRejected(checkRequest(execution));
   const identity = executionIdentityOf(execution);
   const candidate = { execution, identity, plan: await requirePlan(deps, execution) };
   // If the execution holds the lock, an earlier attempt got at least this far and may have started the run.
@@ -153,13 +135,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const { deps, plans, planWait } = context;
   const { execution, plan, identity } = candidate;
   throwIfRejected(checkPreempted(execution) ?? (await checkSiteRole(deps, execution)));
-  throwIfRejected(checkNameReused(execution, plan.status));
-  const preempts = execution.spec.preempt === true;
-  // Once the old run has lost the plan, refusing the new one would leave neither.
-  if (!preempts || !holdsPlanLock(plan.status, identity)) {
-    throwIfRejected(checkRequestedAt(execution, serverNow(deps), deps.settings.gitOps));
-    throwIfRejected(checkDeadline(execution, serverNow(deps)));
-  }
+  throwIfRejected(checkStillWanted(execution, plan, { now: serverNow(deps), gitOps: deps.settings.gitOps }));
   const wait = (await awaitAdmission(deps, execution)) ?? (await planWait.check(execution, plan));
   if (wait !== undefined) return wait;
   if (isPreview(execution)) await relayReadinessRequest(deps.kube, execution, plan);
@@ -190,7 +166,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   if (prepared.kind !== 'locked') return prepared;
   // Only under the lock is it certain that nothing else continues or reverts the predecessor, so the checks run again.
   if (predecessor !== undefined && !isHolder) return { kind: 'wait', ms: 0 };
-  if (!preempts) throwIfRejected(checkDeadline(execution, serverNow(deps)));
+  if (execution.spec.preempt !== true) throwIfRejected(checkDeadline(execution, serverNow(deps)));
   await context.preemptions.takeOver(execution);
   const verdict = await recordStart(deps, prepared.toStart, snapshot);
   const latest = deps.caches.executions.get(execution.metadata.namespace, identity.name);
@@ -335,15 +311,6 @@ const accountFor = (
     settings,
     usesRecordedSnapshot(execution) ? snapshot.plan.spec : undefined,
   );
-
-/** Whether an execution was ended, cancelled or deleted while its start was being prepared. */
-const wasWithdrawn = (before: CachedExecution, latest: CachedExecution | undefined): boolean =>
-  latest?.metadata.uid !== before.metadata.uid ||
-  latest?.metadata.deletionTimestamp !== undefined ||
-  isTerminalExecution(latest?.status?.phase) ||
-  // An execution that was already cancelled only gets this far if its run exists.
-  (parseCancelAnnotation(latest?.metadata.annotations) !== undefined &&
-    parseCancelAnnotation(before.metadata.annotations) === undefined);
 
 /**
  * Returns an execution's plan. Reads from the API server if the cached plan is missing or terminating.

@@ -1,35 +1,24 @@
-/** Determines the work of an execution, from the current plan or, for a revert, from what its target recorded. */
+/** Compiles the work of an execution from its snapshot. It reads nothing. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { hasUnknownEnd } from '../../../api/plan/reasons/properties.js';
 import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
 import type { Intervention } from '../../../api/plan/schema/steering.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
-import { API_VERSION } from '../../../api/core/group.js';
 import { closeStage, pendingStage } from '../../../api/plan/progress.js';
-import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { countActions } from '../../../api/plan/snapshot/parts.js';
 import type { UndoStageInput, UndoStep } from '../../../api/plan/snapshot/run.js';
 import { shareViews } from '../../../api/plan/undo/shared-views.js';
-import type { DRPlan, DRPlanExecution, DRWorkflow, StageStatus } from '../../../api/plan/types.js';
+import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
 import { planUndo } from '../../../api/plan/undo/undo.js';
-import type { RunIdentity, RunInput, SnapshotRef } from '../../../workflows/plan/contract.js';
+import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
 import { toRunChain } from '../continuation/chain.js';
-import { checkPredecessor, checkUnseenRollback, readPredecessor } from '../continuation/predecessor.js';
-import { checkUnseenOuterUndo, type OuterRunReader } from '../continuation/outer-undo.js';
-import { readLiveExecution } from '../executions.js';
 import { findOriginalExecutionUid } from './checks.js';
 import { nothingToUndo } from './plan-checks.js';
-import { problemsToRefusal, rejectStart, StartRejectedError, throwIfRejected } from './start-rejected.js';
-import {
-  checkTargetIsNewest,
-  checkTargetNotTerminating,
-  checkRevertTarget,
-  isWorthReverting,
-} from './revert-target.js';
+import { problemsToRefusal, StartRejectedError } from './start-rejected.js';
+import { isWorthReverting } from './revert-target.js';
 import { estimateSealBytes } from './seal-input.js';
 import { hasLostOutputs } from '../status/size-guard.js';
-import type { CachedExecution, DrDeps } from '../types.js';
 import { findRequiredRevision } from '../../../api/plan/snapshot/revision.js';
 import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';
 import { compileRunControls } from './run-controls.js';
@@ -58,152 +47,6 @@ export interface RunWork {
   continuation?: { chain: ChainStatus; audit: Intervention };
   /** Size in bytes of a revert's input, if it has already been measured. The input can be large. */
   bytes?: number;
-}
-
-/** A snapshot and the execution to undo or to continue, if any. */
-export interface WorkSource {
-  snapshot: Snapshot;
-  target?: DRPlanExecution;
-  predecessor?: DRPlanExecution;
-}
-
-/**
- * Finds the snapshot to run.
- *
- * @param recorded the snapshot of a run that an interrupted attempt already started. If given, it is used.
- * @throws StartRejectedError
- */
-export async function findWorkSource(
-  deps: Pick<DrDeps, 'kube' | 'caches' | 'snapshots'>,
-  execution: DRPlanExecution,
-  plan: DRPlan,
-  recorded: SnapshotRef | undefined,
-): Promise<WorkSource> {
-  if (execution.spec.operationType === 'Revert') return findRevertWork(deps, execution, plan, recorded);
-  if (execution.spec.continueExecutionRef !== undefined)
-    return findContinuedWork(deps, execution, plan, recorded);
-  if (recorded !== undefined) return { snapshot: await readSnapshot(deps, recorded) };
-  const { snapshot, missing } = takeSnapshot({
-    plan,
-    execution,
-    lookup: (namespace, name) => deps.caches.workflows.get(namespace, name),
-  });
-  if (missing.length > 0) return refuseMissing(plan.metadata.name, missing);
-  return { snapshot };
-}
-
-/**
- * Compares the workflows in a snapshot with those on the API server. The workflow watch can lag behind the execution
- * watch, and a user who has just fixed a workflow must not see the old version run. Newer workflows are added to the
- * cache for the next attempt.
- *
- * @throws StartRejectedError if a workflow has been deleted
- */
-export async function areWorkflowsOutdated(
-  { kube, caches }: Pick<DrDeps, 'kube' | 'caches'>,
-  snapshot: Snapshot,
-): Promise<boolean> {
-  const checks = Object.entries(snapshot.workflows).map(async ([key, { uid, generation }]) => {
-    const [namespace = '', name = ''] = key.split('/');
-    const live = await kube.get<DRWorkflow>({ apiVersion: API_VERSION, kind: 'DRWorkflow', namespace, name });
-    if (live === undefined) return key;
-    caches.workflows.learn(live);
-    return live.metadata.uid !== uid || live.metadata.generation !== generation;
-  });
-  const found = await Promise.all(checks);
-  const missing = found.filter((result) => typeof result === 'string');
-  if (missing.length > 0) return refuseMissing(snapshot.plan.name, missing);
-  return found.includes(true);
-}
-
-const refuseMissing = (plan: string, missing: readonly string[]): never =>
-  rejectStart(
-    'WorkflowNotFound',
-    `plan "${plan}" uses DRWorkflows that do not exist: ${missing.join(', ')}; create them or correct the references`,
-  );
-
-async function findRevertWork(
-  deps: Pick<DrDeps, 'kube' | 'caches' | 'snapshots'>,
-  execution: DRPlanExecution,
-  plan: DRPlan,
-  recorded: SnapshotRef | undefined,
-): Promise<WorkSource> {
-  const target = await findTarget(deps, execution);
-  throwIfRejected(checkRevertTarget(execution, target));
-  if (target?.status?.snapshotRef === undefined) throw new Error('unreachable: the target was checked');
-  if (recorded === undefined) throwIfRejected(checkTargetNotTerminating(target));
-  throwIfRejected(checkTargetIsNewest(execution, target, deps.caches.graph, plan.status?.executionHistory));
-  const snapshot = await readSnapshot(
-    deps,
-    recorded ?? { ...target.status.snapshotRef, namespace: execution.metadata.namespace ?? 'default' },
-  );
-  const { params = [] } = execution.spec;
-  // A revert's own parameters override those that the target ran with.
-  const own = new Set(params.map((parameter) => parameter.name));
-  return {
-    snapshot:
-      params.length === 0 || recorded !== undefined
-        ? snapshot
-        : { ...snapshot, params: [...snapshot.params.filter(({ name }) => !own.has(name)), ...params] },
-    target,
-  };
-}
-
-export async function findContinuedWork(
-  deps: Pick<DrDeps, 'kube' | 'caches' | 'snapshots'>,
-  execution: DRPlanExecution,
-  plan: DRPlan,
-  recorded?: SnapshotRef,
-): Promise<{ snapshot: Snapshot; predecessor: DRPlanExecution }> {
-  const predecessor = await readPredecessor(deps, execution);
-  if (recorded !== undefined) return { snapshot: await readSnapshot(deps, recorded), predecessor };
-  const succession = { execution, predecessor, plan };
-  // Another replica may have just started this very execution.
-  const successor = predecessor.status?.continuedBy;
-  if (successor === undefined || successor.uid !== execution.metadata.uid)
-    throwIfRejected(checkPredecessor(deps.caches.graph, succession));
-  const { namespace = 'default' } = execution.metadata;
-  const readSnapshotOf = ({ status }: DRPlanExecution): Promise<Snapshot> =>
-    readSnapshot(deps, { name: '', digest: '', ...status?.snapshotRef, namespace });
-  const snapshot = await readSnapshotOf(predecessor);
-  const outerRuns: OuterRunReader = {
-    find: (name) => readLiveExecution(deps.kube, namespace, name),
-    rollsBack: (outer) =>
-      readSnapshotOf(outer).then(
-        ({ plan: { spec } }) => spec.onFailure === 'Rollback',
-        () => true,
-      ),
-  };
-  throwIfRejected(
-    checkUnseenRollback(succession, snapshot) ??
-      (await checkUnseenOuterUndo(outerRuns, execution, predecessor)),
-  );
-  return { snapshot: { ...snapshot, runMode: execution.spec.runMode ?? 'Planned' }, predecessor };
-}
-
-export async function readSnapshot(
-  deps: Pick<DrDeps, 'snapshots'>,
-  ref: Pick<SnapshotRef, 'name' | 'namespace' | 'digest'>,
-): Promise<Snapshot> {
-  return deps.snapshots.read(ref).catch((error: unknown) => {
-    if (error instanceof Error && error.name !== 'KubeError') {
-      return rejectStart(
-        'SnapshotUnreadable',
-        `${error.message}; without it the execution cannot be undone automatically`,
-      );
-    }
-    throw error;
-  });
-}
-
-export async function findTarget(
-  deps: Pick<DrDeps, 'kube'>,
-  execution: DRPlanExecution,
-): Promise<CachedExecution | undefined> {
-  const { namespace } = execution.metadata;
-  const name = execution.spec.revertExecutionRef;
-  if (name === undefined || name === '') return undefined;
-  return readLiveExecution(deps.kube, namespace, name);
 }
 
 /**

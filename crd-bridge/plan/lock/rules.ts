@@ -1,0 +1,124 @@
+/** The decisions about a plan's lock. `plan-lock.ts` and `lock-holder.ts` read and write for them. */
+import { isTerminalExecution } from '../../../api/core/phase.js';
+import type { Refusal } from '../../../api/core/refusal.js';
+import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
+import type { ObjectReference } from '../../../api/core/schema.js';
+import { drillRecordOf } from '../drill/result.js';
+import { executionIdentityOf } from '../start/identity.js';
+import { checkPlanPhase } from '../start/plan-checks.js';
+import type { DrDeps } from '../types.js';
+import { listLockHolders, updateLockOf } from './drill-lock.js';
+import {
+  acquirePlanLock,
+  clearPlanLock,
+  displaceHolder,
+  findBlockingHolder,
+  recordEndOnPlan,
+  type ExecutionEnd,
+  type ExecutionIdentity,
+} from './plan-state.js';
+
+export interface LockRequest {
+  execution: DRPlanExecution;
+  identity: ExecutionIdentity;
+  /** Of the plan as it was compiled. */
+  generation: number | undefined;
+  /** The holder that this execution may displace. */
+  preemptedUid?: string | undefined;
+}
+
+export type LockDecision =
+  /** `status` is undefined if the execution holds the lock already. */
+  | { kind: 'take'; status: DRPlanStatus | undefined }
+  | { kind: 'busy'; holder: ObjectReference }
+  | { kind: 'refuse'; refusal: Refusal }
+  | { kind: 'planEdited' };
+
+export function decideLock(
+  plan: DRPlan,
+  { execution, identity, generation, preemptedUid }: LockRequest,
+  { now, temporal }: { now: string; temporal: DrDeps['temporal'] },
+): LockDecision {
+  if (plan.metadata.generation !== generation) return { kind: 'planEdited' };
+  const refusal = checkPlanPhase(execution, plan, identity);
+  if (refusal !== undefined) return { kind: 'refuse', refusal };
+  const { status: held = {} } = plan;
+  const displaces = preemptedUid !== undefined && held.currentExecution?.uid === preemptedUid;
+  const status = displaces ? displaceHolder(held, identity) : held;
+  const holder = findBlockingHolder(status, identity);
+  return holder === undefined
+    ? { kind: 'take', status: acquirePlanLock(status, identity, now, temporal) }
+    : { kind: 'busy', holder };
+}
+
+/** Whether the holder of a plan lock still needs the lock. */
+export type LockHolderState =
+  | {
+      kind: 'live';
+      why: string;
+      /** The execution was deleted, so only the plan reconciler still tracks its run. */
+      isGone?: true;
+    }
+  /** The holder has finished or never existed, so the lock can be released. */
+  | {
+      kind: 'over';
+      why: string;
+      /** How the holder ended, if its execution still exists. */
+      ended?: { execution: ExecutionIdentity; end: ExecutionEnd };
+    };
+
+/** @returns undefined if the execution of that name is not the holder, which has then been deleted */
+export function classifyHolder(
+  { name, uid }: ObjectReference,
+  execution: DRPlanExecution | undefined,
+): LockHolderState | undefined {
+  if (execution === undefined || (uid !== undefined && execution.metadata.uid !== uid)) return undefined;
+  const why = `execution "${name}" is ${execution.status?.phase ?? 'Pending'}`;
+  const end = readExecutionEnd(execution);
+  return end === undefined
+    ? { kind: 'live', why: `${why}; wait for it to finish, or cancel it` }
+    : { kind: 'over', why, ended: { execution: executionIdentityOf(execution), end } };
+}
+
+/** Returns how an execution ended according to its own status, or undefined if it has not ended. */
+export function readExecutionEnd({ status }: DRPlanExecution): ExecutionEnd | undefined {
+  const { phase, startTime, completionTime } = status ?? {};
+  if (!isTerminalExecution(phase)) return undefined;
+  return {
+    phase: phase as ExecutionEnd['phase'],
+    ...(startTime !== undefined && { startTime }),
+    completionTime: completionTime ?? new Date().toISOString(),
+    ...drillRecordOf(status),
+    measured: status?.objectives?.rto?.measured,
+  };
+}
+
+/**
+ * Releases the lock of a finished holder and records what its completion should have recorded: the full result if the
+ * execution still shows how it ended, otherwise only that it is no longer running. Guarded by UID, like every
+ * completion.
+ */
+export function releaseFinishedHolder(
+  status: DRPlanStatus,
+  holder: ObjectReference,
+  { ended }: Extract<LockHolderState, { kind: 'over' }>,
+): DRPlanStatus {
+  if (!listLockHolders(status).some(({ uid }) => uid === holder.uid)) return status;
+  if (ended !== undefined) return recordEndOnPlan(status, ended.execution, ended.end);
+  return updateLockOf(status, holder.uid, (view) => releaseDeletedHolder(view, holder));
+}
+
+function releaseDeletedHolder(status: DRPlanStatus, holder: ObjectReference): DRPlanStatus {
+  const { uid } = holder;
+  const entries = status.executionHistory ?? [];
+  // History entries and locks written by bcs-drplan-controller have no UID.
+  const open = entries.find(
+    (entry) =>
+      !isTerminalExecution(entry.phase) &&
+      (uid === undefined ? entry.uid === undefined && entry.name === holder.name : entry.uid === uid),
+  );
+  const freed = clearPlanLock(status, uid);
+  if (open === undefined) return freed;
+  const closed = { ...open, phase: 'Cancelled', completionTime: new Date().toISOString() };
+  return { ...freed, executionHistory: entries.map((entry) => (entry === open ? closed : entry)) };
+}
