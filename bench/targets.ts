@@ -295,4 +295,5 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
     sizes: { megabytes: 100 },
   },
   { scenario: 'report', figure: 'stored after the run', must: { atMost: 3 }, sizes: { workflows: 100 } },
+  { scenario: 'related', figure: 'many against few', must: { atMost: 1.2 }, sizes: { executions: 5000 } },
 ];

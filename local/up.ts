@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { errorMessage } from '../api/core/errors.js';
+import { abortable } from '../kube/abortable.js';
 import { assignPorts } from './network/assign-ports.js';
 import { findPrograms } from './binaries/binaries.js';
 import { lookupPrograms, type ProgramName } from './binaries/lookup.js';

@@ -1,6 +1,6 @@
 /** The rules for continuing a run that clients and the bridge share (S9). Workflow code imports this file. */
 import { isTerminalExecution } from '../core/phase.js';
-import type { Refusal } from '../core/refusal.js';
+import type { PlanRefusal, Reason } from './reasons.js';
 import type { ActionAddress } from './snapshot/run.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from './types.js';
 import { positionOf } from './undo/undo.js';
@@ -15,7 +15,7 @@ export const PASSED_OVER = 'PassedOver';
 export const decisionNeeded = (
   { run, at }: { run: { name: string }; at: ActionAddress },
   cause: string,
-): Refusal => ({
+): PlanRefusal => ({
   reason: DECISION_NEEDED,
   message: `${cause}; check its target, then run "drover continue ${run.name} --reason TEXT" with --repeat ${positionOf(at)} or --skip ${positionOf(at)}`,
 });
@@ -53,9 +53,12 @@ export const hasUndoBegun = ({ status = {} }: DRPlanExecution): boolean =>
   (status.conditions ?? []).some(({ type }) => type === 'RolledBack' || type === 'FullyReverted');
 
 /** Returns why an execution cannot be continued, as far as the execution itself shows. */
-export function checkContinuable(execution: DRPlanExecution, { preempt = false } = {}): Refusal | undefined {
+export function checkContinuable(
+  execution: DRPlanExecution,
+  { preempt = false } = {},
+): PlanRefusal | undefined {
   const { metadata, spec, status = {} } = execution;
-  const refuse = (why: string, reason = 'NotContinuable'): Refusal => ({
+  const refuse = (why: string, reason: Reason = 'NotContinuable'): PlanRefusal => ({
     reason,
     message: `execution "${metadata.name}" ${why}`,
   });

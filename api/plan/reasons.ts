@@ -1,4 +1,5 @@
 /** The catalog of the reasons of DR plans (O9.2). `drover explain`, reports and the reference page all read it. */
+import type { Refusal } from '../core/refusal.js';
 import { ANY_ACTION, KUBERNETES_ACTIONS, NETWORK_ACTIONS, SYSTEM_ACTIONS } from './reasons/actions.js';
 import type { ReasonGroup, ReasonOf } from './reasons/entry.js';
 import { CONDITIONS, REQUESTS, TRIGGERS } from './reasons/operations.js';
@@ -27,10 +28,7 @@ export const REASON_GROUPS: readonly ReasonGroup[] = GROUPS;
 /** What this release reports. Stored data, and what other systems report, can have any other string. */
 export type Reason = ReasonOf<(typeof GROUPS)[number]>;
 
-export interface PlanRefusal {
-  reason: Reason;
-  message: string;
-}
+export type PlanRefusal = Refusal<Reason>;
 
 const ENTRIES = new Map(REASON_GROUPS.flatMap(({ reasons }) => Object.entries(reasons)));
 

@@ -18,6 +18,7 @@ import { outageScenario } from './outage.js';
 import { pollsScenario } from './polls.js';
 import { readinessScenario } from './readiness.js';
 import { readmissionScenario } from './readmission.js';
+import { relatedScenario } from './related.js';
 import { reportScenario } from './report.js';
 import { resumeScenario } from './resume.js';
 import { retainedScenario } from './retained.js';
@@ -56,6 +57,7 @@ export const SCENARIOS: readonly Scenario[] = [
   longScenario,
   readmissionScenario,
   retainedScenario,
+  relatedScenario,
   journalScenario,
   takeoverScenario,
   writesScenario,

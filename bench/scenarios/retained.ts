@@ -78,20 +78,20 @@ export const listAll = async ({ system }: Bench, kind: string): Promise<TypedObj
   (await system.kube.list<TypedObject>({ apiVersion: API_VERSION, kind })).items;
 
 /**
- * Generates copies of a plan and its executions, whose names start with the plan's. Each copy has its own names and
+ * Generates copies of objects whose names start with that of the first. Each copy has its own names and
  * UIDs.
  */
-function* copies(planAndExecutions: readonly TypedObject[], count: number): Generator<TypedObject> {
-  const original = JSON.stringify(planAndExecutions);
+export function* copies(objects: readonly TypedObject[], count: number): Generator<TypedObject> {
+  const original = JSON.stringify(objects);
   for (let index = 0; index < count; index += 1) {
-    let text = original.replaceAll(planAndExecutions[0]?.metadata.name ?? '', `copy-${index}`);
-    for (const { metadata } of planAndExecutions) text = text.replaceAll(metadata.uid ?? '', randomUUID());
+    let text = original.replaceAll(objects[0]?.metadata.name ?? '', `copy-${index}`);
+    for (const { metadata } of objects) text = text.replaceAll(metadata.uid ?? '', randomUUID());
     yield* JSON.parse(text) as TypedObject[];
   }
 }
 
 /** A list times out while the API server's cache is behind etcd. */
-async function waitForWatchCache({ system }: Bench): Promise<void> {
+export async function waitForWatchCache({ system }: Bench): Promise<void> {
   const { metadata } = await system.kube.list({ apiVersion: 'v1', kind: 'Namespace' });
   const version = metadata.resourceVersion;
   for (;;) {

@@ -2,6 +2,7 @@
 import { errorMessage } from '../../api/core/errors.js';
 import { KubeError } from '../../kube/error.js';
 import { startLongTimer } from '../../kube/long-timer.js';
+import { abortable } from '../../kube/abortable.js';
 import { DroverError, type DroverErrorCode } from './errors.js';
 import type { CallOptions } from './types.js';
 

@@ -1,4 +1,5 @@
 import { followExecution } from '../shared/follow.js';
+import { abortable } from '../../kube/abortable.js';
 import { beginCall, toDroverError } from './call.js';
 import type { Connection } from './connect.js';
 import { toExecution } from './execution.js';

@@ -4,6 +4,7 @@
  * `contract/updates.ts` (status updates) and `contract/bridge.ts` (bridge activities).
  */
 import type { Nesting } from '../../api/plan/order/nesting.js';
+import type { EndReason } from '../../api/plan/reasons/properties.js';
 import type { StageInput, UndoStageInput } from '../../api/plan/snapshot/run.js';
 import type { DrillFence, Intervention, StageStatus } from '../../api/plan/types.js';
 import type { EffectTrace } from '../../api/plan/undo/trace.js';
@@ -328,7 +329,7 @@ export interface RunProgress {
 /** Result of `drPlanExecution`. */
 export interface RunResult {
   phase: 'Succeeded' | 'Failed' | 'Cancelled';
-  reason: string;
+  reason: EndReason;
   message: string;
   startTime: string;
   completionTime: string;

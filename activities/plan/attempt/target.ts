@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { Agent } from 'undici';
+import type { Reason } from '../../../api/plan/reasons.js';
 import { renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { ActionTarget } from '../../../api/plan/types.js';
@@ -174,7 +175,7 @@ function withShortWatches(kube: KubeClient, onFailure: () => void): KubeClient {
 const refusalText = (cluster: TargetCluster, where: string, why: string): string =>
   `cluster "${cluster.name}" from ${where} at ${cluster.server.origin} is not allowed: ${why}`;
 
-const failed = (reason: string, message: string): Failed => ({
+const failed = (reason: Reason, message: string): Failed => ({
   kind: 'failed',
   reason,
   message,

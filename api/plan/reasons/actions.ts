@@ -74,6 +74,7 @@ export const NETWORK_ACTIONS = {
       'The endpoint returned an unsuccessful status code.',
       'Check the endpoint and the request. Correct a changeable parameter with `retry -p`. If the code is expected, add it to `successCodes`.',
     ],
+    InvalidAddress: malformed('An email address'),
     InvalidBody: malformed('The request body'),
     InvalidCredentials: [
       'A Secret or a parameter in `tls` or `auth` has an unusable value.',
@@ -180,6 +181,7 @@ export const KUBERNETES_ACTIONS = {
       'Correct its `clusterAffinity`, or label the clusters.',
     ],
     NoReadyCluster: ['None of the selected clusters is Ready.', 'Check the agents of those clusters.'],
+    NoSubresource: ['The kind has no such subresource.', 'Remove `resource.subresource`.'],
     NotFound: ['The object does not exist.', 'Create it, or correct its name and namespace.'],
     NothingSelected: ['The selector matches no object.', 'Correct the selector or the namespace.'],
     NotOurs: ['An object with this name exists, and this action did not create it.', 'Delete or rename it.'],

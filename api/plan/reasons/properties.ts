@@ -15,9 +15,11 @@ import type { RUN_ENDED, SKIPS } from './run.js';
  */
 type EndRecord = 'Reported' | 'Terminated' | 'Journaled' | 'Outdated' | 'Incomplete';
 
-const ENDS: Record<ReasonOf<typeof RUN_ENDED> | 'RestoredCopy', EndRecord> = {
+const ENDS = {
   ActionFailed: 'Reported',
   Cancelled: 'Reported',
+  Completed: 'Reported',
+  DecisionNeeded: 'Reported',
   DrillCleanupFailed: 'Reported',
   DrillLeftovers: 'Reported',
   DrillTimeout: 'Reported',
@@ -30,14 +32,20 @@ const ENDS: Record<ReasonOf<typeof RUN_ENDED> | 'RestoredCopy', EndRecord> = {
   PreflightFailed: 'Reported',
   PreviewProblems: 'Reported',
   RestoredCopy: 'Incomplete',
+  Reverted: 'Reported',
   RunLost: 'Outdated',
   RunTerminated: 'Terminated',
   SiteLost: 'Journaled',
   StageFailed: 'Reported',
   StageTerminated: 'Reported',
+  StartDeadlineExceeded: 'Reported',
   TakenOver: 'Outdated',
+  UndoFailed: 'Reported',
   WorkflowFailed: 'Reported',
-};
+} satisfies Record<ReasonOf<typeof RUN_ENDED>, EndRecord> & Record<string, EndRecord>;
+
+/** A run can end only with a reason that is classified. */
+export type EndReason = keyof typeof ENDS;
 
 const SKIP_CAUSES: Record<ReasonOf<typeof SKIPS>, 'Intended' | 'Blocked' | 'Other'> = {
   DependencyFailed: 'Blocked',
@@ -58,7 +66,7 @@ const SKIP_CAUSES: Record<ReasonOf<typeof SKIPS>, 'Intended' | 'Blocked' | 'Othe
 };
 
 const isOneOf =
-  <Value>(table: Record<string, Value>, ...values: NoInfer<Value>[]) =>
+  <Value extends string>(table: Record<string, Value>, ...values: NoInfer<Value>[]) =>
   (reason: string | undefined): boolean =>
     values.some((value) => table[reason ?? ''] === value);
 

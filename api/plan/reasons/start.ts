@@ -35,6 +35,7 @@ export const NOT_STARTED = {
       'A `finally` stage may have ended what the remaining steps rely on.',
       'Continue with `--repeat` of the action that began it, or with `--force`.',
     ],
+    InvalidField: ['A field has a value that is not allowed.', 'Correct the field that the message names.'],
     InvalidParameter: [
       'A parameter has a value that does not match its type.',
       'Pass a value of the declared type.',
@@ -174,6 +175,7 @@ export const REVERTS = {
       'An object changed after the run, so it was not restored.',
       'Revert again with `overwriteActions`, or restore the object yourself.',
     ],
+    ExecutionGone: ['An execution that the action needs has been deleted.', 'Undo its changes by hand.'],
     NoEffect: ['The action changed nothing, so it needs no undo.'],
     InUseByRealRun: [
       'The revert of a drill would undo what a real run has in effect.',
@@ -219,6 +221,7 @@ export const REVERTS = {
       'Fix the cause in the message, then revert the execution.',
     ],
     RolledBack: ['The run failed, and its changes were undone automatically.'],
+    RunGone: ['The TerraformRun of the action has been deleted.', 'Check its workspace.'],
     SnapshotUnreadable: [
       'The snapshot of the run is gone or was modified.',
       "Restore its ControllerRevision from a backup, or undo the run's changes yourself.",

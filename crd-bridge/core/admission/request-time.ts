@@ -13,7 +13,7 @@ const MAX_CLOCK_SKEW_MS = 5 * 60_000;
 export function checkRequestTime(
   { requestedAt, seconds }: { requestedAt: string; seconds: number },
   { now, again }: { now: Date; again: string },
-): Refusal | undefined {
+): Refusal<'RequestTooOld' | 'RequestedAhead'> | undefined {
   const requestedMs = Date.parse(requestedAt);
   if (requestedMs - now.getTime() > MAX_CLOCK_SKEW_MS) {
     return {
@@ -29,7 +29,7 @@ export function checkRequestTime(
 }
 
 /** The refusal for a request that is too old or whose time is unknown. */
-export const requestTooOld = (why: string, again: string): Refusal => ({
+export const requestTooOld = (why: string, again: string): Refusal<'RequestTooOld'> => ({
   reason: 'RequestTooOld',
   message: `not started: ${why}; ${again} with a new name and spec.requestedAt set to the time of the request`,
 });

@@ -1,8 +1,8 @@
 /** The undo of a run undoes its nested runs too, and after a loss their status may not show that (S9.1). */
 import { ANNOTATIONS } from '../../../api/core/group.js';
-import type { Refusal } from '../../../api/core/refusal.js';
 import { hasUndoBegun } from '../../../api/plan/continuation.js';
 import { isUndoKey } from '../../../api/plan/naming.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import { askLive, type RunFinder } from '../../../api/plan/runs/graph.js';
 import { parentNameOf } from '../../../api/plan/runs/links.js';
@@ -22,7 +22,7 @@ export async function checkUnseenOuterUndo(
   reader: OuterRunReader,
   execution: DRPlanExecution,
   predecessor: DRPlanExecution,
-): Promise<Refusal | undefined> {
+): Promise<PlanRefusal | undefined> {
   if (execution.spec.force === true || parentNameOf(execution) !== undefined || !mayBeOutdated(predecessor))
     return undefined;
   for (const outer of await askLive(reader.find, (runs) => listUndoers(runs, predecessor)))

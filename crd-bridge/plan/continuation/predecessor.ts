@@ -1,6 +1,6 @@
 /** Decides whether an execution may be continued (S9.1). Admission and the start share this. */
-import type { Refusal } from '../../../api/core/refusal.js';
 import { checkContinuable } from '../../../api/plan/continuation.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { mayHideRollback } from '../../../api/plan/reasons/properties.js';
 import type { RunGraph } from '../../../api/plan/runs/graph.js';
 import { findSiblings, listFamily, listOpenReverts } from '../../../api/plan/runs/relations.js';
@@ -23,7 +23,7 @@ export interface Succession {
 export const checkPredecessor = (
   graph: RunGraph<CachedExecution>,
   succession: Succession,
-): Refusal | undefined =>
+): PlanRefusal | undefined =>
   checkContinuable(succession.predecessor, succession.execution.spec) ??
   checkTargetNotTerminating(succession.predecessor) ??
   checkModes(succession) ??
@@ -31,8 +31,8 @@ export const checkPredecessor = (
   checkRecord(succession.predecessor) ??
   checkNestedRuns(succession.predecessor, graph);
 
-function checkModes({ execution: { spec }, predecessor }: Succession): Refusal | undefined {
-  const refuse = (field: string, value: string, recorded: string): Refusal => ({
+function checkModes({ execution: { spec }, predecessor }: Succession): PlanRefusal | undefined {
+  const refuse = (field: string, value: string, recorded: string): PlanRefusal => ({
     reason: 'InvalidSpec',
     message: `spec.${field} is ${value}; it must be ${recorded}, as in execution "${predecessor.metadata.name}"`,
   });
@@ -46,7 +46,7 @@ function checkModes({ execution: { spec }, predecessor }: Succession): Refusal |
 function checkIsNewest(
   { execution, predecessor, plan }: Succession,
   graph: RunGraph<CachedExecution>,
-): Refusal | undefined {
+): PlanRefusal | undefined {
   const { name, namespace, uid } = predecessor.metadata;
   const history = plan.status?.executionHistory ?? [];
   const place = history.findIndex((entry) => entry.uid === uid);
@@ -82,12 +82,12 @@ function checkIsNewest(
   };
 }
 
-const notContinuable = ({ metadata }: DRPlanExecution, why: string): Refusal => ({
+const notContinuable = ({ metadata }: DRPlanExecution, why: string): PlanRefusal => ({
   reason: 'NotContinuable',
   message: `execution "${metadata.name}" ${why}; revert it, then run the plan again`,
 });
 
-function checkRecord(predecessor: DRPlanExecution): Refusal | undefined {
+function checkRecord(predecessor: DRPlanExecution): PlanRefusal | undefined {
   const { status = {} } = predecessor;
   if (hasOmittedOutcomes(status))
     return notContinuable(predecessor, 'was too large to keep its outputs in status');
@@ -99,7 +99,7 @@ function checkRecord(predecessor: DRPlanExecution): Refusal | undefined {
 function checkNestedRuns(
   predecessor: DRPlanExecution,
   graph: RunGraph<CachedExecution>,
-): Refusal | undefined {
+): PlanRefusal | undefined {
   const kept = listPlacedActions(predecessor.status?.stageStatuses ?? []).flatMap(({ status }) =>
     status.phase === 'Succeeded' ? (status.outputs?.planExecutionRef ?? []) : [],
   );
@@ -127,7 +127,7 @@ function checkNestedRuns(
 export function checkUnseenRollback(
   { execution, predecessor }: Succession,
   { plan }: Snapshot,
-): Refusal | undefined {
+): PlanRefusal | undefined {
   const { phase, reason = '', stageStatuses = [] } = predecessor.status ?? {};
   if (plan.spec.onFailure !== 'Rollback') return undefined;
   const hasStopped = withoutFinally(stageStatuses).some(

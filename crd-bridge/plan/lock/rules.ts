@@ -1,6 +1,6 @@
 /** The decisions about a plan's lock. `plan-lock.ts` and `lock-holder.ts` read and write for them. */
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import type { Refusal } from '../../../api/core/refusal.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import { drillRecordOf } from '../drill/result.js';
@@ -28,10 +28,9 @@ export interface LockRequest {
 }
 
 export type LockDecision =
-  /** `status` is undefined if the execution holds the lock already. */
   | { kind: 'take'; status: DRPlanStatus | undefined }
   | { kind: 'busy'; holder: ObjectReference }
-  | { kind: 'refuse'; refusal: Refusal }
+  | { kind: 'refuse'; refusal: PlanRefusal }
   | { kind: 'planEdited' };
 
 export function decideLock(

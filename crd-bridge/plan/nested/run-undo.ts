@@ -1,4 +1,5 @@
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
+import type { Reason } from '../../../api/plan/reasons.js';
 import type { Action } from '../../../api/plan/types.js';
 import { isTerminalRunPhase, isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
@@ -105,7 +106,7 @@ function buildDestroySpec({ metadata, spec }: TerraformRun): TerraformRunSpec {
   };
 }
 
-const skipped = (reason: string, message: string): NestedState => ({
+const skipped = (reason: Reason, message: string): NestedState => ({
   kind: 'ended',
   outcome: { phase: 'Skipped', reason, message },
 });

@@ -1,3 +1,4 @@
+import type { Reason } from '../../../api/plan/reasons.js';
 import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import {
   hasEffects,
@@ -249,7 +250,7 @@ function evaluateRevert(nested: DRPlanExecution, revert: DRPlanExecution): UndoR
 function combineUndoResults(results: readonly Exclude<UndoResult, { kind: 'state' }>[]): NestedState {
   const messages = (kind: UndoResult['kind']): string[] =>
     results.flatMap((end) => (end.kind === kind && 'message' in end ? [end.message] : []));
-  const skipped = (reason: string, message: string): NestedState => ({
+  const skipped = (reason: Reason, message: string): NestedState => ({
     kind: 'ended',
     outcome: { phase: 'Skipped', reason, message },
   });

@@ -1,5 +1,5 @@
 /** Decides whether an execution may take its plan from the run that holds it (O2.7). */
-import type { Refusal } from '../../../api/core/refusal.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { isInOtherTemporal } from '../../core/temporal-identity.js';
 import { findHistoryEntry } from '../lock/history.js';
@@ -11,7 +11,7 @@ const AT_ONCE_MS = 10_000;
 
 export type PreemptionDecision =
   | { kind: 'notRequested' }
-  | { kind: 'refused'; refusal: Refusal }
+  | { kind: 'refused'; refusal: PlanRefusal }
   /** The holder's run may not exist yet, so it could miss the signal. */
   | { kind: 'holderIsStarting' }
   | { kind: 'allowed' };

@@ -20,7 +20,7 @@ import type { RpoStatus } from '../objectives/replication-lag.js';
 import { resolvePlanServiceAccount } from '../start/account.js';
 import { buildAccountContext } from '../start/account-context.js';
 import { resolveParameterValues } from '../start/resolve-values.js';
-import { rejectStart, StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
+import { StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
 import { findWorkSource } from '../start/work-source.js';
 import { checkRunInputSize, compileWork } from '../start/work.js';
 import type { DrDeps } from '../types.js';
@@ -68,7 +68,8 @@ async function prepareAndStart(
   inputDigest: string,
 ): Promise<RunningEvaluation> {
   const ready = findCondition(plan.status?.conditions, 'Ready');
-  if (ready?.status === 'False') rejectStart(ready.reason, ready.message);
+  if (ready?.status === 'False')
+    throw new StartRejectedError({ reason: ready.reason, message: ready.message });
   const { name, namespace = 'default' } = plan.metadata;
   const executionName = `${name.slice(0, 53)}-readiness`;
   const execution: DRPlanExecution = {

@@ -1,6 +1,6 @@
 /** Checks in advance that a run and its revert fit within Temporal's payload limit. */
-import type { Refusal } from '../../../api/core/refusal.js';
 import { findDescriptor } from '../../../api/plan/actions/table.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { ActionStatus, DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
 import { MAX_STATUS_BYTES } from '../status/size-guard.js';
@@ -22,7 +22,7 @@ const SMALL_INPUT_BYTES = 512 * 1024;
  *
  * @param snapshot a snapshot that compiles
  */
-export function checkRunFitsPayloadLimit(snapshot: Snapshot): Refusal | undefined {
+export function checkRunFitsPayloadLimit(snapshot: Snapshot): PlanRefusal | undefined {
   if (isSnapshotSmall(snapshot)) return undefined;
   const work = compileWork(snapshot, undefined);
   const tooLarge = checkRunInputSize(work);

@@ -1,5 +1,5 @@
 /** Checks whether a plan allows an execution to start. The admission webhook and the start share these messages. */
-import type { Refusal } from '../../../api/core/refusal.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { findExecutionInEffect, holdsPlanLock } from '../lock/plan-state.js';
@@ -14,7 +14,7 @@ export function checkPlanPhase(
   execution: DRPlanExecution,
   plan: DRPlan,
   identity: ExecutionIdentity,
-): Refusal | undefined {
+): PlanRefusal | undefined {
   // If this execution already holds the lock, the phase may be out of date and the lock decides.
   if (usesRecordedSnapshot(execution) || holdsPlanLock(plan.status, identity)) return undefined;
   const { phase } = plan.status ?? {};
@@ -39,24 +39,24 @@ export function checkPlanPhase(
 const actsOnExecutedPlan = ({ spec }: DRPlanExecution): boolean =>
   spec.mode === 'Upgrade' || spec.mode === 'Delete' || spec.mode === 'Rollback';
 
-export const planInvalid = (plan: string, reason: string, message: string): Refusal => ({
+export const planInvalid = (plan: string, reason: string, message: string): PlanRefusal => ({
   reason: 'PlanInvalid',
   message: `plan "${plan}" is Invalid (${reason}): ${message}; correct it, then create a new execution`,
 });
 
-export const planNotFound = (namespace: string | undefined, name: string): Refusal => ({
+export const planNotFound = (namespace: string | undefined, name: string): PlanRefusal => ({
   reason: 'PlanNotFound',
   message: `there is no DRPlan "${name}" in namespace "${namespace}"; apply the plan first, then create a new execution`,
 });
 
 /** The rejection for a plan that another execution has locked. */
-export const planBusy = (plan: string, why: string): Refusal => ({
+export const planBusy = (plan: string, why: string): PlanRefusal => ({
   reason: 'PlanBusy',
   message: `plan "${plan}" is in use: ${why}; then create a new execution`,
 });
 
 /** The rejection for a revert whose target has no effects left. */
-export const nothingToUndo = (target: string, phase: string | undefined): Refusal => ({
+export const nothingToUndo = (target: string, phase: string | undefined): PlanRefusal => ({
   reason: 'NothingToUndo',
   message: `execution "${target}" is ${phase} and made no changes that can be undone; the plan can be executed again`,
 });

@@ -1,7 +1,7 @@
 /** Rules for which execution a Revert may target (S5.45). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import type { Refusal } from '../../../api/core/refusal.js';
 import { traitsOf } from '../../../api/plan/actions/traits.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import type { RunGraph } from '../../../api/plan/runs/graph.js';
 import { findSiblings, listFamily } from '../../../api/plan/runs/relations.js';
@@ -18,7 +18,7 @@ import { findsOwnEffect } from '../../../api/plan/undo/undo.js';
 export function checkRevertTarget(
   revert: DRPlanExecution,
   target: DRPlanExecution | undefined,
-): Refusal | undefined {
+): PlanRefusal | undefined {
   const name = revert.spec.revertExecutionRef;
   if (name === undefined || name === '') {
     return {
@@ -124,7 +124,7 @@ const losesInverse = (status: ActionStatus): boolean =>
   traitsOf(status.type ?? '').noInverse === undefined && !findsOwnEffect(status);
 
 /** Rejects a target that is being deleted, because its saved undo data is deleted with it. */
-export function checkTargetNotTerminating({ metadata }: DRPlanExecution): Refusal | undefined {
+export function checkTargetNotTerminating({ metadata }: DRPlanExecution): PlanRefusal | undefined {
   if (metadata.deletionTimestamp === undefined) return undefined;
   return {
     reason: 'TargetBeingDeleted',
@@ -138,7 +138,7 @@ export function checkTargetIsNewest(
   target: DRPlanExecution,
   graph: RunGraph<CachedExecution>,
   history: readonly ExecutionRecord[] = [],
-): Refusal | undefined {
+): PlanRefusal | undefined {
   const { namespace } = target.metadata;
   const successor = target.status?.continuedBy;
   if (
@@ -183,7 +183,7 @@ export function checkTargetIsNewest(
 const PRESENT = 'ran later and has not been reverted';
 const DELETED = 'ran later and was not reverted, but it has been deleted and can no longer be reverted';
 
-const notNewest = (name: string, why: string): Refusal => ({
+const notNewest = (name: string, why: string): PlanRefusal => ({
   reason: 'NotNewest',
   message: `execution "${name}" of the same plan ${why}; revert it first if possible, or set spec.force: true`,
 });

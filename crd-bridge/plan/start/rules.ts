@@ -3,6 +3,7 @@ import { parseCancelAnnotation } from '../../../api/core/cancel.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { errorsOf } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateExecutionSpec } from '../../../api/plan/validate/execution.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
@@ -30,7 +31,7 @@ export function checkStillWanted(
   execution: DRPlanExecution,
   { status }: DRPlan,
   { now, gitOps }: { now: Date; gitOps: GitOpsExecutions },
-): Refusal | undefined {
+): PlanRefusal | undefined {
   const reused = checkNameReused(execution, status);
   // Once the old run has lost the plan, refusing the new one would leave neither.
   if (execution.spec.preempt === true && holdsPlanLock(status, executionIdentityOf(execution))) return reused;

@@ -1,7 +1,7 @@
 /** The checks that depend on the run mode. Admission and the start share them. */
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import type { Refusal } from '../../../api/core/refusal.js';
 import { refuseUnlabelledNamespace } from '../../../api/plan/drill/fence.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { DrillFence, DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { checkReadinessGate } from '../readiness/gate.js';
@@ -16,7 +16,7 @@ export async function checkRunMode(
   deps: RunModeDeps,
   execution: DRPlanExecution,
   plan: DRPlan,
-): Promise<Refusal | undefined> {
+): Promise<PlanRefusal | undefined> {
   const { runMode, requireFence } = execution.spec;
   if (usesRecordedSnapshot(execution)) return undefined;
   const { graph } = deps.caches;
@@ -45,7 +45,7 @@ export function warnAboutUnfencedDrill({ spec }: DRPlanExecution, plan: DRPlan):
   return [`${reason}: ${message}`];
 }
 
-const drillNotFenced = ({ metadata }: DRPlan): Refusal => ({
+const drillNotFenced = ({ metadata }: DRPlan): PlanRefusal => ({
   reason: 'DrillNotFenced',
   message: `plan "${metadata.name}" has no spec.drill, so a drill executes its actions against the real targets; add spec.drill with a fence`,
 });
@@ -54,7 +54,7 @@ const drillNotFenced = ({ metadata }: DRPlan): Refusal => ({
 function checkPreviewCount(
   preview: DRPlanExecution,
   siblings: readonly CachedExecution[],
-): Refusal | undefined {
+): PlanRefusal | undefined {
   const orderOf = ({ metadata }: DRPlanExecution): string =>
     `${metadata.creationTimestamp ?? 'new'} ${metadata.name}`;
   const earlier = siblings.filter(
@@ -70,7 +70,7 @@ function checkPreviewCount(
   };
 }
 
-function checkNoLeftovers({ status }: DRPlan, siblings: readonly CachedExecution[]): Refusal | undefined {
+function checkNoLeftovers({ status }: DRPlan, siblings: readonly CachedExecution[]): PlanRefusal | undefined {
   // The plan's history is written before the drill's own status.
   const recorded = new Set(
     status?.drillHistory?.filter(({ cleanedUp }) => cleanedUp === false).map(({ uid }) => uid),
@@ -90,7 +90,7 @@ function checkNoLeftovers({ status }: DRPlan, siblings: readonly CachedExecution
 async function checkDrillTargets(
   { kube }: RunModeDeps,
   { namespaces = [], clusters = [] }: DrillFence,
-): Promise<Refusal | undefined> {
+): Promise<PlanRefusal | undefined> {
   for (const name of clusters.length === 0 ? namespaces : []) {
     const found = await kube.get({ apiVersion: 'v1', kind: 'Namespace', name });
     const message = refuseUnlabelledNamespace(name, found && (found.metadata.labels ?? {}));

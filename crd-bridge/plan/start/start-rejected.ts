@@ -1,6 +1,8 @@
 import { describeProblems, errorsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
+import type { Reason } from '../../../api/plan/reasons.js';
+import type { RenderReason } from '../../../api/plan/template/render-scope.js';
 
 /** Thrown to abort the preparation of a start from any call depth. Caught by `prepare`. */
 export class StartRejectedError extends Error {
@@ -12,7 +14,7 @@ export class StartRejectedError extends Error {
 }
 
 /** Aborts the preparation of a start. */
-export const rejectStart = (reason: string, message: string): never => {
+export const rejectStart = (reason: Reason | RenderReason, message: string): never => {
   throw new StartRejectedError({ reason, message });
 };
 

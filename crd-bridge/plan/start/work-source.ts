@@ -6,7 +6,7 @@ import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../api/plan/types.js';
 import type { SnapshotRef } from '../../../workflows/plan/contract.js';
-import { checkPredecessor, checkUnseenRollback, readPredecessor } from '../continuation/predecessor.js';
+import { checkPredecessor, checkUnseenRollback } from '../continuation/predecessor.js';
 import { checkUnseenOuterUndo, type OuterRunReader } from '../continuation/outer-undo.js';
 import { readLiveExecution } from '../executions.js';
 import { rejectStart, StartRejectedError, throwIfRejected } from './start-rejected.js';

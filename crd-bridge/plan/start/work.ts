@@ -1,5 +1,5 @@
 /** Compiles the work of an execution from its snapshot. It reads nothing. */
-import type { Refusal } from '../../../api/core/refusal.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { hasUnknownEnd } from '../../../api/plan/reasons/properties.js';
 import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
 import type { Intervention } from '../../../api/plan/schema/steering.js';
@@ -191,7 +191,7 @@ export const MAX_INPUT_BYTES = 2 * 1024 * 1024 - 64 * 1024;
 export function checkRunInputSize(
   { input, target, bytes }: RunWork,
   options: { isForeseen?: boolean; more?: number } = {},
-): Refusal | undefined {
+): PlanRefusal | undefined {
   const size = (bytes ?? sizeOf(input)) + (options.more ?? 0);
   if (size <= MAX_INPUT_BYTES) return undefined;
   const isRevert = target !== undefined;

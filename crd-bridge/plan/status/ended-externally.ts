@@ -2,6 +2,7 @@
 import { parseCancelAnnotation } from '../../../api/core/cancel.js';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
+import type { EndReason } from '../../../api/plan/reasons/properties.js';
 import type { RunDescription } from '../../../temporal/runs.js';
 import type { RunProgress } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
@@ -67,7 +68,7 @@ export async function concludeLostRun(
 export const concludeUnobservedRun = (
   deps: EndedRunDeps,
   execution: CachedExecution,
-  why: Refusal,
+  why: Refusal<EndReason>,
 ): Promise<void> =>
   concludeExecution(deps, execution, { ...buildBaseUpdate(deps, execution), phase: 'Failed', ...why });
 

@@ -77,7 +77,7 @@ const ENDINGS = {
     message:
       'the site was lost, and the journal has no start of this execution; to run the plan, create a new one',
   },
-};
+} as const;
 
 export interface ConcludedRun {
   status: DRPlanExecutionStatus;

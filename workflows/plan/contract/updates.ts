@@ -1,4 +1,5 @@
 /** The status updates that plan runs send. Part of the plan contract. */
+import type { EndReason } from '../../../api/plan/reasons/properties.js';
 import type {
   ActionStatus,
   DRPlanExecutionStatus,
@@ -86,7 +87,7 @@ export interface FinishUpdate {
   runId?: string;
   sequence: number;
   phase: 'Succeeded' | 'Failed' | 'Cancelled';
-  reason: string;
+  reason: EndReason;
   message: string;
   startTime: string;
   completionTime: string;

@@ -1,6 +1,8 @@
 /** Runs a Preview, which checks every action by dry run and changes nothing (O4.9). */
 import { isCancellation } from '@temporalio/workflow';
+import type { Refusal } from '../../../api/core/refusal.js';
 import { countOf } from '../../../api/core/text.js';
+import type { EndReason } from '../../../api/plan/reasons/properties.js';
 import type { PreflightOutcome } from '../contract/preflight.js';
 import { runPreflight } from '../preflight.js';
 import type { RunConclusion, RunContext } from './run-context.js';
@@ -25,7 +27,8 @@ export async function runPreview(context: RunContext): Promise<RunConclusion> {
       : { reason: outcome.reason, message: 'not checked' };
   context.stages.forEach((_, index) => context.skip(index, cause));
   if (outcome.kind === 'failed') {
-    const { reason, message } = outcome;
+    // The check passes on any reason of the validation, none of which means that a run was lost.
+    const { reason, message } = outcome as Refusal<EndReason>;
     return { phase: reason === 'Cancelled' ? 'Cancelled' : 'Failed', reason, message };
   }
   const { problems, warnings, untried, outage } = outcome.report;

@@ -1,4 +1,5 @@
 import type { CancellationScope } from '@temporalio/workflow';
+import type { EndReason } from '../../../api/plan/reasons/properties.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import type { Cause } from '../../core/outcome.js';
 import type {
@@ -78,7 +79,7 @@ export interface ChildRequest {
 /** A run's result before it is written to status. */
 export interface RunConclusion {
   phase: RunResult['phase'];
-  reason: string;
+  reason: EndReason;
   message: string;
   rolledBack?: FinishUpdate['rolledBack'];
   cleanUp?: FinishUpdate['cleanUp'];

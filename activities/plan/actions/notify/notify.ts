@@ -2,6 +2,7 @@ import { untraced } from '../../../../api/core/trace-context.js';
 import type { TraceRequest } from '../../../../api/core/trace-context.js';
 import { createSecretRedactor } from '../../../../api/core/redact.js';
 import { isChatType } from '../../../../api/plan/actions/notify.js';
+import type { Reason } from '../../../../api/plan/reasons.js';
 import { renderString, renderUrl } from '../../../../api/plan/template/render.js';
 import type { NotifyAction } from '../../../../api/plan/types.js';
 import type { EgressPolicy } from '../../../core/egress.js';
@@ -256,7 +257,7 @@ async function readOptionalSecret(
 
 const readerOf = ({ kube, task, signal }: Attempt) => ({ kube, namespace: task.run.plan.namespace, signal });
 
-const invalid = (reason: string, message: string): Failed => ({
+const invalid = (reason: Reason, message: string): Failed => ({
   kind: 'failed',
   reason,
   message,

@@ -85,7 +85,7 @@ function recordedTasks(
   selection: Selection,
   { documents, after }: PriorState,
   { mayBeDeleted = false } = {},
-): Selected {
+): PlannedWrites {
   const tasks = documents.flatMap(({ key, object }) => {
     const isGone = after.some((one) => one.untouched === true && isSameKey(one.key, key));
     return object === null ? [] : [toTask(selection, object, { isGone, mayBeDeleted })];

@@ -3,6 +3,7 @@
  * recognized by its values instead of by marks.
  */
 import { isObject } from '../../../../api/core/json.js';
+import type { Reason } from '../../../../api/plan/reasons.js';
 import type { Subresource } from '../../../../api/plan/validate/manifest-parts.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeClient, WriteOptions } from '../../../../kube/client.js';
@@ -73,7 +74,7 @@ export async function writeSubresource(
 ): Promise<SubresourceWrite> {
   const { object, operation, subresource, patchType = 'merge' } = task;
   const key = keyOf(object);
-  const failed = (reason: string, why: string): SubresourceWrite => ({
+  const failed = (reason: Reason, why: string): SubresourceWrite => ({
     kind: 'failed',
     reason,
     message: `${describeKey(key)} ${why}`,

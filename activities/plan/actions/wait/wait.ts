@@ -1,6 +1,7 @@
 import { toCel } from '../../../../api/core/expressions/cel.js';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { errorMessage } from '../../../../api/core/errors.js';
+import type { Reason } from '../../../../api/plan/reasons.js';
 import { renderSelector } from '../../../../api/plan/template/render-selector.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { WaitAction } from '../../../../api/plan/types.js';
@@ -58,7 +59,7 @@ interface Watched {
   variablesOf: (objects: KubeObject[]) => Record<string, unknown>;
 }
 
-const failed = (reason: string, message: string): AttemptResult => ({
+const failed = (reason: Reason, message: string): AttemptResult => ({
   kind: 'failed',
   reason,
   message,
