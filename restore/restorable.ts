@@ -1,6 +1,7 @@
 /** Pure functions that prepare archived objects for creation in another cluster. */
 import { ANNOTATIONS } from '../api/core/group.js';
 import { isTerminalExecution } from '../api/core/phase.js';
+import { findOriginalExecutionUid } from '../api/plan/runs/links.js';
 import { TRIGGER_KIND_NAME } from '../api/plan/triggers/names.js';
 import type { DRPlanExecution, DRPlanStatus } from '../api/plan/types.js';
 import type { KubeMeta, KubeObject } from '../kube/object.js';
@@ -24,20 +25,12 @@ export function stripServerFields(object: KubeObject, owners?: KubeMeta['ownerRe
   };
 }
 
-/** Number of UID characters at the end of a run ID. */
-const RUN_ID_DIGITS = 8;
-
 /**
  * Returns the stamp for a restored execution: the UID of the execution that actually ran (S5.60). An execution that was
  * restored before keeps its stamp.
  */
-export function resolveRestoreStamp({ metadata, status }: DRPlanExecution): string {
-  const stamp = metadata.annotations?.[ANNOTATIONS.stamp];
-  const matchesRun =
-    stamp !== undefined &&
-    status?.temporal?.workflowId.endsWith(`/${stamp.slice(0, RUN_ID_DIGITS)}`) === true;
-  return matchesRun ? stamp : (metadata.uid ?? '');
-}
+export const resolveRestoreStamp = (execution: DRPlanExecution): string =>
+  findOriginalExecutionUid(execution) ?? execution.metadata.uid ?? '';
 
 /**
  * Returns the object's references to owning executions, with their new UIDs, or undefined if one of them is not

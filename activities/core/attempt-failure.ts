@@ -26,7 +26,9 @@ export interface RetryableFailure {
   afterMs?: number;
 }
 
-export const failedWithoutEffect = (reason: string, message: string): PermanentFailure => ({
+export type FailureWithoutEffect = PermanentFailure & { effect: 'None' };
+
+export const failedWithoutEffect = (reason: string, message: string): FailureWithoutEffect => ({
   kind: 'failed',
   reason,
   message,

@@ -9,6 +9,7 @@ import { KubeError } from '../../kube/error.js';
 import { withIdentityCheck, type ConfirmIdentity } from '../core/identity.js';
 import { fromKubeError } from '../core/kube-errors.js';
 import { readSecretKey } from '../core/secrets.js';
+import { refusedAnswer } from './refusals.js';
 
 /** The cluster client, and the check that impersonation is in effect. */
 export interface SecretAccess {
@@ -44,12 +45,15 @@ export async function readAccountSecret(
   { key, what, signal, host }: { key: PinnedKey; what: string; signal: AbortSignal; host?: string },
 ): Promise<AccountSecretResult> {
   if (account === undefined && !controllerIdentity)
-    return refused(
+    return refusedAnswer(
       'NoServiceAccount',
       `${namespace}/${name} has no service account to read Secret ${namespace}/${key.name}; set spec.serviceAccountName`,
     );
   if (account !== undefined && !isAccountName(account))
-    return refused('NoServiceAccount', `${JSON.stringify(account)} is not a valid service account name`);
+    return refusedAnswer(
+      'NoServiceAccount',
+      `${JSON.stringify(account)} is not a valid service account name`,
+    );
   const user = account === undefined ? undefined : accountUser(namespace, account);
   const reader =
     user === undefined
@@ -57,17 +61,11 @@ export async function readAccountSecret(
       : withIdentityCheck(kube.as({ user }), user, { confirm: confirmIdentity, signal });
   try {
     const read = await readSecretKey(key, what, { kube: reader, namespace, signal, host });
-    return 'kind' in read ? refused(read.reason, read.message) : { kind: 'value', text: read.text };
+    return 'kind' in read ? refusedAnswer(read.reason, read.message) : { kind: 'value', text: read.text };
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     const failure = fromKubeError(error, { identity: user ?? 'the controller', effect: 'None' });
     if (failure.kind === 'retry') throw error;
-    return refused(failure.reason, failure.message);
+    return refusedAnswer(failure.reason, failure.message);
   }
 }
-
-const refused = (reason: string, message: string): AccountSecretResult => ({
-  kind: 'refused',
-  reason,
-  message,
-});

@@ -3,6 +3,7 @@ import { activityInfo } from '@temporalio/activity';
 import { parseCancelAnnotation } from '../../api/core/cancel.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
+import { hasStarted, isOpenRun } from '../../api/plan/runs/links.js';
 import type { DRPolicy } from '../../api/plan/schema/policy.js';
 import type { DRPlan, DRWorkflow } from '../../api/plan/types.js';
 import type { Informer } from '../../kube/informer.js';
@@ -197,27 +198,13 @@ function planWatchHandlers(
 }
 
 /** When a plan changes, enqueues its executions that have not started yet. */
-function enqueueOnPlanChange({ caches }: DrDeps): WatchHandler {
-  const waiting = new Map<string, Set<string>>();
-  return {
-    connect(queue) {
-      caches.executions.onChange(({ kind, object }) => {
-        const key = keyOf(object);
-        const planKey = `${object.metadata.namespace ?? ''}/${object.spec?.planRef}`;
-        const isPending =
-          kind === 'set' &&
-          !isTerminalExecution(object.status?.phase) &&
-          object.status?.temporal === undefined;
-        const keys = waiting.get(planKey);
-        if (isPending) waiting.set(planKey, (keys ?? new Set()).add(key));
-        else if (keys?.delete(key) === true && keys.size === 0) waiting.delete(planKey);
-      });
-      caches.plans.onChange(({ object }) => {
-        for (const key of waiting.get(keyOf(object)) ?? []) queue.add(key);
-      });
-    },
-  };
-}
+const enqueueOnPlanChange = ({ caches: { plans, graph } }: DrDeps): WatchHandler =>
+  enqueueOn(plans, ({ object: { metadata } }) =>
+    graph
+      .ofPlan(metadata.namespace, metadata.name)
+      .filter((run) => isOpenRun(run) && !hasStarted(run))
+      .map(keyOf),
+  );
 
 /** When a nested execution changes, sends the refresh signal to its parent run. */
 function refreshParentOnChange(deps: DrDeps): WatchHandler {

@@ -12,6 +12,7 @@ import type {
   TargetsOutcome,
 } from '../../../workflows/plan/contract/tasks.js';
 import { StaleAttempt } from '../../core/abort.js';
+import { refuseAction } from './failure.js';
 import { PODS_REMAIN } from './handler.js';
 import type { AbortReason } from '../../core/abort.js';
 import type { Attempt, AttemptResult, Handler } from './handler.js';
@@ -43,13 +44,7 @@ export async function runAction(
   if (series.timeLeft() <= 0) return withUnseenJob(series.totalTimeout(), task);
   const timeoutMs = Math.min(task.timeoutMs, series.timeLeft(), series.limitLeft() + PREPARATION_MS);
   if (timeoutMs <= 0)
-    return withUnseenJob(
-      series.conclude(
-        { kind: 'failed', reason: 'Timeout', message: describeOverLimit(task), effect: 'None' },
-        undefined,
-      ),
-      task,
-    );
+    return withUnseenJob(series.conclude(refuseAction('Timeout', describeOverLimit(task)), undefined), task);
   return runAttempt(
     { method: 'act', timeoutMs, task, deps, series },
     (attempt) => runHandler(handler, 'act', attempt),

@@ -5,6 +5,7 @@ import { describeKey } from '../../../kube/object.js';
 import type { CleanupOutcome, CleanupTask } from '../../../workflows/plan/contract/tasks.js';
 import { isMarkedBy } from '../objects/marks.js';
 import { runHelper } from './attempt.js';
+import { refuseAction } from './failure.js';
 import { PODS_REMAIN } from './handler.js';
 import type { Attempt, AttemptResult, Handler, Leftover } from './handler.js';
 import { deleteObject } from '../objects/object-delete.js';
@@ -57,7 +58,7 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
     if (deletion.kind === 'terminating') {
       const { message } = deletion;
       return deletion.final
-        ? { kind: 'failed', reason: 'HookCleanupFailed', message, effect: 'None' }
+        ? refuseAction('HookCleanupFailed', message)
         : { kind: 'retry', reason: 'Terminating', message, round: 'Unclear' };
     }
     if (deletion.kind === 'deleted') removed.push(describeKey(key));

@@ -17,6 +17,7 @@ import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { policyRefused } from '../../core/attempt-failure.js';
 import type { StepRecords } from '../objects/step-records.js';
 import { createSecretOutputStore } from '../secrets/secret-outputs.js';
+import { refuseAction } from './failure.js';
 import type { Attempt, AttemptResult, Handler, Memo } from './handler.js';
 import { clientForRun, runIdentityName } from './run-identity.js';
 import { withIdentityCheck } from '../../core/identity.js';
@@ -113,7 +114,7 @@ export async function prepareAttempt(
 
   const identity = clientForRun(run, deps.kube, deps.controllerIdentity);
   if (!identity.ok) {
-    return { kind: 'failed', reason: 'NoServiceAccount', message: identity.message, effect: 'None' };
+    return refuseAction('NoServiceAccount', identity.message);
   }
   const policy = await deps.policies.forNamespace(run.plan.namespace);
   const refused = policy.refuseAccount(run.serviceAccountName);

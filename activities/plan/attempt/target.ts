@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { Agent } from 'undici';
-import type { Reason } from '../../../api/plan/reasons.js';
 import { renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { ActionTarget } from '../../../api/plan/types.js';
@@ -16,6 +15,7 @@ import { causesOf } from '../../core/causes.js';
 import { EgressRefused } from '../../core/egress.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { Peer } from './contact.js';
+import { refuseAction } from './failure.js';
 import type { AttemptResult } from './handler.js';
 import { KUBECONFIG_USER } from '../../core/kube-errors.js';
 import { readSecretKey } from '../../core/secrets.js';
@@ -91,11 +91,14 @@ export function createTargetConnector(egress: EgressPolicy, traceRequest?: Trace
 
       const config = readTargetKubeconfig(read.text, { auth });
       if (!config.ok) {
-        return failed('InvalidKubeconfig', `the kubeconfig in key "${key}" of ${where} ${config.problem}`);
+        return refuseAction(
+          'InvalidKubeconfig',
+          `the kubeconfig in key "${key}" of ${where} ${config.problem}`,
+        );
       }
       const { cluster } = config;
       const refused = egress.refuse(cluster.server);
-      if (refused !== undefined) return failed('EgressRefused', refusalText(cluster, where, refused));
+      if (refused !== undefined) return refuseAction('EgressRefused', refusalText(cluster, where, refused));
       const connection = connect(cluster, { where, secret: name, login }, { egress, traceRequest });
       known.set(id, connection);
       return connection.target;
@@ -174,10 +177,3 @@ function withShortWatches(kube: KubeClient, onFailure: () => void): KubeClient {
 
 const refusalText = (cluster: TargetCluster, where: string, why: string): string =>
   `cluster "${cluster.name}" from ${where} at ${cluster.server.origin} is not allowed: ${why}`;
-
-const failed = (reason: Reason, message: string): Failed => ({
-  kind: 'failed',
-  reason,
-  message,
-  effect: 'None',
-});

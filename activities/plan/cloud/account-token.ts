@@ -9,6 +9,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import { policyRefused } from '../../core/attempt-failure.js';
 import { fromKubeError } from '../../core/kube-errors.js';
+import { refuseAction } from '../attempt/failure.js';
 import type { PlanAccount, TokenFailure } from './identity.js';
 
 const API_VERSION = 'authentication.k8s.io/v1';
@@ -65,5 +66,5 @@ function toTokenFailure(error: KubeError, what: string): TokenFailure {
   const message = `${what}: ${error.message}${error.code === 403 ? `; ${PERMISSION_HINT}` : ''}`;
   return fromKubeError(error, { identity: 'the worker', effect: 'None' }).kind === 'retry'
     ? retryLater(message)
-    : { kind: 'failed', reason: 'TokenFailed', message, effect: 'None' };
+    : refuseAction('TokenFailed', message);
 }

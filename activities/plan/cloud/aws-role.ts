@@ -10,6 +10,7 @@ import type { PermanentFailure } from '../../core/attempt-failure.js';
 import { findAwsError } from '../actions/http/aws-errors.js';
 import { invalidCredentials } from '../actions/http/credential-context.js';
 import { isRetryableStatus, retryAfterOf } from '../actions/http/http-response.js';
+import { refuseAction } from '../attempt/failure.js';
 import { openCredentials } from './broker.js';
 import type { CloudAccess, CredentialSource, Expiring, TokenFailure, TokenResponse } from './identity.js';
 
@@ -99,10 +100,8 @@ function toRoleFailure({ response, shown }: TokenResponse, roleArn: string, reda
     error?.isThrottling === true ||
     TRANSIENT_CODES.has(error?.code)
     ? { kind: 'retry', reason: 'TokenFailed', message, round: 'Refused', afterMs: retryAfterOf(response) }
-    : {
-        kind: 'failed',
-        reason: 'TokenFailed',
-        message: `${message}; check that the role's trust policy allows the plan's ServiceAccount`,
-        effect: 'None',
-      };
+    : refuseAction(
+        'TokenFailed',
+        `${message}; check that the role's trust policy allows the plan's ServiceAccount`,
+      );
 }

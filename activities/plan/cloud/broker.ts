@@ -15,6 +15,7 @@ import type { EgressPolicy } from '../../core/egress.js';
 import { sendFollowingRedirects } from '../actions/http/http-send.js';
 import { buildFormRequest } from '../actions/http/oauth2.js';
 import type { BeginCall, CallEnd } from '../attempt/contact.js';
+import { refuseAction } from '../attempt/failure.js';
 import { requestAccountToken, retryLater } from './account-token.js';
 import type {
   CloudAccess,
@@ -83,12 +84,7 @@ export function openCredentials<Credentials extends Expiring>(
   { cloud, policy }: CloudAccess,
 ): CredentialSource<Credentials> | PermanentFailure {
   if (cloud !== undefined) return cloud.open(exchange, policy);
-  const failure: PermanentFailure = {
-    kind: 'failed',
-    reason: 'TokenFailed',
-    message: NEEDS_WORKER,
-    effect: 'None',
-  };
+  const failure: PermanentFailure = refuseAction('TokenFailed', NEEDS_WORKER);
   return (
     refuseExchange(exchange, policy) ?? {
       key: '',

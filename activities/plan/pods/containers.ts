@@ -8,9 +8,9 @@ import { renderSelector } from '../../../api/plan/template/render-selector.js';
 import { listPages } from '../../../kube/pages.js';
 import type { PodCommand } from '../../../kube/pods/pod-exec.js';
 import type { RetryableFailure } from '../../core/attempt-failure.js';
-import { failedWithoutEffect } from '../../core/attempt-failure.js';
 import type { KubeFailure } from '../../core/kube-errors.js';
 import type { Pod } from '../../core/pod-diagnosis.js';
+import { refuseAction } from '../attempt/failure.js';
 import type { Attempt } from '../attempt/handler.js';
 import { POD_TYPE, checkNamespaceAccess, checkReachablePod, renderObjectName } from './pod-access.js';
 import type { PodContext } from './pod-access.js';
@@ -85,7 +85,7 @@ async function findPods(
   if (ready.length === 0)
     return notRunning(`${shown} matches only pods that are not ready: ${formatPods(live)}`);
   if (ready.length > 1 && select === 'Single')
-    return failedWithoutEffect(
+    return refuseAction(
       'SeveralPods',
       `${shown} matches ${ready.length} ready pods: ${formatPods(ready)}; narrow it, or set exec.select to Any or All`,
     );
@@ -102,7 +102,7 @@ function findContainer(
   const names = [...main, ...(spec?.initContainers ?? [])].map((one) => one.name);
   const container = wanted ?? (main.length === 1 ? names[0] : annotations?.[DEFAULT_CONTAINER]);
   if (container === undefined || !names.includes(container))
-    return failedWithoutEffect(
+    return refuseAction(
       'ContainerNotFound',
       `exec.container is ${formatFieldValue(container)}; pod ${namespace}/${name} has ${names.join(', ')}`,
     );

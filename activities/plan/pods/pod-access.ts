@@ -7,12 +7,13 @@ import type { RenderScope } from '../../../api/plan/template/render-scope.js';
 import { renderString } from '../../../api/plan/template/render.js';
 import { isLabel } from '../../../api/plan/validate/names.js';
 import type { PermanentFailure } from '../../core/attempt-failure.js';
-import { failedWithoutEffect, policyRefused } from '../../core/attempt-failure.js';
+import { policyRefused } from '../../core/attempt-failure.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import { problemFinding, warningFinding } from '../../core/finding.js';
 import type { KubeFailure } from '../../core/kube-errors.js';
 import type { Pod } from '../../core/pod-diagnosis.js';
+import { refuseAction } from '../attempt/failure.js';
 import type { Attempt } from '../attempt/handler.js';
 
 export const POD_TYPE = { apiVersion: 'v1', kind: 'Pod' } as const;
@@ -46,7 +47,7 @@ export function checkReachablePod(
   const why = policy.refusePodAccess(access, namespace, pod);
   if (why !== undefined) return policyRefused(`${shown}: ${why}`);
   return pod.spec?.nodeName === FAKE_NODE_NAME
-    ? failedWithoutEffect(
+    ? refuseAction(
         'SimulatedPod',
         `${shown} is simulated, because the local environment runs no containers; run this action on a real cluster`,
       )

@@ -2,9 +2,9 @@
 import { randomInt } from 'node:crypto';
 import { formatFieldValue } from '../../../api/core/schemas/fields.js';
 import type { RetryableFailure } from '../../core/attempt-failure.js';
-import { failedWithoutEffect } from '../../core/attempt-failure.js';
 import type { KubeFailure } from '../../core/kube-errors.js';
 import type { Pod } from '../../core/pod-diagnosis.js';
+import { refuseAction } from '../attempt/failure.js';
 import { POD_TYPE, checkNamespaceAccess, checkReachablePod } from './pod-access.js';
 import type { PodContext } from './pod-access.js';
 
@@ -73,7 +73,7 @@ async function findPort(
   if (found !== undefined && other === undefined) return found;
   const listed =
     ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(', ') || 'no TCP port';
-  return failedWithoutEffect(
+  return refuseAction(
     'NoEndpoints',
     `http.service.port is ${formatFieldValue(port)}; Service ${namespace}/${name} has ${listed}`,
   );

@@ -7,9 +7,9 @@ import { renderString } from '../../../api/plan/template/render.js';
 import type { SecretUse } from '../../../api/plan/template/secret-uses.js';
 import { listSecretUses } from '../../../api/plan/template/secret-uses.js';
 import type { PermanentFailure } from '../../core/attempt-failure.js';
-import { failedWithoutEffect } from '../../core/attempt-failure.js';
 import type { SecretReader } from '../../core/secrets.js';
 import { A_POD, findRefusedHost, readSecretKey } from '../../core/secrets.js';
+import { refuseAction } from '../attempt/failure.js';
 import type { Attempt } from '../attempt/handler.js';
 import { renderObjectName } from '../pods/pod-access.js';
 
@@ -57,7 +57,7 @@ export async function readActionSecrets(
     if (read === undefined) continue;
     if ('kind' in read) return read;
     if (read.text.includes('\ufffd') || read.text.includes('\0'))
-      return failedWithoutEffect(
+      return refuseAction(
         'InvalidCredentials',
         `${use.text} is not UTF-8 text without NUL; store it in base64, and decode it where it is used`,
       );
@@ -116,12 +116,12 @@ async function readSecretOutput(
     const { phase = 'Succeeded' } = task.outputs[from] ?? {};
     return stored.isAbsent === true && phase !== 'Succeeded'
       ? undefined
-      : failedWithoutEffect('SecretOutputMissing', `${text}: ${stored.why}`);
+      : refuseAction('SecretOutputMissing', `${text}: ${stored.why}`);
   }
   for (const allowed of stored.allowedHosts) {
     const refused = findRefusedHost(allowed, [reader.host], reader);
     if (refused !== undefined)
-      return failedWithoutEffect(
+      return refuseAction(
         'SecretHostRefused',
         `${text} may not be sent to ${refused}: it was obtained with a Secret whose annotation ${ANNOTATIONS.allowedHosts} allows ${JSON.stringify(allowed)}`,
       );

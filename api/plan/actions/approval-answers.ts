@@ -3,6 +3,7 @@
  * workflow sandbox.
  */
 import { isTerminalExecution, isTerminalItem } from '../../core/phase.js';
+import { flatMapActions } from '../status-actions.js';
 import type { ActionOutputs, ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
 import { isObject, parseJson } from '../../core/json.js';
 import { resolveApprovalInputs } from './approval-inputs.js';
@@ -120,16 +121,12 @@ export interface PendingApproval {
 
 /** Lists a run's approvals that are waiting for an answer. */
 export function pendingApprovals(stages: readonly StageStatus[]): PendingApproval[] {
-  return stages.flatMap((stage, s) =>
-    (stage.workflowExecutions ?? []).flatMap((workflow, w) =>
-      (workflow.actionStatuses ?? []).flatMap((action, a): PendingApproval[] => {
-        const state = action.outputs?.approval;
-        if (action.type !== 'Approval' || state === undefined || isTerminalItem(action.phase)) return [];
-        // Until the action ends, its status has the round of the attempt before.
-        return [{ at: `${s}/${w}/${a}`, round: (action.round ?? -1) + 1, stage: stage.name, action, state }];
-      }),
-    ),
-  );
+  return flatMapActions(stages, (action, at, stage): PendingApproval[] => {
+    const state = action.outputs?.approval;
+    if (action.type !== 'Approval' || state === undefined || isTerminalItem(action.phase)) return [];
+    // Until the action ends, its status has the round of the attempt before.
+    return [{ at, round: (action.round ?? -1) + 1, stage: stage.name, action, state }];
+  });
 }
 
 /**

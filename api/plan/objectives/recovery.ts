@@ -1,5 +1,6 @@
 /** Decides from a run's status whether it has recovered the service (O6.1). */
 import { isLegacyTimer } from '../legacy.js';
+import { listActionStatuses } from '../status-actions.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
 import { withoutFinally } from '../progress.js';
 import { isPassive } from '../undo/action-effect.js';
@@ -22,10 +23,11 @@ export function findRecovery(
   if (!needed.every(hasEndedWithoutFailure) || !Number.isFinite(at)) return { kind: 'incomplete' };
   if (conditions.some(({ type }) => type === 'RolledBack')) return { kind: 'rolledBack' };
   const earlier = stages.filter((stage) => endOf(stage) <= at);
-  if (!listActions(needed).some(showsRecovery)) {
+  if (!listActionStatuses(needed).some(showsRecovery)) {
     // This stage shows nothing, so the stages before it must.
     if (earlier.some(({ phase }) => phase === 'Failed')) return { kind: 'incomplete' };
-    if (listActions(needed).some(({ reason }) => HIDDEN_FAILURES.has(reason))) return { kind: 'nothingRan' };
+    if (listActionStatuses(needed).some(({ reason }) => HIDDEN_FAILURES.has(reason)))
+      return { kind: 'nothingRan' };
   }
   return hasDoneWork(earlier) ? { kind: 'recovered', at } : { kind: 'nothingRan' };
 }
@@ -38,7 +40,7 @@ const showsRecovery = (action: ActionStatus): boolean =>
 
 /** Waits, approvals and messages count only if no other action was left out. */
 export function hasDoneWork(stages: readonly StageStatus[]): boolean {
-  const actions = listActions(withoutFinally(stages)).filter(({ reason }) => reason !== 'OtherMode');
+  const actions = listActionStatuses(withoutFinally(stages)).filter(({ reason }) => reason !== 'OtherMode');
   const active = actions.filter((action) => !isPassive(action));
   return (active.length > 0 ? active : actions).some(
     ({ phase, outputs }) =>
@@ -47,11 +49,6 @@ export function hasDoneWork(stages: readonly StageStatus[]): boolean {
       outputs?.resourceRefs?.length !== 0,
   );
 }
-
-const listActions = (stages: readonly StageStatus[]): ActionStatus[] =>
-  stages
-    .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
-    .flatMap(({ actionStatuses = [] }) => actionStatuses);
 
 const endOf = ({ completionTime = '' }: StageStatus): number => Date.parse(completionTime);
 

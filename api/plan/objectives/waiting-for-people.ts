@@ -1,3 +1,4 @@
+import { listActionStatuses } from '../status-actions.js';
 import type { DRPlanExecutionStatus } from '../types.js';
 
 /** Unix milliseconds. A wait that has not ended has no valid `end`. */
@@ -45,9 +46,7 @@ function listPauses({ interventions = [] }: DRPlanExecutionStatus): Interval[] {
 }
 
 const listApprovals = ({ stageStatuses = [] }: DRPlanExecutionStatus): Interval[] =>
-  stageStatuses
-    .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
-    .flatMap(({ actionStatuses = [] }) => actionStatuses)
+  listActionStatuses(stageStatuses)
     .filter(({ type }) => type === 'Approval')
     .flatMap((action) => [...(action.earlierAttempts ?? []), action])
     .map(({ startTime, completionTime }) => interval(startTime, completionTime));

@@ -81,6 +81,7 @@ export const NETWORK_ACTIONS = {
       'Correct the value.',
     ],
     InvalidHeader: malformed('A request header'),
+    InvalidMethod: malformed('The HTTP method'),
     InvalidResponse: [
       'The server did not respond with valid HTTP.',
       'Check the scheme and the port of the URL.',
@@ -153,6 +154,7 @@ export const KUBERNETES_ACTIONS = {
       'Connect the worker to the API server directly, or configure the proxy to pass them.',
     ],
     Invalid: ['The API server rejected the object as invalid.', 'Correct the field that the message names.'],
+    InvalidJob: malformed('The Job'),
     InvalidKubeconfig: [
       'The kubeconfig of the target cluster cannot be used.',
       'Correct the Secret that `target` names.',

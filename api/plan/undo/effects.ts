@@ -1,3 +1,4 @@
+import { flatMapActions } from '../status-actions.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
 import {
   isPassive,
@@ -6,7 +7,6 @@ import {
   mayHaveEffect,
   type StatusSource,
 } from './action-effect.js';
-import { positionOf } from './undo.js';
 import { withoutFinally } from '../progress.js';
 
 /** Whether a revert has anything to do: an effect that has not been undone, or a rollback hook that has not finished. */
@@ -28,15 +28,7 @@ export function listEffectPositions(
   isWanted: (action: ActionStatus) => boolean = mayHaveEffect,
 ): string[] {
   const gone = new Set(undone);
-  return stages
-    .flatMap(({ workflowExecutions = [] }, stage) =>
-      workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
-        actionStatuses.flatMap((own, action) =>
-          isWanted(own) ? positionOf({ stage, workflow, action }) : [],
-        ),
-      ),
-    )
-    .filter((position) => !gone.has(position));
+  return flatMapActions(stages, (action, at) => (isWanted(action) && !gone.has(at) ? at : []));
 }
 
 /** The actions that may have run after the last known status, and that no revert has undone (S5.62). */

@@ -1,5 +1,6 @@
 /** Effects on Drover's own cluster, which is another one after a takeover or a restore (S10.7). Workflow code imports this file. */
 import type { Refusal } from '../../core/refusal.js';
+import { listActionStatuses } from '../status-actions.js';
 import type { Action, StageStatus } from '../types.js';
 
 export const IN_OTHER_CLUSTER = 'InOtherCluster';
@@ -18,6 +19,4 @@ export const leftInOtherClusters = (clusters: readonly string[]): Refusal => ({
 
 /** Whether a revert has left something that another can undo after moving back. */
 export const awaitsOtherCluster = (stages: readonly StageStatus[] = []): boolean =>
-  stages
-    .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
-    .some(({ actionStatuses = [] }) => actionStatuses.some(({ reason }) => reason === IN_OTHER_CLUSTER));
+  listActionStatuses(stages).some(({ reason }) => reason === IN_OTHER_CLUSTER);

@@ -4,6 +4,7 @@ import { REDACTED } from '../../core/redact.js';
 import type { AuditEntry } from '../../core/view/model.js';
 import { oldestFirst, type ViewerOptions } from '../../core/view/parts.js';
 import type { ApprovalState } from '../actions/approval-answers.js';
+import { flatMapActions } from '../status-actions.js';
 import { UNCHANGED_MESSAGES } from '../steering/request.js';
 import { REDACTED_NAME } from '../template/secret-names.js';
 import type { DRPlanExecution, Intervention, StageStatus } from '../types.js';
@@ -61,14 +62,8 @@ const listAnswers = (
   }));
 
 const listActionAnswers = (stages: readonly StageStatus[]): AuditEntry[] =>
-  stages.flatMap(({ workflowExecutions = [] }, stage) =>
-    workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
-      actionStatuses.flatMap(({ earlierAttempts = [], outputs }, action) =>
-        [...earlierAttempts, outputs?.approval].flatMap((state) =>
-          listAnswers(state, `${stage}/${workflow}/${action}`),
-        ),
-      ),
-    ),
+  flatMapActions(stages, ({ earlierAttempts = [], outputs }, at) =>
+    [...earlierAttempts, outputs?.approval].flatMap((state) => listAnswers(state, at)),
   );
 
 function listCancel(

@@ -3,9 +3,9 @@ import type { ViewProblem, ViewTable } from '../../core/view/model.js';
 import { toPlainTables, joinParts } from '../../core/view/parts.js';
 import { describeTarget } from '../outage.js';
 import type { OutageForecast } from '../schema/outage.js';
+import { flatMapActions } from '../status-actions.js';
 import type { DRPlanExecutionStatus, Preemption } from '../types.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
-import { positionOf } from '../undo/undo.js';
 
 export function listOutageProblems({
   unreachable = [],
@@ -54,13 +54,8 @@ export function describeUnknownEffects({
   stageStatuses = [],
   undone = [],
 }: DRPlanExecutionStatus): string | undefined {
-  const names = stageStatuses.flatMap(({ workflowExecutions = [] }, stage) =>
-    workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
-      actionStatuses.flatMap(({ name, effect }, action) => {
-        const at = positionOf({ stage, workflow, action });
-        return effect === 'Unknown' && !undone.includes(at) ? `"${name}" (${at})` : [];
-      }),
-    ),
+  const names = flatMapActions(stageStatuses, ({ name, effect }, at) =>
+    effect === 'Unknown' && !undone.includes(at) ? `"${name}" (${at})` : [],
   );
   const more = names.length > MAX_NAMED ? [`${names.length - MAX_NAMED} more`] : [];
   return [...names.slice(0, MAX_NAMED), ...more].join(', ') || undefined;

@@ -1,4 +1,5 @@
 import { isTerminalExecution } from '../../core/phase.js';
+import { listActionStatuses } from '../status-actions.js';
 import type { DRPlanExecutionStatus } from '../types.js';
 
 /** A run's action counts by phase. */
@@ -10,9 +11,7 @@ interface Counts {
 }
 
 function countActions({ stageStatuses = [] }: DRPlanExecutionStatus): Counts {
-  const phases = stageStatuses.flatMap(({ workflowExecutions = [] }) =>
-    workflowExecutions.flatMap(({ actionStatuses = [] }) => actionStatuses.map(({ phase }) => phase)),
-  );
+  const phases = listActionStatuses(stageStatuses).map(({ phase }) => phase);
   const countPhase = (wanted: string): number => phases.filter((phase) => phase === wanted).length;
   return {
     total: phases.length,

@@ -14,6 +14,7 @@ import {
 } from '../../core/view/parts.js';
 import { DR_KIND_NAMES } from '../kind-names.js';
 import type { PlanVerb } from '../plan-verbs.js';
+import { flatMapActions } from '../status-actions.js';
 import { steerAnnotation, type SteerArguments, type SteerVerb } from '../steering/request.js';
 import type { WaitingWorkflow } from '../steering/targets.js';
 import { SECRET_NAME } from '../template/secret-names.js';
@@ -172,13 +173,7 @@ export function listChangeableParams({ spec, status }: DRPlanExecution): string[
 }
 
 const listRunningActions = ({ status }: DRPlanExecution): (ActionStatus & { at: string })[] =>
-  (status?.stageStatuses ?? []).flatMap(({ workflowExecutions = [] }, stage) =>
-    workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
-      actionStatuses.flatMap((own, action) =>
-        own.phase === 'Running' ? { ...own, at: `${stage}/${workflow}/${action}` } : [],
-      ),
-    ),
-  );
+  flatMapActions(status?.stageStatuses ?? [], (own, at) => (own.phase === 'Running' ? { ...own, at } : []));
 
 /** Offers to skip each running Wait. */
 export const listWaitSkips = (execution: DRPlanExecution): ViewOperation[] =>

@@ -1,9 +1,9 @@
 /** The executions that continue each other, and so form one recovery (S9.4, S9.5). Pure. */
 import { hasUnknownEnd } from '../../../api/plan/reasons/properties.js';
+import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
 import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunChain } from '../../../workflows/plan/contract.js';
-import { findOriginalExecutionUid } from '../start/checks.js';
 
 /** Builds `status.continues` of an execution's successor. */
 export function buildChainStatus(predecessor: DRPlanExecution): ChainStatus {

@@ -5,10 +5,9 @@ import { isUndoKey } from '../../../api/plan/naming.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import { askLive, type RunFinder } from '../../../api/plan/runs/graph.js';
-import { parentNameOf } from '../../../api/plan/runs/links.js';
+import { findOriginalExecutionUid, parentNameOf } from '../../../api/plan/runs/links.js';
 import { followChain, listNestingLevels } from '../../../api/plan/runs/relations.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import { findOriginalExecutionUid } from '../start/checks.js';
 
 export interface OuterRunReader {
   /** Reads an execution in the namespace of the continuation. */

@@ -1,6 +1,7 @@
 /** Names, on both sides of a preemption, the actions whose writes may still arrive (O2.8). */
 import { isDeepStrictEqual } from 'node:util';
 import { MAX_ABANDONED } from '../../../api/plan/schema/outage.js';
+import { flatMapActions } from '../../../api/plan/status-actions.js';
 import type {
   AbandonedAction,
   DRPlanExecution,
@@ -8,7 +9,6 @@ import type {
   Preemption,
 } from '../../../api/plan/types.js';
 import { mayStillArrive } from '../../../api/plan/undo/action-effect.js';
-import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import type { MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
 import type { DrDeps } from '../types.js';
 
@@ -25,14 +25,11 @@ export function withAbandonedActions(
   const { preemptedBy, stageStatuses = [], undone = [] } = status;
   if (preemptedBy === undefined) return status;
   const isRevert = operation === 'Revert';
-  const shown = listPlacedActions(stageStatuses)
-    .filter((action) => mayStillArrive(action.status))
-    .map(({ position, name: action }) => ({
-      execution: name,
-      at: position,
-      action,
-      ...(isRevert && { undo: true }),
-    }));
+  const shown = flatMapActions(stageStatuses, (action, at) =>
+    mayStillArrive(action)
+      ? { execution: name, at, action: action.name, ...(isRevert && { undo: true }) }
+      : [],
+  );
   const rollingBack =
     undoing?.isPreempted === true
       ? [{ execution: name, at: undoing.at, action: undoing.action, undo: true }]

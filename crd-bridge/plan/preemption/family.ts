@@ -3,6 +3,7 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunFinder } from '../../../api/plan/runs/graph.js';
 import { listPartLinks, type RunLink } from '../../../api/plan/runs/links.js';
 import { listNestingLevels } from '../../../api/plan/runs/relations.js';
+import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { DrDeps } from '../types.js';
 
@@ -24,10 +25,9 @@ export function findWaitingRoot(
 }
 
 function waitsFor({ status }: DRPlanExecution, { metadata }: DRPlanExecution): boolean {
-  const isGivenUp = (status?.stageStatuses ?? [])
-    .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
-    .flatMap(({ actionStatuses = [] }) => actionStatuses)
-    .some(({ phase, outputs }) => phase !== 'Running' && outputs?.planExecutionRef?.name === metadata.name);
+  const isGivenUp = listActionStatuses(status?.stageStatuses).some(
+    ({ phase, outputs }) => phase !== 'Running' && outputs?.planExecutionRef?.name === metadata.name,
+  );
   return !isGivenUp && status?.preemptedBy === undefined && !isTerminalExecution(status?.phase);
 }
 

@@ -9,13 +9,13 @@
  * | uploading some files | finds that they have the same content, and uploads the others |
  * | deleting old reports | sets the condition |
  */
-import { API_VERSION } from '../../../api/core/group.js';
 import { errorMessage } from '../../../api/core/errors.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { listReportFiles, reportNameOf } from '../../../api/plan/report/stored.js';
+import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { refOf } from '../../core/object-ref.js';
-import { findOriginalExecutionUid } from '../start/checks.js';
+import { readLiveExecution } from '../executions.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { isReportPending, withReportState, type ReportState } from './condition.js';
 import { pruneReports } from './prune.js';
@@ -34,8 +34,7 @@ export const isReportDue = ({ stub }: CachedExecution): boolean => stub?.kept ==
 /** @throws Error, after reporting it in the condition, if the delivery must be retried */
 export async function deliverReport(deps: ReportDeps, cached: CachedExecution): Promise<void> {
   const { name, namespace = '', uid } = cached.metadata;
-  const key = { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name };
-  const execution = await deps.kube.get<DRPlanExecution>(key);
+  const execution = await readLiveExecution(deps.kube, namespace, name);
   if (execution === undefined || execution.metadata.uid !== uid) return;
   if (!isTerminalExecution(execution.status?.phase) || !isReportPending(execution.status)) return;
   try {

@@ -2,6 +2,7 @@ import { API_VERSION } from '../../../api/core/group.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import { sleepUnlessAborted, addJitter } from '../../../runtime/poll.js';
 import type { EventNote } from '../../core/status/events.js';
+import { readLivePlan } from '../start/find-plan.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
 import { executionLogFields } from '../log-fields.js';
@@ -59,8 +60,7 @@ export function createRetentionSweep(
     const { namespace = '', uid, resourceVersion } = execution.metadata;
     const name = execution.spec.planRef;
     return deps.mutex.run(`DRPlan ${namespace}/${name}`, async () => {
-      const plan = await kube.get<DRPlan>({ apiVersion: API_VERSION, kind: 'DRPlan', namespace, name });
-      if (plan !== undefined) caches.plans.learn(plan);
+      await readLivePlan(deps, namespace, name);
       // Reevaluate to account for changes since the sweep began.
       const due = findRemovableExecutions(view, planKeyOf(execution), options.defaults, now());
       const isDue = due.some(

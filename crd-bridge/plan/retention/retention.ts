@@ -4,7 +4,7 @@
  */
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunGraph } from '../../../api/plan/runs/graph.js';
-import { byNewestStart } from '../../../api/plan/runs/links.js';
+import { byNewestStart, isPreview } from '../../../api/plan/runs/links.js';
 import {
   findSuccessor,
   followChain,
@@ -79,7 +79,6 @@ export function findRemovableExecutions(
 
 /** A preview is no record of a recovery, so the plan's limits neither count nor keep it (O4.9). */
 const PREVIEW_TTL_SECONDS = 3600;
-const isPreview = ({ spec }: CachedExecution): boolean => spec.runMode === 'Preview';
 const hasPreviewExpired = (preview: CachedExecution, now: number): boolean =>
   isFinished(preview) &&
   completedAt(preview) + (preview.spec.ttlSecondsAfterFinished ?? PREVIEW_TTL_SECONDS) * 1000 <= now;

@@ -1,7 +1,7 @@
 import { verbsForExecution } from '../../../api/plan/plan-verbs.js';
 import type { PlanVerb } from '../../../api/plan/plan-verbs.js';
-import { API_VERSION } from '../../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
+import { readLiveExecution } from '../executions.js';
 import { resolvePlanServiceAccount } from '../start/account.js';
 import { StartRejectedError } from '../start/start-rejected.js';
 import type { CachedExecution, DrDeps } from '../types.js';
@@ -32,8 +32,7 @@ export async function resolveRequiredAccess(
   let undone: DRPlan['spec'] | undefined;
   if (earlier !== undefined) {
     if (earlier === '') return undefined;
-    const key = { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name: earlier };
-    target = await kube.get<CachedExecution>(key);
+    target = await readLiveExecution(kube, namespace, earlier);
     const ref = target?.status?.snapshotRef;
     if (ref === undefined) return undefined;
     const snapshot = await snapshots.read({ ...ref, namespace }).catch((error: unknown) => {

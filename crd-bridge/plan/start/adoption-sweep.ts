@@ -1,6 +1,6 @@
 /** Adopts the runs that a release without seals left running, so that workers accept their tasks. */
 import { API_VERSION, LABELS } from '../../../api/core/group.js';
-import { isTerminalExecution } from '../../../api/core/phase.js';
+import { isOpenRun } from '../../../api/plan/runs/links.js';
 import type { KubeMeta, KubeObject } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
@@ -22,8 +22,6 @@ const KEEP_AFTER_END_MS = 3_600_000;
 const isUnsealed = ({ status }: CachedExecution): boolean =>
   status?.temporal?.runId !== undefined && status.temporal.sealKey === undefined;
 
-const isLive = ({ status }: CachedExecution): boolean => !isTerminalExecution(status?.phase);
-
 const hasJustEnded = ({ status }: CachedExecution): boolean =>
   Date.now() - Date.parse(status?.completionTime ?? '') < KEEP_AFTER_END_MS;
 
@@ -36,7 +34,7 @@ export function createAdoptionSweep(deps: Deps, options: { mayAct: () => boolean
   let mayHaveRecords = true;
 
   async function adoptLiveRuns(): Promise<void> {
-    for (const execution of caches.executions.list().filter((each) => isUnsealed(each) && isLive(each))) {
+    for (const execution of caches.executions.list().filter((each) => isUnsealed(each) && isOpenRun(each))) {
       const { uid = '' } = execution.metadata;
       if (examined.has(uid)) continue;
       try {
@@ -52,7 +50,7 @@ export function createAdoptionSweep(deps: Deps, options: { mayAct: () => boolean
   async function deleteEndedRecords(signal: AbortSignal): Promise<void> {
     const inUse = ({ namespace, ownerReferences: [owner] = [] }: KubeMeta): boolean => {
       const execution = caches.executions.get(namespace, owner?.name ?? '');
-      return execution !== undefined && (isLive(execution) || hasJustEnded(execution));
+      return execution !== undefined && (isOpenRun(execution) || hasJustEnded(execution));
     };
     let kept = 0;
     const selection = { labelSelector: LABELS.adopted, metadataOnly: true, signal };

@@ -1,6 +1,5 @@
 /** Authenticates the runs that call the bridge's activities (docs/operate/security.md#seals). */
 import { ApplicationFailure } from '@temporalio/common';
-import { API_VERSION } from '../../../api/core/group.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import type { RunRef } from '../../../temporal/origin.js';
 import { SETTLEMENT_SUFFIX, settlementWorkflowId } from '../../../workflows/plan/contract.js';
@@ -14,6 +13,7 @@ import {
   withEffectiveMode,
 } from '../../../workflows/plan/seals/sealed.js';
 import type { SealRefusal, TaskVerification } from '../../../workflows/plan/seals/sealed.js';
+import { readLiveExecution } from '../executions.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
 /** Returns the calling workflow as reported by Temporal, or undefined if there is none. */
@@ -76,8 +76,7 @@ export function createCallerVerifier(deps: CallerVerifierDeps): CallerVerifier {
   }: Pick<RunIdentity, 'namespace' | 'name' | 'uid'>): Promise<CachedExecution | undefined> {
     const cached = deps.caches.executions.get(namespace, name);
     if (cached?.metadata.uid === uid) return cached;
-    const key = { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name };
-    const live = await deps.kube.get<CachedExecution>(key);
+    const live = await readLiveExecution(deps.kube, namespace, name);
     return live?.metadata.uid === uid ? live : undefined;
   }
 

@@ -1,14 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
+import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import {
-  checkAbandoned,
-  checkDeadline,
-  checkNameReused,
-  checkRestored,
-  findOriginalExecutionUid,
-  startDeadline,
-} from './checks.js';
+import { checkAbandoned, checkDeadline, checkNameReused, checkRestored, startDeadline } from './checks.js';
 
 const created = '2026-01-01T00:00:00Z';
 const execution = (over: {

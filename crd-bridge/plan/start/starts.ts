@@ -1,8 +1,8 @@
-import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { accountUser } from '../../../api/core/service-account.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
+import { isPreview } from '../../../api/plan/runs/links.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunMemo } from '../../../temporal/runs.js';
@@ -22,6 +22,7 @@ import { resolvePlanServiceAccount } from './account.js';
 import { buildAccountContext } from './account-context.js';
 import { endUnstartedExecution } from './end-unstarted.js';
 import { checkAuthorizedAs, checkDeadline, checkPreempted } from './checks.js';
+import { readLivePlan } from './find-plan.js';
 import { holdExecution, claimExecution, holdExecutionAndRequeue } from './hold.js';
 import { executionIdentityOf } from './identity.js';
 import { checkPlanPhase, planNotFound, usesRecordedSnapshot } from './plan-checks.js';
@@ -295,8 +296,6 @@ async function lockAndPrepare(
   };
 }
 
-const isPreview = ({ spec }: DRPlanExecution): boolean => spec.runMode === 'Preview';
-
 /** Uses the API server's clock, which also sets an execution's creation time. */
 const serverNow = ({ kube }: Pick<DrDeps, 'kube'>): Date => new Date(kube.now());
 
@@ -317,22 +316,13 @@ const accountFor = (
  *
  * @throws StartRejectedError if the plan does not exist
  */
-async function requirePlan(
-  { kube, caches }: Pick<DrDeps, 'caches' | 'kube'>,
-  execution: CachedExecution,
-): Promise<DRPlan> {
-  const { namespace } = execution.metadata;
+async function requirePlan(deps: DrDeps, execution: CachedExecution): Promise<DRPlan> {
+  const { namespace = 'default' } = execution.metadata;
   const name = execution.spec.planRef;
-  const cached = caches.plans.get(namespace, name);
+  const cached = deps.caches.plans.get(namespace, name);
   if (cached !== undefined && cached.metadata.deletionTimestamp === undefined) return cached;
   // The execution watch can be ahead of the plan watch.
-  const live = await kube.get<DRPlan>({
-    apiVersion: API_VERSION,
-    kind: 'DRPlan',
-    ...(namespace !== undefined && { namespace }),
-    name,
-  });
-  if (live !== undefined) caches.plans.learn(live);
+  const live = await readLivePlan(deps, namespace, name);
   if (live === undefined || live.metadata.deletionTimestamp !== undefined) {
     throw new StartRejectedError(planNotFound(namespace, name));
   }

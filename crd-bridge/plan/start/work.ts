@@ -1,6 +1,7 @@
 /** Compiles the work of an execution from its snapshot. It reads nothing. */
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { hasUnknownEnd } from '../../../api/plan/reasons/properties.js';
+import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
 import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
 import type { Intervention } from '../../../api/plan/schema/steering.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
@@ -13,7 +14,6 @@ import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
 import { planUndo } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
 import { toRunChain } from '../continuation/chain.js';
-import { findOriginalExecutionUid } from './checks.js';
 import { nothingToUndo } from './plan-checks.js';
 import { problemsToRefusal, StartRejectedError } from './start-rejected.js';
 import { isWorthReverting } from './revert-target.js';

@@ -6,6 +6,7 @@ import { isTerminalExecution, isTerminalItem } from '../../../api/core/phase.js'
 import type { Refusal } from '../../../api/core/refusal.js';
 import { formatElapsed, closeStage, summarizeStages, workflowLabel } from '../../../api/plan/progress.js';
 import { hasUnknownEnd } from '../../../api/plan/reasons/properties.js';
+import { flatMapActions } from '../../../api/plan/status-actions.js';
 import { listWaitingWorkflows } from '../../../api/plan/steering/targets.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
@@ -328,15 +329,7 @@ function rolledBackPositions(update: FinishUpdate, stages: readonly StageStatus[
   if (update.run.operation === 'Revert') return [];
   if (update.undone !== undefined) return update.undone;
   if (update.rolledBack?.complete !== true) return [];
-  return stages.flatMap((stage, s) =>
-    (stage.workflowExecutions ?? []).flatMap((workflow, w) =>
-      (workflow.actionStatuses ?? []).flatMap((action, a) =>
-        action.phase === 'Succeeded' || action.phase === 'Failed'
-          ? [positionOf({ stage: s, workflow: w, action: a })]
-          : [],
-      ),
-    ),
-  );
+  return flatMapActions(stages, ({ phase }, at) => (phase === 'Succeeded' || phase === 'Failed' ? at : []));
 }
 
 /** A failed action, to be recorded as an event. */

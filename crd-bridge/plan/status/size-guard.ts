@@ -3,6 +3,8 @@ import { isObject } from '../../../api/core/json.js';
 import type { ActionDescriptor } from '../../../api/plan/actions/descriptor.js';
 import { ACTIONS, findDescriptor } from '../../../api/plan/actions/table.js';
 import { priorSecretName } from '../../../api/plan/naming.js';
+import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
+import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import type {
   ActionOutputs,
   ActionStatus,
@@ -10,7 +12,6 @@ import type {
   DRPlanExecutionStatus,
   StageStatus,
 } from '../../../api/plan/types.js';
-import { findOriginalExecutionUid } from '../start/checks.js';
 
 /** A status above this size is reduced (S6.8). etcd accepts 1.5 MiB, including metadata. */
 export const MAX_STATUS_BYTES = 800 * 1024;
@@ -205,10 +206,7 @@ function withoutBulk(action: ActionStatus): ActionStatus {
 }
 
 const applies = ({ needs }: Reduction, { stageStatuses = [] }: DRPlanExecutionStatus): boolean =>
-  needs === undefined ||
-  stageStatuses.some(({ workflowExecutions = [] }) =>
-    workflowExecutions.some(({ actionStatuses = [] }) => actionStatuses.some(needs)),
-  );
+  needs === undefined || listActionStatuses(stageStatuses).some(needs);
 
 function withoutUnkeptValues(action: ActionStatus): ActionStatus {
   if (action.outputs?.values === undefined) return action;

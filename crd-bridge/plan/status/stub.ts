@@ -1,6 +1,7 @@
 /**
  * Trims executions for the cache: an active execution is kept in full, and a finished one is reduced to a few fields.
  */
+import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
 import { hasEffects, listUnobservedPositions } from '../../../api/plan/undo/effects.js';
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
@@ -10,7 +11,6 @@ import { findCondition } from '../../core/status/conditions.js';
 import { findGitOpsTrackingKey } from '../../core/admission/foreign-marks.js';
 import { isBehindJournal } from '../journal/condition.js';
 import { isReportPending } from '../report/condition.js';
-import { findOriginalExecutionUid } from '../start/checks.js';
 import { STOP_UNCONFIRMED } from './stop-unconfirmed.js';
 import type { CachedExecution, RetentionReason } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';

@@ -10,6 +10,7 @@ import { TRIGGER_LABEL } from '../../../api/plan/triggers/names.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { writeRequester } from '../../core/admission/requester.js';
+import { readLiveExecution } from '../executions.js';
 import { addAdmissionStamp } from '../start/admission-stamp.js';
 import type { CachedExecution } from '../types.js';
 import type { ActiveTrigger } from './activation.js';
@@ -29,12 +30,7 @@ export async function findTriggeredExecution(
   key: string,
 ): Promise<CachedExecution | undefined> {
   const { name, namespace = '' } = trigger.metadata;
-  const found = await kube.get<CachedExecution>({
-    apiVersion: API_VERSION,
-    kind: 'DRPlanExecution',
-    namespace,
-    name: triggeredExecutionName(trigger, key),
-  });
+  const found = await readLiveExecution(kube, namespace, triggeredExecutionName(trigger, key));
   return found?.metadata.labels?.[TRIGGER_LABEL] === labelValue(name) ? found : undefined;
 }
 

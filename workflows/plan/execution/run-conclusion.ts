@@ -1,6 +1,7 @@
 import { countOf } from '../../../api/core/text.js';
 import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 import { isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
+import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import type { RunConclusion } from './run-context.js';
 
@@ -25,9 +26,7 @@ export function concludeRun(
   const failed =
     stages.find((stage, index) => stage.phase === 'Failed' && stops(index)) ??
     stages.find((stage) => stage.phase === 'Failed');
-  const actions = stages.flatMap((stage) =>
-    (stage.workflowExecutions ?? []).flatMap((workflow) => workflow.actionStatuses ?? []),
-  );
+  const actions = listActionStatuses(stages);
   if (failed !== undefined) {
     return {
       phase: 'Failed',

@@ -8,6 +8,7 @@ import { isObject } from '../../../../api/core/json.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { describeKey } from '../../../../kube/object.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { EffectBounds, ObjectEffect } from '../objects/object-effect.js';
 import { APPS, checkClusternetKind } from './clusternet.js';
 import type { ClusternetSpecResult } from '../../../../api/plan/actions/clusternet-body.js';
@@ -164,12 +165,10 @@ async function perform(task: ObjectTask, attempt: Attempt, bounds: EffectBounds)
     case 'Patch':
     case 'Replace': {
       if (current !== undefined && isObject(spec.feed) && isRetargeted(currentSpec.feed, spec.feed)) {
-        return {
-          kind: 'failed',
-          reason: 'InvalidSpec',
-          message: `${describeKey(key)} overrides ${describeFeed(currentSpec.feed)}; changing its feed would leave the old override in effect: delete it and create a new one`,
-          effect: 'None',
-        };
+        return refuseAction(
+          'InvalidSpec',
+          `${describeKey(key)} overrides ${describeFeed(currentSpec.feed)}; changing its feed would leave the old override in effect: delete it and create a new one`,
+        );
       }
       return executeObjectTask(task, attempt, bounds);
     }

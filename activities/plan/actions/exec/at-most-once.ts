@@ -12,8 +12,8 @@ import { MAX_UNCONFIRMED_STOPS } from '../../../../api/plan/schema/outage.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import type { PermanentFailure } from '../../../core/attempt-failure.js';
-import { failedWithoutEffect } from '../../../core/attempt-failure.js';
 import { withDeclaredOutputs } from '../../attempt/declared-outputs.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { nameStepRecord } from '../../objects/step-records.js';
 import { describeContainerPlace } from './command-result.js';
@@ -63,7 +63,7 @@ export async function settleCommand(attempt: Attempt): Promise<AttemptResult> {
   const marker = openMarker(attempt);
   const found = await marker.read();
   if ('kind' in found) return found;
-  const result = failedWithoutEffect('Interrupted', 'the command did not start');
+  const result = refuseAction('Interrupted', 'the command did not start');
   return (await marker.write({ state: 'ended', result }, found.version)) === undefined ? RACE_LOST : result;
 }
 

@@ -6,9 +6,9 @@ import { isRepeatable } from '../../../../api/plan/actions/exec.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import { guardInput } from '../../../../kube/pods/input-guard.js';
 import { execInPod } from '../../../../kube/pods/pod-exec.js';
-import { failedWithoutEffect } from '../../../core/attempt-failure.js';
 import type { KubeFailure } from '../../../core/kube-errors.js';
 import { A_POD } from '../../../core/secrets.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt } from '../../attempt/handler.js';
 import type { FoundContainer } from '../../pods/containers.js';
 import { findContainers } from '../../pods/containers.js';
@@ -51,7 +51,7 @@ export async function renderCommand(
   const command = exec.command.map((argument) => renderString(argument, context.scope));
   const broken = command.findIndex((argument) => argument.includes('\0'));
   if (broken >= 0)
-    return failedWithoutEffect(
+    return refuseAction(
       'InvalidAction',
       `exec.command[${broken}] has a NUL character, which no argument can have; correct the value`,
     );

@@ -6,10 +6,10 @@ import { isRepeatable } from '../../../../api/plan/actions/exec.js';
 import { pollIntervalOf } from '../../../../api/plan/actions/poll.js';
 import { KubeError } from '../../../../kube/error.js';
 import { sleepUnlessAborted } from '../../../../runtime/poll.js';
-import { failedWithoutEffect } from '../../../core/attempt-failure.js';
 import type { EgressPolicy } from '../../../core/egress.js';
 import { untriedFinding } from '../../../core/finding.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
 import { createPacedReporter } from '../../attempt/paced-reports.js';
 import { toPodFinding } from '../../pods/pod-access.js';
@@ -59,7 +59,7 @@ export function createExecHandler(egress: EgressPolicy): PreflightHandler {
   };
 }
 
-const NO_BLOCK = failedWithoutEffect('InvalidAction', 'the action has no "exec" block');
+const NO_BLOCK = refuseAction('InvalidAction', 'the action has no "exec" block');
 
 /** The timeout covers all attempts. An attempt that starts after it still runs the command once. */
 async function pollCommand(

@@ -4,6 +4,7 @@ import { renderString } from '../../../../api/plan/template/render.js';
 import type { PermanentFailure } from '../../../core/attempt-failure.js';
 import { openSecret } from '../../../core/secrets.js';
 import type { OpenedSecret } from '../../../core/secrets.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { secretReaderOf } from '../../secrets/action-secrets.js';
 
@@ -44,9 +45,5 @@ export function requireKeys<Key extends string>(
   return { values: Object.fromEntries(keys.map((key) => [key, secret.find(key)])) as Record<Key, string> };
 }
 
-export const invalidCredentials = (message: string): PermanentFailure => ({
-  kind: 'failed',
-  reason: 'InvalidCredentials',
-  message,
-  effect: 'None',
-});
+export const invalidCredentials = (message: string): PermanentFailure =>
+  refuseAction('InvalidCredentials', message);

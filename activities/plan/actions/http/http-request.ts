@@ -7,7 +7,7 @@ import {
   renderString,
 } from '../../../../api/plan/template/render.js';
 import type { HTTPAction } from '../../../../api/plan/types.js';
-import { failedWithoutEffect } from '../../../core/attempt-failure.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { checkHeaderName } from '../../../core/header-names.js';
 import { readSecretKey } from '../../../core/secrets.js';
@@ -40,13 +40,13 @@ export async function buildHttpRequest(
     .trim()
     .toUpperCase();
   if (!METHODS.includes(method)) {
-    return failedWithoutEffect(
+    return refuseAction(
       'InvalidMethod',
       `http.method is ${JSON.stringify(method)}; must be one of ${METHODS.join(', ')}`,
     );
   }
   if (http.until !== undefined && http.pollUnsafe !== true && !POLLED_METHODS.includes(method))
-    return failedWithoutEffect('InvalidMethod', `http.until ${describeUnsafePoll(method)}`);
+    return refuseAction('InvalidMethod', `http.until ${describeUnsafePoll(method)}`);
   const { url, openTunnel } = renderRoute(http, attempt, tokens.egress);
   // A fragment is never sent.
   url.hash = '';
@@ -125,12 +125,12 @@ export async function readSecretHeaders(
 function checkName(name: string): Failed | undefined {
   switch (checkHeaderName(name)) {
     case 'NoName':
-      return failedWithoutEffect(
+      return refuseAction(
         'InvalidHeader',
         `header name ${JSON.stringify(name)} is not allowed; use letters, digits and "-"`,
       );
     case 'Framing':
-      return failedWithoutEffect(
+      return refuseAction(
         'InvalidHeader',
         `header ${name} is set automatically by the HTTP client; remove it from http.headers`,
       );
@@ -146,7 +146,7 @@ function checkHostHeader(headers: Map<string, string>, url: URL): Failed | undef
   headers.delete('host');
   return isHostOf(host, url.href)
     ? undefined
-    : failedWithoutEffect(
+    : refuseAction(
         'InvalidHeader',
         `header Host differs from ${url.host}, the host of http.url; remove the header, and put the intended host in http.url`,
       );
@@ -165,7 +165,7 @@ async function readSecret(
   });
   if ('kind' in read) return read;
   if (!/^[\t\x20-\x7e\x80-\xff]*$/.test(read.text)) {
-    return failedWithoutEffect(
+    return refuseAction(
       'InvalidHeader',
       `key "${ref.key}" of Secret ${namespace}/${ref.name} contains characters that are invalid in header ${header} (line breaks or characters outside Latin-1)`,
     );

@@ -9,6 +9,7 @@ import { firstHeaderValue } from '../../../core/http-body.js';
 import { sendHttpRequest } from '../../../core/http-exchange.js';
 import type { HttpExchange, OutboundDeps, OutgoingRequest } from '../../../core/http-exchange.js';
 import type { CallEnd } from '../../attempt/contact.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
@@ -164,7 +165,7 @@ export function checkRequestAllowed(
   const forbidden = policy.refuseHost(request.url.hostname, portOf(request.url));
   if (forbidden === undefined) return undefined;
   const message = `${shown} is not allowed: ${redact(forbidden)}`;
-  return { kind: 'failed', reason: 'PolicyRefused', message, effect: 'None' };
+  return refuseAction('PolicyRefused', message);
 }
 
 function egressFailure(shown: string, why: string, redirected: boolean): Failed {

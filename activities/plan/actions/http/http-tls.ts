@@ -6,6 +6,7 @@ import { portOf } from '../../../core/addresses.js';
 import type { PermanentFailure } from '../../../core/attempt-failure.js';
 import type { OutgoingRequest } from '../../../core/http-exchange.js';
 import type { OpenedSecret } from '../../../core/secrets.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { CredentialContext } from './credential-context.js';
 import { invalidCredentials, openCredentialSecret } from './credential-context.js';
 
@@ -27,13 +28,7 @@ export async function readTlsOptions(
     servername === undefined || attempt.action.http?.service !== undefined
       ? undefined
       : attempt.policy.refuseHost(servername, portOf(url));
-  if (refused !== undefined)
-    return {
-      kind: 'failed',
-      reason: 'PolicyRefused',
-      message: `http.tls.serverName: ${refused}`,
-      effect: 'None',
-    };
+  if (refused !== undefined) return refuseAction('PolicyRefused', `http.tls.serverName: ${refused}`);
   const named = servername === undefined ? {} : { servername };
   if (secretRef === undefined) return named;
   // A proxy that routes by server name passes the connection on to that host.

@@ -2,6 +2,7 @@ import { untraced } from '../../../../api/core/trace-context.js';
 import type { TraceRequest } from '../../../../api/core/trace-context.js';
 import type { EgressPolicy } from '../../../core/egress.js';
 import type { OutboundDeps } from '../../../core/http-exchange.js';
+import { refuseAction } from '../../attempt/failure.js';
 import { declaresOutputs } from '../../attempt/handler.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
 import { applyResponseConditions } from './http-conditions.js';
@@ -40,13 +41,7 @@ export function createHttpHandler(
 
 async function send(attempt: Attempt, outgoing: OutboundDeps, tokens: TokenCache): Promise<AttemptResult> {
   const { http } = attempt.action;
-  if (http === undefined)
-    return {
-      kind: 'failed',
-      reason: 'InvalidAction',
-      message: 'the action has no "http" block',
-      effect: 'None',
-    };
+  if (http === undefined) return refuseAction('InvalidAction', 'the action has no "http" block');
   const built = await buildHttpRequest(http, attempt, tokens);
   if ('kind' in built) return built;
   const { request, redact } = built;

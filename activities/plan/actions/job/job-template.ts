@@ -8,6 +8,7 @@ import type { JobAction } from '../../../../api/plan/types.js';
 import type { KubeMeta, KubeObject } from '../../../../kube/object.js';
 import { effectOwnerOf } from '../../../../workflows/plan/contract.js';
 import { hookId } from '../../attempt/clean-up.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { withMarks } from '../../objects/marks.js';
 import { withDrillMark } from '../objects/drill-objects.js';
@@ -125,9 +126,4 @@ export function renderJobNamespace(block: JobAction, attempt: Pick<Attempt, 'sco
 
 const text = (value: unknown): string => JSON.stringify(value) ?? 'nothing';
 
-const invalid = (message: string): Failed => ({
-  kind: 'failed',
-  reason: 'InvalidJob',
-  message,
-  effect: 'None',
-});
+const invalid = (message: string): Failed => refuseAction('InvalidJob', message);

@@ -2,6 +2,7 @@ import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
 import { decisionNeeded } from '../../../../api/plan/continuation.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../../../kube/error.js';
 import { hookId } from '../../attempt/clean-up.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type {
   Attempt,
   AttemptResult,
@@ -85,8 +86,7 @@ async function run(attempt: Attempt, secrets: SecretVariables): Promise<AttemptR
   const plan = planJob(block, attempt);
   if ('kind' in plan) return plan;
   const refused = attempt.policy.refuseObject(plan.job, 'Create');
-  if (refused !== undefined)
-    return { kind: 'failed', reason: 'PolicyRefused', message: refused, effect: 'None' };
+  if (refused !== undefined) return refuseAction('PolicyRefused', refused);
   const created = await createOrAdopt(plan, secrets, attempt);
   if ('kind' in created) return created;
   const { job } = created;
@@ -197,12 +197,10 @@ async function createOrAdopt(
 
 function adoptJob(found: Job, attempt: Attempt): { job: Job } | Ended {
   if (found.metadata.annotations?.[ANNOTATIONS.key] === attempt.key) return { job: found };
-  return {
-    kind: 'failed',
-    reason: 'NotOurs',
-    message: `${describeJob(found)} already exists and was not created by this action; delete or rename it`,
-    effect: 'None',
-  };
+  return refuseAction(
+    'NotOurs',
+    `${describeJob(found)} already exists and was not created by this action; delete or rename it`,
+  );
 }
 
 /** The Job is gone, but its work continues until its pods have stopped. */

@@ -7,8 +7,8 @@ import { listSecretVariables } from '../../../../api/plan/template/secret-uses.j
 import { isAlreadyExists } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { PermanentFailure } from '../../../core/attempt-failure.js';
-import { failedWithoutEffect } from '../../../core/attempt-failure.js';
 import { A_POD } from '../../../core/secrets.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { throwIfRefused } from '../../attempt/policies.js';
 import { readActionSecrets } from '../../secrets/action-secrets.js';
@@ -116,7 +116,7 @@ export async function checkScriptSecret(
   if ((await createScriptSecret(job, variables, attempt)) !== 'exists') return undefined;
   const key = keyOfJob(job);
   if ((await attempt.kube.get(key, { signal: attempt.signal })) !== undefined) return undefined;
-  return failedWithoutEffect(
+  return refuseAction(
     'NotOurs',
     `Secret ${key.namespace}/${key.name} already exists without this action's Job, so the script would get its values; delete it`,
   );

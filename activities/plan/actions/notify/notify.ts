@@ -2,12 +2,12 @@ import { untraced } from '../../../../api/core/trace-context.js';
 import type { TraceRequest } from '../../../../api/core/trace-context.js';
 import { createSecretRedactor } from '../../../../api/core/redact.js';
 import { isChatType } from '../../../../api/plan/actions/notify.js';
-import type { Reason } from '../../../../api/plan/reasons.js';
 import { renderString, renderUrl } from '../../../../api/plan/template/render.js';
 import type { NotifyAction } from '../../../../api/plan/types.js';
 import type { EgressPolicy } from '../../../core/egress.js';
 import { egressFinding, untriedFinding } from '../../../core/finding.js';
 import type { PreflightFinding } from '../../../core/finding.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
 import { sendWithRedirects } from '../http/http-response.js';
 import { checkRequestAllowed } from '../http/http-send.js';
@@ -103,7 +103,7 @@ type Prepared =
 async function prepare(attempt: Attempt): Promise<Prepared> {
   const { action, scope, task, key } = attempt;
   const { notify } = action;
-  if (notify === undefined) return invalid('InvalidAction', 'the action has no "notify" block');
+  if (notify === undefined) return refuseAction('InvalidAction', 'the action has no "notify" block');
   const message: NotifyMessage = {
     ...renderNotifyMessage(notify, scope, task.run),
     key,
@@ -179,7 +179,7 @@ async function readUrl(notify: Posted, secrets: Secrets, attempt: Attempt): Prom
     return url;
   }
   if (urlFrom === undefined)
-    return invalid('InvalidAction', 'the action has neither notify.url nor notify.urlFrom');
+    return refuseAction('InvalidAction', 'the action has neither notify.url nor notify.urlFrom');
   const read = await readSecretKey(urlFrom.secretKeyRef, 'referenced by notify.urlFrom', readerOf(attempt));
   if ('kind' in read) return read;
   const where = `key "${urlFrom.secretKeyRef.key}" of Secret ${attempt.task.run.plan.namespace}/${urlFrom.secretKeyRef.name}`;
@@ -187,13 +187,13 @@ async function readUrl(notify: Posted, secrets: Secrets, attempt: Attempt): Prom
   try {
     url = new URL(read.text.trim());
   } catch {
-    return invalid('InvalidURL', `${where} is not a URL`);
+    return refuseAction('InvalidURL', `${where} is not a URL`);
   }
   if (url.protocol !== 'https:' && url.protocol !== 'http:') {
-    return invalid('InvalidURL', `${where} is not an http or https URL`);
+    return refuseAction('InvalidURL', `${where} is not an http or https URL`);
   }
   if (url.username !== '' || url.password !== '') {
-    return invalid(
+    return refuseAction(
       'InvalidURL',
       `${where} contains a user name or password; pass them as a header in notify.headersFrom`,
     );
@@ -215,12 +215,12 @@ async function prepareMail(
   attempt: Attempt,
 ): Promise<Prepared> {
   const { email } = notify;
-  if (email === undefined) return invalid('InvalidAction', 'the action has no "notify.email" block');
+  if (email === undefined) return refuseAction('InvalidAction', 'the action has no "notify.email" block');
   const { scope } = attempt;
   const addresses = [email.from, ...email.to].map((address) => renderString(address, scope));
   const bad = addresses.find((address) => /[\r\n]/.test(address) || !address.includes('@'));
   if (bad !== undefined) {
-    return invalid('InvalidAddress', `${JSON.stringify(bad.slice(0, 100))} is not an email address`);
+    return refuseAction('InvalidAddress', `${JSON.stringify(bad.slice(0, 100))} is not an email address`);
   }
   const server: MailServer = {
     host: renderString(email.host, scope),
@@ -256,10 +256,3 @@ async function readOptionalSecret(
 }
 
 const readerOf = ({ kube, task, signal }: Attempt) => ({ kube, namespace: task.run.plan.namespace, signal });
-
-const invalid = (reason: Reason, message: string): Failed => ({
-  kind: 'failed',
-  reason,
-  message,
-  effect: 'None',
-});

@@ -8,6 +8,7 @@ import {
 import type { ObjectReference } from '../../../../api/core/schema.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey, type KubeObject, type ObjectKey } from '../../../../kube/object.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { isMarkedBy } from '../../objects/marks.js';
 import { matchesManifest, referenceTo } from '../../objects/objects.js';
@@ -56,12 +57,10 @@ export function checkCreateCollision(
     found.metadata.labels?.[LABELS.execution] ?? '',
   );
   if (isOfPreempted === true && matchesManifest(wanted, found)) return undefined;
-  return {
-    kind: 'failed',
-    reason: 'AlreadyExists',
-    message: `${describeKey(key)} already exists and does not belong to this action (${describeOrigin(found)}); it was not changed. Remove or rename it, or use operation Apply to take it over`,
-    effect: 'None',
-  };
+  return refuseAction(
+    'AlreadyExists',
+    `${describeKey(key)} already exists and does not belong to this action (${describeOrigin(found)}); it was not changed. Remove or rename it, or use operation Apply to take it over`,
+  );
 }
 
 /** The message for fields that an apply removes. */
@@ -96,12 +95,10 @@ export const stillTerminating = (object: KubeObject, effect: 'Done' | 'None'): O
 });
 
 export function notFoundEffect(key: ObjectKey, verb: string, instead: string): ObjectEffect {
-  return {
-    kind: 'failed',
-    reason: 'NotFound',
-    message: `${describeKey(key)} does not exist, so it cannot be ${verb}; correct kind, namespace and name, or use operation ${instead}`,
-    effect: 'None',
-  };
+  return refuseAction(
+    'NotFound',
+    `${describeKey(key)} does not exist, so it cannot be ${verb}; correct kind, namespace and name, or use operation ${instead}`,
+  );
 }
 
 function describeOrigin(found: KubeObject): string {

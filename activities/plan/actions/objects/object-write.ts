@@ -3,6 +3,7 @@
  * response, and reports what it created so that an undo removes only that (S3.9, S3.11).
  */
 import { findLostItems } from '../../../../api/core/documents/named-lists.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import type { FieldValidation } from '../../../../kube/client.js';
 import { isAlreadyExists, isConflict, isNotFound, isRetryable, KubeError } from '../../../../kube/error.js';
@@ -51,12 +52,10 @@ export async function executeObjectTask(
       task.selected === undefined &&
       (uid !== undefined || resourceVersion !== undefined);
     if (!isManifestPrecondition) throw error;
-    return {
-      kind: 'failed',
-      reason: 'Conflict',
-      message: `${describeKey(keyOf(task.object))}: ${error.message}. The manifest sets metadata.uid or metadata.resourceVersion, which match only one version of one object; remove them unless that is intended`,
-      effect: 'None',
-    };
+    return refuseAction(
+      'Conflict',
+      `${describeKey(keyOf(task.object))}: ${error.message}. The manifest sets metadata.uid or metadata.resourceVersion, which match only one version of one object; remove them unless that is intended`,
+    );
   }
 }
 
@@ -207,12 +206,10 @@ async function apply(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): 
     if (conflicts === undefined) throw error;
     const others = conflictsWithOtherManagers(conflicts, manager);
     if (task.force === false && others.length > 0) {
-      return {
-        kind: 'failed',
-        reason: 'Conflict',
-        message: `${describeKey(key)} was not applied: ${describeConflicts(others)}, and force is false. Omit these fields, have their manager release them, or set force to true`,
-        effect: 'None',
-      };
+      return refuseAction(
+        'Conflict',
+        `${describeKey(key)} was not applied: ${describeConflicts(others)}, and force is false. Omit these fields, have their manager release them, or set force to true`,
+      );
     }
     written = await send(true);
     if (others.length > 0) note = `took ownership from other managers: ${describeConflicts(others)}`;

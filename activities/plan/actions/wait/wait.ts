@@ -1,7 +1,6 @@
 import { toCel } from '../../../../api/core/expressions/cel.js';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { errorMessage } from '../../../../api/core/errors.js';
-import type { Reason } from '../../../../api/plan/reasons.js';
 import { renderSelector } from '../../../../api/plan/template/render-selector.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { WaitAction } from '../../../../api/plan/types.js';
@@ -16,6 +15,7 @@ import { isKindNotFound, KubeError } from '../../../../kube/error.js';
 import { acceptedFinding, warningFinding } from '../../../core/finding.js';
 import type { PreflightFinding } from '../../../core/finding.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
+import { refuseAction } from '../../attempt/failure.js';
 import { declaresOutputs } from '../../attempt/handler.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
 import { createPacedReporter } from '../../attempt/paced-reports.js';
@@ -36,12 +36,7 @@ export function createWaitHandler(watches: WatchPool): PreflightHandler {
     undo: () =>
       Promise.resolve({ kind: 'skipped', reason: 'NothingToUndo', message: 'a wait changes nothing' }),
     settle: () =>
-      Promise.resolve({
-        kind: 'failed',
-        reason: 'Interrupted',
-        message: 'the wait was interrupted; it changes nothing',
-        effect: 'None',
-      }),
+      Promise.resolve(refuseAction('Interrupted', 'the wait was interrupted; it changes nothing')),
   };
 }
 
@@ -59,20 +54,13 @@ interface Watched {
   variablesOf: (objects: KubeObject[]) => Record<string, unknown>;
 }
 
-const failed = (reason: Reason, message: string): AttemptResult => ({
-  kind: 'failed',
-  reason,
-  message,
-  effect: 'None',
-});
-
 async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult> {
   const { action, kube, scope } = attempt;
   const { wait } = action;
   if (wait?.for === undefined)
-    return failed('InvalidAction', 'the action has no "wait.for"; specify what to wait for');
+    return refuseAction('InvalidAction', 'the action has no "wait.for"; specify what to wait for');
   const watched = renderWatched(wait.for, attempt, watches);
-  if (readsSecretIntoOutputs(action, [watched])) return failed('SecretRefused', SECRET_SOURCE_MESSAGE);
+  if (readsSecretIntoOutputs(action, [watched])) return refuseAction('SecretRefused', SECRET_SOURCE_MESSAGE);
   const type = wait.ready === true ? await kube.resolve(watched.apiVersion, watched.kind) : undefined;
   const expectsStatus = type?.subresources.includes('status') === true;
   return watchUntilDecided(watched, createWaitJudge(wait, scope, { expectsStatus }), attempt);
@@ -141,9 +129,9 @@ async function watchUntilDecided(
       };
     }
     case 'failed':
-      return failed(verdict.reason, `${watched.shown} ${verdict.detail}`);
+      return refuseAction(verdict.reason, `${watched.shown} ${verdict.detail}`);
     case 'waiting':
-      return failed(
+      return refuseAction(
         'Timeout',
         `${watched.shown} did not meet the condition within ${formatDuration(task.timeoutMs)}: ${shown}${inParentheses(verdict.why)}${doubt}`,
       );

@@ -1,7 +1,8 @@
 /** Finds the prior state that the revert of a restored execution would be missing. */
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
-import type { ActionStatus, DRPlanExecution } from '../../../../api/plan/types.js';
+import { listActionStatuses } from '../../../../api/plan/status-actions.js';
+import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 
@@ -38,10 +39,7 @@ export async function inspectRestoredExecution(
 }
 
 function listPriorStateSecretRefs(status: DRPlanExecution['status']): string[] {
-  const actions: ActionStatus[] = (status?.stageStatuses ?? []).flatMap(({ workflowExecutions = [] }) =>
-    workflowExecutions.flatMap(({ actionStatuses = [] }) => actionStatuses),
-  );
-  return actions
+  return listActionStatuses(status?.stageStatuses)
     .flatMap(({ outputs, clusterStatuses = [] }) => [
       outputs?.priorRef,
       ...clusterStatuses.map(({ priorRef }) => priorRef),

@@ -1,3 +1,4 @@
+import { listActionStatuses } from '../../../../api/plan/status-actions.js';
 import type { StageStatus } from '../../../../api/plan/types.js';
 import { isTerminalItem } from '../../../../api/core/phase.js';
 import { listDetailedSteps } from '../../../../api/plan/view/run-details.js';
@@ -8,11 +9,7 @@ export const executionTree = (stageStatuses: StageStatus[], now: number): TreeNo
   stepTree(listDetailedSteps({ stageStatuses }), now);
 
 export const actionMessages = (stages: readonly StageStatus[]): string[] =>
-  stages.flatMap(({ workflowExecutions = [] }) =>
-    workflowExecutions.flatMap(({ actionStatuses = [] }) =>
-      actionStatuses.map(({ message }) => message ?? ''),
-    ),
-  );
+  listActionStatuses(stages).map(({ message }) => message ?? '');
 
 /** Formats the reason and message of a finished run, omitting a reason that only repeats the phase. */
 export function formatOutcomeNote(status: { phase?: string; reason?: string; message?: string }): string {

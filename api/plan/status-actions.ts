@@ -1,0 +1,15 @@
+/** The actions in a run's status, in the order of the plan. Workflow code imports this file. */
+import type { ActionStatus, StageStatus } from './types.js';
+
+export const flatMapActions = <T>(
+  stages: readonly StageStatus[],
+  map: (action: ActionStatus, position: string, stage: StageStatus) => T | T[],
+): T[] =>
+  stages.flatMap((stage, s) =>
+    (stage.workflowExecutions ?? []).flatMap(({ actionStatuses = [] }, w) =>
+      actionStatuses.flatMap((action, a) => map(action, `${s}/${w}/${a}`, stage)),
+    ),
+  );
+
+export const listActionStatuses = (stages: readonly StageStatus[] = []): ActionStatus[] =>
+  stages.flatMap((stage) => stage.workflowExecutions ?? []).flatMap((use) => use.actionStatuses ?? []);
