@@ -1,3 +1,5 @@
+import { normalizeHost } from '../../api/core/text.js';
+
 /** Parses and normalizes hosts and IP addresses, whichever notation they use. */
 import ipaddr from 'ipaddr.js';
 
@@ -41,13 +43,6 @@ function unwrap(address: Address): Address {
 /** Whether an intermediate network may translate the address into any other address. */
 export const hasUnknownTranslation = (address: Address): boolean =>
   address.kind() === 'ipv6' && (address.match(LOCAL_NAT64) || address.range() === 'teredo');
-
-/** Lowercases a host and strips brackets and the trailing dot of a fully qualified name. */
-export const normalizeHost = (host: string): string =>
-  host
-    .toLowerCase()
-    .replace(/^\[|\]$/g, '')
-    .replace(/\.$/, '');
 
 /** The normalized host of a URL. */
 export const hostOf = (url: URL): string => normalizeHost(url.hostname);

@@ -1,6 +1,7 @@
 /** The egress policy's rules for rejecting hosts and addresses, and their messages. */
 import ipaddr from 'ipaddr.js';
-import { hostOf, matchesHost, normalizeHost, portOf, parseIpAddress } from './addresses.js';
+import { normalizeHost } from '../../api/core/text.js';
+import { hostOf, matchesHost, portOf, parseIpAddress } from './addresses.js';
 import type { Address, HostResolver } from './addresses.js';
 import { createEndpointMatcher } from './endpoints.js';
 import type { ProtectedEndpoint } from './endpoints.js';

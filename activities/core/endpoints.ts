@@ -5,14 +5,8 @@
 import { networkInterfaces } from 'node:os';
 import { LRUCache } from 'lru-cache';
 import ipaddr from 'ipaddr.js';
-import {
-  hostOf,
-  hasUnknownTranslation,
-  matchesHost,
-  normalizeHost,
-  portOf,
-  parseIpAddress,
-} from './addresses.js';
+import { normalizeHost } from '../../api/core/text.js';
+import { hostOf, hasUnknownTranslation, matchesHost, portOf, parseIpAddress } from './addresses.js';
 import type { Address, HostResolver } from './addresses.js';
 
 export interface ProtectedEndpoint {

@@ -36,3 +36,10 @@ export function formatTruncatedList(names: readonly string[], limit: number): st
   const more = names.length > limit ? ` and ${names.length - limit} more` : '';
   return `${names.slice(0, limit).join(', ')}${more}`;
 }
+
+/** Lowercases a host and strips brackets and the trailing dot of a fully qualified name. */
+export const normalizeHost = (host: string): string =>
+  host
+    .toLowerCase()
+    .replace(/^\[|\]$/g, '')
+    .replace(/\.$/, '');

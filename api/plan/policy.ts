@@ -1,5 +1,5 @@
 /** Combines the DRPolicies for a namespace into the rules that its plans must follow. */
-import { formatTruncatedList } from '../core/text.js';
+import { formatTruncatedList, normalizeHost } from '../core/text.js';
 import { findEscalation } from './escalation.js';
 import { isObject } from '../core/json.js';
 import type { DRPolicySpec, Escalation, KindRule } from './schema/policy.js';
@@ -158,12 +158,6 @@ function splitHost(entry: string): { name: string; port?: number } {
   const [, name = '', port] = simple;
   return { name, ...(port !== undefined && { port: Number(port) }) };
 }
-
-const normalizeHost = (host: string): string =>
-  host
-    .toLowerCase()
-    .replace(/^\[|\]$/g, '')
-    .replace(/\.$/, '');
 
 /** Formats the entries of an allow list for a message. */
 export const formatList = (list: readonly string[]): string => formatTruncatedList(list, 8) || 'none';

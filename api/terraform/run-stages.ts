@@ -19,3 +19,12 @@ export const RUN_STAGES = [
 ] as const;
 /** One of {@link RUN_STAGES}. */
 export type RunStage = (typeof RUN_STAGES)[number];
+
+/** The stages that a run can reach only with an apply permit. */
+export const PERMITTED_STAGES: ReadonlySet<string> = new Set<RunStage>([
+  'pre_apply_run_tasks',
+  'restoring_plan',
+  'applying',
+  'saving_state',
+  'post_apply_run_tasks',
+]);

@@ -207,13 +207,9 @@ const enqueueOnPlanChange = ({ caches: { plans, graph } }: DrDeps): WatchHandler
   );
 
 /** When a nested execution changes, sends the refresh signal to its parent run. */
-function refreshParentOnChange(deps: DrDeps): WatchHandler {
-  return {
-    connect() {
-      deps.caches.executions.onChange(createParentRefreshHandler(deps));
-    },
-  };
-}
+const refreshParentOnChange = (deps: DrDeps): WatchHandler => ({
+  connect: () => deps.caches.executions.onChange(createParentRefreshHandler(deps)),
+});
 
 function createActivities(deps: DrDeps, verifier: CallerVerifier, actionRuns: ActionRuns): object {
   const authority = createPlanAuthorizer(deps.kube, deps.settings.authorization);

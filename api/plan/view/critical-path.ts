@@ -1,4 +1,5 @@
 import { findCriticalPath } from '../critical-path.js';
+import { mapStageActions } from '../status-actions.js';
 import type { DRPlanExecutionStatus, StageStatus } from '../types.js';
 
 /** Stands for the end of a running action, which is later than any recorded time. */
@@ -15,12 +16,4 @@ export function listCriticalSteps({ objectives, stageStatuses = [] }: DRPlanExec
 const withOpenEnds = (stage: StageStatus): StageStatus =>
   stage.phase !== 'Running'
     ? stage
-    : {
-        ...stage,
-        workflowExecutions: stage.workflowExecutions?.map((workflow) => ({
-          ...workflow,
-          actionStatuses: workflow.actionStatuses?.map((action) =>
-            action.phase === 'Running' ? { ...action, completionTime: OPEN_END } : action,
-          ),
-        })),
-      };
+    : mapStageActions(stage, (own) => (own.phase === 'Running' ? { ...own, completionTime: OPEN_END } : own));

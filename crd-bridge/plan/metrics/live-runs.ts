@@ -1,6 +1,7 @@
 /** Counts executions and plans from the caches on each scrape. */
 import { isTerminalExecution, PLAN_PHASES } from '../../../api/core/phase.js';
 import { isActionType } from '../../../api/plan/actions/table.js';
+import { listActiveActions } from '../../../api/plan/status-actions.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { Informer } from '../../../kube/informer.js';
 import { findCondition } from '../../core/status/conditions.js';
@@ -78,7 +79,7 @@ export function countLiveExecutions(live: Iterable<CachedExecution>): LiveRunCou
   const counted: LiveRunCounts = { states: new Map(), stalls: new Map(), running: new Map() };
   for (const standing of LIVE_RUN_STATES) counted.states.set(standing, 0);
   for (const execution of live) {
-    const types = runningTypes(execution);
+    const types = listActiveActions(execution.status?.stageStatuses).map(({ type }) => type);
     for (const type of types) increment(counted.running, isActionType(type) ? type : 'unknown');
     const stall = findStallReason(execution);
     if (stall !== undefined) increment(counted.stalls, stall);
@@ -105,15 +106,6 @@ function findStallReason({ status }: CachedExecution): string | undefined {
   if (progressing?.status !== 'False' || WAIT_REASONS.has(progressing.reason)) return undefined;
   return STALL_REASONS.has(progressing.reason) ? progressing.reason : 'Other';
 }
-
-const runningTypes = ({ status }: CachedExecution): (string | undefined)[] =>
-  (status?.stageStatuses ?? []).flatMap((stage) =>
-    stage.phase !== 'Running'
-      ? []
-      : (stage.workflowExecutions ?? []).flatMap((workflow) =>
-          (workflow.actionStatuses ?? []).flatMap(({ phase, type }) => (phase === 'Running' ? [type] : [])),
-        ),
-  );
 
 export interface PlanCounts {
   /** Plans by phase. `Unchecked` counts plans that have not been reconciled yet. */

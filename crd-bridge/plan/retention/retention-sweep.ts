@@ -1,6 +1,7 @@
 import { API_VERSION } from '../../../api/core/group.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import { sleepUnlessAborted, addJitter } from '../../../runtime/poll.js';
+import type { Sweep } from '../../core/controller.js';
 import type { EventNote } from '../../core/status/events.js';
 import { readLivePlan } from '../start/find-plan.js';
 import type { CachedExecution, DrDeps } from '../types.js';
@@ -22,14 +23,6 @@ export interface RetentionOptions {
   now?: () => number;
 }
 
-/** Deletes finished executions that have expired. */
-export interface RetentionSweep {
-  /** Runs one sweep. */
-  sweep(signal: AbortSignal): Promise<void>;
-  /** Sweeps periodically until the signal aborts. Never rejects. */
-  run(signal: AbortSignal): Promise<void>;
-}
-
 const EXECUTION = { apiVersion: API_VERSION, kind: 'DRPlanExecution' } as const;
 /** Maximum number of names in an Event. */
 const MAX_NAMES_IN_EVENT = 20;
@@ -43,7 +36,7 @@ const MAX_NAMES_IN_EVENT = 20;
 export function createRetentionSweep(
   deps: Pick<DrDeps, 'kube' | 'caches' | 'events' | 'log' | 'mutex'>,
   options: RetentionOptions,
-): RetentionSweep {
+): Sweep {
   const { kube, caches, log } = deps;
   const now = options.now ?? Date.now;
 
@@ -102,7 +95,6 @@ export function createRetentionSweep(
   }
 
   return {
-    sweep,
     async run(signal) {
       while (!signal.aborted) {
         await sweep(signal).catch((error: unknown) => {

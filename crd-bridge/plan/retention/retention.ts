@@ -4,7 +4,7 @@
  */
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunGraph } from '../../../api/plan/runs/graph.js';
-import { byNewestStart, isPreview } from '../../../api/plan/runs/links.js';
+import { byNewestStart, isOpenRun, isPreview } from '../../../api/plan/runs/links.js';
 import {
   findSuccessor,
   followChain,
@@ -55,22 +55,14 @@ export function findRemovableExecutions(
 ): CachedExecution[] {
   const executions = listRunsOfPlan(view, planKey);
   const due = [
-    ...executions.filter((execution) => isPreview(execution) && hasPreviewExpired(execution, now)),
-    ...findExpired(
-      executions.filter((execution) => !isPreview(execution)),
-      view.plan(planKey),
-      defaults,
-      now,
-    ),
+    ...executions.filter((one) => isPreview(one) && hasPreviewExpired(one, now)),
+    ...findExpired(view, planKey, defaults, now),
   ];
   if (due.length === 0) return due;
   const expired = new Map<string, ReadonlySet<CachedExecution>>();
   const isExpired = (other: CachedExecution): boolean => {
     const key = planKeyOf(other);
-    if (!expired.has(key)) {
-      const runs = listRunsOfPlan(view, key).filter((execution) => !isPreview(execution));
-      expired.set(key, new Set(findExpired(runs, view.plan(key), defaults, now)));
-    }
+    if (!expired.has(key)) expired.set(key, new Set(findExpired(view, key, defaults, now)));
     return expired.get(key)?.has(other) === true;
   };
   const isNeeded = createIsNeeded(view, isExpired);
@@ -84,11 +76,13 @@ const hasPreviewExpired = (preview: CachedExecution, now: number): boolean =>
   completedAt(preview) + (preview.spec.ttlSecondsAfterFinished ?? PREVIEW_TTL_SECONDS) * 1000 <= now;
 
 function findExpired(
-  executions: readonly CachedExecution[],
-  plan: DRPlan | undefined,
+  view: RetentionView,
+  planKey: string,
   defaults: RetentionDefaults,
   now: number,
 ): CachedExecution[] {
+  const executions = listRunsOfPlan(view, planKey).filter((one) => !isPreview(one));
+  const plan = view.plan(planKey);
   const limit = plan?.spec.historyLimit ?? defaults.historyLimit;
   const planTtl = plan?.spec.ttlSecondsAfterFinished;
   const hasLimit =
@@ -133,13 +127,11 @@ function createIsNeeded(
   function factsOf(key: string): { isBusy: boolean; inEffectUids: ReadonlySet<string> } {
     let facts = plans.get(key);
     if (facts === undefined) {
-      const executions = listRunsOfPlan(view, key);
       // While an execution is running on the plan, none of the plan's executions are deleted, because it is not yet
       // known which ones it builds on or reverts.
       const isBusy =
-        listLockHolders(view.plan(key)?.status).length > 0 ||
-        executions.some(({ status }) => !isTerminalExecution(status?.phase));
-      facts = { isBusy, inEffectUids: findExecutionsInEffect(executions, view.plan(key)) };
+        listLockHolders(view.plan(key)?.status).length > 0 || listRunsOfPlan(view, key).some(isOpenRun);
+      facts = { isBusy, inEffectUids: findExecutionsInEffect(view, key) };
       plans.set(key, facts);
     }
     return facts;
@@ -197,19 +189,16 @@ const isPartlyUndone = ({ status, stub }: CachedExecution): boolean =>
  * reverted and the earlier runs it builds on, back to the last successful run of the whole plan. That run supersedes
  * everything before it.
  */
-function findExecutionsInEffect(
-  executions: readonly CachedExecution[],
-  plan: DRPlan | undefined,
-): Set<string> {
+function findExecutionsInEffect(view: RetentionView, planKey: string): Set<string> {
   const found = new Set<string>();
-  const runs = executions
+  const runs = listRunsOfPlan(view, planKey)
     .filter(({ spec, status }) => spec.operationType === 'Execute' && status?.revertedBy === undefined)
     .filter((execution) => !isPreview(execution) && !isFencedDrill(execution.status))
     .sort(byNewestStart);
   for (const run of runs) {
     const { metadata, spec, status, stub } = run;
     const hasSucceeded = status?.phase === 'Succeeded';
-    if (!hasSucceeded && stub?.hasEffects !== true && !hasLostSuccessor(run, executions, plan)) continue;
+    if (!hasSucceeded && stub?.hasEffects !== true && !hasLostSuccessor(run, view)) continue;
     found.add(metadata.uid ?? '');
     const isFullRun = spec.mode === undefined || spec.mode === 'Install';
     if (hasSucceeded && isFullRun) break;
@@ -218,14 +207,10 @@ function findExecutionsInEffect(
 }
 
 /** Its effects are its own again, unless the successor was reverted before its deletion. */
-function hasLostSuccessor(
-  run: CachedExecution,
-  executions: readonly CachedExecution[],
-  plan: DRPlan | undefined,
-): boolean {
+function hasLostSuccessor(run: CachedExecution, view: RetentionView): boolean {
   const link = run.status?.continuedBy;
-  if (link === undefined || executions.some(({ metadata }) => metadata.uid === link.uid)) return false;
-  return !(plan?.status?.executionHistory ?? []).some(
+  if (link === undefined || view.graph.find(run.metadata.namespace, link) !== undefined) return false;
+  return !(view.plan(planKeyOf(run))?.status?.executionHistory ?? []).some(
     ({ phase, revertOf }) => revertOf === link.uid && phase === 'Succeeded',
   );
 }

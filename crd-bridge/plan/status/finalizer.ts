@@ -10,6 +10,7 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import { findSuccessor, listOpenReverts } from '../../../api/plan/runs/relations.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
+import type { Sweep } from '../../core/controller.js';
 import type { MetadataFields } from '../../core/status/writer.js';
 import { refOf } from '../../core/object-ref.js';
 import { checkTargetNotTerminating } from '../start/revert-target.js';
@@ -112,12 +113,6 @@ export async function holdRevertTarget(
     : refusal;
 }
 
-/** Removes finalizers left behind by a crash or an earlier release. */
-export interface FinalizerSweep {
-  /** Sweeps immediately and then periodically until the signal aborts. Never rejects. */
-  run(signal: AbortSignal): Promise<void>;
-}
-
 /** An execution that ended within this time is released by the replica that recorded its end. */
 const FRESH_MS = 5_000;
 
@@ -139,7 +134,7 @@ function isFresh(completionTime: string | undefined): boolean {
 export function createFinalizerSweep(
   deps: Deps & Pick<DrDeps, 'log'>,
   options: { intervalMs: number; paceMs: number; mayAct: () => boolean },
-): FinalizerSweep {
+): Sweep {
   const { caches, log } = deps;
 
   const hasLeftoverFinalizer = ({ metadata, status }: CachedExecution): boolean =>

@@ -1,6 +1,7 @@
 /** Builds the final status of a stage that was ended externally and could not report it. */
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { closeStage } from '../../../api/plan/progress.js';
+import { mapStageActions } from '../../../api/plan/status-actions.js';
 import type { ActionStatus, StageStatus } from '../../../api/plan/types.js';
 import type { ActionOutcome } from '../../../workflows/plan/contract/tasks.js';
 import type { SettledAction, StageUpdate } from '../../../workflows/plan/contract/updates.js';
@@ -71,19 +72,10 @@ function withOutcomes(
 ): StageStatus {
   if (found.length === 0) return stage;
   const outcomes = new Map(found.map(({ workflow, action, outcome }) => [`${workflow}/${action}`, outcome]));
-  const ended = (action: ActionStatus, at: string): ActionStatus => {
-    const outcome = outcomes.get(at);
+  return mapStageActions(stage, (action, at) => {
+    const outcome = outcomes.get(`${at.workflow}/${at.action}`);
     return outcome === undefined || isTerminalItem(action.phase) ? action : end(action, outcome);
-  };
-  return {
-    ...stage,
-    ...(stage.workflowExecutions && {
-      workflowExecutions: stage.workflowExecutions.map((workflow, w) => ({
-        ...workflow,
-        actionStatuses: workflow.actionStatuses?.map((action, a) => ended(action, `${w}/${a}`)),
-      })),
-    }),
-  };
+  });
 }
 
 function closeAction(action: ActionStatus, outcome: ActionOutcome, at: string): ActionStatus {

@@ -4,7 +4,7 @@ import type { ActionDescriptor } from '../../../api/plan/actions/descriptor.js';
 import { ACTIONS, findDescriptor } from '../../../api/plan/actions/table.js';
 import { priorSecretName } from '../../../api/plan/naming.js';
 import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
-import { listActionStatuses } from '../../../api/plan/status-actions.js';
+import { listActionStatuses, mapStageActions } from '../../../api/plan/status-actions.js';
 import type {
   ActionOutputs,
   ActionStatus,
@@ -164,19 +164,7 @@ function mapActions(
   stages: readonly StageStatus[],
   change: (action: ActionStatus, at: { stage: number; workflow: number; action: number }) => ActionStatus,
 ): StageStatus[] {
-  return stages.map((stage, s) => ({
-    ...stage,
-    ...(stage.workflowExecutions && {
-      workflowExecutions: stage.workflowExecutions.map((workflow, w) => ({
-        ...workflow,
-        ...(workflow.actionStatuses && {
-          actionStatuses: workflow.actionStatuses.map((action, a) =>
-            change(action, { stage: s, workflow: w, action: a }),
-          ),
-        }),
-      })),
-    }),
-  }));
+  return stages.map((own, stage) => mapStageActions(own, (action, at) => change(action, { stage, ...at })));
 }
 
 function without(...fields: string[]): <T extends object>(item: T) => T {

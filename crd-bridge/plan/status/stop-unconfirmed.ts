@@ -5,6 +5,7 @@
 import type { Condition } from '../../../api/core/schema.js';
 import { parseUnconfirmedStops } from '../../../api/plan/legacy.js';
 import { MAX_UNCONFIRMED_STOPS } from '../../../api/plan/schema/outage.js';
+import { flatMapActions } from '../../../api/plan/status-actions.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { findCondition, setCondition } from '../../core/status/conditions.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
@@ -58,17 +59,12 @@ function describeStops(stops: readonly Stop[], commands: readonly string[]): str
 }
 
 const listStops = (stages: readonly StageStatus[], isWanted = (_: ActionStatus): boolean => true): Stop[] =>
-  stages.flatMap(({ name: stage, workflowExecutions = [] }) =>
-    workflowExecutions
-      .flatMap(({ actionStatuses = [] }) => actionStatuses)
-      .filter(isWanted)
-      .flatMap(({ name, outputs }) =>
-        (outputs?.stopUnconfirmed ?? []).map((location) => ({
-          location,
-          by: `action "${name}" in stage "${stage}"`,
-        })),
-      ),
-  );
+  flatMapActions(stages, (action, _, stage) => {
+    const by = `action "${action.name}" in stage "${stage.name}"`;
+    return isWanted(action)
+      ? (action.outputs?.stopUnconfirmed ?? []).map((location) => ({ location, by }))
+      : [];
+  });
 
 /** Lists the distinct locations in which actions could not confirm a stop. */
 export const listUnconfirmedLocations = (stages: readonly StageStatus[]): string[] => [

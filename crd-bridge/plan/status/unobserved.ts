@@ -1,5 +1,6 @@
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { isBlockedByFailure, isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
+import { mapStageActions } from '../../../api/plan/status-actions.js';
 import type { ActionStatus, ClusterActionStatus, StageStatus } from '../../../api/plan/types.js';
 import { mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
 
@@ -27,13 +28,8 @@ function markClusters(action: ActionStatus): ActionStatus {
 }
 
 /** Marks the actions that a continuation of the run may have started. */
-export const markContinuedUnseen = (stage: StageStatus): StageStatus => ({
-  ...stage,
-  workflowExecutions: stage.workflowExecutions?.map((workflow) => ({
-    ...workflow,
-    actionStatuses: workflow.actionStatuses?.map(markClusters).map(markUnfinished),
-  })),
-});
+export const markContinuedUnseen = (stage: StageStatus): StageStatus =>
+  mapStageActions(stage, (action) => markUnfinished(markClusters(action)));
 
 function markUnfinished(action: ActionStatus): ActionStatus {
   // A continuation evaluates conditions again.

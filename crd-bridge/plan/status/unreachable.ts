@@ -1,15 +1,12 @@
 /** Derives `status.unreachable`, the targets that a run is waiting for (S6.27). */
 import { describeTarget } from '../../../api/plan/outage.js';
 import { MAX_UNREACHABLE } from '../../../api/plan/schema/outage.js';
+import { listActiveActions } from '../../../api/plan/status-actions.js';
 import type { DRPlanExecutionStatus, Unreachable } from '../../../api/plan/types.js';
 import type { MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
 
 const listAwaited = ({ stageStatuses = [] }: DRPlanExecutionStatus): Unreachable[] =>
-  stageStatuses.flatMap(({ phase, workflowExecutions = [] }) =>
-    (phase === 'Running' ? workflowExecutions : []).flatMap(({ actionStatuses = [] }) =>
-      actionStatuses.flatMap((action) => (action.phase === 'Running' ? (action.unreachable ?? []) : [])),
-    ),
-  );
+  listActiveActions(stageStatuses).flatMap(({ unreachable }) => unreachable ?? []);
 
 /** No action status shows a rollback within the run, so its entry stays until the rollback reports again. */
 function listFromRollback(before: DRPlanExecutionStatus): Unreachable[] {

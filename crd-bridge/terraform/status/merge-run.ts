@@ -2,7 +2,7 @@
 import type { Condition } from '../../../api/core/schema.js';
 import { truncateWithEllipsis } from '../../../api/core/text.js';
 import type { RunStage } from '../../../api/terraform/run-stages.js';
-import { RUN_STAGES } from '../../../api/terraform/run-stages.js';
+import { PERMITTED_STAGES, RUN_STAGES } from '../../../api/terraform/run-stages.js';
 import type { RunPhase, TerraformRunStatus } from '../../../api/terraform/schema/run.js';
 import { MAX_OUTPUT_BYTES, MAX_STAGE_HISTORY, RUN_PHASES } from '../../../api/terraform/schema/run.js';
 import { describeTfWaits } from '../../../api/terraform/waits.js';
@@ -132,14 +132,6 @@ function limitOutputs(outputs: Record<string, string>): Record<string, string> {
 
 /** The reasons for a plan that was not approved. */
 const NOT_APPROVED = new Set(['Rejected', 'ApprovalTimeout']);
-/** The stages that a run can reach only with an apply permit. */
-const PERMITTED_STAGES: ReadonlySet<RunStage> = new Set([
-  'pre_apply_run_tasks',
-  'restoring_plan',
-  'applying',
-  'saving_state',
-  'post_apply_run_tasks',
-]);
 
 function buildConditions(
   status: TerraformRunStatus,

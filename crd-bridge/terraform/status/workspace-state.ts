@@ -1,18 +1,10 @@
+import { PERMITTED_STAGES } from '../../../api/terraform/run-stages.js';
 import type { RunPhase } from '../../../api/terraform/schema/run.js';
 import type { WORKSPACE_STATES } from '../../../api/terraform/schema/workspace.js';
 import type { CachedRun } from '../types.js';
 import { normalizeRunType } from './run-properties.js';
 
 export type WorkspaceState = (typeof WORKSPACE_STATES)[number];
-
-/** The stages in which a run applies its plan. */
-const APPLYING: ReadonlySet<string> = new Set([
-  'pre_apply_run_tasks',
-  'restoring_plan',
-  'applying',
-  'saving_state',
-  'post_apply_run_tasks',
-]);
 
 /**
  * Derives a workspace's state from its most recently started run (T3.6). Drift checks are ignored. An apply with an
@@ -41,7 +33,7 @@ function stateOf(phase: RunPhase | undefined, stage: string | undefined): Worksp
     case 'pending':
       return 'created';
     case 'running':
-      return APPLYING.has(stage ?? '') ? 'applying' : 'planning';
+      return PERMITTED_STAGES.has(stage ?? '') ? 'applying' : 'planning';
     case 'apply_pending':
       return 'waiting_apply';
     case 'success':

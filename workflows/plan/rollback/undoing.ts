@@ -2,6 +2,7 @@ import { workflowInfo } from '@temporalio/workflow';
 import type { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { UndoStageInput } from '../../../api/plan/snapshot/run.js';
+import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import { isPassive } from '../../../api/plan/undo/action-effect.js';
 import { mayUndoStepRun } from '../../../api/plan/undo/effects.js';
@@ -174,9 +175,7 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
     ...unknown.map((stage) => `stage "${stage.name}" (terminated externally; revert this execution)`),
   ];
   const unconfirmed = ended.flatMap(({ status }) =>
-    (status.workflowExecutions ?? []).flatMap((workflow) =>
-      (workflow.actionStatuses ?? []).flatMap((action) => action.outputs?.stopUnconfirmed ?? []),
-    ),
+    listActionStatuses([status]).flatMap(({ outputs }) => outputs?.stopUnconfirmed ?? []),
   );
   return {
     undone: ended.flatMap(({ index, status }) => listUndonePositions(index, status)),

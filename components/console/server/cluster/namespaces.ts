@@ -1,5 +1,6 @@
 /** Finds where a user may work. Kubernetes has no request for that, so the console asks about each likely namespace. */
 import { GROUP, PLURALS } from '../../../../api/core/group.js';
+import { reviewOwnAccess } from '../../../../kube/access-review.js';
 import { isForbidden } from '../../../../kube/error.js';
 import type { Transport } from '../../../../kube/transport.js';
 import type { NamespaceAccess } from '../../protocol.js';
@@ -24,16 +25,7 @@ export async function findNamespaceAccess({
 
 async function mayListExecutions(api: Transport, namespace: string | undefined): Promise<boolean> {
   const resourceAttributes = { namespace, verb: 'list', group: GROUP, resource: PLURALS.DRPlanExecution };
-  const { status } = await api.json<{ status: { allowed: boolean } }>({
-    method: 'POST',
-    path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
-    body: {
-      apiVersion: 'authorization.k8s.io/v1',
-      kind: 'SelfSubjectAccessReview',
-      spec: { resourceAttributes },
-    },
-  });
-  return status.allowed;
+  return reviewOwnAccess({ raw: (request) => api.json(request) }, resourceAttributes);
 }
 
 async function listNamespaces(api: Transport): Promise<string[]> {
