@@ -1,7 +1,6 @@
 /** The two ways to read executions: from the cache with its graph, and from the API server. */
 import { API_VERSION } from '../../api/core/group.js';
 import { createRunGraph } from '../../api/plan/runs/graph.js';
-import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { Informer } from '../../kube/informer.js';
 import type { CachedExecution, DrDeps } from './types.js';
 

@@ -45,7 +45,7 @@ it.each([
   ['Skipped', { reason: 'SiteLost' }, 'None', ''],
 ])('%s with %j has the effect %s', (phase, more, effect, answers) => {
   const action = { name: 'a', type: 'HTTP', phase, ...more };
-  const affirmed = Object.keys(QUESTIONS).filter((name) => QUESTIONS[name](action));
+  const affirmed = Object.entries(QUESTIONS).flatMap(([name, ask]) => (ask(action) ? name : []));
   expect([classifyEffect(action), affirmed.join(' ')]).toEqual([effect, answers]);
 });
 

@@ -40,7 +40,7 @@ it.each([
     const predecessor = run('own', 2, own);
     const plan = {
       metadata: { name: 'p' },
-      status: { executionHistory: history.map((name) => ({ name, uid: name })) },
+      status: { executionHistory: (history as string[]).map((name) => ({ name, uid: name })) },
     };
     const succession = { predecessor, plan, execution: run('next', 4) };
     expect(checkPredecessor(createRunGraph([predecessor, ...others]), succession)?.reason).toBe(reason);

@@ -7,7 +7,7 @@ const heldBy = (name: string) => ({
   executionHistory: [{ ...link(name), phase: 'Running' }],
 });
 
-function decide(status: object, { spec = {}, isFenced = undefined, ...request } = {}) {
+function decide(status: object, { spec = {}, isFenced = false, ...request } = {}) {
   const execution = { metadata: link('new'), spec: { planRef: 'p', operationType: 'Execute', ...spec } };
   return decideLock(
     { metadata: { name: 'p', generation: 1 }, spec: {}, status: { phase: 'Ready', ...status } },

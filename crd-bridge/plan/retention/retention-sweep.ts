@@ -1,5 +1,4 @@
 import { API_VERSION } from '../../../api/core/group.js';
-import type { DRPlan } from '../../../api/plan/types.js';
 import { sleepUnlessAborted, addJitter } from '../../../runtime/poll.js';
 import type { Sweep } from '../../core/controller.js';
 import type { EventNote } from '../../core/status/events.js';

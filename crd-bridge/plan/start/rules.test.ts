@@ -3,7 +3,7 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import { checkRequest, checkStillWanted, wasWithdrawn } from './rules.js';
 
 const CREATED = '2026-01-01T00:00:00Z';
-const execution = ({ metadata = {}, spec = {}, status = undefined } = {}) => ({
+const execution = ({ metadata = {}, spec = {}, status = {} } = {}) => ({
   metadata: { name: 'e', namespace: 'n', uid: 'u', creationTimestamp: CREATED, ...metadata },
   spec: { planRef: 'p', operationType: 'Execute', ...spec },
   status,
