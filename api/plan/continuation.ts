@@ -1,15 +1,10 @@
 /** The rules for continuing a run that clients and the bridge share (S9). Workflow code imports this file. */
 import { isTerminalExecution } from '../core/phase.js';
 import type { PlanRefusal, Reason } from './reasons.js';
+import { DECISION_NEEDED } from './reasons/properties.js';
 import type { ActionAddress } from './snapshot/run.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from './types.js';
 import { positionOf } from './undo/undo.js';
-
-/** The reason of a start or an action that needs `--repeat` or `--skip`. */
-export const DECISION_NEEDED = 'DecisionNeeded';
-
-/** The reason of an action that a lost run went past without a record of why (S10.6). */
-export const PASSED_OVER = 'PassedOver';
 
 /** The failure of an action whose earlier effect cannot be found. */
 export const decisionNeeded = (

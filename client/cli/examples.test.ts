@@ -35,7 +35,7 @@ function extractCommandLines(text: string): string[] {
   return text
     .replaceAll(/\\\n\s*/g, '')
     .split('\n')
-    .map((line) => /^\s*(?:npx )?(?:drover|kubectl dr) (.*)$/.exec(line)?.[1])
+    .map((line) => /^\s*(?:npx )?(?:drover|kubectl dr) (.*?)(?: \| .*)?$/.exec(line)?.[1])
     .filter((line) => line !== undefined);
 }
 

@@ -79,3 +79,9 @@ export const mayHideRollback = isOneOf(ENDS, 'Terminated', 'Outdated', 'Incomple
 export const isIntentionalSkip = isOneOf(SKIP_CAUSES, 'Intended');
 /** A retry of the failure runs the item too. */
 export const isBlockedByFailure = isOneOf(SKIP_CAUSES, 'Blocked');
+
+/** The reason of a start or an action that needs `--repeat` or `--skip`. */
+export const DECISION_NEEDED = 'DecisionNeeded';
+
+/** The reason of an action that a lost run went past without a record of why (S10.6). */
+export const PASSED_OVER = 'PassedOver';

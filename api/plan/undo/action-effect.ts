@@ -1,7 +1,7 @@
 /** Answers "may this have happened?" from the status of one action. Workflow code imports this file. */
 import { isTerminalItem } from '../../core/phase.js';
-import { DECISION_NEEDED, PASSED_OVER } from '../continuation.js';
-import { hasUnknownEnd, isIntentionalSkip } from '../reasons/properties.js';
+import { hasUnknownEnd, isIntentionalSkip, PASSED_OVER } from '../reasons/properties.js';
+import { DECISION_NEEDED } from '../reasons/properties.js';
 import type { ActionStatus } from '../types.js';
 
 type EffectRecord = Pick<ActionStatus, 'phase' | 'effect' | 'reason' | 'unobserved'>;

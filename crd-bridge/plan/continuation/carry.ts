@@ -1,7 +1,7 @@
 /** Builds the stages of a continuation, each with the status from which it starts (S9.3). Pure. */
 import { resolveDependencies } from '../../../api/core/graph.js';
-import { PASSED_OVER } from '../../../api/plan/continuation.js';
 import { progressOf } from '../../../api/plan/progress.js';
+import { PASSED_OVER } from '../../../api/plan/reasons/properties.js';
 import type { ActionInput, StageInput } from '../../../api/plan/snapshot/run.js';
 import { recordAttempt } from '../../../api/plan/steering/attempts.js';
 import { resolveRunParamChanges } from '../../../api/plan/steering/params.js';

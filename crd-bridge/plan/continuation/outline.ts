@@ -1,6 +1,7 @@
 /** Decides what a continuation does with every action, and checks that this is safe (S9.2, S9.3). Pure. */
 import { error, formatFieldValue } from '../../../api/core/schemas/fields.js';
-import { DECISION_NEEDED, OUTLINE_LABELS } from '../../../api/plan/continuation.js';
+import { OUTLINE_LABELS } from '../../../api/plan/continuation.js';
+import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
 import { isFinished } from '../../../api/plan/undo/action-effect.js';
 import { findPlacedAction, formatActions } from '../../../api/plan/undo/revert-choices.js';

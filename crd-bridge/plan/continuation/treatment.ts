@@ -1,8 +1,8 @@
 /** Decides what a continuation does with one action, by its recorded outcome (S9.3). Pure. */
 import { traitsOf } from '../../../api/plan/actions/traits.js';
+import { DECISION_NEEDED, PASSED_OVER } from '../../../api/plan/reasons/properties.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../../api/plan/types.js';
-import { DECISION_NEEDED, PASSED_OVER } from '../../../api/plan/continuation.js';
 import { classifyEffect, isFinished, isPassive } from '../../../api/plan/undo/action-effect.js';
 import type { NestedRef } from '../../../workflows/plan/contract/bridge.js';
 

@@ -1,5 +1,5 @@
 /** Maps the state of a nested execution to the state of the action that created it. */
-import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
+import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
 import { hasEffects, mayCommandRun, mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';

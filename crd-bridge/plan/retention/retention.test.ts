@@ -210,7 +210,9 @@ describe('the parts of a chain [S9.5]', () => {
         ended('outer', 1, { spec: { planRef: 'outer' }, status: { revertedBy } }),
         ended('rerun', 8, { spec: { planRef: 'outer' }, status: { revertedBy: undefined } }),
         ended('first', 2, { owner: 'outer', status: failed, stub: { hasEffects: false } }),
-        ended('next', 4, { status: { revertedBy: undefined, continues: { parts: [{ uid: 'first' }] } } }),
+        ended('next', 4, {
+          status: { revertedBy: undefined, continues: { parts: [{ name: 'first', uid: 'first' }] } },
+        }),
         ended('sibling', 6, { owner: 'outer', status: { revertedBy: undefined } }),
       ];
       expect(removableNames(executions, expired)).toEqual(names);

@@ -1,8 +1,8 @@
 /** Builds the final status of a run whose site was lost (S10.6). */
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalItem } from '../../../api/core/phase.js';
-import { PASSED_OVER } from '../../../api/plan/continuation.js';
 import { closeStage, lastOrderOf } from '../../../api/plan/progress.js';
+import { PASSED_OVER } from '../../../api/plan/reasons/properties.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
 import type {

@@ -2,7 +2,7 @@
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import { truncateWithEllipsis, countOf } from '../../../api/core/text.js';
-import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
+import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
 import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../../../api/plan/types.js';
 import { now, combineEffects, writeOutcome } from '../../core/outcome.js';
 import type { ActionOutcome } from '../contract/tasks.js';

@@ -1,9 +1,8 @@
 /** Writes outcomes to the status of actions and workflows, and determines their effect on dependents. */
 import { isTerminalItem } from '../../../api/core/phase.js';
-import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 import { unnamedCommandOf } from '../../../api/plan/outage.js';
 import { formatElapsed, progressOf } from '../../../api/plan/progress.js';
-import { isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
+import { DECISION_NEEDED, isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import type { ScheduleDecision } from '../../core/concurrency.js';

@@ -1,6 +1,6 @@
 import { CancellationScope, upsertSearchAttributes, workflowInfo } from '@temporalio/workflow';
 import { defineSearchAttributeKey } from '@temporalio/common';
-import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
+import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
 import { buildRevertReport } from '../../../api/plan/undo/report.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { now } from '../../core/outcome.js';

@@ -1,6 +1,6 @@
 import { countOf } from '../../../api/core/text.js';
-import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
 import { isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
+import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
 import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import type { RunConclusion } from './run-context.js';

@@ -1,6 +1,6 @@
 import type { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
-import { DECISION_NEEDED } from '../../../api/plan/continuation.js';
+import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
 import { countExtraClusterActions } from '../../../api/plan/snapshot/parts.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import type { RefreshSignals } from '../../core/refresh-signals.js';

@@ -6,8 +6,8 @@
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
-import { DECISION_NEEDED } from '../../../../api/plan/continuation.js';
 import { childSubscriptionName, labelValue } from '../../../../api/plan/naming.js';
+import { DECISION_NEEDED } from '../../../../api/plan/reasons/properties.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { SubscriptionAction } from '../../../../api/plan/types.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';

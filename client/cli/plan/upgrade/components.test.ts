@@ -24,8 +24,20 @@ it('reads versions from image tags, and falls back to labels', async () => {
     ]),
   );
   expect(found).toEqual([
-    { program: 'bridge', where: 'Deployment drover-system/drover-bridge', version: '0.2.1', processes: 2 },
-    { program: 'worker', where: 'Deployment drover-system/drover-worker', version: '0.1.0', processes: 2 },
+    {
+      program: 'bridge',
+      namespace: 'drover-system',
+      where: 'Deployment drover-system/drover-bridge',
+      version: '0.2.1',
+      processes: 2,
+    },
+    {
+      program: 'worker',
+      namespace: 'drover-system',
+      where: 'Deployment drover-system/drover-worker',
+      version: '0.1.0',
+      processes: 2,
+    },
   ]);
 });
 
