@@ -110,7 +110,7 @@ export interface RunIdentity {
     chain?: RunChain;
   } & RevertChoices;
   /** Set if the run uses fields that older workers would ignore. It selects the purpose of the run's seal (S8.21). */
-  revision?: 2 | 3;
+  revision?: 2 | 3 | 4;
   /** The parent run's action that started this run. */
   nesting?: Nesting;
   /** The UIDs of the preempted runs that this run replaces. A Create accepts their objects. */

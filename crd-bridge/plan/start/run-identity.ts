@@ -61,7 +61,7 @@ export function buildRunIdentity(
       revision: work.revision ?? 2,
     }),
     // An older worker would neither write its intents nor read the claims.
-    ...(journal !== undefined && { journal, revision: 3 }),
+    ...(journal !== undefined && { journal, revision: work.revision === 4 ? 4 : 3 }),
     ...(nesting !== undefined && { nesting }),
     ...(supersedes.length > 0 && { supersedes }),
     ...(drills.length > 0 && { drills }),

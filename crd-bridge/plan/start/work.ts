@@ -131,7 +131,7 @@ export function compileWork(
     statuses,
     actions,
     fence,
-    revision: continues === undefined ? (revision ?? (choices.overwrite && 2)) : 3,
+    revision: continues === undefined || revision === 4 ? (revision ?? (choices.overwrite && 2)) : 3,
     target: {
       ...choices,
       ...(undoUnknown === true && { undoUnknown }),

@@ -25,11 +25,11 @@ const withoutCluster = ({ stage, workflow, action }: ActionAddress): ActionAddre
 /** The seal of a run covers all other fields of its identity. */
 export const sealedRun = ({ seal: _, ...run }: RunIdentity): Omit<RunIdentity, 'seal'> => run;
 
-type RunSealPurpose = 'run' | 'run-2' | 'run-3';
+type RunSealPurpose = 'run' | 'run-2' | 'run-3' | 'run-4';
 
 /** A worker that does not know a run's revision checks another purpose, and so rejects the run. */
 export const runSealPurpose = ({ revision }: Pick<RunIdentity, 'revision'>): RunSealPurpose =>
-  revision === 2 || revision === 3 ? `run-${revision}` : 'run';
+  revision === 2 || revision === 3 || revision === 4 ? `run-${revision}` : 'run';
 
 /** The seal of a settlement covers all other fields of its input. */
 export const sealedSettlement = ({ seal: _, ...input }: SettlementInput): Omit<SettlementInput, 'seal'> =>

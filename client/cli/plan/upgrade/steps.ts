@@ -66,6 +66,12 @@ export const BREAKING_CHANGES: readonly BreakingChange[] = [
     concerns: ({ revision = 0 }) => revision >= 3,
     harm: 'an older build rejects a continuation, and a run that uses the journal, Exec, job.script, http.service, secrets, toJson, stageOutput, finally, approval.inputs, a cloud identity, http.retryWhen, gracePeriodSeconds, placement.from or placement.acceptLoss: it fails with NotSealed',
   },
+  {
+    id: 'effects',
+    since: '0.4.0',
+    concerns: ({ revision = 0 }) => revision >= 4,
+    harm: 'an older build rejects a run that repeats an action that has succeeded: it fails with NotSealed',
+  },
 ];
 
 /** Returns the breaking changes that were introduced after a release. */
