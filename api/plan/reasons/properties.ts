@@ -85,3 +85,6 @@ export const DECISION_NEEDED = 'DecisionNeeded';
 
 /** The reason of an action that a lost run went past without a record of why (S10.6). */
 export const PASSED_OVER = 'PassedOver';
+
+/** The reason of an action whose failure an Emergency run has gone past. */
+export const TOLERATED = 'ToleratedInEmergency';

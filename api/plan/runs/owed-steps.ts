@@ -1,0 +1,42 @@
+/** The steps that an Emergency run has tolerated, and that are still to be done. */
+import { hasUndoBegun } from '../continuation.js';
+import { withoutFinally } from '../progress.js';
+import { TOLERATED } from '../reasons/properties.js';
+import type { ActionStatus, DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
+import { isFinished } from '../undo/action-effect.js';
+import { listPlacedActions } from '../undo/placed-actions.js';
+
+export interface OwedStep {
+  /** `drover continue --repeat` takes this or the position. */
+  path: string;
+  position: string;
+  /** Why the step is not done, as a phrase. */
+  reason: string;
+}
+
+/** Whether the execution continues a recovery that had already succeeded. */
+export const isCatchUp = ({ continues }: DRPlanExecutionStatus = {}): boolean =>
+  continues?.parts.some(({ phase }) => phase === 'Succeeded') === true;
+
+/**
+ * Only the last execution of a recovery owes steps, also if it is a catch-up that is running or has failed. A nested
+ * execution lists its own.
+ *
+ * @param execution the whole object, because a stub has no stages
+ */
+export function listOwedSteps(execution: DRPlanExecution): OwedStep[] {
+  const { spec, status = {} } = execution;
+  if (spec.operationType !== 'Execute' || spec.runMode !== 'Emergency') return [];
+  if (status.phase !== 'Succeeded' && !isCatchUp(status)) return [];
+  if (status.continuedBy !== undefined || hasUndoBegun(execution)) return [];
+  return listPlacedActions(withoutFinally(status.stageStatuses ?? []))
+    .filter((action) => isOwed(action.status))
+    .map(({ path, position, status: { message, reason, phase } }) => ({
+      path,
+      position,
+      reason: message ?? reason ?? `it is ${phase}`,
+    }));
+}
+
+/** In a recovery that has succeeded, only a catch-up leaves an action unfinished. */
+export const isOwed = (action: ActionStatus): boolean => action.reason === TOLERATED || !isFinished(action);
