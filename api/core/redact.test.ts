@@ -90,3 +90,22 @@ it.each([
 ])('redacts only the password in %s [O7.2]', (text) => {
   expect(redactUrlPasswords(text)).toBe(text.replace('canary', REDACTED));
 });
+
+it.each([
+  ['postgres://u:12/x@h', '12/x'],
+  ['mongodb+srv://u:1/a@b/c?@h/db', '1/a@b/c?'],
+  ['redis://:6379/@h:6379/0', '6379/'],
+])('redacts a password that begins like a port in %s [O7.2]', (text, password) => {
+  expect(redactUrlPasswords(text)).toBe(text.replace(password, REDACTED));
+});
+
+it.each([
+  'https://host:8080/path@v1',
+  'git+ssh://host:22/repo.git@main',
+  'oci://registry:5000/chart@1.2.3',
+  'containerd://registry:5000/app@sha256:0f',
+  'postgres://host:5432/db?user=app@tenant',
+  'postgres://host:5432/db refused app@tenant',
+])('leaves %s as it is [O7.2]', (text) => {
+  expect(redactUrlPasswords(text)).toBe(text);
+});

@@ -79,6 +79,15 @@ function redactCutValues(text: string, forms: readonly string[]): string {
 
 const reverse = (text: string): string => text.split('').reverse().join('');
 
+/** In these URLs, `host:8080/path@v1` is a port and a path. The path of a connection string has no `@`. */
+const SCHEMES_WITH_PATHS = 'https?|wss?|s?ftps?|ssh|git|svn|oci|docker|docker-pullable|helm|s3|hdfs|nfs';
+
+/** A password that begins like a port and a path. An `@` in a query's value or before a digest does not end one. */
+const PASSWORD_LIKE_PORT = new RegExp(
+  String.raw`(:\/\/(?<!\b(?:${SCHEMES_WITH_PATHS}):\/\/)[^\s:/"']{0,256}:)(\d+\/(?:(?!\?\w{1,64}=|:\/\/)[^\s"]){0,1024})(?=@(?!sha\d+:))`,
+  'gi',
+);
+
 /** The password of a URL, and a secret in its query or in a connection string. */
 const URL_PASSWORDS = [
   /(https?:\/\/)([^\s:/@"']{1,1024})(?=@)/g,
@@ -86,6 +95,7 @@ const URL_PASSWORDS = [
   /(jdbc:oracle:\w+:[^\s/@]{1,256}\/)([^\s"@]{1,1024})(?=@)/g,
   /(:\/\/[^\s:/@"'[]{0,256}:)(?!\d*[/…])([^\s"@…]{1,1024})(?=…)/g,
   /(:\/\/[^\s:/"']{0,256}:)(?!\d+\/)([^\s"]{1,1024})(?=@)/g,
+  PASSWORD_LIKE_PORT,
   /((?:[?&;][\w-]{0,40}(?:secret|token|signature|api_?key)|[?&](?:sig|key|pass)|passw(?:or)?d|pwd)=)([^\s&;"']+)/gi,
   /((?:passw(?:or)?d|pwd) ?= ?')((?:[^'"\\]|\\.){1,1024})/gi,
 ];
