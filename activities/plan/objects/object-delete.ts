@@ -4,7 +4,7 @@ import { isConflict } from '../../../kube/error.js';
 import { describeKey } from '../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { waitUntilGone } from './object-wait.js';
-import { getObjectIfServed } from './objects.js';
+import { getObjectIfServed, toServedKey } from './objects.js';
 
 export type Deletion =
   | { kind: 'deleted' }
@@ -39,10 +39,10 @@ export async function deleteObject(
   object: { key: ObjectKey; uid?: string | undefined },
   options: DeletionOptions,
 ): Promise<Deletion> {
-  const { key } = object;
   const { signal, gracePeriodSeconds } = options;
-  const found = await getObjectIfServed(kube, key, signal);
+  const found = await getObjectIfServed(kube, object.key, signal);
   if (found === undefined) return { kind: 'absent' };
+  const key = toServedKey(object.key, found);
   const uid = object.uid ?? found.metadata.uid ?? '';
   if (found.metadata.uid !== uid) return { kind: 'absent', replacedBy: found };
 

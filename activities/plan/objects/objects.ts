@@ -2,7 +2,7 @@
 import { isObject } from '../../../api/core/json.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { isKindNotFound } from '../../../kube/error.js';
+import { isKindNotFound, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
 /** Metadata that the server owns. */
@@ -68,7 +68,12 @@ export function matchesManifest(manifest: unknown, live: unknown): boolean {
   );
 }
 
-/** Gets an object. Returns undefined if it does not exist or its kind is not served. */
+/**
+ * Gets an object through any version that the cluster serves, because an upgrade can retire the version in `key` and
+ * keep the object. The result's `apiVersion` is the one to write through.
+ *
+ * @returns undefined if the object does not exist, or no version serves its kind
+ */
 export async function getObjectIfServed(
   kube: KubeClient,
   key: ObjectKey,
@@ -77,7 +82,38 @@ export async function getObjectIfServed(
   try {
     return await kube.get(key, { signal });
   } catch (error) {
-    if (isKindNotFound(error)) return undefined;
-    throw error;
+    if (!isKindNotFound(error)) throw error;
   }
+  const apiVersion = await findServedVersion(kube, key, signal);
+  return apiVersion === undefined ? undefined : kube.get({ ...key, apiVersion }, { signal });
+}
+
+/** The key through which {@link getObjectIfServed} found an object. */
+export const toServedKey = (key: ObjectKey, { apiVersion = key.apiVersion }: KubeObject): ObjectKey => ({
+  ...key,
+  apiVersion,
+});
+
+/** Finds the most preferred version of an API group that serves a kind now. */
+export async function findServedVersion(
+  kube: KubeClient,
+  { apiVersion, kind }: Pick<ObjectKey, 'apiVersion' | 'kind'>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (!apiVersion.includes('/')) return undefined;
+  const path = `/apis/${apiVersion.slice(0, apiVersion.indexOf('/'))}`;
+  const group = await kube
+    .raw<{ versions?: { groupVersion: string }[] }>({ method: 'GET', path, signal })
+    .catch((error: unknown) => {
+      if (error instanceof KubeError && error.code === 404) return undefined;
+      throw error;
+    });
+  for (const { groupVersion } of group?.versions ?? []) {
+    try {
+      return (await kube.resolve(groupVersion, kind, { refresh: true, signal })).apiVersion;
+    } catch (error) {
+      if (!isKindNotFound(error)) throw error;
+    }
+  }
+  return undefined;
 }

@@ -139,6 +139,8 @@ describe('bodies that the server must accept', () => {
       entry.manager,
     );
     expect(kept.metadata.managedFields).toEqual([entry]);
-    expect(recordedFields(kept)).toEqual({ spec: { replicas: true, containers: true } });
+    expect(recordedFields(kept)).toMatchObject({
+      spec: { replicas: true, containers: { keys: ['name'], items: [{ mask: { image: true } }] } },
+    });
   });
 });

@@ -4,8 +4,9 @@ import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import type { KubeObject, ManagedFields } from '../../../../kube/object.js';
-import { fieldPath, joinMasks } from './restore.js';
-import type { FieldMask } from './restore.js';
+import { joinMasks, ListMask } from './field-mask.js';
+import type { FieldMask } from './field-mask.js';
+import { fieldPath } from './restore.js';
 
 /** Whether an entry belongs to this manager's server-side apply. */
 export const isAppliedBy =
@@ -37,15 +38,17 @@ export function recordedFields(object: KubeObject): FieldMask | undefined {
   return masks.length === 0 ? undefined : masks.reduce(joinMasks);
 }
 
-/** A list counts as one field, whichever of its elements are owned. */
-function maskOfFields(fields: Record<string, unknown>): FieldMask {
-  const inner: { [key: string]: FieldMask } = {};
-  for (const [key, value] of Object.entries(fields)) {
-    if (key === '.') continue;
-    if (!key.startsWith('f:')) return true;
-    inner[key.slice(2)] = isObject(value) ? maskOfFields(value) : true;
-  }
-  return Object.keys(inner).length === 0 ? true : inner;
+function maskOfFields(fields: unknown): FieldMask {
+  const masks = Object.entries(isObject(fields) ? fields : {})
+    .filter(([element]) => element !== '.')
+    .map(([element, inner]): FieldMask => {
+      const [rest, mask] = [element.slice(2), maskOfFields(inner)];
+      if (element.startsWith('f:')) return { [rest]: mask };
+      if (element.startsWith('i:')) return true;
+      const item = JSON.parse(rest) as unknown;
+      return new ListMask(element.startsWith('k:') ? Object.keys(item as object) : [], [{ item, mask }]);
+    });
+  return masks.length === 0 ? true : masks.reduce(joinMasks);
 }
 
 /** A field that an apply removed. */

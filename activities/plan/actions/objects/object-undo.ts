@@ -215,7 +215,7 @@ const mayHaveLostMark = (prior: RecordedObject, current: KubeObject, context: Un
     prior: comparable(prior.object),
     after: comparable(intendedResult(prior, current)),
     current: comparable(current),
-    mask: writtenFields(prior),
+    mask: writtenFields(prior, current),
   });
 
 export type ObjectRestore =
@@ -234,7 +234,7 @@ export function planObjectRestore(
     prior: comparable(prior.object),
     after: comparable(after?.object ?? intendedResult(prior, current)),
     current: comparable(current),
-    mask: writtenFields(prior),
+    mask: writtenFields(prior, current),
     exact: after?.exact,
     overwrite,
   });

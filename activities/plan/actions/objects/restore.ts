@@ -1,15 +1,17 @@
 /**
  * Pure functions that restore only the fields an action changed, and only while those fields still hold the action's
- * values (S3.16). Maps are compared key by key, lists as a whole.
+ * values (S3.16). Maps are compared key by key, and so are the lists that the write merged. Other lists are one value.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../../api/core/json.js';
+import { ListMask } from './field-mask.js';
+import type { FieldMask } from './field-mask.js';
+import { indexItems, orderRestoredItems } from './list-items.js';
+
+export { fieldMaskOf, joinMasks } from './field-mask.js';
 
 /** A JSON value, or undefined if absent. */
 type Value = unknown;
-
-/** The fields that an action wrote: `true` for a whole subtree, or a mask per map key. */
-export type FieldMask = true | { [key: string]: FieldMask };
 
 /** A field that another client has changed since the action. */
 export interface RestoreConflict {
@@ -49,7 +51,7 @@ export interface RestoreStates {
 export function planRestore(states: RestoreStates): RestorePlan {
   const conflicts: RestoreConflict[] = [];
   const { prior, after, current, mask = true, exact = false, overwrite = false } = states;
-  const desired = restore({ prior, after, current, mask }, [], { conflicts, exact, overwrite });
+  const desired = restore({ prior, after, current, mask }, '', { conflicts, exact, overwrite });
   if (conflicts.length > 0 && !overwrite) return { kind: 'conflict', conflicts };
   if (isDeepStrictEqual(desired, current)) return { kind: 'nothing' };
   const fields = conflicts.map(({ field }) => field).join(', ');
@@ -63,26 +65,9 @@ export function planRestore(states: RestoreStates): RestorePlan {
 /** Whether any field still has a value that the action gave it. */
 export const keepsAnyEffect = ({ prior, after, current, mask = true }: RestoreStates): boolean =>
   !isDeepStrictEqual(
-    restore({ prior, after, current, mask }, [], { conflicts: [], exact: false, overwrite: false }),
+    restore({ prior, after, current, mask }, '', { conflicts: [], exact: false, overwrite: false }),
     current,
   );
-
-/** The mask of the fields that a body specifies. Maps are traversed, and any other value is one field. */
-export function fieldMaskOf(body: Value): FieldMask {
-  if (!isObject(body) || Object.keys(body).length === 0) return true;
-  return Object.fromEntries(Object.entries(body).map(([key, value]) => [key, fieldMaskOf(value)]));
-}
-
-/** The union of two masks. */
-export function joinMasks(a: FieldMask, b: FieldMask): FieldMask {
-  if (a === true || b === true) return true;
-  const joined: { [key: string]: FieldMask } = { ...a };
-  for (const [key, mask] of Object.entries(b)) {
-    const known = Object.hasOwn(joined, key) ? joined[key] : undefined;
-    joined[key] = known === undefined ? mask : joinMasks(known, mask);
-  }
-  return joined;
-}
 
 /** The JSON merge patch that turns one value into another. */
 export function createMergePatch(from: Value, to: Value): unknown {
@@ -136,11 +121,11 @@ function containsNull(value: Value): boolean {
 }
 
 /** Formats a field path for display. */
-export function fieldPath(path: readonly string[]): string {
-  return path.reduce((text, key) => {
-    if (!/^[A-Za-z_][A-Za-z0-9_-]*$/.test(key)) return `${text}[${JSON.stringify(key)}]`;
-    return text === '' ? key : `${text}.${key}`;
-  }, '');
+export const fieldPath = (path: readonly string[]): string => path.reduce(appendFieldName, '');
+
+export function appendFieldName(path: string, key: string): string {
+  if (!/^[A-Za-z_][A-Za-z0-9_-]*$/.test(key)) return `${path}[${JSON.stringify(key)}]`;
+  return path === '' ? key : `${path}.${key}`;
 }
 
 interface FieldState {
@@ -151,26 +136,21 @@ interface FieldState {
   mask: FieldMask | undefined;
 }
 
+interface RestoreContext {
+  conflicts: RestoreConflict[];
+  exact: boolean;
+  overwrite: boolean;
+}
+
 /** Computes the value to restore at one path. */
-function restore(
-  { prior, after, current, mask }: FieldState,
-  path: readonly string[],
-  context: { conflicts: RestoreConflict[]; exact: boolean; overwrite: boolean },
-): Value {
+function restore(state: FieldState, path: string, context: RestoreContext): Value {
+  const { prior, after, current, mask } = state;
   if (mask === undefined && !context.exact) return current;
-  const areMaps = isMapOrAbsent(prior) && isMapOrAbsent(after) && isMapOrAbsent(current);
-  const isWhole = mask === undefined || mask === true || !areMaps;
-  if (isWhole) {
-    if (isDeepStrictEqual(prior, after)) return current;
-    if (isDeepStrictEqual(current, after)) return prior;
-    if (isDeepStrictEqual(current, prior)) return current;
-  }
-  if (!areMaps) {
-    // A field that the action did not write is restored if possible, but never causes a conflict.
-    if (mask === undefined) return current;
-    context.conflicts.push({ field: fieldPath(path), expected: after, found: current, prior });
-    return context.overwrite ? prior : current;
-  }
+  if (mask instanceof ListMask) return restoreList({ ...state, mask }, path, context);
+  if (!isMapOrAbsent(prior) || !isMapOrAbsent(after) || !isMapOrAbsent(current))
+    return restoreWhole(state, path, context);
+  const isUncontested = isDeepStrictEqual(prior, after) || isAnyOf(current, prior, after);
+  if (typeof mask !== 'object' && isUncontested) return restoreWhole(state, path, context);
   const result: Record<string, unknown> = {};
   for (const key of new Set([...keysOf(prior, after), ...keysOf(current, undefined)])) {
     const inner = typeof mask === 'object' ? (Object.hasOwn(mask, key) ? mask[key] : undefined) : mask;
@@ -180,14 +160,62 @@ function restore(
       current: at(current, key),
       mask: inner,
     };
-    const value = restore(fieldState, [...path, key], context);
+    const value = restore(fieldState, appendFieldName(path, key), context);
     if (value !== undefined) result[key] = value;
   }
-  if (Object.keys(result).length > 0) return result;
-  // A map that the action added is removed with its last key, because an empty selector differs from no selector.
-  if (prior === undefined) return after === undefined ? current : undefined;
-  return current === undefined ? undefined : result;
+  return Object.keys(result).length > 0 ? result : restoreEmpty(state, result);
 }
+
+function restoreWhole(
+  { prior, after, current, mask }: FieldState,
+  path: string,
+  context: RestoreContext,
+): Value {
+  if (isDeepStrictEqual(prior, after)) return current;
+  if (isAnyOf(current, prior, after)) return prior;
+  // A field that the action did not write is restored if possible, but never causes a conflict.
+  if (mask === undefined) return current;
+  context.conflicts.push({ field: path, expected: after, found: current, prior });
+  return context.overwrite ? prior : current;
+}
+
+/** A map or list that the action added is removed with its last entry: an empty selector differs from no selector. */
+function restoreEmpty({ prior, after, current }: FieldState, empty: Value): Value {
+  if (prior === undefined) return after === undefined ? current : undefined;
+  return current === undefined ? undefined : empty;
+}
+
+function restoreList(state: FieldState & { mask: ListMask }, path: string, context: RestoreContext): Value {
+  const [prior, after, current] = [state.prior, state.after, state.current].map((list) =>
+    indexItems(list, state.mask.keys),
+  );
+  if (prior === undefined || after === undefined || current === undefined)
+    return restoreWhole(state, path, context);
+  const items = orderRestoredItems(prior, after, current).flatMap((id) => {
+    const item = { prior: prior.get(id), after: after.get(id), current: current.get(id) };
+    const mask = state.mask.maskOf(item.after ?? item.prior ?? item.current);
+    const value = restoreItem({ ...item, mask }, path + id, context);
+    return value === undefined ? [] : [value];
+  });
+  return items.length > 0 ? items : restoreEmpty(state, items);
+}
+
+/** An item is added and removed as a whole, because a part of one would be invalid. */
+function restoreItem(state: FieldState, path: string, context: RestoreContext): Value {
+  const { prior, after, current, mask } = state;
+  if (prior !== undefined && after !== undefined && current !== undefined)
+    return restore(state, path, context);
+  if (mask === undefined) return context.exact ? restoreWhole(state, path, context) : current;
+  if (after === undefined) return restoreWhole(state, path, context);
+  // The action added the item, or another client has removed it. Only the written fields can be in conflict.
+  const known = context.conflicts.length;
+  restore(state, path, context);
+  const isContested = context.conflicts.length > known;
+  return isContested ? (context.overwrite ? prior : current) : undefined;
+}
+
+const isAnyOf = (value: Value, ...others: Value[]): boolean =>
+  others.some((other) => isDeepStrictEqual(value, other));
 
 const isMapOrAbsent = (value: Value): value is Record<string, unknown> | undefined =>
   value === undefined || isObject(value);

@@ -5,19 +5,28 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { recordedFields } from './managed-fields.js';
 import { patchBody } from './object-body.js';
 import type { PriorDocument } from '../../objects/prior.js';
-import { joinMasks, fieldMaskOf } from './restore.js';
-import type { FieldMask } from './restore.js';
+import { fieldMaskOf, hasMapDirective, joinMasks, LIST_DIRECTIVE, ListMask } from './field-mask.js';
+import type { FieldMask } from './field-mask.js';
+import { findMergeKeys } from './list-items.js';
+import type { MergeKeys } from './list-items.js';
 
 /** The record of an object that existed before the action. */
 export type RecordedObject = PriorDocument & { object: KubeObject };
 
+/** The lists that an operation merged item by item. A JSON merge patch and a Replace merge none. */
+export function findMergedLists(prior: RecordedObject, current?: KubeObject): MergeKeys | undefined {
+  if (prior.operation !== 'Apply' && prior.patchType !== 'strategic') return undefined;
+  const entries = [prior.owners, prior.object.metadata.managedFields, current?.metadata.managedFields];
+  return findMergeKeys(entries.flatMap((some) => some ?? []));
+}
+
 /** The fields that an operation specifies or may have removed. Undefined means all fields. */
-export function writtenFields(prior: RecordedObject): FieldMask | undefined {
+export function writtenFields(prior: RecordedObject, current?: KubeObject): FieldMask | undefined {
   switch (prior.operation) {
     case 'Patch':
-      return maskOfPatch(intendedBody(prior));
+      return fieldMaskOf(intendedBody(prior), findMergedLists(prior, current));
     case 'Apply': {
-      const written = fieldMaskOf(intendedBody(prior));
+      const written = fieldMaskOf(intendedBody(prior), findMergedLists(prior, current));
       const before = recordedFields(prior.object);
       return before === undefined ? written : joinMasks(written, before);
     }
@@ -50,7 +59,9 @@ export function intendedResult(prior: RecordedObject, current: KubeObject): Kube
   }
 }
 
-const intendedBody = (prior: RecordedObject): Record<string, unknown> => patchBody(asStored(prior.intent));
+/** The request without the fields that identify the object. */
+export const intendedBody = (prior: RecordedObject): Record<string, unknown> =>
+  patchBody(asStored(prior.intent));
 
 /** The server stores a Secret's `stringData` in `data`. */
 function asStored(object: KubeObject): KubeObject {
@@ -66,28 +77,11 @@ function asStored(object: KubeObject): KubeObject {
   };
 }
 
-/** Strategic merge patch directives that refer to a sibling list, such as `$setElementOrder/containers`. */
-const LIST_DIRECTIVE = /^\$(?:setElementOrder|deleteFromPrimitiveList)\/(.*)$/s;
-
-/** Like {@link fieldMaskOf}, but also handles strategic merge patch directives. */
-function maskOfPatch(body: unknown): FieldMask {
-  if (!isObject(body) || Object.keys(body).length === 0) return true;
-  const mask: { [key: string]: FieldMask } = {};
-  for (const [key, value] of Object.entries(body)) {
-    const list = LIST_DIRECTIVE.exec(key)?.[1];
-    if (list !== undefined) mask[list] = true;
-    // Any other directive applies to the whole map.
-    else if (key.startsWith('$')) return true;
-    else mask[key] = maskOfPatch(value);
-  }
-  return mask;
-}
-
 /** Applies a body's fields to a map. */
 function overlayBody(target: unknown, body: unknown, current: unknown): unknown {
   if (Array.isArray(body)) return current;
   if (!isObject(body)) return body;
-  if (Object.keys(body).some((key) => key.startsWith('$') && !LIST_DIRECTIVE.test(key))) return current;
+  if (hasMapDirective(body)) return current;
   const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
   const now = isObject(current) ? current : {};
   for (const [key, value] of Object.entries(body)) {
@@ -102,7 +96,7 @@ function overlayBody(target: unknown, body: unknown, current: unknown): unknown 
 
 /** Sets the fields that were owned but are no longer specified to their current values. */
 function withRemovedFields(target: unknown, owned: FieldMask, body: unknown, current: unknown): unknown {
-  if (owned === true) return body === undefined ? current : target;
+  if (owned === true || owned instanceof ListMask) return body === undefined ? current : target;
   const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
   const [named, now] = [isObject(body) ? body : {}, isObject(current) ? current : {}];
   for (const [key, inner] of Object.entries(owned)) {
