@@ -1,16 +1,22 @@
-/** The two ways to read executions: from the cache with its graph, and from the API server. */
+/** The two ways to read executions: from the cache with its indexes, and from the API server. */
 import { API_VERSION } from '../../api/core/group.js';
+import { createWriteIndex } from '../../api/plan/effects/write-index.js';
 import { createRunGraph } from '../../api/plan/runs/graph.js';
 import type { Informer } from '../../kube/informer.js';
 import type { CachedExecution, DrDeps } from './types.js';
 
-/** Call it before anything else subscribes to the cache, so that every handler sees a graph that has the change. */
+/** Call it before anything else subscribes to the cache, so that every handler sees indexes that have the change. */
 export function withRunGraph(
   executions: Informer<CachedExecution>,
-): Pick<DrDeps['caches'], 'executions' | 'graph'> {
+): Pick<DrDeps['caches'], 'executions' | 'graph' | 'writes'> {
   const graph = createRunGraph<CachedExecution>();
-  executions.onChange(({ kind, object }) => (kind === 'gone' ? graph.delete(object) : graph.set(object)));
-  return { executions, graph };
+  const writes = createWriteIndex<CachedExecution>();
+  executions.onChange(({ kind, object }) => {
+    for (const index of [graph, writes])
+      if (kind === 'gone') index.delete(object);
+      else index.set(object);
+  });
+  return { executions, graph, writes };
 }
 
 /** The cache may lag, and drops the stages of finished executions. */

@@ -1,4 +1,6 @@
 import type { Sealer } from '../../api/core/seal.js';
+import type { WriteSummary } from '../../api/plan/effects/recorded.js';
+import type { WriteIndex } from '../../api/plan/effects/write-index.js';
 import type { RunGraph } from '../../api/plan/runs/graph.js';
 import type { DRPolicy } from '../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../api/plan/types.js';
@@ -31,6 +33,8 @@ export type CachedExecution = DRPlanExecution & {
 export interface ExecutionStub {
   /** Whether the run made changes that no revert or rollback has undone yet. */
   hasEffects: boolean;
+  /** What a real run has written and not undone. */
+  writes?: WriteSummary;
   /** Whether a revert or a rollback has undone any of its changes. */
   isTouched?: true;
   /** Also set if no undo has finished. */
@@ -95,6 +99,7 @@ export interface DrDeps {
     plans: Informer<DRPlan>;
     executions: Informer<CachedExecution>;
     graph: RunGraph<CachedExecution>;
+    writes: WriteIndex<CachedExecution>;
   };
   /** The first eight characters of the kube-system namespace's UID. */
   cluster: string;

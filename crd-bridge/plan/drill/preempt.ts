@@ -1,4 +1,5 @@
-import { findOverlaps, type ComparedRun } from '../../../api/plan/drill/overlap.js';
+import { findOverlaps } from '../../../api/plan/drill/overlap.js';
+import type { ComparedRun } from '../../../api/plan/effects/planned-actions.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';

@@ -1,7 +1,8 @@
 /** Keeps a fenced drill, and the revert of one, away from what the real runs of its plan have in effect (O4.10). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import { findOverlaps, hasCustomUndo } from '../../../api/plan/drill/overlap.js';
-import type { ComparedRun, Overlap } from '../../../api/plan/drill/overlap.js';
+import { findOverlaps } from '../../../api/plan/drill/overlap.js';
+import type { Overlap } from '../../../api/plan/drill/overlap.js';
+import { hasCustomUndo, type ComparedRun } from '../../../api/plan/effects/planned-actions.js';
 import { nestingOf } from '../../../api/plan/runs/links.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';

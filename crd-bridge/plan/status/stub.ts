@@ -1,6 +1,7 @@
 /**
  * Trims executions for the cache: an active execution is kept in full, and a finished one is reduced to a few fields.
  */
+import { summarizeWrites } from '../../../api/plan/effects/recorded.js';
 import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
 import { hasEffects, listUnobservedPositions } from '../../../api/plan/undo/effects.js';
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
@@ -35,6 +36,9 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
   if (status === undefined || !isTerminalExecution(status.phase)) return { ...execution, metadata };
   const kept = findRetentionReason(execution, status);
   const origin = isFencedDrill(status) ? findOriginalExecutionUid(execution) : undefined;
+  // What a fenced drill leaves behind is no part of the plan's state.
+  const isInEffect = !isFencedDrill(status) && hasEffects(status);
+  const writes = isInEffect || spec?.mode === 'Delete' ? summarizeWrites(execution) : undefined;
   return {
     ...(apiVersion !== undefined && { apiVersion }),
     ...(kind !== undefined && { kind }),
@@ -42,8 +46,8 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
     spec: stubSpec(spec),
     status: stubStatus(status),
     stub: {
-      // What a fenced drill leaves behind is no part of the plan's state.
-      hasEffects: !isFencedDrill(status) && hasEffects(status),
+      hasEffects: isInEffect,
+      ...(writes !== undefined && { writes }),
       ...((status.undone?.length ?? 0) > 0 && { isTouched: true as const }),
       ...(hasUndoBegun(execution) && { hasUndoBegun: true as const }),
       ...(kept !== undefined && { kept }),
