@@ -1,5 +1,6 @@
 /** The rules for continuing a run that clients and the bridge share (S9). Workflow code imports this file. */
 import { isTerminalExecution } from '../core/phase.js';
+import { isSkipAllRevert } from './effects/skip-all.js';
 import type { PlanRefusal, Reason } from './reasons.js';
 import { DECISION_NEEDED } from './reasons/properties.js';
 import type { ActionAddress } from './snapshot/run.js';
@@ -38,7 +39,7 @@ export function splitOutline(answers: readonly string[]): {
 export function needsOverride(spec: DRPlanExecutionSpec): boolean {
   const { continueExecutionRef, repeatActions = [], skipActions = [], params = [], force, preempt } = spec;
   const isChanged = force === true || [...repeatActions, ...skipActions, ...params].length > 0;
-  return preempt === true || (continueExecutionRef !== undefined && isChanged);
+  return preempt === true || isSkipAllRevert(spec) || (continueExecutionRef !== undefined && isChanged);
 }
 
 /** Even an undo that failed at its first step may have changed something. */

@@ -102,6 +102,8 @@ export interface RevertOptions extends CallOptions {
   force?: boolean | undefined;
   /** Actions that are not undone, by name or by position such as `0/1/2`. */
   skip?: readonly string[] | undefined;
+  /** Undoes nothing, and ends the run's effects for good. It needs `reason`, and the verb `override`. */
+  skipAll?: boolean | undefined;
   /** Actions whose prior values are restored even if they have changed since, by name or position. */
   overwrite?: readonly string[] | undefined;
   /** Also undoes the actions that a restored or lost run may have taken. */

@@ -5,6 +5,7 @@ import { ANNOTATIONS, API_VERSION, FIELD_MANAGER } from '../../api/core/group.js
 import { isTerminalExecution } from '../../api/core/phase.js';
 import { pendingApprovals, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
 import { buildContinuationSpec } from '../../api/plan/continuation.js';
+import { SKIP_ALL } from '../../api/plan/effects/skip-all.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import type { CallOptions, KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
@@ -128,6 +129,7 @@ export interface RevertRequest {
   force?: boolean | undefined;
   undoUnknown?: boolean | undefined;
   skip?: readonly string[] | undefined;
+  skipAll?: boolean | undefined;
   overwrite?: readonly string[] | undefined;
   reason?: string | undefined;
 }
@@ -135,14 +137,21 @@ export interface RevertRequest {
 /** The spec of the execution that reverts `target`. */
 export const buildRevertSpec = (
   target: DRPlanExecution,
-  { force = false, undoUnknown = false, skip = [], overwrite = [], reason }: RevertRequest = {},
+  {
+    force = false,
+    undoUnknown = false,
+    skip = [],
+    skipAll = false,
+    overwrite = [],
+    reason,
+  }: RevertRequest = {},
 ): DRPlanExecutionSpec => ({
   planRef: target.spec.planRef,
   operationType: 'Revert',
   revertExecutionRef: target.metadata.name,
   ...(force && { force }),
   ...(undoUnknown && { undoUnknown }),
-  ...(skip.length > 0 && { skipActions: [...skip] }),
+  ...((skipAll || skip.length > 0) && { skipActions: skipAll ? [SKIP_ALL, ...skip] : [...skip] }),
   ...(overwrite.length > 0 && { overwriteActions: [...overwrite] }),
   ...(reason !== undefined && { reason }),
 });

@@ -15,6 +15,7 @@ import { createRunController } from '../core/run/controller.js';
 import type { Services } from '../core/services.js';
 import { createStatusController } from '../core/status/controller.js';
 import type { ActionRuns } from '../terraform/action-runs.js';
+import { watchEffects } from './effects/watches.js';
 import { withRunGraph } from './executions.js';
 import { createJournalSweeps } from './journal/controller.js';
 import { createPlanJournal, isWhole } from './journal/plan-journal.js';
@@ -176,6 +177,7 @@ function planWatchHandlers(
   policies: Informer<DRPolicy>,
 ): WatchHandler[] {
   return [
+    ...watchEffects({ caches }),
     enqueueOn(caches.workflows, (change) => {
       const { namespace = '', name, generation } = change.object.metadata;
       const isSame = change.kind === 'set' && change.previous?.metadata.generation === generation;

@@ -16,6 +16,7 @@ const WORDS = new Map([
   ['ReportStored=Unknown', 'The report is not stored yet'],
   ['RolledBack=False', 'Not everything was rolled back'],
   ['StopUnconfirmed=True', 'Workloads may still be running'],
+  ['UnrevertedAttempts=True', 'An earlier attempt is still in effect'],
   ['VcsReady=False', 'Version control has a problem'],
 ]);
 

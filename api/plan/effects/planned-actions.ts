@@ -28,6 +28,7 @@ export interface PlannedAction {
   position: string;
   action: Action;
   scope: RenderScope;
+  isFinally: boolean;
 }
 
 export const hasCustomUndo = (action: Action): boolean =>
@@ -47,7 +48,7 @@ export function listPlannedActions({
     operation: 'Execute',
     mode: mode && modeText(mode),
   };
-  return plan.spec.stages.flatMap(({ workflows, when }, stage) =>
+  return plan.spec.stages.flatMap(({ workflows, when, finally: isFinally = false }, stage) =>
     workflows.flatMap((reference, workflow) => {
       if (hasNoItems(reference) || isNeverTrue(when, snapshot)) return [];
       const { values, passed } = parametersAt(snapshot, { stage, workflow });
@@ -64,7 +65,9 @@ export function listPlannedActions({
       const hasHooks = included.length > 0 && isReverted !== true;
       return own
         .filter((one) => included.includes(one) || (hasHooks && isRollbackHook(one.action)))
-        .flatMap((one) => variants.map((params) => ({ ...one, scope: { ...names, params, outputs: {} } })));
+        .flatMap((one) =>
+          variants.map((params) => ({ ...one, isFinally, scope: { ...names, params, outputs: {} } })),
+        );
     }),
   );
 }

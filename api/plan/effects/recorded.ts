@@ -1,6 +1,7 @@
 /** What a run's status records about its writes. It needs no snapshot, so the cache can keep a summary of it. */
 import type { ObjectReference } from '../../core/schema.js';
 import { findDescriptor } from '../actions/table.js';
+import { isOpenRun } from '../runs/links.js';
 import { flatMapActions } from '../status-actions.js';
 import type { ActionStatus, DRPlanExecution } from '../types.js';
 import { classifyEffect, isPassive } from '../undo/action-effect.js';
@@ -31,6 +32,10 @@ export type WriteRoute = 'object' | 'controller' | 'request';
 /** The key of the successful Delete runs of a plan. */
 export const deletionKeyOf = ({ metadata, spec }: DRPlanExecution): string =>
   `deletion of ${metadata.namespace}/${spec.planRef}`;
+
+/** The key of the finished runs of a plan that have not been reverted. */
+export const planKeyOf = (namespace: string | undefined, plan: string): string =>
+  `runs of ${namespace}/${plan}`;
 
 /** The keys of the runs that may have written a target, for a question from a namespace. */
 export function listLookupKeys(
@@ -67,6 +72,9 @@ export function summarizeWrites(run: DRPlanExecution): WriteSummary | undefined 
   });
   if (run.spec.mode === 'Delete' && phase === 'Succeeded' && revertedBy === undefined)
     keys.add(deletionKeyOf(run));
+  // Even an attempt that has only waited must be reverted before an earlier one can be.
+  if (!isOpenRun(run) && revertedBy === undefined && (keys.size > 0 || phase !== 'Succeeded'))
+    keys.add(planKeyOf(run.metadata.namespace, run.spec.planRef));
   if (keys.size === 0) return undefined;
   const actions = BigInt(`0b1${inEffect.join('')}`).toString(36);
   return { keys: [...keys], signature: `${snapshotRef?.digest.slice(-DIGEST_LENGTH)} ${actions}` };

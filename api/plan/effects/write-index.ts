@@ -14,6 +14,10 @@ export interface WriteIndex<Run> {
   listWriters(keys: Iterable<string>, since?: number): Run[];
   /** The real runs that have a snapshot and have not ended. */
   listOpen(): Run[];
+  /** The same for all other executions: drills, previews and reverts. */
+  listOtherOpen(): Run[];
+  /** All finished runs with a key, newest first. The caller must not wait before it has finished the walk. */
+  walk(key: string): Iterable<Run>;
 }
 
 export interface WritableWriteIndex<Run> extends WriteIndex<Run> {
@@ -39,8 +43,15 @@ export function createWriteIndex<Run extends SummarizedRun>(
   const byKey = new Map<string, Entry<Run>[]>();
   // An open run changes with every step, so its keys are computed only when a question needs them.
   const open = new Map<string, { run: Run; keys?: ReadonlySet<string> }>();
+  const otherOpen = new Map<string, Run>();
   const index: WritableWriteIndex<Run> = {
     listOpen: () => [...open.values()].map(({ run }) => run),
+    listOtherOpen: () => [...otherOpen.values()],
+    *walk(key) {
+      const list = byKey.get(key) ?? [];
+      for (let at = list.length - 1, entry = list[at]; entry !== undefined; entry = list[(at -= 1)])
+        yield entry.run;
+    },
     listWriters(wanted, since = 0) {
       const keys = [...new Set(wanted)];
       const running = [...open.values()].filter((entry) => {
@@ -55,8 +66,10 @@ export function createWriteIndex<Run extends SummarizedRun>(
     },
     set(run) {
       index.delete(run);
-      if (isOpenRun(run) && isRealRun(run) && run.status?.snapshotRef !== undefined)
-        open.set(nameOf(run), { run });
+      if (isOpenRun(run) && run.status?.snapshotRef !== undefined) {
+        if (isRealRun(run)) open.set(nameOf(run), { run });
+        else otherOpen.set(nameOf(run), run);
+      }
       if (run.stub?.writes === undefined) return;
       const entry = { run, endedAt: endedAt(run) };
       finished.set(nameOf(run), entry);
@@ -69,6 +82,7 @@ export function createWriteIndex<Run extends SummarizedRun>(
     delete(run) {
       const entry = finished.get(nameOf(run));
       open.delete(nameOf(run));
+      otherOpen.delete(nameOf(run));
       if (entry === undefined) return;
       finished.delete(nameOf(run));
       for (const key of entry.run.stub?.writes?.keys ?? []) {

@@ -17,6 +17,8 @@ export interface Write extends RenderedWrite {
   hasCustomUndo: boolean;
   /** A custom rollback or a rollback hook would write it. */
   isUndo: boolean;
+  /** No revert undoes a `finally` stage. */
+  isFinally: boolean;
   /** Status names the object. */
   isRecorded: boolean;
   effect: ReturnType<typeof classifyEffect>;
@@ -27,11 +29,17 @@ export interface Write extends RenderedWrite {
 export function listWrites(run: ComparedRun): Write[] {
   const { namespace } = run.snapshot.plan;
   const statuses = mapStatuses(run.stageStatuses);
-  return listPlannedActions(run).flatMap(({ position, action, scope }) => {
+  return listPlannedActions(run).flatMap(({ position, action, scope, isFinally }) => {
     const [status, rollback, isUndone] = [statuses.get(position), rollbackOf(action), hasCustomUndo(action)];
     // A nested plan has runs of its own, which answer for their writes.
     if (action.type === 'Plan' && !isUndone) return [];
-    const common = { position, action: action.name, hasCustomUndo: isUndone, ...describeOutcome(status) };
+    const common = {
+      position,
+      action: action.name,
+      hasCustomUndo: isUndone,
+      isFinally,
+      ...describeOutcome(status),
+    };
     const rendered = renderWrites(action, scope, namespace);
     const objects = status && listRecordedObjects(status);
     const cluster = renderCluster(action, scope, namespace);
@@ -61,13 +69,14 @@ export const listRecordedWrites = (
   stages: readonly StageStatus[] = [],
   includes: (position: string) => boolean,
 ): Write[] =>
-  flatMapActions(stages, (status, position) =>
+  flatMapActions(stages, (status, position, stage) =>
     (includes(position) ? (listRecordedObjects(status) ?? []) : []).map((object) => ({
       ...toRecordedWrite(toTarget(object, UNKNOWN), []),
       ...describeOutcome(status),
       position,
       action: status.name,
       hasCustomUndo: false,
+      isFinally: stage.finally === true,
       isUndo: false,
       isRecorded: true,
     })),

@@ -34,6 +34,9 @@ export const drillSchema = z
       .enum(DRILL_MODES)
       .optional()
       .describe('What a drill does with an action that has no drill field (default DryRun).'),
+    mayOverlap: names(
+      'Other plans, as name or namespace/name, whose real runs do not keep a drill from their objects, such as an install or a failback.',
+    ),
     holdFor: duration('How long the result stays before the clean-up (default 0s, at most 24h).').optional(),
     timeout: duration('Time limit of the stages (default 4h).').optional(),
   })

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { attemptStatusFields } from './attempts.js';
 import { conditionsSchema, objectReferenceSchema, time } from '../../core/schema.js';
 import { parameterSchema, scalar } from './common.js';
 import { notificationsSchema } from './notifications.js';
@@ -189,6 +190,7 @@ export const planStatusSchema = z
       .max(MAX_HISTORY)
       .optional()
       .describe('Recent executions, newest first. Entries outlive the executions.'),
+    ...attemptStatusFields,
     currentDrill: objectReferenceSchema
       .optional()
       .describe('The running fenced drill. Other executions do not wait for it; they cancel it.'),

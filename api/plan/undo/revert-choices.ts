@@ -3,6 +3,7 @@ import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { findSimilarNames } from '../../core/similar-names.js';
 import { findDescriptor } from '../actions/table.js';
+import { SKIP_ALL, skipsAll } from '../effects/skip-all.js';
 import type { DRPlanExecutionSpec, StageStatus } from '../types.js';
 import { listPlacedActions, type PlacedAction } from './placed-actions.js';
 import type { RevertChoices } from './undo.js';
@@ -11,15 +12,17 @@ const MAX_LISTED = 10;
 
 /** @param stages the status of the execution to undo */
 export function resolveRevertChoices(
-  spec: Pick<DRPlanExecutionSpec, 'skipActions' | 'overwriteActions'>,
+  spec: Pick<DRPlanExecutionSpec, 'skipActions' | 'overwriteActions' | 'undoUnknown'>,
   stages: readonly StageStatus[],
 ): { choices: RevertChoices; problems: Problem[] } {
   if (spec.skipActions === undefined && spec.overwriteActions === undefined)
     return { choices: {}, problems: [] };
   const actions = listPlacedActions(stages);
+  if (skipsAll(spec.skipActions))
+    return { choices: { skip: [SKIP_ALL] }, problems: checkSkipAll(spec, actions) };
   const problems: Problem[] = [];
   const resolve = (
-    field: keyof typeof spec,
+    field: 'skipActions' | 'overwriteActions',
     refuse: (action: PlacedAction) => string | undefined,
   ): string[] =>
     (spec[field] ?? []).flatMap((entry, index) => {
@@ -37,6 +40,20 @@ export function resolveRevertChoices(
     choices: { ...(skip.length > 0 && { skip }), ...(overwrite.length > 0 && { overwrite }) },
     problems,
   };
+}
+
+function checkSkipAll(
+  { skipActions = [], overwriteActions = [], undoUnknown }: Parameters<typeof resolveRevertChoices>[0],
+  actions: readonly PlacedAction[],
+): Problem[] {
+  const refuse = (why: string): Problem[] => [error('spec.skipActions', 'InvalidAction', `is "*", ${why}`)];
+  if (skipActions.length > 1 || overwriteActions.length > 0 || undoUnknown === true)
+    return refuse('which undoes nothing; remove the other actions to skip or overwrite, and undoUnknown');
+  // An older bridge would skip that action alone, and undo all others.
+  const namesakes = actions.filter(({ name }) => name === SKIP_ALL);
+  return namesakes.length === 0
+    ? []
+    : refuse(`which also names an action; use positions: ${formatActions(namesakes)}`);
 }
 
 function refuseOverwrite({ position, type }: PlacedAction, skip: readonly string[]): string | undefined {
@@ -85,7 +102,7 @@ export const listRevertFlags = ({
   force,
 }: RevertChoices & Pick<DRPlanExecutionSpec, 'undoUnknown' | 'force'>): string[] => [
   ...overwrite.flatMap((action) => ['--overwrite', action]),
-  ...skip.flatMap((action) => ['--skip', action]),
+  ...(skipsAll(skip) ? ['--skip-all'] : skip.flatMap((action) => ['--skip', action])),
   ...(undoUnknown === true ? ['--undo-unknown'] : []),
   ...(force === true ? ['--force'] : []),
 ];

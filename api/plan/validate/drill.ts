@@ -25,6 +25,7 @@ export function checkDrill(
   return [
     ...checkFence(drill.fence, planNamespace),
     ...checkParams(drill),
+    ...checkMayOverlap(drill),
     ...checkDuration(drill.holdFor, 'holdFor', [0, MAX_HOLD_MS], 'at most 24h'),
     ...checkDuration(drill.timeout, 'timeout', [1000, MAX_TIMEOUT_MS], 'from 1s to 720h'),
     ...[...workflows].flatMap(([key, actions]) => warnAboutMissingOutputs(drill, key, actions)),
@@ -61,6 +62,19 @@ function checkFence(fence: DrillFence, planNamespace: string): Problem[] {
     }),
   );
 }
+
+const PLAN_REFERENCE = /^([a-z0-9-]+\/)?[a-z0-9.-]+$/;
+
+const checkMayOverlap = ({ mayOverlap = [] }: DrillSpec): Problem[] =>
+  mayOverlap.flatMap((entry, index) =>
+    PLAN_REFERENCE.test(entry)
+      ? []
+      : error(
+          `${PATH}.mayOverlap[${index}]`,
+          'InvalidField',
+          `is ${formatFieldValue(entry)}; must be the exact name of a plan, such as failback or shop/install`,
+        ),
+  );
 
 function checkParams({ params = [] }: DrillSpec): Problem[] {
   const path = `${PATH}.params`;

@@ -121,10 +121,11 @@ function checkRunMode({
 
 function checkOverrideReason(spec: DRPlanExecutionSpec): Problem[] {
   if (!needsOverride(spec) || (spec.reason ?? '').trim() !== '') return [];
-  const subject =
-    spec.preempt === true
-      ? 'spec.preempt'
+  const departure =
+    spec.operationType === 'Revert'
+      ? 'a revert that skips all actions'
       : 'a continuation with repeatActions, skipActions, params or force';
+  const subject = spec.preempt === true ? 'spec.preempt' : departure;
   return [error('spec.reason', 'InvalidField', `is missing; ${subject} needs a reason for the audit trail`)];
 }
 

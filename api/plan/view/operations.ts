@@ -6,7 +6,7 @@ import type { ViewerOptions } from '../../core/view/parts.js';
 import { formatQuestion, pendingApprovals } from '../actions/approval-answers.js';
 import type { ApprovalState, PendingApproval } from '../actions/approval-answers.js';
 import { listWaitingWorkflows } from '../steering/targets.js';
-import type { DRPlanExecution } from '../types.js';
+import type { DRPlanExecution, DRPlanStatus } from '../types.js';
 import { listCancelOperations } from './cancel-operations.js';
 import { listContinueOperations } from './continue-operations.js';
 import { listRevertOperations } from './revert-operations.js';
@@ -23,6 +23,8 @@ import type { RunWait } from './waits.js';
 export interface RunViewOptions extends ViewerOptions {
   /** For a revert, the execution that it undoes, if that was read. */
   reverted?: DRPlanExecution | undefined;
+  /** For a finished run, the status of its plan, if that was read. */
+  planStatus?: DRPlanStatus | undefined;
 }
 
 /**
@@ -32,11 +34,11 @@ export interface RunViewOptions extends ViewerOptions {
 export function listRunOperations(
   execution: DRPlanExecution,
   waits: readonly RunWait[],
-  { user, reverted }: RunViewOptions,
+  { user, reverted, planStatus }: RunViewOptions,
 ): ViewOperation[] {
   const { metadata, spec, status = {} } = execution;
   if (isTerminalExecution(status.phase))
-    return [...listContinueOperations(execution), ...listRevertOperations(execution, reverted)];
+    return [...listContinueOperations(execution), ...listRevertOperations(execution, reverted, planStatus)];
   // The deletion has cancelled the run, and admission accepts no further request.
   if (metadata.deletionTimestamp !== undefined) return [];
   const failures = new Map(listWaitingWorkflows(status.stageStatuses ?? []).map((one) => [one.at, one]));

@@ -8,6 +8,7 @@ import {
   readTextInput,
   requiredText,
 } from '../../core/view/parts.js';
+import { warnBeforeRun } from '../effects/attempts.js';
 import type { Mode } from '../order/hooks.js';
 import { CHECK_READINESS_ANNOTATION, findRecoveryReady } from '../readiness/names.js';
 import type { DRPlan, DRPlanExecutionSpec } from '../types.js';
@@ -189,6 +190,10 @@ function toOperation(
   });
   return {
     ...texts,
+    description: [
+      texts.description,
+      ...(isReal ? warnBeforeRun(status) : []).map((text) => `Note that ${text}.`),
+    ].join(' '),
     inputs: [
       {
         name: 'params',

@@ -1,6 +1,7 @@
 import { toFacts, toLinks } from '../../core/view/model.js';
 import type { ViewModel, ViewProblem } from '../../core/view/model.js';
 import { conditionProblem, failuresFirst } from '../../core/view/parts.js';
+import { adviseOnAttempts, ATTEMPT_REASON, listOpenAttempts } from '../effects/attempts.js';
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../types.js';
 import { findConditionsNeedingAttention } from './conditions.js';
 import { toParameterTables } from './parameters.js';
@@ -32,6 +33,7 @@ export function buildPlanView(plan: DRPlan, { form, recentRuns }: PlanViewOption
   const lastRun = findLastRunProblem(status, recentRuns);
   const problems = failuresFirst([
     ...(lastRun === undefined ? [] : [lastRun.problem]),
+    ...listAttemptProblems(status),
     ...listPlanProblems(status),
   ]);
   const isLocked = (currentExecution ?? currentDrill) !== undefined;
@@ -67,6 +69,21 @@ export function buildPlanView(plan: DRPlan, { form, recentRuns }: PlanViewOption
 }
 
 const READINESS_WORDS = { True: 'Ready', False: 'Not ready', Unknown: 'Unknown' };
+
+/** The problem of the last run already names it. */
+function listAttemptProblems({ unrevertedAttempts, executionHistory }: DRPlanStatus): ViewProblem[] {
+  const names = listOpenAttempts(unrevertedAttempts);
+  if (names[0] === undefined || (names.length === 1 && names[0] === executionHistory?.[0]?.name)) return [];
+  return [
+    {
+      subject: 'An earlier attempt is still in effect',
+      tone: 'warning',
+      reason: ATTEMPT_REASON,
+      message: adviseOnAttempts(names),
+      link: { label: 'Execution', kind: 'DRPlanExecution', name: names[0] },
+    },
+  ];
+}
 
 function listPlanProblems({ phase, conditions = [], readiness }: DRPlanStatus): ViewProblem[] {
   const notReady = conditions.filter(({ type, status }) => type === 'Ready' && status === 'False');

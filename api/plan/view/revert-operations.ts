@@ -8,8 +8,9 @@ import {
   readNamesInput,
   requiredText,
 } from '../../core/view/parts.js';
+import { describeAttempts, listAttemptsBefore, listOpenAttempts } from '../effects/attempts.js';
 import type { UndoConflict } from '../schema/undo-conflict.js';
-import type { DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
+import type { DRPlanExecution, DRPlanExecutionSpec, DRPlanStatus } from '../types.js';
 import { hasEffects, mayHaveUnobserved } from '../undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../undo/placed-actions.js';
 import { describeNewExecution, readRunAccount } from './new-execution.js';
@@ -24,11 +25,12 @@ const FLAGS = {
 export function listRevertOperations(
   execution: DRPlanExecution,
   reverted: DRPlanExecution | undefined,
+  plan?: DRPlanStatus,
 ): ViewOperation[] {
   const { metadata, spec, status = {} } = execution;
   if (spec.operationType === 'Revert')
     return status.phase === 'Succeeded' || reverted?.status?.revertedBy !== undefined
-      ? []
+      ? listAttemptReverts(execution, plan)
       : listResumptions(execution, reverted?.spec.runMode);
   // A fenced drill can be reverted only if it has leftovers (O4.8).
   const hasChanges = isFencedDrill(execution)
@@ -45,7 +47,31 @@ export function listRevertOperations(
   return [
     isReverted
       ? { ...revert, id: 'undo-unknown', label: 'Undo unknown actions', description: FLAGS.undoUnknown }
-      : { ...revert, description: 'A new execution undoes the actions of this run, in reverse order.' },
+      : { ...revert, description: describeRevert(listAttemptsBefore(plan, execution), metadata.name) },
+  ];
+}
+
+const describeRevert = (attempts: readonly string[], name: string): string =>
+  attempts.length === 0
+    ? 'A new execution undoes the actions of this run, in reverse order.'
+    : `To restore the original state, run "drover revert ${name} --all-attempts", or go on from this revert's page: it undoes only this run, and ${describeAttempts(attempts)}.`;
+
+/** The plan's last revert offers the next step towards the original state. */
+function listAttemptReverts(revert: DRPlanExecution, plan: DRPlanStatus = {}): ViewOperation[] {
+  const [attempt] = listOpenAttempts(plan.unrevertedAttempts);
+  if (attempt === undefined || plan.executionHistory?.[0]?.uid !== revert.metadata.uid) return [];
+  const spec = {
+    planRef: revert.spec.planRef,
+    operationType: 'Revert',
+    revertExecutionRef: attempt,
+  } as const;
+  return [
+    {
+      ...buildRevert(revert, undefined, spec),
+      id: 'revert-attempt',
+      label: 'Revert the earlier attempt',
+      description: `A new execution undoes "${attempt}", which holds the state from before it.`,
+    },
   ];
 }
 

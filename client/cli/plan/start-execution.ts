@@ -1,3 +1,4 @@
+import { toAdmissionWarning } from '../../../api/plan/effects/attempts.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { isAlreadyExists } from '../../../kube/error.js';
@@ -46,7 +47,11 @@ export async function createExecution(
   options: Parameters<typeof submitExecution>[2] = {},
 ): Promise<DRPlanExecution> {
   try {
-    return await submitExecution(kube, wanted, options);
+    // The confirmation names the earlier attempts itself, because a cluster may have no admission webhook.
+    const onWarning = (text: string): void => {
+      if (!text.startsWith(toAdmissionWarning(''))) options.onWarning?.(text);
+    };
+    return await submitExecution(kube, wanted, options.onWarning ? { ...options, onWarning } : options);
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     throw new CliError(`execution "${wanted.name}" already exists in namespace ${wanted.namespace}`, {

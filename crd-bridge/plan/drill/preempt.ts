@@ -4,11 +4,11 @@ import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { readComparedRun } from './real-runs.js';
+import { readSnapshot, toComparedRun } from '../effects/load.js';
 import { API_VERSION } from '../../../api/core/group.js';
 
 /** Delay before checking that a drill has reported the cancel, or that a run which was still starting now runs. */
-const RECHECK_MS = { accepted: 5000, notRunning: 500 };
+export const RECHECK_MS = { accepted: 5000, notRunning: 500 };
 
 type Deps = Pick<DrDeps, 'caches' | 'cluster' | 'events' | 'kube' | 'runs' | 'snapshots'>;
 
@@ -87,6 +87,11 @@ async function listPositionsToLeave(
       ({ position, status }) => shared?.has(position) !== false && !(isRevert && status.phase === 'Skipped'),
     )
     .map(({ position }) => position);
+}
+
+async function readComparedRun(deps: Deps, run: DRPlanExecution): Promise<ComparedRun | undefined> {
+  const snapshot = await readSnapshot(deps, run);
+  return snapshot && toComparedRun(run, snapshot);
 }
 
 /** The UIDs of the drills whose objects may still exist. */

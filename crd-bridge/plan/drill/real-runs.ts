@@ -1,19 +1,25 @@
-/** Keeps a fenced drill, and the revert of one, away from what the real runs of its plan have in effect (O4.10). */
-import { isTerminalExecution } from '../../../api/core/phase.js';
-import { findOverlaps } from '../../../api/plan/drill/overlap.js';
-import type { Overlap } from '../../../api/plan/drill/overlap.js';
+/** Keeps a fenced drill, and the revert of one, away from what real runs have in effect (O4.10). */
+import {
+  findOverlaps,
+  listDrillWrites,
+  listOnOwnObjects,
+  matchDrillWrites,
+  type Overlap,
+} from '../../../api/plan/drill/overlap.js';
 import { hasCustomUndo, type ComparedRun } from '../../../api/plan/effects/planned-actions.js';
-import { nestingOf } from '../../../api/plan/runs/links.js';
+import { isRealRun } from '../../../api/plan/effects/recorded.js';
+import { withoutRepeatedRuns } from '../../../api/plan/effects/write-index.js';
+import type { Write } from '../../../api/plan/effects/writes.js';
+import { byNewestStart, isOpenRun, nestingOf } from '../../../api/plan/runs/links.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { listEffectPositions } from '../../../api/plan/undo/effects.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
-import { KubeError } from '../../../kube/error.js';
+import { readWritesInEffect } from '../effects/query.js';
 import { readLiveExecution } from '../executions.js';
 import { rejectStart } from '../start/start-rejected.js';
 import type { RunWork } from '../start/work.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { isFencedDrill } from './result.js';
+import { describeOtherPlanRun, findOtherPlanOverlaps, listOtherPlansRuns } from './other-plans.js';
 import { workflowSpecOf } from '../../../api/plan/snapshot/references.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { StartDecision } from '../../core/kind.js';
@@ -36,22 +42,9 @@ export async function avoidRealRuns(
   drill: ComparedRun,
   work: RunWork,
 ): Promise<RunWork | undefined> {
-  const inUse = new Map<string, string>();
-  for (const deleted of presumeDeletedRuns(deps, plan, drill))
-    for (const { position, subject } of findOverlaps(drill, deleted))
-      inUse.set(
-        position,
-        `${subject} may be in use by execution "${deleted.name}", which was deleted without a revert`,
-      );
-  for (const real of await listRealRuns(deps, plan, drill.name)) {
-    // A drill itself is refused when it tries to take the lock.
-    if (real.status?.snapshotRef === undefined) return work.target === undefined ? work : undefined;
-    for (const { position, subject } of await compare(deps, drill, real))
-      inUse.set(
-        position,
-        `${subject} is in use by execution "${real.metadata.name}", which has not been fully reverted`,
-      );
-  }
+  const inUse = await findActionsInUse(deps, plan, drill);
+  // A drill itself is refused when it tries to take the lock.
+  if (inUse === undefined) return work.target === undefined ? work : undefined;
   const blocked = work.input.undo
     .flatMap(({ steps }) => steps.map(({ at }) => positionOf(at)))
     .filter((at) => inUse.has(at));
@@ -70,6 +63,38 @@ export async function avoidRealRuns(
     ...work,
     input: { ...work.input, stages: work.input.stages.map((stage) => withSkips(stage, inUse)) },
   };
+}
+
+/** @returns a message for each position, or undefined while a real run of the plan is starting */
+export async function findActionsInUse(
+  deps: Deps,
+  plan: DRPlan,
+  drill: ComparedRun,
+): Promise<Map<string, string> | undefined> {
+  const inUse = new Map<string, string>();
+  for (const deleted of presumeDeletedRuns(deps, plan, drill))
+    for (const { position, subject } of findOverlaps(drill, deleted))
+      inUse.set(
+        position,
+        `${subject} may be in use by execution "${deleted.name}", which was deleted without a revert`,
+      );
+  const { name, namespace } = plan.metadata;
+  const related = [name, ...listOuterPlans(deps.caches.executions.get(namespace, drill.name))];
+  const [own, writes] = [await listOwnRealRuns(deps, plan, related), listDrillWrites(drill)];
+  if (own.some((real) => isOpenRun(real) && real.status?.snapshotRef === undefined)) return undefined;
+  for (const real of listOtherPlansRuns(deps, drill.snapshot, writes, related))
+    for (const { position, subject } of await findOtherPlanOverlaps(deps, drill.snapshot, writes, real))
+      inUse.set(
+        position,
+        `${subject} is in use by ${describeOtherPlanRun(namespace, real)}, and spec.drill.mayOverlap does not name that plan`,
+      );
+  for (const real of own)
+    for (const { position, subject } of await compare(deps, drill, writes, real))
+      inUse.set(
+        position,
+        `${subject} is in use by execution "${real.metadata.name}", which has not been fully reverted`,
+      );
+  return inUse;
 }
 
 /**
@@ -129,62 +154,48 @@ function presumeDeletedRuns(
 const listOuterPlans = (execution: DRPlanExecution | undefined): string[] =>
   (execution && nestingOf(execution))?.plans ?? [];
 
-/** Includes the runs of the plans that the drill is nested in, and the runs that are nested in any of these. */
-async function listRealRuns(
+/** @param plans the drill's plan and those that it is nested in. The runs that are nested in any of them count too. */
+async function listOwnRealRuns(
   { caches, kube }: Deps,
   { metadata: { name: plan, namespace } }: DRPlan,
-  drill: string,
-): Promise<DRPlanExecution[]> {
-  const plans = [plan, ...listOuterPlans(caches.executions.get(namespace, drill))];
+  plans: readonly string[],
+): Promise<CachedExecution[]> {
   const holder = caches.plans.get(namespace, plan)?.status?.currentExecution?.uid;
   const { graph } = caches;
-  const runs = plans.flatMap((name) => [
-    ...graph.ofPlan(namespace, name),
-    ...graph.withinPlan(namespace, name),
-  ]);
-  const cached = [...new Set(runs)].filter(
-    ({ metadata, spec, status, stub }) =>
-      spec.operationType === 'Execute' &&
-      spec.runMode !== 'Preview' &&
-      !isFencedDrill(status) &&
-      (stub?.hasEffects ?? (status?.temporal !== undefined || metadata.uid === holder)),
-  );
+  const runs = [
+    ...new Set(
+      plans.flatMap((name) => [...graph.ofPlan(namespace, name), ...graph.withinPlan(namespace, name)]),
+    ),
+  ].filter(isRealRun);
+  // The cache may not have the snapshot of a run that has just started.
   const live = await Promise.all(
-    cached.map(({ metadata: { name } }) => readLiveExecution(kube, namespace, name)),
+    runs
+      .filter(
+        ({ metadata, status, stub }) => !stub && (status?.temporal !== undefined || metadata.uid === holder),
+      )
+      .map(({ metadata: { name } }) => readLiveExecution(kube, namespace, name)),
   );
-  return live
-    .filter((one) => one !== undefined)
-    .filter(({ status }) => status?.snapshotRef !== undefined || !isTerminalExecution(status?.phase));
+  return [
+    ...live
+      .filter((run) => run !== undefined)
+      .filter((run) => run.status?.snapshotRef !== undefined || isOpenRun(run)),
+    ...withoutRepeatedRuns(runs.filter(({ stub }) => stub?.hasEffects === true).sort(byNewestStart)),
+  ];
 }
 
-async function compare(deps: Deps, drill: ComparedRun, real: DRPlanExecution): Promise<Overlap[]> {
+/** @param writes those of the drill */
+async function compare(
+  deps: Deps,
+  drill: ComparedRun,
+  writes: readonly Write[],
+  real: CachedExecution,
+): Promise<Overlap[]> {
+  const found = await readWritesInEffect(deps, real, drill.snapshot.plan.namespace);
+  if (found === undefined || (!found.hasSnapshot && real.status?.revertedBy !== undefined)) return [];
   // If the snapshot is lost, every action that writes anything counts.
-  const run = await readComparedRun(deps, real);
-  return run === undefined && real.status?.revertedBy !== undefined ? [] : findOverlaps(drill, run ?? drill);
-}
-
-/** @returns undefined if the execution has no readable snapshot */
-export async function readComparedRun(
-  { snapshots }: Pick<Deps, 'snapshots'>,
-  { metadata: { name, namespace = '' }, status = {} }: DRPlanExecution,
-): Promise<ComparedRun | undefined> {
-  if (status.snapshotRef === undefined) return undefined;
-  const effects = isTerminalExecution(status.phase)
-    ? new Set(listEffectPositions(status.stageStatuses, status.undone))
-    : undefined;
-  try {
-    const snapshot = await snapshots.read({ ...status.snapshotRef, namespace });
-    return {
-      name,
-      snapshot,
-      includes: effects && ((position) => effects.has(position)),
-      stageStatuses: status.stageStatuses,
-      isReverted: status.revertedBy !== undefined,
-    };
-  } catch (error) {
-    if (error instanceof KubeError) throw error;
-    return undefined;
-  }
+  return matchDrillWrites(writes, found.hasSnapshot ? found.writes : writes, {
+    onOwnObjects: listOnOwnObjects(drill.stageStatuses),
+  });
 }
 
 const withSkips = (stage: StageInput, inUse: ReadonlyMap<string, string>): StageInput => ({

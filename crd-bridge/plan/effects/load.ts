@@ -17,28 +17,25 @@ export interface LoadedRun extends RunWrites {
   hasSnapshot: boolean;
 }
 
-/** Reads each run once. It serves one question, so that its answers cannot become stale. */
-export type RunLoader = (run: CachedExecution) => Promise<LoadedRun | undefined>;
+/** The cache replaces an execution whenever it changes, so an entry cannot become stale, and goes with it. */
+const loadedRuns = new WeakMap<CachedExecution, LoadedRun>();
 
-export function createRunLoader(deps: EffectDeps): RunLoader {
-  const loaded = new Map<string | undefined, Promise<LoadedRun | undefined>>();
-  const read = async (cached: CachedExecution): Promise<LoadedRun | undefined> => {
-    const { namespace, name, uid } = cached.metadata;
-    const run = cached.stub === undefined ? cached : await readLiveExecution(deps.kube, namespace, name);
-    if (run === undefined || run.metadata.uid !== uid) return undefined;
-    return describeRun(run, await readSnapshot(deps, run));
-  };
-  return (run) => {
-    const known = loaded.get(run.metadata.uid) ?? read(run);
-    loaded.set(run.metadata.uid, known);
-    return known;
-  };
+/** @returns undefined if the execution has been deleted. The result keeps the cached execution, which may be a stub. */
+export async function loadRun(deps: EffectDeps, cached: CachedExecution): Promise<LoadedRun | undefined> {
+  const known = loadedRuns.get(cached);
+  if (known !== undefined) return known;
+  const { namespace, name, uid } = cached.metadata;
+  const run = cached.stub === undefined ? cached : await readLiveExecution(deps.kube, namespace, name);
+  if (run === undefined || run.metadata.uid !== uid) return undefined;
+  const loaded = { ...describeRun(run, await readSnapshot(deps, run)), run: cached };
+  if (loaded.hasSnapshot) loadedRuns.set(cached, loaded);
+  return loaded;
 }
 
 /** One at a time, so that a long history does not flood the API server. Deleted runs are left out. */
-export async function loadRuns(load: RunLoader, runs: readonly CachedExecution[]): Promise<LoadedRun[]> {
+export async function loadRuns(deps: EffectDeps, runs: readonly CachedExecution[]): Promise<LoadedRun[]> {
   const loaded: (LoadedRun | undefined)[] = [];
-  for (const run of runs) loaded.push(await load(run));
+  for (const run of runs) loaded.push(await loadRun(deps, run));
   return loaded.filter((run) => run !== undefined);
 }
 

@@ -27,14 +27,13 @@ import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { listEffectPositions } from '../../../api/plan/undo/effects.js';
 import type { CachedExecution } from '../types.js';
 import {
-  createRunLoader,
   describeRun,
+  loadRun,
   loadRuns,
   readSnapshot,
   toComparedRun,
   type EffectDeps,
   type LoadedRun,
-  type RunLoader,
 } from './load.js';
 
 /**
@@ -59,7 +58,7 @@ export async function listEndedWrites(
   if (deletion !== undefined) return [...ended, ...end(left, 'Deleted', deletion.metadata.name)];
   if (!mayBeOverwritten(deps, run)) return ended;
   const own = describeRun(run, snapshot ?? (await readSnapshot(deps, run)));
-  return [...ended, ...(await findLaterWrites(deps, own, createRunLoader(deps)))];
+  return [...ended, ...(await findLaterWrites(deps, own))];
 }
 
 /** A real run that has written a target after another run. */
@@ -87,9 +86,8 @@ export async function findLaterWriter(
     ({ isUndo }) => !isUndo,
   );
   const since = Math.min(endedAt(run), ...own.map(({ at }) => at));
-  const load = createRunLoader(deps);
   for (const candidate of listOtherWriters(deps, run, own, since)) {
-    const other = await load(candidate);
+    const other = await loadRun(deps, candidate);
     const written = (other === undefined ? [] : listWritesCountedIn(namespace, other)).find(
       ({ isUndo, effect, at, target }) =>
         !isUndo &&
@@ -123,19 +121,20 @@ export function listPossibleWriters(
  * Reads what a real run has in effect, as seen from a namespace. An open run counts for all that it may yet write. A write
  * that a revert has left is still listed, because its target still has it.
  *
+ * @param counts selects the later runs whose writes can end this one's. By default, all can.
  * @returns undefined if a Delete run has ended all of it, or the execution is gone
  */
 export async function readWritesInEffect(
   deps: EffectDeps,
   cached: CachedExecution,
   namespace: string,
-  load: RunLoader = createRunLoader(deps),
+  counts?: (later: CachedExecution) => boolean,
 ): Promise<LoadedRun | undefined> {
   const isDeletion = cached.spec.mode === 'Delete' && cached.status?.phase === 'Succeeded';
   if (isDeletion || findLaterDeletion(deps, cached) !== undefined) return undefined;
-  const loaded = await load(cached);
+  const loaded = await loadRun(deps, cached);
   if (loaded === undefined) return undefined;
-  const ends = isOpenRun(loaded.run) ? [] : await findLaterWrites(deps, loaded, load);
+  const ends = isOpenRun(loaded.run) ? [] : await findLaterWrites(deps, loaded, counts);
   const writes = withoutEndedWrites(loaded.writes, ends);
   return { ...loaded, writes: listWritesCountedIn(namespace, { run: loaded.run, writes }) };
 }
@@ -147,12 +146,16 @@ const findLaterDeletion = ({ caches }: EffectDeps, run: DRPlanExecution): Cached
         .listWriters([deletionKeyOf(run)], endedAt(run))
         .find(({ metadata }) => metadata.uid !== run.metadata.uid);
 
-async function findLaterWrites(deps: EffectDeps, own: RunWrites, load: RunLoader): Promise<WriteEnd[]> {
+async function findLaterWrites(
+  deps: EffectDeps,
+  own: RunWrites,
+  counts: (later: CachedExecution) => boolean = () => true,
+): Promise<WriteEnd[]> {
   const writes = own.writes.filter(({ isUndo, via }) => !isUndo && via !== 'request');
   const since = writes.reduce((first, { at }) => Math.min(first, at), Infinity);
   return findOverwrites(own, [
     own,
-    ...(await loadRuns(load, listOtherWriters(deps, own.run, writes, since))),
+    ...(await loadRuns(deps, listOtherWriters(deps, own.run, writes, since).filter(counts))),
   ]);
 }
 

@@ -16,6 +16,8 @@ import { createPlanChecks } from './plan-checks.js';
 import type { PlanChecks } from './plan-checks.js';
 import { listWorkflowRefs } from './plan-references.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
+import { giveWayToOtherPlans } from '../drill/give-way.js';
+import { listUnrevertedAttempts, withAttempts } from '../effects/attempts.js';
 import { preemptDrill } from '../drill/preempt.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 import { createPreemptionStopper, type PreemptionStopper } from '../preemption/stop.js';
@@ -58,9 +60,11 @@ export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind 
     async reconcile(plan) {
       if (plan.metadata.deletionTimestamp !== undefined) return undefined;
       await learnMissing(plan);
-      await writer.status(caches.plans, refOf(plan), (current) =>
-        buildPlanStatus(current, check(current), new Date().toISOString()),
-      );
+      const attempts = await listUnrevertedAttempts(deps, plan);
+      await writer.status(caches.plans, refOf(plan), (current) => {
+        const now = new Date().toISOString();
+        return withAttempts(buildPlanStatus(current, check(current), now), attempts, now);
+      });
       await labelWithWorkflow(deps, plan);
       warnAboutTriggerAnnotation(plan);
       return reconcileLocks(deps, preemptions, plan);
@@ -93,7 +97,8 @@ async function reconcileLocks(
   const delays = [await preemptions.reconcile(latest())];
   for (const holder of listLockHolders(latest().status))
     delays.push(await releaseStaleLock(deps, latest(), holder));
-  const due = [...delays, await preemptDrill(deps, latest())].filter((ms) => ms !== undefined);
+  delays.push(await preemptDrill(deps, latest()), await giveWayToOtherPlans(deps, latest()));
+  const due = delays.filter((ms) => ms !== undefined);
   return due.length === 0 ? undefined : Math.min(...due);
 }
 

@@ -1,6 +1,7 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import { accountUser } from '../../../api/core/service-account.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
+import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import { findPlan } from '../start/find-plan.js';
@@ -62,6 +63,9 @@ export async function authorizeNestedExecution(
   if (isOwnUndo) return permitted;
   const refusal =
     (await authority.onPlan(requester, acting.verbs, { namespace: run.namespace, name: spec.planRef })) ??
+    (isSkipAllRevert(spec)
+      ? await authority.onPlan(requester, ['override'], { namespace: run.namespace, name: spec.planRef })
+      : undefined) ??
     (acting.account === undefined
       ? undefined
       : await authority.useAccount(

@@ -7,6 +7,7 @@ import {
   mayHaveUnobserved,
   mayUndoStepRun,
 } from '../../../api/plan/undo/effects.js';
+import { SKIP_ALL, skipsAll } from '../../../api/plan/effects/skip-all.js';
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
@@ -209,6 +210,10 @@ function buildRevertSpec(nested: DRPlanExecution, { task }: NestedTask): DRPlanE
         ? nested.spec.runMode
         : (task.run.runMode as DRPlanExecutionSpec['runMode']),
     undoUnknown: task.run.target?.undoUnknown,
+    ...(skipsAll(task.run.target?.skip) && {
+      skipActions: [SKIP_ALL],
+      reason: `part of execution "${task.run.name}", which leaves all changes in place`,
+    }),
   };
 }
 

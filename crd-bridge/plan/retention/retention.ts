@@ -186,8 +186,8 @@ const isPartlyUndone = ({ status, stub }: CachedExecution): boolean =>
 
 /**
  * Returns the UIDs of the executions that are in effect and can be reverted one by one: the newest run that is not
- * reverted and the earlier runs it builds on, back to the last successful run of the whole plan. That run supersedes
- * everything before it.
+ * reverted and the earlier runs it builds on, back to the last successful run of the whole plan. Before that run, only
+ * the failed attempts that it repeated count, because they hold the original state.
  */
 function findExecutionsInEffect(view: RetentionView, planKey: string): Set<string> {
   const found = new Set<string>();
@@ -195,13 +195,14 @@ function findExecutionsInEffect(view: RetentionView, planKey: string): Set<strin
     .filter(({ spec, status }) => spec.operationType === 'Execute' && status?.revertedBy === undefined)
     .filter((execution) => !isPreview(execution) && !isFencedDrill(execution.status))
     .sort(byNewestStart);
+  let fullRuns = 0;
   for (const run of runs) {
     const { metadata, spec, status, stub } = run;
     const hasSucceeded = status?.phase === 'Succeeded';
     if (!hasSucceeded && stub?.hasEffects !== true && !hasLostSuccessor(run, view)) continue;
-    found.add(metadata.uid ?? '');
-    const isFullRun = spec.mode === undefined || spec.mode === 'Install';
-    if (hasSucceeded && isFullRun) break;
+    if (!hasSucceeded || fullRuns === 0) found.add(metadata.uid ?? '');
+    if (hasSucceeded && (spec.mode === undefined || spec.mode === 'Install')) fullRuns += 1;
+    if (fullRuns === 2) break;
   }
   return found;
 }

@@ -11,6 +11,7 @@ import type { Problem } from '../../../api/core/problem.js';
 import { takeSnapshot, valuePlanOf } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateNewExecutionSpec } from '../../../api/plan/validate/index.js';
+import { warnAboutAttempts } from '../effects/attempts.js';
 import { compileContinuation } from '../continuation/work.js';
 import { checkSiteRole } from '../journal/standby.js';
 import { executionStamps } from '../start/admission-stamp.js';
@@ -173,7 +174,11 @@ async function reviewStart(
     return refused === undefined
       ? {
           ...checked,
-          warnings: [...warnAboutUnobserved(execution, target, deps.dr.caches.graph), ...warnings],
+          warnings: [
+            ...warnAboutAttempts(execution, plan, target),
+            ...warnAboutUnobserved(execution, target, deps.dr.caches.graph),
+            ...warnings,
+          ],
         }
       : forbiddenResponse(refused, warnings);
   }
@@ -183,7 +188,12 @@ async function reviewStart(
       : await checkContinuation(deps, execution, plan);
   return {
     ...response,
-    warnings: [...warnAboutUnfencedDrill(execution, plan), ...response.warnings, ...warnings],
+    warnings: [
+      ...warnAboutUnfencedDrill(execution, plan),
+      ...warnAboutAttempts(execution, plan),
+      ...response.warnings,
+      ...warnings,
+    ],
   };
 }
 

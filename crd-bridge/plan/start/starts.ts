@@ -45,6 +45,7 @@ import { areWorkflowsOutdated, findWorkSource, type WorkSource } from './work-so
 import { checkRunInputSize, compileWork } from './work.js';
 import { checkRunMode } from './run-mode-checks.js';
 import { createPreemptionStopper, type PreemptionStopper } from '../preemption/stop.js';
+import { stopOverlappingDrills } from '../drill/give-way.js';
 import { preemptDrill } from '../drill/preempt.js';
 import { avoidRealRuns, awaitOuterRealRun } from '../drill/real-runs.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
@@ -272,7 +273,10 @@ async function lockAndPrepare(
   if (!locked) return { kind: 'wait', ms: 0 };
   const locks = deps.caches.plans.get(plan.metadata.namespace, plan.metadata.name) ?? plan;
   if (work.fence === undefined && !isPreview(execution))
-    await preemptDrill(deps, locks, { name: identity.name, snapshot });
+    await Promise.all([
+      preemptDrill(deps, locks, { name: identity.name, snapshot }),
+      stopOverlappingDrills(deps, execution, snapshot),
+    ]);
   const run = buildRunIdentity(deps, {
     execution,
     plan: { ...plan, status: locks.status },

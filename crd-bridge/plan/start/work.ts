@@ -1,6 +1,7 @@
 /** Compiles the work of an execution from its snapshot. It reads nothing. */
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { hasUnknownEnd } from '../../../api/plan/reasons/properties.js';
+import { expandSkips, skipsAll } from '../../../api/plan/effects/skip-all.js';
 import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
 import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
 import type { Intervention } from '../../../api/plan/schema/steering.js';
@@ -97,7 +98,7 @@ export function compileWork(
     undone,
     unfinishedHooks,
     undoUnknown,
-    skip: choices.skip,
+    skip: expandSkips(choices.skip, stages),
     hasFixedOrder: continues !== undefined || reason === 'JournalGap',
     isLost: hasUnknownEnd(reason) || continues !== undefined,
   }).map((stage) => withSteps(stage, withLostOutputs));
@@ -126,12 +127,16 @@ export function compileWork(
       steps.has(index) ? { name: status.name, phase: status.phase } : status,
     ),
   };
+  // An older bridge would really revert the nested runs.
+  const needs4 =
+    (revision ?? 0) >= 4 || (skipsAll(choices.skip) && undo.some((stage) => stage.steps.length > 0));
+  const olderRevision = continues === undefined ? (revision ?? (choices.overwrite && 2)) : 3;
   return {
     ...fitRevertInput(input),
     statuses,
     actions,
     fence,
-    revision: continues === undefined || revision === 4 ? (revision ?? (choices.overwrite && 2)) : 3,
+    revision: needs4 ? 4 : olderRevision,
     target: {
       ...choices,
       ...(undoUnknown === true && { undoUnknown }),

@@ -2,6 +2,7 @@ import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
+import { withWhatRevertLeaves } from '../effects/revert-result.js';
 import { readLiveExecution } from '../executions.js';
 import { recordEndOnPlan, holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from '../lock/plan-state.js';
@@ -23,7 +24,8 @@ import { assertNoNewRequests, withUnansweredRequests } from '../steering/records
  * terminal phase implies that everything else is done. After a crash between two steps, the run is still waiting for
  * this activity. Temporal retries it, and each step is idempotent.
  */
-export async function finishRun(deps: MirrorDeps, update: FinishUpdate): Promise<void> {
+export async function finishRun(deps: MirrorDeps, reported: FinishUpdate): Promise<void> {
+  const update = await withWhatRevertLeaves(deps, reported);
   const { caches, mutex, writer } = deps;
   const { run } = update;
   const found = await findExecution(deps, run);

@@ -13,6 +13,7 @@ export type MirrorDeps = Pick<
   | 'runs'
   | 'pace'
   | 'sealer'
+  | 'snapshots'
 >;
 
 /** Thrown if a run sends an update before its start is recorded in status. Temporal retries the activity shortly. */

@@ -21,16 +21,15 @@ export function buildFullyRevertedCondition(
   stages: readonly StageStatus[] = [],
 ): Omit<ConditionUpdate, 'observedGeneration'> {
   const left = withActionNames(update.unreverted ?? [], stages);
-  const complete = update.phase === 'Succeeded' && left.length === 0;
+  const complete = update.phase === 'Succeeded' && left.length === 0 && update.stillInEffect === undefined;
+  const notUndone = left.length > 0 ? `not undone (stage/workflow/action): ${left.join(', ')}` : undefined;
   return {
     type: 'FullyReverted',
     status: complete ? 'True' : 'False',
     reason: complete ? 'FullyReverted' : 'NotFullyReverted',
     message: complete
       ? `everything that the execution did was undone${formatUnconfirmedSuffix(unconfirmed)}`
-      : left.length > 0
-        ? `not undone (stage/workflow/action): ${left.join(', ')}`
-        : update.message,
+      : [update.stillInEffect, notUndone].filter((part) => part !== undefined).join('; ') || update.message,
   };
 }
 
@@ -57,6 +56,8 @@ export interface RevertEnd extends Pick<
   'phase' | 'message' | 'completionTime' | 'undone' | 'unreverted' | 'unfinishedHooks'
 > {
   run: Pick<RunIdentity, 'name' | 'namespace' | 'uid'>;
+  /** What stays in effect although no step shows it, such as an earlier attempt. The bridge adds it. */
+  stillInEffect?: string;
 }
 
 /** Applies the result of a revert to its target's status. Idempotent. */

@@ -11,11 +11,16 @@ export function addRevert(program: Command, perform: CommandRunner): void {
       'Undo a finished run by creating a DRPlanExecution with operationType Revert. Stages are undone in reverse order. The revert stops at the first failure and can be run again.',
     )
     .argument('<execution>', 'name of the execution to undo')
+    .option('--all-attempts', 'also revert the failed attempts that the run repeated, newest first')
     .option('--force', 'revert the run even if a newer run has not been reverted')
     .option(
       '--skip <action>',
       'do not undo this action, given by name or position (repeatable)',
       collectRepeatedOption,
+    )
+    .option(
+      '--skip-all',
+      "undo nothing, and end the run's effects for good; needs --reason and the verb override",
     )
     .option(
       '--overwrite <action>',
@@ -31,10 +36,17 @@ export function addRevert(program: Command, perform: CommandRunner): void {
     );
   addNewExecutionOptions(command);
   addExamples(command, [
-    ['revert shop-switchover-x7k2p --watch', 'revert a run and watch the progress'],
+    [
+      'revert shop-switchover-x7k2p --all-attempts --watch',
+      'revert a run and its failed attempts, and watch',
+    ],
     [
       "revert shop-switchover-x7k2p --overwrite grow --reason 'the HPA changed replicas'",
       'finish a revert that stopped at a conflict',
+    ],
+    [
+      "revert shop-switchover-x7k2p --skip-all --reason 'west is now home'",
+      'make the plan Ready, and change no target',
     ],
   ]);
 }

@@ -5,7 +5,7 @@ import {
   type RevertObstacle,
   type RevertRequest,
 } from '../../../shared/executions.js';
-import { CliError } from '../../core/cli-error.js';
+import { CliError, usageError } from '../../core/cli-error.js';
 import type { ConfirmationPrompt } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { inspectRestoredExecution } from '../backup/restored-from.js';
@@ -18,10 +18,13 @@ import { parseExecutionArgument } from '../name-argument.js';
 import { describeProblems } from '../../../../api/core/problem.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { resolveRevertChoices } from '../../../../api/plan/undo/revert-choices.js';
+import { warnBeforeRevert } from '../../../../api/plan/effects/attempts.js';
+import { skipsAll } from '../../../../api/plan/effects/skip-all.js';
+import { listRunsToRevert, readPlanOf, revertInTurn } from './revert-attempts.js';
 import { EXIT } from '../../core/exit-codes.js';
 
 /** Options of `drover revert`. */
-export type RevertOptions = RevertRequest & NewExecutionOptions;
+export type RevertOptions = RevertRequest & NewExecutionOptions & { allAttempts?: boolean };
 
 /** Creates the execution that reverts another execution. */
 export async function runRevertCommand(
@@ -29,38 +32,66 @@ export async function runRevertCommand(
   text: string,
   options: RevertOptions,
 ): Promise<number> {
-  const targetName = parseExecutionArgument(text);
+  const givenName = parseExecutionArgument(text);
+  assertSkipAllOptions(options);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const target = await getObject(kube, 'DRPlanExecution', namespace, targetName, context.formatCommand);
+  const given = await getObject(kube, 'DRPlanExecution', namespace, givenName, context.formatCommand);
+  const [target = given, ...attempts] =
+    options.allAttempts === true ? await listRunsToRevert(context, cluster, given) : [];
+  const targetName = target.metadata.name;
   assertRevertible(target, options, context);
 
   const spec = buildRevertSpec(target, options);
   const choices = describeChoices(spec, target);
+  // No revert starts unless the choices fit all of them.
+  for (const attempt of attempts) describeChoices(spec, attempt);
   const { planRef } = target.spec;
   const name = options.name ?? generateExecutionName(planRef, 'Revert');
-  const { phase, completionTime } = target.status ?? {};
+  const describeRun = ({ metadata, status }: DRPlanExecution): string =>
+    `${metadata.name}, ${status?.phase} ${age(status?.completionTime, context.now())} ago`;
   const restored = await inspectRestoredExecution(kube, target);
   const prompt: ConfirmationPrompt = {
-    question: `Undo execution ${targetName}?`,
+    question: `${skipsAll(spec.skipActions) ? 'End the effects of' : 'Undo'} execution ${targetName}${attempts.length === 0 ? '' : ' and its earlier attempts'}?`,
     facts: [
       ['context', `${cluster.context} (${kube.server})`],
       ['namespace', namespace],
       ['plan', planRef],
       ['operation', 'Revert'],
-      ['undoes', `${targetName}, ${phase} ${age(completionTime, context.now())} ago`],
+      [skipsAll(spec.skipActions) ? 'ends' : 'undoes', describeRun(target)],
+      ...attempts.map((attempt) => ['and then', describeRun(attempt)] as const),
       ...(restored === undefined ? [] : [['restored from', `cluster ${restored.cluster}`] as const]),
       ...choices,
       ['execution', name],
     ],
-    warnings: restored?.missing === undefined ? [] : [restored.missing],
+    warnings: [
+      ...(options.allAttempts === true
+        ? []
+        : warnBeforeRevert((await readPlanOf(kube, target))?.status, target)),
+      ...(restored?.missing === undefined ? [] : [restored.missing]),
+    ],
   };
   const execution = await confirmAndCreateExecution(context, kube, {
     wanted: { namespace, name, spec },
     prompt,
     yes: options.yes === true,
   });
-  return reportCreatedExecution(context, cluster, execution, options);
+  return revertInTurn(context, cluster, { first: execution, attempts, options }, (last) =>
+    reportCreatedExecution(context, cluster, last, options),
+  );
+}
+
+function assertSkipAllOptions({
+  skipAll,
+  skip = [],
+  overwrite = [],
+  undoUnknown,
+  reason = '',
+}: RevertOptions): void {
+  if (skipAll !== true) return;
+  if (skip.length + overwrite.length > 0 || undoUnknown === true)
+    throw usageError('--skip-all undoes nothing', 'remove --skip, --overwrite and --undo-unknown');
+  if (reason.trim() === '') throw usageError('--skip-all needs a reason for the audit trail', 'add --reason');
 }
 
 /** @throws CliError if an action to skip or overwrite is unknown or ambiguous */
@@ -74,6 +105,8 @@ function describeChoices(spec: DRPlanExecutionSpec, target: DRPlanExecution): (r
     }));
     throw new CliError(describeProblems(flagged), { exitCode: EXIT.invalid });
   }
+  if (skipsAll(choices.skip))
+    return [['skips', 'every undo and hook, also of nested plans; the run cannot be reverted afterwards']];
   const paths = new Map(listPlacedActions(stages).map(({ position, path }) => [position, path]));
   const describe = (label: string, positions: readonly string[] = []): (readonly [string, string])[] =>
     positions.map((position) => [label, paths.get(position) ?? position]);

@@ -21,6 +21,7 @@ import { reportCreatedExecution, confirmAndCreateExecution } from '../start-exec
 import { findUnusedParams } from '../../../../api/plan/unused-params.js';
 import { formatPreflightFindings, formatPreflightSummary } from './preflight.js';
 import { parsePlanArgument } from '../name-argument.js';
+import { warnBeforeRun } from '../../../../api/plan/effects/attempts.js';
 import { drillSpecOf } from '../../../../api/plan/drill/fenced.js';
 import { listWorkflowReferences } from '../../../../api/plan/workflow-references.js';
 
@@ -80,6 +81,7 @@ export async function executePlanCommand(
     warnings: [
       ...(options.runMode === 'Drill' && drill === undefined ? [NOT_FENCED] : []),
       ...(options.preempt === true ? describePreemption(plan) : []),
+      ...(drill === undefined && options.runMode !== 'Preview' ? warnBeforeRun(plan.status) : []),
       ...(await listWarnings(kube, plan, params)),
     ],
   };

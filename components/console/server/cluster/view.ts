@@ -1,5 +1,6 @@
 /** Builds the user's view of an object, with what its system needs besides the object. */
 import { API_VERSION, CHANGE_CAUSE } from '../../../../api/core/group.js';
+import { isTerminalExecution } from '../../../../api/core/phase.js';
 import { printable } from '../../../../api/core/text.js';
 import type { ViewModel, ViewOperation } from '../../../../api/core/view/model.js';
 import { optionalText, readTextInput } from '../../../../api/core/view/parts.js';
@@ -69,7 +70,12 @@ async function loadRunView(
   const read = (name: string): Promise<DRPlanExecution | undefined> =>
     createObjectReader(user)<DRPlanExecution>({ ...key, name }).catch(() => undefined);
   const reverted = isStoppedRevert(run) ? await askLive(read, (runs) => findReverted(runs, run)) : undefined;
-  const view = buildView(run, { ...options, reverted });
+  const plan = isTerminalExecution(run.status?.phase)
+    ? await createObjectReader(user)<DRPlan>({ ...key, kind: 'DRPlan', name: run.spec.planRef }).catch(
+        () => undefined,
+      )
+    : undefined;
+  const view = buildView(run, { ...options, reverted, planStatus: plan?.status });
   if (hasViewFailed(view)) return view;
   const problems = view.problems.map((one) => ({ ...one, message: withoutConflictAdvice(one.message) }));
   return { ...view, problems, steps: withStepResults(view.steps, run) };

@@ -1,0 +1,86 @@
+import { expect, it } from 'vitest';
+import { listAttemptsBefore, warnBeforeRun } from '../../../api/plan/effects/attempts.js';
+import { createHistory, writeDeployment, type SampleStep } from '../testing/histories.js';
+import { listAttemptsLeftBy, listUnrevertedAttempts, withAttempts } from './attempts.js';
+
+const scale = (replicas: number) => writeDeployment('web', { spec: { replicas } });
+const wait = (phase: string): SampleStep => ({
+  type: 'Wait',
+  wait: { duration: '1s' },
+  status: { phase, effect: 'None' },
+});
+const PLAN = { metadata: { name: 'p', namespace: 'dr' } };
+const UNDONE = { undone: ['0/0/0'], revertedBy: { name: 'undo' } };
+
+/** A history of plan p, one letter for each run. */
+const RUNS = {
+  S: [[scale(1)]],
+  F: [[scale(1), wait('Failed')]],
+  /** Failed after it had only waited. */
+  W: [[wait('Succeeded'), wait('Failed')]],
+  /** Succeeded or failed, and reverted. */
+  s: [[scale(1)], { status: UNDONE }],
+  f: [[scale(1), wait('Failed')], { status: UNDONE }],
+  /** Failed, and continued. */
+  C: [[scale(1), wait('Failed')], { status: { continuedBy: { name: 'next', uid: 'next' } } }],
+  D: [[wait('Succeeded')], { spec: { mode: 'Delete' } }],
+  /** The failback of another plan. */
+  B: [[scale(0)], { plan: 'failback' }],
+};
+
+function play(letters: string) {
+  const history = createHistory();
+  const runs = letters
+    .split('')
+    .map(
+      (letter, index) =>
+        history.add(`${letter}${index}`, RUNS[letter][0], { plan: 'p', ...RUNS[letter][1] }).run,
+    );
+  return { ...history, last: runs.at(-1) };
+}
+
+it.each([
+  ['FS', ['F0']],
+  ['FFS', ['F1', 'F0']],
+  ['FF', ['F0']],
+  ['FsS', ['F0']],
+  ['FWS', ['W1', 'F0']],
+  ['WS', []],
+  ['fS', []],
+  ['CS', []],
+  ['FSS', []],
+  ['FSF', []],
+  ['FDS', []],
+  ['FBS', []],
+])('names the attempts that the revert of the last run of %s leaves [S5.70]', async (letters, expected) => {
+  const { deps, last } = play(letters);
+  const run = { namespace: 'dr', plan: { name: 'p' }, target: last.metadata };
+  const unrevertedAttempts = await listUnrevertedAttempts(deps, PLAN);
+  expect(await listAttemptsLeftBy(deps, run)).toEqual(expected);
+  expect(listAttemptsBefore({ unrevertedAttempts }, last)).toEqual(expected);
+});
+
+it.each([
+  ['F', true],
+  ['Fs', true],
+  ['FS', false],
+  ['FB', false],
+  ['fs', false],
+])('warns on the plan after %s: %s [S5.70]', async (letters, isNamed) => {
+  const stale = withAttempts({ conditions: [] }, [{ name: 'old' }], 'then');
+  const status = withAttempts(stale, await listUnrevertedAttempts(play(letters).deps, PLAN), 'now');
+  const expected = isNamed ? [expect.stringContaining('"F0"')] : [];
+  expect(status.conditions.map(({ message }) => message)).toEqual(expected);
+  expect(warnBeforeRun(status)).toEqual(expected);
+});
+
+it('takes an attempt whose snapshot is lost to be in effect', async () => {
+  const { deps, snapshots } = play('FB');
+  snapshots.clear();
+  expect(await listUnrevertedAttempts(deps, PLAN)).toMatchObject([{ name: 'F0' }]);
+});
+
+it('reads nothing for a plan whose last two runs have succeeded', async () => {
+  const { deps, reads } = play('FFFSS');
+  expect([await listUnrevertedAttempts(deps, PLAN), reads]).toEqual([[], []]);
+});
