@@ -22,6 +22,15 @@ export interface PreflightFinding {
   isTransient?: true;
   /** For a problem with an object: its kind. */
   objectKind?: string | undefined;
+  /** The object that a Delete or a Wait names and that does not exist. Readiness decides whether that is a fault. */
+  absent?: AbsentObject;
+}
+
+export interface AbsentObject {
+  kind: string;
+  /** Undefined for a selector. */
+  name: string | undefined;
+  shown: string;
 }
 
 export const acceptedFinding = (message: string): PreflightFinding => ({

@@ -78,8 +78,17 @@ function explainSchemaFault({ code, message }: KubeError): string {
 /** How messages refer to the identity used on another cluster. */
 export const KUBECONFIG_USER = 'the user of the kubeconfig';
 
+/** Admission also answers with 403, and no permission gets past it. Only the message shows the difference. */
+const ADMISSION_REFUSALS: readonly (readonly [pattern: RegExp, advice: string])[] = [
+  [/exceeded quota: /, '; raise that ResourceQuota, or delete objects that count against it'],
+  [/failed quota: |status unknown for quota: |because it is being terminated/, ''],
+  [/admission webhook ".*" denied|ValidatingAdmissionPolicy '|violates PodSecurity /, ''],
+];
+
 function explain(error: KubeError, identity: string): string {
   if (error.code !== 403) return error.message;
+  const [, advice] = ADMISSION_REFUSALS.find(([pattern]) => pattern.test(error.message)) ?? [];
+  if (advice !== undefined) return `${error.message}${advice}`;
   if (error.message.includes('impersonate')) {
     return `${error.message}; the worker cannot impersonate ${identity}: grant it the verb "impersonate" on this service account`;
   }

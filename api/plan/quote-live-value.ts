@@ -25,10 +25,11 @@ export function quoteLiveValue(value: unknown, { kind, named }: LiveValueSource)
 }
 
 /** Quotes prose that a controller reports, such as the message of a condition, on one line and without quotation marks. */
-export const quoteLiveText = (text: string): string => shorten(redactUrlPasswords(printable(text)));
+export const quoteLiveText = (text: string, characters = MAX_CHARACTERS): string =>
+  shorten(redactUrlPasswords(printable(text)), characters);
 
 /** Call it only after redaction: a password that is cut off from its `@` can no longer be recognized. */
-const shorten = (text: string): string => cutText(text, MAX_CHARACTERS, '…');
+const shorten = (text: string, characters = MAX_CHARACTERS): string => cutText(text, characters, '…');
 
 const quoteString = (text: string): string => withoutControls(JSON.stringify(text));
 

@@ -13,6 +13,7 @@ import type { PriorStore } from '../objects/prior.js';
 import type { StepRecords } from '../objects/step-records.js';
 import type { SecretOutputStore } from '../secrets/secret-outputs.js';
 import type { BeginCall } from './contact.js';
+import type { SnapshotStore } from './snapshots.js';
 import type { Redactor } from '../../../api/core/redact.js';
 import type { ValueRules } from '../../../api/plan/snapshot/run.js';
 import type { CloudIdentity } from '../cloud/identity.js';
@@ -60,6 +61,8 @@ export interface Attempt {
   priors: PriorStore;
   /** Absent outside a run. */
   stores?: { records: StepRecords; secretOutputs: SecretOutputStore };
+  /** Absent outside a run. */
+  snapshots?: SnapshotStore;
   /** Collects the `allowed-hosts` of the Secrets that the attempt reads, which its secret outputs inherit. */
   allowedHosts?: Set<string>;
   /** The cluster of {@link Attempt.kube} runs no containers. */

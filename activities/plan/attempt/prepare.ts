@@ -167,6 +167,7 @@ export async function prepareAttempt(
       records: deps.records,
       secretOutputs: createSecretOutputStore(task, deps.records, deps.snapshots),
     },
+    snapshots: deps.snapshots,
     allowedHosts: new Set(),
     simulatesPods: deps.simulatesPods === true && action.target === undefined,
     isRepeated: inherited.attempt > 1 || inherited.round > 0,

@@ -1,4 +1,5 @@
 import { activityInfo, ApplicationFailure, CancelledFailure, heartbeat } from '@temporalio/activity';
+import { redactUrlPasswords } from '../../../api/core/redact.js';
 import { truncateWithEllipsis, countOf } from '../../../api/core/text.js';
 import { DEFAULT_RETRY } from '../../../api/plan/actions/default-retry.js';
 import { formatDuration } from '../../../api/core/duration.js';
@@ -375,8 +376,9 @@ export function createRetryFailure(reason: string, message: string, afterMs?: nu
   });
 }
 
-/** Truncates a message, because it is stored in workflow histories and in status. */
-export const truncateAttemptMessage = (text: string): string => truncateWithEllipsis(text, MAX_MESSAGE);
+/** Every message is stored in workflow histories and in status, and any may quote a log, an Event or a target's error. */
+export const truncateAttemptMessage = (text: string): string =>
+  truncateWithEllipsis(redactUrlPasswords(text), MAX_MESSAGE);
 
 function effectOf(result: Result<'retry' | 'interrupted'>): Effect {
   if (result.kind === 'interrupted') return result.effect;

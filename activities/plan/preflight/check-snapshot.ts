@@ -12,8 +12,10 @@ import type { PlanAccountDeps } from '../attempt/plan-account.js';
 import { SnapshotError } from '../attempt/snapshots.js';
 import type { SnapshotStore } from '../attempt/snapshots.js';
 import { preflight } from './preflight.js';
+import type { PreflightOptions } from './preflight.js';
 import { predictRun } from './readiness.js';
 import { countVerdicts, summarizePreflight } from './report.js';
+import { readSecretRoom, SECRET_QUOTA } from './secret-quota.js';
 import { predictOutage } from './survey.js';
 import { createCredentialBroker } from '../cloud/broker.js';
 
@@ -71,7 +73,7 @@ async function checkAsAccount(
     (await predictOutage(snapshot, assumeDown, { kube: account.kube, definitions: account.kube, signal }));
   if (purpose === 'run' && outage?.forecast.verdict === 'Invalid')
     return failed('InvalidField', `spec.assumeDown: ${outage.forecast.message}`);
-  const actions = await (purpose === 'run' ? preflight : predictRun)({
+  const options: PreflightOptions = {
     snapshot,
     namespace: run.namespace,
     ...account,
@@ -82,14 +84,30 @@ async function checkAsAccount(
     // Readiness also checks a Planned run, with every target.
     leaveOut: purpose === 'run' ? outage?.leaveOut : undefined,
     signal,
-  });
-  const outcome = {
-    ...summarizePreflight(actions, snapshot),
-    ...(purpose === 'readiness' && { steps: countVerdicts(actions) }),
   };
+  const outcome =
+    purpose === 'run'
+      ? summarizePreflight(await preflight(options), snapshot)
+      : await checkReadiness(options, deps);
   return outage === undefined
     ? outcome
     : { ...outcome, report: { ...outcome.report, outage: outage.forecast } };
+}
+
+async function checkReadiness(
+  options: PreflightOptions,
+  { kube }: SnapshotCheckDeps,
+): Promise<Extract<PreflightOutcome, { kind: 'checked' }>> {
+  const secretRoom = await readSecretRoom(kube, options.namespace, options.signal);
+  const actions = await predictRun({ ...options, secretRoom });
+  const notChecked = actions
+    .flatMap(({ findings }) => findings)
+    .find(({ level, reason }) => level === 'untried' && reason === SECRET_QUOTA)?.message;
+  return {
+    ...summarizePreflight(actions, options.snapshot),
+    steps: countVerdicts(actions),
+    ...(notChecked !== undefined && { notChecked }),
+  };
 }
 
 const failed = (reason: string, message: string): PreflightOutcome => ({ kind: 'failed', reason, message });

@@ -90,6 +90,11 @@ export interface ActionPreflight {
   writes: { operation: string; object: KubeObject }[];
 }
 
+export interface CheckedStep {
+  step: PlannedStep;
+  result: ActionPreflight;
+}
+
 /** Timeout for checking one action. */
 const ACTION_MS = 30_000;
 

@@ -5,22 +5,28 @@
 import { isDeepStrictEqual } from 'node:util';
 import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
-import { isPassive } from '../../../api/plan/undo/action-effect.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import { warningFinding } from '../../core/finding.js';
 import type { PreflightFinding, StepVerdict } from '../../core/finding.js';
+import { warnOfAbsentObjects } from './absent-objects.js';
+import { mayCure } from './cures.js';
 import { createFurtherChecks } from './further-checks.js';
+import { warnOfNestedPlansUsedTwice } from './nested-twice.js';
 import { preflight } from './preflight.js';
-import type { ActionPreflight, PreflightOptions } from './preflight.js';
+import type { ActionPreflight, CheckedStep, PreflightOptions } from './preflight.js';
+import { warnOfSecretQuota } from './secret-quota.js';
+import type { SecretRoom } from './secret-quota.js';
 import { listPlannedSteps } from './steps.js';
 import type { PlannedStep } from './steps.js';
+
+export type PredictionOptions = PreflightOptions & { secretRoom: SecretRoom };
 
 const RETRY_DELAYS_MS = [3000, 12_000];
 /** An error that has lasted this long is not brief. */
 const RETRY_WITHIN_MS = 45_000;
 
-export async function predictRun(options: PreflightOptions): Promise<ActionPreflight[]> {
+export async function predictRun(options: PredictionOptions): Promise<ActionPreflight[]> {
   const emergency: Snapshot = { ...options.snapshot, runMode: 'Emergency' };
   const planned = listTaken(options.snapshot);
   const urgent = listTaken(emergency);
@@ -45,7 +51,7 @@ const listTaken = (snapshot: Snapshot): Set<string> =>
   new Set([...listPlannedSteps(snapshot)].filter(isTaken).map(({ at }) => positionOf(at)));
 
 /** A run would retry after a transient error too. */
-async function checkPatiently(options: PreflightOptions): Promise<ActionPreflight[]> {
+async function checkPatiently(options: PredictionOptions): Promise<ActionPreflight[]> {
   const start = Date.now();
   let actions = await checkOnce(options);
   for (const delay of RETRY_DELAYS_MS) {
@@ -62,10 +68,10 @@ async function checkPatiently(options: PreflightOptions): Promise<ActionPrefligh
 const hasTransientProblem = ({ findings }: ActionPreflight): boolean =>
   findings.some(({ isTransient }) => isTransient);
 
-async function checkOnce(options: PreflightOptions): Promise<ActionPreflight[]> {
+async function checkOnce(options: PredictionOptions): Promise<ActionPreflight[]> {
   const tried = await preflight({ ...options, checkFurther: createFurtherChecks() });
   const results = new Map(tried.map((action) => [action.at, action]));
-  const earlier: Earlier[] = [];
+  const earlier: CheckedStep[] = [];
   for (const step of listPlannedSteps(options.snapshot)) {
     const result = results.get(positionOf(step.at));
     if (result === undefined || !isTaken(step)) continue;
@@ -77,19 +83,25 @@ async function checkOnce(options: PreflightOptions): Promise<ActionPreflight[]> 
           'its condition (when), or that of its stage, cannot be evaluated with these parameters',
         ),
       );
-    results.set(
-      result.at,
-      soften(result, (problem) => findCure(problem, earlier) ?? findExcuse(step, options.snapshot)),
+    const softened = soften(
+      result,
+      (problem) => findCure(problem, earlier) ?? findExcuse(step, options.snapshot),
     );
-    earlier.push({ step, result });
+    results.set(result.at, softened);
+    earlier.push({ step, result: softened });
   }
+  warnOfWholeRun(earlier, options);
   return [...results.values()];
 }
 
-interface Earlier {
-  step: PlannedStep;
-  result: ActionPreflight;
+/** Adds the findings that no step shows by itself. */
+function warnOfWholeRun(steps: readonly CheckedStep[], { snapshot, secretRoom }: PredictionOptions): void {
+  const isCertain = ({ step }: CheckedStep): boolean => findExcuse(step, snapshot) === undefined;
+  warnOfAbsentObjects(steps, isCertain);
+  warnOfNestedPlansUsedTwice(steps.filter(isCertain), snapshot);
+  warnOfSecretQuota(steps.filter(isCertain), secretRoom);
 }
+
 type Excuse = [verdict: StepVerdict, why: string];
 
 function soften(
@@ -119,45 +131,7 @@ function findExcuse({ body: { action }, conditions }: PlannedStep, snapshot: Sna
   );
 }
 
-/** Reasons that hold only as long as some object is missing, or present. */
-const ABOUT_EXISTENCE: ReadonlySet<string> = new Set([
-  'NotFound',
-  'KindNotFound',
-  'NothingSelected',
-  'AlreadyExists',
-]);
-
-function findCure(problem: PreflightFinding, earlier: readonly Earlier[]): Excuse | undefined {
+function findCure(problem: PreflightFinding, earlier: readonly CheckedStep[]): Excuse | undefined {
   const cure = earlier.findLast((one) => mayCure(one, problem));
   return cure && ['notChecked', `unless action "${cure.result.action}" changes this first`];
 }
-
-function mayCure(
-  { step, result: { type, writes } }: Earlier,
-  { reason, message, objectKind = '' }: PreflightFinding,
-): boolean {
-  const { wait, http } = step.body.action;
-  const kinds = wait?.for === undefined ? writes.map(({ object }) => object) : [wait.for];
-  const hasKind = (pattern: RegExp): boolean => kinds.some(({ kind = '' }) => pattern.test(kind));
-  // oxlint-disable-next-line decisions/messages -- the API server reports this only as text
-  if (message.includes('exceeded quota') && writes.some(({ operation }) => operation !== 'Create'))
-    return true;
-  if (reason === 'Forbidden') return hasKind(/Role(Binding)?$|^ResourceQuota$/);
-  if (reason !== 'SecretNotFound' && !ABOUT_EXISTENCE.has(reason)) return false;
-  // A Job, or the controller of a custom resource, can create anything.
-  if (
-    hasKind(/^Job$/) ||
-    kinds.some(({ apiVersion = '' }) => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/'))
-  )
-    return true;
-  if (reason === 'SecretNotFound' && (kinds.length > 0 || http !== undefined)) return hasKind(/^Secret$/);
-  if (http !== undefined) return !['GET', 'HEAD'].includes(http.method ?? 'GET') || http.until !== undefined;
-  // A plan waits for an object because something else creates or deletes it.
-  if (wait?.for !== undefined) return wait.for.kind === 'Namespace' || wait.for.kind === objectKind;
-  if (kinds.length > 0)
-    return hasKind(/^(Deployment|\w+Set|Service|Namespace)$/) && CREATED_BY_KUBERNETES.test(objectKind);
-  return !isPassive({ type });
-}
-
-const CREATED_BY_KUBERNETES =
-  /^(Pod|ReplicaSet|PersistentVolumeClaim|Endpoints|EndpointSlice|ServiceAccount)$/;

@@ -2,7 +2,7 @@
 import { isObject } from '../../../api/core/json.js';
 import { createSecretRedactor } from '../../../api/core/redact.js';
 import type { Redactor } from '../../../api/core/redact.js';
-import { cutText, printable } from '../../../api/core/text.js';
+import { quoteLiveText } from '../../../api/plan/quote-live-value.js';
 import { isRoutineFinding } from '../../../api/plan/readiness/names.js';
 import { MAX_PREFLIGHT_FINDINGS } from '../../../api/plan/schema/preflight.js';
 import type { ActionFinding } from '../../../api/plan/schema/preflight.js';
@@ -34,8 +34,7 @@ export function summarizePreflight(
   const all = [...listFindings(actions, 'problem'), ...warnings];
   const redact = createPlanRedactor(actions, snapshot);
   // Redacted first, because a secret that is cut or reformatted would no longer be recognized.
-  const clean = (message: string, characters: number): string =>
-    cutText(printable(redact(message)), characters, '…');
+  const clean = (message: string, characters: number): string => quoteLiveText(redact(message), characters);
   const findings = all
     .slice(0, MAX_PREFLIGHT_FINDINGS)
     .map((finding) => ({ ...finding, message: clean(finding.message, MAX_MESSAGE_CHARACTERS) }));

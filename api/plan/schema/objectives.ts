@@ -50,6 +50,12 @@ export const objectivesStatusSchema = z
       .object({
         target: z.string().describe("The plan's rto when the run started."),
         recoveredAfter: z.string().optional().describe('The stage that stops the clock (default: all).'),
+        healthChecks: z
+          .array(z.string())
+          .optional()
+          .describe(
+            'Positions of the actions that only read a target. A run that skips one has no recovery time.',
+          ),
         startTime: time('When the clock started.'),
         deadline: time('When the target is reached.'),
         recoveredAt: time('When the clock stopped.'),
@@ -58,7 +64,9 @@ export const objectivesStatusSchema = z
           .string()
           .optional()
           .describe('Part of that time spent in pauses, waiting failures and approvals.'),
-        state: z.string().describe('OnTrack, AtRisk, Met, Missed, or NotMeasured if no recovery ran.'),
+        state: z
+          .string()
+          .describe('OnTrack, AtRisk, Met, Missed, or NotMeasured if nothing shows a recovery.'),
       })
       .optional()
       .describe('Recovery time against the objective.'),

@@ -78,7 +78,7 @@ function toCriticalPathTables(path: NonNullable<ObjectivesStatus['criticalPath']
 
 function describeRecoveryTime(rto: NonNullable<ObjectivesStatus['rto']>): string {
   const { target, measured, waitingForPeople = '0s', deadline } = rto;
-  if (rto.state === 'NotMeasured') return `no recovery ran; the target is ${target}`;
+  if (rto.state === 'NotMeasured') return `no recovery was measured; the target is ${target}`;
   if (measured === undefined)
     return `not recovered; the target is ${target}${deadline === undefined ? '' : `, until ${deadline}`}`;
   const waiting = waitingForPeople === '0s' ? '' : `, including ${waitingForPeople} of waiting for people`;

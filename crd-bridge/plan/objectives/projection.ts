@@ -32,7 +32,7 @@ export function projectObjectives(
 }
 
 function decideVerdict({ rto, rpo }: ObjectivesStatus, status: DRPlanExecutionStatus): Verdict {
-  const { kind } =
+  const { kind, skippedCheck }: { kind: string; skippedCheck?: string } =
     rto?.measured === undefined ? findRecovery(status, rto?.recoveredAfter) : { kind: 'recovered' };
   if (kind === 'rolledBack')
     return {
@@ -44,7 +44,10 @@ function decideVerdict({ rto, rpo }: ObjectivesStatus, status: DRPlanExecutionSt
     return {
       status: 'Unknown',
       reason: 'NothingRan',
-      message: 'the actions of the recovery did not run, so it has no recovery time',
+      message:
+        skippedCheck === undefined
+          ? 'the actions of the recovery did not run, so it has no recovery time'
+          : `the health check "${skippedCheck}" was skipped, so nothing shows when the service recovered`,
     };
   if (kind === 'incomplete' || (rto !== undefined && rto.measured === undefined)) {
     const goal = rto?.recoveredAfter === undefined ? 'every stage' : `stage "${rto.recoveredAfter}"`;

@@ -1,7 +1,7 @@
 /** Reads how old a plan's last replication is (O6.1). */
 import { errorMessage } from '../../../api/core/errors.js';
-import { formatFieldValue } from '../../../api/core/schemas/fields.js';
 import { cutText, printable } from '../../../api/core/text.js';
+import { quoteLiveValue } from '../../../api/plan/quote-live-value.js';
 import { formatMeasured, isWithinTarget } from '../../../api/plan/objectives/measured.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
 import { mergeStageParameters } from '../../../api/plan/snapshot/snapshot.js';
@@ -41,7 +41,7 @@ export async function readReplicationLag(
   try {
     const found = await Promise.race([lookUpTimes(ref, snapshot, context), late]);
     return compareLags(
-      found.map((one) => toLagMs(one, context.kube.now())),
+      found.map((one) => toLagMs(one, ref.kind, context.kube.now())),
       target,
       ref,
     );
@@ -86,10 +86,10 @@ async function lookUpTimes(
     : [await lookUpValue(rendered, context, FIELD)];
 }
 
-function toLagMs({ value, source }: FoundValue, now: number): number {
+function toLagMs({ value, source }: FoundValue, kind: string, now: number): number {
   const lagMs = now - (RFC_3339.test(String(value)) ? Date.parse(String(value)) : NaN);
   if (lagMs >= -MAX_SKEW_MS) return Math.max(0, lagMs);
   throw new Error(
-    `${FIELD}: ${source.from} is ${formatFieldValue(value)}; must be a time in the past, such as 2026-03-01T02:00:00Z`,
+    `${FIELD}: ${source.from} is ${quoteLiveValue(value, { kind })}; must be a time in the past, such as 2026-03-01T02:00:00Z`,
   );
 }

@@ -105,7 +105,8 @@ function checkActions(outcome: PreflightOutcome): Result {
   if (outcome.kind === 'failed') return ['False', `${outcome.reason}: ${outcome.message}`];
   const { actions, problems, findings: [first] = [] } = outcome.report;
   const total = countOf(actions, 'action');
-  if (problems === 0 || first === undefined) return ['True', describeStepCounts(countSteps(outcome))];
+  if (problems === 0 || first === undefined)
+    return ['True', [describeStepCounts(countSteps(outcome)), outcome.notChecked].filter(Boolean).join('; ')];
   const cause = `"${first.action}" (${first.at}) with ${first.reason}: ${first.message}`;
   return ['False', `${problems} of ${total} would fail${problems === 1 ? ':' : ', first'} ${cause}`];
 }
@@ -126,8 +127,12 @@ function checkDrillAge(drill: DrillRecord | undefined, maxAge: string, now: numb
 }
 
 function checkDrillTime(drill: DrillRecord | undefined, rto: string): Result {
-  if (drill?.measured === undefined)
-    return ['Unknown', 'no successful fenced drill has measured the recovery time'];
+  if (drill === undefined) return ['Unknown', 'no successful fenced drill has measured the recovery time'];
+  if (drill.measured === undefined)
+    return [
+      'Unknown',
+      `drill "${drill.name}" has no recovery time; see its condition ObjectiveMet, and run another`,
+    ];
   const fact = `drill "${drill.name}" recovered in ${drill.measured} (RTO ${rto})`;
   return [isWithinTarget(drill.measured, rto) ? 'True' : 'False', fact];
 }

@@ -17,6 +17,8 @@ export type PreflightOutcome =
       problemsAt: string[];
       /** Readiness only. */
       steps?: StepCounts;
+      /** Readiness only: what could not be checked about the run as a whole, and why. */
+      notChecked?: string;
     }
   /** No action could be checked. A run would fail with the same reason. */
   | { kind: 'failed'; reason: string; message: string };

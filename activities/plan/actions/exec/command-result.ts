@@ -3,7 +3,7 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import { parseJsonForCel } from '../../../../api/core/expressions/cel-json.js';
 import { quoteCondition } from '../../../../api/core/expressions/cel.js';
 import type { Redactor } from '../../../../api/core/redact.js';
-import { redactSecretFields } from '../../../../api/core/redact.js';
+import { redactSecretFields, redactUrlPasswords } from '../../../../api/core/redact.js';
 import { printable } from '../../../../api/core/text.js';
 import { EXEC_VARIABLES, isRepeatable } from '../../../../api/plan/actions/exec.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
@@ -119,7 +119,7 @@ const QUOTED_CHARACTERS = 300;
 function quoteOutput({ stdout, stderr }: CommandExit, redact: Redactor): string {
   const parts = Object.entries({ stdout, stderr }).flatMap(([name, { text, isCut }]) => {
     if (isCut) return `${name}: ${TOO_LARGE}`;
-    const clean = redact(printable(redactSecretFields(redact(text), SECRET_NAME)));
+    const clean = redactUrlPasswords(redact(printable(redactSecretFields(redact(text), SECRET_NAME))));
     // Programs report an error last.
     const tail = clean.length > QUOTED_CHARACTERS ? `…${clean.slice(-QUOTED_CHARACTERS)}` : clean;
     return tail === '' ? [] : `${name}: ${JSON.stringify(tail)}`;

@@ -2,7 +2,8 @@
 import { parseJsonForCel } from '../../../../api/core/expressions/cel-json.js';
 import { redactSecretFields } from '../../../../api/core/redact.js';
 import type { Redactor } from '../../../../api/core/redact.js';
-import { cutText, printable, withoutControls } from '../../../../api/core/text.js';
+import { withoutControls } from '../../../../api/core/text.js';
+import { quoteLiveText } from '../../../../api/plan/quote-live-value.js';
 import { withBodyExcerpt } from '../../../../api/plan/snapshot/body-excerpt.js';
 import { SECRET_NAME } from '../../../../api/plan/template/secret-names.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
@@ -29,8 +30,6 @@ export interface ResponseReport {
   answer: string;
 }
 
-/** Number of response body characters quoted in a message. */
-const QUOTED_CHARACTERS = 120;
 /** Status codes for transient failures (S3.6). */
 export const isRetryableStatus = (status: number): boolean =>
   status === 408 || status === 425 || status === 429 || status >= 500;
@@ -59,8 +58,7 @@ export function reportResponse(
   const body = withoutControls(redact(text));
   const whole = { httpResponse: { statusCode: status, body, ...(isUndecodable && { truncated: true }) } };
   const excerpt = withBodyExcerpt(whole);
-  const shown = printable(redactSecretFields(excerpt.httpResponse.body, SECRET_NAME));
-  const quoted = cutText(shown, QUOTED_CHARACTERS, '…');
+  const quoted = quoteLiveText(redactSecretFields(excerpt.httpResponse.body, SECRET_NAME));
   // The XML before the code is longer than the quote.
   const code = redact(findAwsError(response)?.code ?? '');
   return {

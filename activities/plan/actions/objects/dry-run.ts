@@ -142,7 +142,10 @@ async function attemptWrite(task: ObjectTask, options: DryRunOptions): Promise<F
     }
     case 'Delete': {
       const current = await kube.get(key, { signal });
-      if (current === undefined) return accepted(`${shown} does not exist, so nothing would be deleted`);
+      if (current === undefined) {
+        const absent = { kind: key.kind, name: key.name, shown };
+        return [{ ...acceptedFinding(`${shown} does not exist, so nothing would be deleted`), absent }];
+      }
       const { uid } = current.metadata;
       try {
         await kube.delete(key, { dryRun: true, signal, ...(uid !== undefined && { uid }) });

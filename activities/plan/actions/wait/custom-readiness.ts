@@ -1,27 +1,9 @@
 /** The rules of `wait.ready` for custom resources (S8.15). */
 import { isObject } from '../../../../api/core/json.js';
-import { describeCondition, READY, terminal, waiting } from './readiness-rule.js';
+import { quoteLiveText } from '../../../../api/plan/quote-live-value.js';
+import { describeCondition, READY, terminal, textAt, waiting } from './readiness-rule.js';
 import type { Condition, Reconciled } from './readiness-rule.js';
-import { shortenValue } from './wait-condition.js';
 import type { WaitResult } from './wait-condition.js';
-
-const textAt = (value: unknown, field: string): string | undefined =>
-  isObject(value) && typeof value[field] === 'string' ? shortenValue(value[field]) : undefined;
-
-/** A Degraded Application can recover, so no state is terminal. */
-export function argoApplication({ status, operation: requested }: Reconciled): WaitResult {
-  const health = textAt(status.health, 'status') ?? 'not reported yet';
-  const operation = textAt(status.operationState, 'phase') ?? 'Succeeded';
-  const sync = textAt(status.sync, 'status') ?? 'Synced';
-  if (health !== 'Healthy') return waiting(`its health is ${health}`);
-  if (operation === 'Running' || (operation !== 'Succeeded' && sync !== 'Synced'))
-    return waiting(`the phase of its last sync is ${operation}`);
-  if (isObject(requested)) return waiting('a requested sync has not started');
-  if (operation !== 'Succeeded')
-    return { holds: true, doubt: `it is Healthy and Synced, but the phase of its last sync is ${operation}` };
-  // A plan that suspends the sync leaves the Application out of sync on purpose.
-  return sync === 'Synced' ? READY : { holds: true, doubt: `it is Healthy, but its sync status is ${sync}` };
-}
 
 export function veleroOperation({ status }: Reconciled): WaitResult {
   const phase = textAt(status, 'phase') ?? 'New';
@@ -71,7 +53,7 @@ function listDoubtfulFields(fields: object, parents: readonly string[] = []): st
       typeof value === 'string'
         ? isState && [BAD_STATE, STOPPED, WARNING].some((one) => one.test(value))
         : isTop && value === true && STOPPED.test(name);
-    return isDoubtful ? [shortenValue(`status.${path.join('.')} is ${String(value)}`)] : [];
+    return isDoubtful ? [quoteLiveText(`status.${path.join('.')} is ${String(value)}`)] : [];
   });
 }
 

@@ -1,5 +1,6 @@
 /** What the rules for `wait.ready` read and return. */
-import { shortenValue } from './wait-condition.js';
+import { isObject } from '../../../../api/core/json.js';
+import { quoteLiveText } from '../../../../api/plan/quote-live-value.js';
 import type { WaitResult } from './wait-condition.js';
 
 export interface Condition {
@@ -14,7 +15,10 @@ export interface Condition {
 export interface Reconciled {
   /** Argo CD's field for a requested sync. */
   operation?: unknown;
+  annotations: Record<string, string>;
+  ignoreGeneration: boolean;
   spec: {
+    [field: string]: unknown;
     type?: string;
     replicas?: number;
     updateStrategy?: { type?: string; rollingUpdate?: { partition?: number } };
@@ -43,4 +47,7 @@ export const waiting = (why: string): WaitResult => ({ holds: false, why });
 export const terminal = (why: string): WaitResult => ({ holds: false, isTerminal: true, why });
 
 export const describeCondition = ({ type, status, reason, message }: Condition): string =>
-  [`${type} is ${status}`, reason, message && shortenValue(message)].filter(Boolean).join(': ');
+  [`${type} is ${status}`, reason, message].flatMap((part) => (part ? quoteLiveText(part) : [])).join(': ');
+
+export const textAt = (value: unknown, field: string): string | undefined =>
+  isObject(value) && typeof value[field] === 'string' ? quoteLiveText(value[field]) : undefined;

@@ -145,6 +145,12 @@ describe('readiness of any kind [S8.15]', () => {
   it.each([
     [{ phase: 'Running', replicas: 3 }, 'it reports none of its 3 replicas as ready'],
     [having(is('Ready', 'True'), is('Degraded', 'True')), 'it is Ready, but Degraded is True'],
+    [having(is('Ready', 'True'), is('Synced', 'False')), 'it is Ready, but Synced is False'],
+    [having(is('Ready', 'True'), is('Paused', 'True')), 'it appears ready, but Paused is True'],
+    [
+      { phase: 'Ready', cephStatus: { health: 'HEALTH_ERR' } },
+      'it appears ready, but status.cephStatus.health is HEALTH_ERR',
+    ],
     [having(is('Available', 'True'), is('Paused', 'True')), 'it appears ready, but Paused is True'],
     [{ paused: true, phase: 'Running' }, 'it appears ready, but status.paused is true'],
     [

@@ -4,7 +4,8 @@
  */
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { argoApplication, byCommonFields, GOOD_CONDITIONS, veleroOperation } from './custom-readiness.js';
+import { argoApplication } from './argo-application.js';
+import { byCommonFields, GOOD_CONDITIONS, veleroOperation } from './custom-readiness.js';
 import {
   describeCondition,
   READY,
@@ -43,6 +44,8 @@ export function evaluateReadiness(object: KubeObject | null, options: ReadinessO
     spec: isObject(object.spec) ? object.spec : {},
     status: status ?? {},
     operation: object.operation,
+    annotations: metadata.annotations ?? {},
+    ignoreGeneration: options.ignoreGeneration,
     condition: (type, value) => conditions.find((one) => one.type === type && one.status === value),
   });
 }

@@ -69,3 +69,26 @@ describe('a path with several matches [S3.63]', () => {
     expect(evaluate({ ...named, match: 'All' }, status)).toMatchObject({ holds: false });
   });
 });
+
+describe('what a message shows of an object [S3.73]', () => {
+  const of = (kind: string, wait: WaitAction) => ({ ...wait, for: { apiVersion: 'v1', kind, name: 'db' } });
+
+  it.each<[WaitAction, string]>([
+    [{ jsonPath: '.status.uri', value: 'new' }, 'it is a hidden value'],
+    [{ condition: 'bool(object.status.uri)' }, 'the error is hidden'],
+    [{ condition: 'object.status[object.status.uri] == 1' }, 'the error is hidden'],
+    [{ condition: 'object.status.url == 1' }, 'No such key: url'],
+  ])('hides a Secret from %j', (wait, shown) => {
+    const { why } = evaluate(of('Secret', wait), { uri: 'canary' });
+    expect(why).toContain(shown);
+    expect(why).not.toContain('canary');
+  });
+
+  it('shows no member of a map, and no password of a URL', () => {
+    const status = { uri: 'postgres://app:canary@db' };
+    const whyOf = (wait: WaitAction) => evaluate(of('ConfigMap', wait), status).why;
+    expect(whyOf({ jsonPath: '.status', value: 'x' })).toBe('it is a map of 1 key');
+    expect(whyOf({ jsonPath: '.status.uri', value: 'x' })).toBe('it is "postgres://app:[redacted]@db"');
+    expect(whyOf({ condition: 'bool(object.status.uri)' })).toContain('app:[redacted]@db');
+  });
+});

@@ -1,10 +1,11 @@
 /** Evaluates a Wait's condition or JSONPath, and rejects status that describes an older spec (S3.62, S3.63). */
 import { isObject } from '../../../../api/core/json.js';
+import { isMissingFieldError } from '../../../../api/core/expressions/cel.js';
 import { findByPath, toComparableText } from '../../../../api/core/expressions/json-path.js';
 import type { JsonPathStep } from '../../../../api/core/expressions/json-path.js';
 import { evaluateObjectCondition } from '../../../../api/core/object-condition.js';
 import type { ConditionResult } from '../../../../api/core/object-condition.js';
-import { cutText, printable } from '../../../../api/core/text.js';
+import { quoteLiveText, quoteLiveValue } from '../../../../api/plan/quote-live-value.js';
 import type { WaitAction } from '../../../../api/plan/types.js';
 import type { KubeObject } from '../../../../kube/object.js';
 
@@ -17,16 +18,28 @@ export type WaitResult = ConditionResult & { isHeld?: true; isTerminal?: true; d
 /** Evaluates an object, which is null while it does not exist. */
 export type Evaluator = (object: KubeObject | null) => WaitResult;
 
-/** Maximum number of characters of a value quoted in a message. */
-const QUOTED_CHARACTERS = 120;
+const MAX_ERROR_CHARACTERS = 300;
 
-export const shortenValue = (text: string): string => cutText(printable(text), QUOTED_CHARACTERS, '…');
+/** CEL's errors can quote the value that they are about. A missing key is safe to show if the condition names it. */
+function evaluateCondition(expression: string, subject: unknown, wait: WaitAction): ConditionResult {
+  const { holds, why } = evaluateObjectCondition(expression, subject);
+  if (why === undefined) return { holds };
+  const missingKey = isMissingFieldError(why) ? why.split(': ').slice(1).join(': ') : undefined;
+  const isHidden =
+    wait.for?.kind === 'Secret' && (missingKey === undefined || !expression.includes(missingKey));
+  return {
+    holds,
+    why: isHidden
+      ? 'it cannot be evaluated, and the error is hidden because it may quote the Secret'
+      : quoteLiveText(why, MAX_ERROR_CHARACTERS),
+  };
+}
 
 /** Creates the evaluator of a CEL condition. */
-export function createConditionEvaluator(expression: string, { ignoreGeneration }: WaitAction): Evaluator {
-  const checksGeneration = ignoreGeneration !== true && /\bstatus\b/.test(expression);
+export function createConditionEvaluator(expression: string, wait: WaitAction): Evaluator {
+  const checksGeneration = wait.ignoreGeneration !== true && /\bstatus\b/.test(expression);
   return (object) => {
-    const result = evaluateObjectCondition(expression, object);
+    const result = evaluateCondition(expression, object, wait);
     if (!result.holds || !checksGeneration || object === null) return result;
     const { status, metadata } = object;
     if (isBehind(status, metadata.generation)) return heldAsStale([status], object);
@@ -45,10 +58,10 @@ export function createConditionEvaluator(expression: string, { ignoreGeneration 
 export function evaluateListCondition(
   expression: string,
   objects: readonly KubeObject[],
-  { ignoreGeneration }: WaitAction,
+  wait: WaitAction,
 ): WaitResult {
-  const result = evaluateObjectCondition(expression, objects);
-  if (!result.holds || ignoreGeneration === true || !/\bstatus\b/.test(expression)) return result;
+  const result = evaluateCondition(expression, objects, wait);
+  if (!result.holds || wait.ignoreGeneration === true || !/\bstatus\b/.test(expression)) return result;
   const stale = objects.find(({ status, metadata }) => isBehind(status, metadata.generation));
   if (stale === undefined) return result;
   const held = heldAsStale([stale.status as Observed], stale);
@@ -59,7 +72,7 @@ export function evaluateListCondition(
 export function createPathEvaluator(
   steps: readonly JsonPathStep[],
   value: string | undefined,
-  { match = defaultMatch(steps), ignoreGeneration }: WaitAction,
+  { match = defaultMatch(steps), ignoreGeneration, for: watched }: WaitAction,
 ): Evaluator {
   const isMatch = ({ found }: Branch): boolean =>
     found !== undefined && (value === undefined || toComparableText(found) === value);
@@ -67,9 +80,10 @@ export function createPathEvaluator(
     const branches = followPath(steps, object, []);
     const matches = branches.filter(isMatch);
     const other = branches.find((branch) => !isMatch(branch));
-    if (object === null || matches.length === 0) return { holds: false, why: describeMismatch(branches) };
+    if (object === null || matches.length === 0)
+      return { holds: false, why: describeMismatch(branches, watched?.kind) };
     if (match === 'All' && other !== undefined) {
-      const why = `only ${matches.length} of ${branches.length} entries match, and for another ${describeMismatch([other])}; set wait.match to Any if one is enough`;
+      const why = `only ${matches.length} of ${branches.length} entries match, and for another ${describeMismatch([other], watched?.kind)}; set wait.match to Any if one is enough`;
       return { holds: false, isHeld: true, why };
     }
     const generation = ignoreGeneration === true ? undefined : object.metadata.generation;
@@ -102,10 +116,10 @@ function followPath([step, ...rest]: readonly JsonPathStep[], value: unknown, pa
   return next.flatMap((item) => followPath(rest, item, passed));
 }
 
-function describeMismatch(branches: readonly Branch[]): string {
+function describeMismatch(branches: readonly Branch[], kind: string | undefined): string {
   const first = branches.find(({ found }) => found !== undefined);
   if (first === undefined) return 'there is no such field';
-  return `it is ${JSON.stringify(shortenValue(toComparableText(first.found)))}`;
+  return `it is ${quoteLiveValue(first.found, { kind })}`;
 }
 
 /** A status or one of its conditions. */
@@ -143,7 +157,7 @@ function heldAsStale([first]: readonly Observed[], { status, metadata }: KubeObj
   const what =
     first === status || typeof first?.type !== 'string'
       ? 'its status'
-      : `its condition ${shortenValue(first.type)}`;
+      : `its condition ${quoteLiveText(first.type)}`;
   const why = `${what} is stale: observedGeneration is ${first?.observedGeneration}, but metadata.generation is ${metadata.generation}; set wait.ignoreGeneration if its controller does not update that field`;
   return { holds: false, isHeld: true, why };
 }

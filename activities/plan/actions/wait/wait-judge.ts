@@ -4,17 +4,13 @@ import { readJsonPath } from '../../../../api/core/expressions/json-path.js';
 import { isObject } from '../../../../api/core/json.js';
 import { readsObjectList } from '../../../../api/core/object-condition.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
+import { quoteLiveText, quoteLiveValue } from '../../../../api/plan/quote-live-value.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../../api/plan/template/render.js';
 import type { WaitAction } from '../../../../api/plan/types.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { evaluateReadiness } from './readiness.js';
-import {
-  createConditionEvaluator,
-  createPathEvaluator,
-  evaluateListCondition,
-  shortenValue,
-} from './wait-condition.js';
+import { createConditionEvaluator, createPathEvaluator, evaluateListCondition } from './wait-condition.js';
 import type { Evaluator, WaitResult } from './wait-condition.js';
 
 /** The state of a wait. `detail` follows the name of what is watched in a message. */
@@ -36,17 +32,22 @@ const NAMED_OBJECTS = 5;
 
 /** @param options.expectsStatus whether the watched kind has a status subresource */
 export function createWaitJudge(
-  wait: WaitAction,
+  written: WaitAction,
   scope: RenderScope,
   options: { expectsStatus: boolean },
 ): WaitJudge {
+  // The kind decides what a message may show.
+  const wait = {
+    ...written,
+    for: written.for && { ...written.for, kind: renderString(written.for.kind, scope) },
+  };
   const { evaluate, shown } = createTest(wait, scope, options.expectsStatus);
   const { failWhen } = wait;
   const fails = failWhen === undefined ? undefined : createConditionEvaluator(failWhen, wait);
   const failure = (which: string): WaitVerdict => ({
     kind: 'failed',
     reason: 'FailWhen',
-    detail: `${which}matches failWhen: ${shortenValue(failWhen ?? '')} (while waiting for: ${shown})`,
+    detail: `${which}matches failWhen: ${quoteLiveText(failWhen ?? '')} (while waiting for: ${shown})`,
   });
   const judge =
     wait.for?.selector === undefined
@@ -178,7 +179,7 @@ function createTest(
 ): { evaluate: Evaluator; shown: string } {
   const { condition, jsonPath, ready, ignoreGeneration = false } = wait;
   if (condition !== undefined)
-    return { evaluate: createConditionEvaluator(condition, wait), shown: shortenValue(condition) };
+    return { evaluate: createConditionEvaluator(condition, wait), shown: quoteLiveText(condition) };
   if (ready === true)
     return {
       evaluate: (object) => evaluateReadiness(object, { ignoreGeneration, expectsStatus }),
@@ -191,6 +192,10 @@ function createTest(
     evaluate: path.ok
       ? createPathEvaluator(path.steps, value, wait)
       : () => ({ holds: false, why: path.problem }),
-    shown: value === undefined ? `has ${jsonPath}` : `${jsonPath} is ${JSON.stringify(value)}`,
+    // Once the wait has passed, the wanted value is the live one.
+    shown:
+      value === undefined
+        ? `has ${jsonPath}`
+        : `${jsonPath} is ${quoteLiveValue(value, { kind: wait.for?.kind })}`,
   };
 }

@@ -21,6 +21,7 @@ import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/han
 import { createPacedReporter } from '../../attempt/paced-reports.js';
 import { watchObjectsUntil } from '../../objects/observe.js';
 import type { WatchPool } from '../../objects/watch-pool.js';
+import { createScaleUpCheck } from './scaled-up.js';
 import { createWaitJudge } from './wait-judge.js';
 import type { WaitJudge, WaitVerdict } from './wait-judge.js';
 
@@ -43,6 +44,8 @@ export function createWaitHandler(watches: WatchPool): PreflightHandler {
 /** The object, or the objects with a label, that a wait watches. */
 interface Watched {
   shown: string;
+  /** Undefined with a selector. */
+  name?: string;
   apiVersion: string;
   kind: string;
   namespace: string;
@@ -79,6 +82,10 @@ async function inspect(attempt: Attempt, watches: WatchPool): Promise<PreflightF
     return {
       ...acceptedFinding(`${watched.shown} can be read${isEmpty ? ', and does not exist now' : ''}`),
       ...((isEmpty || now.kind !== 'met') && { verdict: 'notChecked' }),
+      ...(isEmpty &&
+        now.kind === 'waiting' && {
+          absent: { kind: watched.kind, name: watched.name, shown: watched.shown },
+        }),
     };
   } catch (error) {
     if (signal.aborted)
@@ -98,16 +105,25 @@ async function watchUntilDecided(
   // If the cluster does not respond to the first read, the error is reported and retried. Later outages are simply
   // waited out.
   let objects = await watched.read(signal);
+  const scaleUps = createScaleUpCheck(attempt, watched.kind);
   let verdict = judge(objects);
   const check = (found: KubeObject[]): true | undefined => {
-    [objects, verdict] = [found, judge(found)];
+    [objects, verdict] = [found, scaleUps.review(judge(found), found)];
     return verdict.kind !== 'waiting' || undefined;
+  };
+  /** The run's records are read only when the wait would otherwise pass. */
+  const isDecided = async (): Promise<boolean> => {
+    if (verdict.kind !== 'met') return verdict.kind === 'failed';
+    await scaleUps.lookUp(objects);
+    verdict = scaleUps.review(verdict, objects);
+    return verdict.kind === 'met';
   };
   const stopReporting = reportWhileWaiting(attempt, `waiting for ${watched.shown}: ${shown}`, () => verdict);
   try {
-    // Stops just before the deadline, so that it can report the last observed state.
-    if (verdict.kind === 'waiting')
-      await watched.watch(check, attempt.deadline - Date.now() - DEADLINE_MARGIN_MS);
+    while (!(await isDecided())) {
+      // Stops just before the deadline, so that it can report the last observed state.
+      if ((await watched.watch(check, attempt.deadline - Date.now() - DEADLINE_MARGIN_MS)) !== true) break;
+    }
   } catch (error) {
     if (!signal.aborted) throw error;
     if (signal.reason !== 'timeout') return { kind: 'interrupted', effect: 'None' };
@@ -116,6 +132,7 @@ async function watchUntilDecided(
   }
   // The watch may have missed the last change.
   const doubt = verdict.kind === 'waiting' ? await readOnceMore(watched, check) : '';
+  await isDecided();
   switch (verdict.kind) {
     case 'met': {
       const source = declaresOutputs(attempt) && { source: { variables: watched.variablesOf(objects) } };
@@ -200,6 +217,7 @@ function renderWatched(
     return {
       ...type,
       namespace,
+      name,
       shown: describeKey(key),
       read: async (bounded) => toList(await kube.get(key, { signal: bounded })),
       watch: (check, timeoutMs) =>

@@ -49,7 +49,7 @@ export function describeVerdict(report: RunReport): string {
   const missed = (['rto', 'rpo'] as const).filter((name) => objectives[name]?.state === 'Missed');
   if (missed.length > 0)
     return `${verdict}, but missed the ${missed.join(' and the ').replace(/r[tp]o/g, (name) => name.toUpperCase())}`;
-  if (objectives.rto?.state === 'NotMeasured') return `${verdict}, but no recovery ran`;
+  if (objectives.rto?.state === 'NotMeasured') return `${verdict}, but no recovery was measured`;
   if (result.tone === 'warning')
     return `${verdict}${objectives.rto?.state === 'Met' ? ' within the RTO' : ''}, with warnings`;
   return objectives.rto?.state === 'Met' ? `${verdict} within the RTO` : verdict;

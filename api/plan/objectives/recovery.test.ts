@@ -1,0 +1,50 @@
+import { expect, it } from 'vitest';
+import { findRecovery } from './recovery.js';
+
+const at = (seconds: number): string => new Date(seconds * 1000).toISOString();
+const write = { name: 'write', type: 'KubernetesResource', phase: 'Succeeded' };
+const passed = { name: 'check', type: 'Wait', phase: 'Succeeded' };
+const skipped = { ...passed, phase: 'Skipped', reason: 'SkippedByUser' };
+const silent = { ...skipped, unreachable: { host: 'old' } };
+
+/** Each action takes a second. Those named `check` are health checks. */
+function recover(stages: { name: string }[][], recoveredAfter?: string): string {
+  let now = 0;
+  const stageStatuses = stages.map((actions, n) => {
+    const actionStatuses = actions.map((action) => ({
+      startTime: at(now),
+      completionTime: at((now += 1)),
+      ...action,
+    }));
+    return {
+      name: `s${n}`,
+      phase: 'Succeeded',
+      completionTime: at(now),
+      workflowExecutions: [{ actionStatuses }],
+    };
+  });
+  const healthChecks = stages.flatMap((actions, s) =>
+    actions.flatMap(({ name }, a) => (name === 'check' ? `${s}/0/${a}` : [])),
+  );
+  return findRecovery({ stageStatuses, objectives: { rto: { healthChecks } } } as never, recoveredAfter).kind;
+}
+
+it.each([
+  ['it is the last action', [[write, skipped]]],
+  ['only a write follows', [[write, skipped, write]]],
+  ['another check passes', [[write, skipped, passed]]],
+  ['its target was down and no check follows', [[passed, write, silent]]],
+  ['the stage that stops the clock has no check', [[write, skipped], [write]], 's1'],
+])('a skipped health check leaves no recovery time if %s [O6.1]', (_, stages, goal?: string) => {
+  expect(recover(stages, goal)).toBe('nothingRan');
+});
+
+it.each([
+  ['a later check passes, and its own target was down', [[silent, write, passed]]],
+  ['the stage that stops the clock has its own', [[write, skipped], [passed]], 's1'],
+  ['the clock has stopped before', [[write], [skipped]], 's0'],
+  ['its condition skipped it', [[write, { ...skipped, reason: 'WhenFalse' }]]],
+  ['an Emergency run tolerates its failure', [[write, { ...skipped, reason: 'ToleratedInEmergency' }]]],
+])('a run recovers without a health check if %s [O6.1]', (_, stages, goal?: string) => {
+  expect(recover(stages, goal)).toBe('recovered');
+});
