@@ -52,7 +52,7 @@ it.each([
   ['FSF', []],
   ['FDS', []],
   ['FBS', []],
-])('names the attempts that the revert of the last run of %s leaves [S5.70]', async (letters, expected) => {
+])('names the attempts that the revert of the last run of %s leaves [S5.63]', async (letters, expected) => {
   const { deps, last } = play(letters);
   const run = { namespace: 'dr', plan: { name: 'p' }, target: last.metadata };
   const unrevertedAttempts = await listUnrevertedAttempts(deps, PLAN);
@@ -66,7 +66,7 @@ it.each([
   ['FS', false],
   ['FB', false],
   ['fs', false],
-])('warns on the plan after %s: %s [S5.70]', async (letters, isNamed) => {
+])('warns on the plan after %s: %s [S5.63]', async (letters, isNamed) => {
   const stale = withAttempts({ conditions: [] }, [{ name: 'old' }], 'then');
   const status = withAttempts(stale, await listUnrevertedAttempts(play(letters).deps, PLAN), 'now');
   const expected = isNamed ? [expect.stringContaining('"F0"')] : [];

@@ -1,4 +1,4 @@
-/** Finds the failed and cancelled runs of a plan that are still in effect (S5.70). */
+/** Finds the failed and cancelled runs of a plan that are still in effect (S5.63). */
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 import {
   ATTEMPT_REASON,

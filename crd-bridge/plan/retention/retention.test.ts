@@ -122,6 +122,20 @@ describe('retention keeps executions that are still needed [S5.29]', () => {
     expect(removableNames([unreverted('old', 1), ended('undone', 2)], none)).toEqual(['undone']);
   });
 
+  it('keeps the failed attempts between the last two full runs, which hold the original state', () => {
+    const failed = { status: { phase: 'Failed' } };
+    const runs = [
+      unreverted('superseded', 1, failed),
+      unreverted('old', 2),
+      unreverted('first', 3, failed),
+      unreverted('upgrade', 4, { spec: { mode: 'Upgrade' } }),
+      ended('reverted', 5, failed),
+      unreverted('second', 6, failed),
+      unreverted('new', 7),
+    ];
+    expect(removableNames(runs, none)).toEqual(['superseded', 'old', 'upgrade', 'reverted']);
+  });
+
   it('keeps every run that the latest one builds on, back to the last full run of the plan', () => {
     const chain = [
       unreverted('before', 1),

@@ -1,0 +1,244 @@
+/** Second attempts, ended effects, and drills beside other plans, with every result read from the target. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { GROUP } from '../../api/core/group.js';
+import type { DRPlanExecution } from '../../api/plan/types.js';
+import { grant } from '../support/accounts.js';
+import { drover } from '../support/drover.js';
+import { actionAt, condition, openStack, poll, unique } from '../support/stack.js';
+import type { Stack } from '../support/stack.js';
+import { createDrillNamespace, untilWaiting } from '../support/steering.js';
+
+let stack: Stack;
+let team: Stack;
+let west: string;
+beforeAll(async () => {
+  [stack, team] = await Promise.all([openStack('in-effect'), openStack('team')]);
+  west = await createDrillNamespace(stack.kube);
+});
+afterAll(async () => {
+  await stack.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: west });
+  await Promise.all([stack.close(), team.close()]);
+});
+
+const DEPLOYMENT = { apiVersion: 'apps/v1', kind: 'Deployment' };
+
+async function createDeployment(replicas: number): Promise<string> {
+  const name = unique('web');
+  const labels = { app: name };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'app', image: 'shop:1' }] } };
+  const spec = { replicas, selector: { matchLabels: labels }, template };
+  await stack.create({ ...DEPLOYMENT, metadata: { name, namespace: west }, spec });
+  return name;
+}
+const replicasOf = (...names: string[]) =>
+  Promise.all(
+    names.map(async (name) => (await stack.kube.get({ ...DEPLOYMENT, namespace: west, name })).spec.replicas),
+  );
+const patch = (name: string, replicas: number, subresource?: 'scale') => ({
+  type: 'KubernetesResource',
+  resource: {
+    operation: 'Patch',
+    subresource,
+    manifest: JSON.stringify({ ...DEPLOYMENT, metadata: { name, namespace: west }, spec: { replicas } }),
+  },
+});
+const scale = (name: string, replicas: number) => ({ name, ...patch(name, replicas, 'scale') });
+const awaitConfigMap = (name: string) => ({
+  name: 'check',
+  type: 'Wait',
+  timeout: '2s',
+  retryPolicy: { limit: 0 },
+  wait: { for: { apiVersion: 'v1', kind: 'ConfigMap', name }, ready: true },
+});
+const createPlan = async (actions: object[], plan = {}, where = stack) =>
+  (await where.simplePlan(unique('plan'), actions, { plan })).metadata.name;
+const run = async (plan: string, spec = {}, where = stack) => where.ended(await where.execute(plan, spec));
+const named = (name: string) => ({ metadata: { name } }) as DRPlanExecution;
+const untilPlan = (name: string, isReached) => poll(() => stack.getPlan(name), isReached);
+
+async function cli(...args: string[]): Promise<{ code: number; text: string }> {
+  const { code, out, err } = await drover(...args, '--yes', '-n', stack.namespace);
+  return { code, text: out + err };
+}
+
+describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
+  async function failThenSucceed() {
+    const [old, standby, fix] = [await createDeployment(1), await createDeployment(0), unique('fix')];
+    const plan = await createPlan([scale(old, 0), scale(standby, 1), awaitConfigMap(fix)]);
+    const first = (await run(plan)).metadata.name;
+    await stack.create({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: fix, namespace: stack.namespace },
+    });
+    const second = (await run(plan)).metadata.name;
+    await untilPlan(plan, ({ status }) => status.unrevertedAttempts?.[0].repeatedBy === second);
+    return { plan, first, second, sites: () => replicasOf(old, standby) };
+  }
+
+  it('is not fully reverted alone, which the confirmation, the result and the plan report', async () => {
+    const { plan, first, second, sites } = await failThenSucceed();
+    const revert = unique('revert');
+    expect((await cli('revert', second, '--name', revert)).text).toContain(
+      `attempt "${first}" is not reverted`,
+    );
+    const hidden = { status: 'False', message: expect.stringContaining(`drover revert ${first}`) };
+    expect(condition(await stack.ended(named(revert)), 'FullyReverted')).toMatchObject(hidden);
+    expect(condition(await stack.get(named(second)), 'FullyReverted')).toMatchObject(hidden);
+    const warned = await untilPlan(plan, (now) => condition(now, 'UnrevertedAttempts') !== undefined);
+    expect(condition(warned, 'UnrevertedAttempts').message).toContain(first);
+    expect(await sites()).toEqual([0, 1]);
+
+    expect(await cli('revert', second, '--all-attempts', '--watch')).toMatchObject({ code: 0 });
+    expect(await sites()).toEqual([1, 0]);
+    await untilPlan(plan, (now) => condition(now, 'UnrevertedAttempts') === undefined);
+  });
+
+  it('is reverted together with it by --all-attempts, newest first', async () => {
+    const { plan, first, second, sites } = await failThenSucceed();
+    const revert = unique('revert');
+    const result = await cli('revert', second, '--all-attempts', '--watch', '--name', revert);
+    expect(result).toMatchObject({ code: 0, text: expect.stringMatching(`and then +${first}`) });
+    expect(await sites()).toEqual([1, 0]);
+    const last = await stack.get(named(`${revert}-2`));
+    expect([last.spec.revertExecutionRef, condition(last, 'FullyReverted').status]).toEqual([first, 'True']);
+    expect((await stack.getPlan(plan)).status.phase).toBe('Ready');
+  });
+
+  it('names a run whose finally stage failed in its confirmation', async () => {
+    const [web, plan, close] = [await createDeployment(0), unique('plan'), unique('close')];
+    await stack.workflow(plan, { actions: [scale(web, 1)] });
+    await stack.workflow(close, { actions: [awaitConfigMap('missing')] });
+    const stage = (name: string) => ({ name, workflows: [{ workflowRef: { name } }] });
+    await stack.plan(plan, { stages: [stage(plan), { ...stage(close), finally: true }] });
+    const first = await run(plan);
+    expect([first.status.reason, await replicasOf(web)]).toEqual(['FinallyFailed', [1]]);
+    const { status } = await untilPlan(plan, (now) => now.status.unrevertedAttempts !== undefined);
+    expect(status.phase).toBe('Ready');
+    const { text } = await cli('run', plan);
+    expect(text.split(`attempt "${first.metadata.name}" is not reverted`)).toHaveLength(2);
+  });
+});
+
+describe.concurrent('revert --skip-all [S5.64]', () => {
+  async function runNested() {
+    const [outerWeb, innerWeb] = [await createDeployment(0), await createDeployment(0)];
+    const hook = (name: string) => ({ ...scale(name, 5), name: 'hook', hookType: 'post-rollback' });
+    const inner = await createPlan([scale(innerWeb, 1), hook(innerWeb)]);
+    const nested = { name: 'inner', type: 'Plan', plan: { name: inner } };
+    const outer = await createPlan([scale(outerWeb, 1), nested, hook(outerWeb)]);
+    const phases = () =>
+      Promise.all([outer, inner].map(async (name) => (await stack.getPlan(name)).status.phase));
+    return { outer, inner, phases, executed: await run(outer), sites: () => replicasOf(outerWeb, innerWeb) };
+  }
+
+  it('makes the plan and its nested plan Ready, and touches no target', async () => {
+    const { executed, phases, sites } = await runNested();
+    const { name } = executed.metadata;
+    expect((await cli('revert', name, '--skip-all')).text).toContain('needs a reason');
+    await expect(stack.revert(executed, { skipActions: ['*'] })).rejects.toThrow('needs a reason');
+    expect(await cli('revert', name, '--skip-all', '--reason', 'west is home', '--watch')).toMatchObject({
+      code: 0,
+    });
+    expect([await phases(), await sites()]).toEqual([
+      ['Ready', 'Ready'],
+      [1, 1],
+    ]);
+    expect(condition(await stack.get(executed), 'FullyReverted').status).toBe('False');
+    await expect(stack.revert(executed)).rejects.toThrow('already reverted');
+  });
+
+  it('needs the verb override, also on the nested plan', async () => {
+    const { outer, executed, phases, sites } = await runNested();
+    const user = unique('user');
+    const allow = (rules) =>
+      grant(stack.kube, { namespace: stack.namespace, name: unique('role') }, rules, {
+        kind: 'User',
+        name: user,
+      });
+    const request = () =>
+      stack.kube.as({ user }).create({
+        apiVersion: executed.apiVersion,
+        kind: executed.kind,
+        metadata: { name: unique('revert'), namespace: stack.namespace },
+        spec: {
+          planRef: outer,
+          operationType: 'Revert',
+          revertExecutionRef: executed.metadata.name,
+          skipActions: ['*'],
+          reason: 'home',
+        },
+      });
+    await allow([
+      { apiGroups: [GROUP], resources: ['drplanexecutions'], verbs: ['create'] },
+      { apiGroups: [GROUP], resources: ['drplans'], verbs: ['revert'] },
+      { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['use'] },
+    ]);
+    await poll(
+      () => request().catch(String),
+      (answer) => /may not override/.test(answer),
+    );
+    await allow([
+      { apiGroups: [GROUP], resources: ['drplans'], resourceNames: [outer], verbs: ['override'] },
+    ]);
+    const revert = await stack.ended(await poll(() => request().catch(() => undefined), Boolean));
+    expect(revert.status).toMatchObject({
+      phase: 'Failed',
+      message: expect.stringContaining('may not override'),
+    });
+    expect([await phases(), await sites()]).toEqual([
+      ['Executed', 'Executed'],
+      [1, 1],
+    ]);
+  });
+});
+
+describe.concurrent('a drill beside the real run of another plan [O4.11]', () => {
+  const drilled = (more = {}) => ({ drill: { fence: { namespaces: [west] }, default: 'Run', ...more } });
+
+  it.for(['its own', 'another'])(
+    'leaves the live site when a failover of %s namespace starts',
+    async (place) => {
+      const [web, other] = [await createDeployment(0), await createDeployment(0)];
+      const where = place === 'another' ? team : stack;
+      const plan = await createPlan([scale(web, 1), scale(other, 1)], drilled({ holdFor: '30m' }));
+      const failover = await createPlan([scale(web, 1)], {}, where);
+      const drill = await untilWaiting(stack, await stack.execute(plan, { runMode: 'Drill' }), 'Hold');
+      const real = await run(failover, { runMode: 'Emergency' }, where);
+      const ended = await stack.ended(drill);
+      expect(await replicasOf(web, other)).toEqual([1, 0]);
+      expect(condition(ended, 'CleanedUp')).toMatchObject({ status: 'False', reason: 'DrillLeftovers' });
+      expect(JSON.stringify(ended.status).includes(real.metadata.name)).toBe(where === stack);
+
+      expect((await stack.ended(await stack.revert(ended))).status.reason).toBe('InUseByRealRun');
+      await where.ended(await where.revert(real));
+      expect((await stack.ended(await stack.revert(ended))).status.phase).toBe('Succeeded');
+      expect(await replicasOf(web)).toEqual([0]);
+    },
+  );
+
+  it('skips what a failover has in effect, until a failback that it may overlap has ended that', async () => {
+    const web = await createDeployment(0);
+    const start = { name: 'start', ...patch(web, 1), rollback: patch(web, 0) };
+    const [failover, failback] = [await createPlan([start]), await createPlan([scale(web, 0)])];
+    const plan = await createPlan([start], drilled({ mayOverlap: [failback] }));
+    const real = await run(failover);
+    expect(actionAt(await run(plan, { runMode: 'Drill' }), 0, 0, 0)).toMatchObject({
+      reason: 'SkippedInDrill',
+      message: expect.stringContaining(`in use by execution "${real.metadata.name}" of plan "${failover}"`),
+    });
+    expect(await replicasOf(web)).toEqual([1]);
+    await run(failback);
+    expect(actionAt(await run(plan, { runMode: 'Drill' }), 0, 0, 0).phase).toBe('Succeeded');
+  });
+
+  it('keeps holding while the real run writes something else', async () => {
+    const [web, other] = [await createDeployment(0), await createDeployment(0)];
+    const plan = await createPlan([scale(web, 1)], drilled({ holdFor: '30m' }));
+    const drill = await untilWaiting(stack, await stack.execute(plan, { runMode: 'Drill' }), 'Hold');
+    await run(await createPlan([scale(other, 1)]));
+    expect(await cli('clean-up', drill.metadata.name, '--wait')).toMatchObject({ code: 0 });
+    expect(condition(await stack.ended(drill), 'CleanedUp').status).toBe('True');
+    expect(await replicasOf(web, other)).toEqual([0, 1]);
+  });
+});
