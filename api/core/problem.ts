@@ -7,6 +7,8 @@ export interface Problem {
   reason: string;
   /** A user-facing message: what is wrong, what was found and what is allowed. */
   message: string;
+  /** A warning about what earlier releases accepted without one, so it does not fail `validate --strict`. */
+  isAdvice?: true;
 }
 
 export const errorsOf = (problems: readonly Problem[]): Problem[] =>

@@ -29,6 +29,7 @@ import { holdsPlanLock } from './lock/plan-state.js';
 import { withCompletionMetrics } from './metrics/counting-writer.js';
 import { createPlanMetrics } from './metrics/plan-metrics.js';
 import type { PlanMetrics } from './metrics/plan-metrics.js';
+import { createContentsActivity } from './effects/contents.js';
 import { createNestedPlans } from './nested/nested-plans.js';
 import { createParentRefreshHandler } from './nested/refresh-parent.js';
 import { withNotifications } from './notifications/notifying-writer.js';
@@ -218,6 +219,7 @@ function createActivities(deps: DrDeps, verifier: CallerVerifier, actionRuns: Ac
   return {
     ...createUnfinishedActivity({ runs: deps.runs, verifier }),
     ...createUndeliveredActivity(deps),
+    ...createContentsActivity({ ...deps, verifier }),
     ...createNestedPlans({ ...deps, verifier, authority, actionRuns }),
   };
 }

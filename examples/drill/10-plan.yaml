@@ -25,6 +25,13 @@ spec:
                   - name: database
                     image: shop.example/database-tools:2.1.0
                     args: [promote, '--site', '{{ .params.to }}']
+      rollback:
+        job:
+          namespace: '{{ .params.namespace }}'
+          script:
+            image: shop.example/database-tools:2.1.0
+            env: { SITE: '{{ .params.to }}' }
+            source: demote --site "$SITE"
     - name: point-at-new-site
       type: KubernetesResource
       resource:

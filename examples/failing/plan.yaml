@@ -122,6 +122,7 @@ spec:
       type: Job
       timeout: 1m
       job:
+        readOnly: true
         namespace: shop-failing
         template:
           spec:
@@ -156,6 +157,13 @@ spec:
                   - name: promote
                     image: shop.example/database-tools:2.1.0
                     args: [promote, '{{ .params.database }}']
+      rollback:
+        job:
+          namespace: shop-failing
+          script:
+            image: shop.example/database-tools:2.1.0
+            env: { DATABASE: '{{ .params.database }}' }
+            source: demote "$DATABASE"
     - name: record-primary
       type: KubernetesResource
       resource:

@@ -61,6 +61,7 @@ spec:
       type: Job
       timeout: 1m
       job: &probe
+        readOnly: true
         namespace: shop-parallel
         template:
           spec:
@@ -111,6 +112,8 @@ spec:
       type: Job
       timeout: 1m
       job:
+        # It only reads through the cache, so a revert has nothing to undo.
+        readOnly: true
         namespace: shop-parallel
         template:
           spec:

@@ -17,6 +17,7 @@ spec:
         username: { secretKeyRef: { name: mariadb, key: username } }
         password: { secretKeyRef: { name: mariadb, key: password } }
       job:
+        readOnly: true
         namespace: storefront
         script:
           image: '{{ .params.image }}'

@@ -107,7 +107,7 @@ it.each([
     { selector: { app: 'shop', slot: 'blue' }, ports: [{ port: 80 }] },
     { selector: { slot: 'green' }, ports: [{ port: 80, targetPort: 81 }] },
   ],
-  ['spec.routes[1] ({"host":"west"});', store, SPEC, { routes: [{ host: 'east' }] }],
+  ['spec.routes[1];', store, SPEC, { routes: [{ host: 'east' }] }],
 ])('an Apply that replaces an atomic value names %s [S3.65]', async (lost, make, spec, applied) => {
   await testEnv.kube.create(make('atomic', { spec }));
   const { findings, result } = await write('Apply', make('atomic', { spec: applied }));

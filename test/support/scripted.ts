@@ -183,6 +183,7 @@ export async function startScriptedWorker(
       ),
   };
   const bridge: BridgeActivities = {
+    findContents: () => Promise.resolve(undefined),
     async nestedPlan(request) {
       const { script, recording } = of(request.task.run.uid);
       const label = request.task.direction === 'undo' ? `undo ${request.task.name}` : request.task.name;

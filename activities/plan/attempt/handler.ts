@@ -132,8 +132,15 @@ export interface OutputSource {
 
 /** How an attempt ended. The attempt runner decides whether to retry. */
 export type AttemptResult =
-  /** With `isUnproven`, the message explains why the success proves less than it seems to. */
-  | { kind: 'succeeded'; outputs?: ActionOutputs; message?: string; source?: OutputSource; isUnproven?: true }
+  /** With `isUnproven` or `reason`, the message explains why the success proves less than it seems to. */
+  | {
+      kind: 'succeeded';
+      outputs?: ActionOutputs;
+      message?: string;
+      source?: OutputSource;
+      isUnproven?: true;
+      reason?: string;
+    }
   /** Undo only: there was nothing to do. */
   | { kind: 'skipped'; reason: string; message: string }
   | (PermanentFailure & { outputs?: ActionOutputs })

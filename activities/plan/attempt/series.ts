@@ -172,6 +172,7 @@ function conclude(state: State, result: AttemptResult, aborted: AbortReason | un
       const outputs = withRunningCommand(state, result.outputs, 'Done');
       return {
         phase: 'Succeeded',
+        ...(result.reason !== undefined && { reason: result.reason }),
         ...(result.isUnproven && { reason: 'NoEvidence' }),
         ...(result.message !== undefined && { message: truncateAttemptMessage(result.message) }),
         ...(outputs !== undefined && { outputs }),

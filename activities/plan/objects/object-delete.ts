@@ -3,7 +3,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import { isConflict } from '../../../kube/error.js';
 import { describeKey } from '../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
-import { waitUntilGone } from './object-wait.js';
+import { timeLeftToWait, waitUntilGone } from './object-wait.js';
 import { getObjectIfServed, toServedKey } from './objects.js';
 
 export type Deletion =
@@ -26,9 +26,6 @@ export interface DeletionOptions {
   /** Called just before the object is deleted. */
   beforeEffect: () => void;
 }
-
-/** An attempt stops this long before its deadline, so that it can still report what happened. */
-const MARGIN_MS = 1500;
 
 /**
  * Deletes an object and waits until it is gone. If a UID is given, a newer object with the same name is left alone.
@@ -68,7 +65,7 @@ export async function deleteObject(
   }
   // The server set the deletion timestamp, so elapsed time is measured with the server's clock.
   const waitedMs = (): number => kube.now() - since;
-  const timeoutMs = Math.min(options.finalizerWaitMs - waitedMs(), options.deadline - MARGIN_MS - Date.now());
+  const timeoutMs = Math.min(options.finalizerWaitMs - waitedMs(), timeLeftToWait(options));
   const result = await waitUntilGone(kube, { key, uid }, { signal, timeoutMs });
   if (result.gone) return { kind: 'deleted' };
   const waited = waitedMs();

@@ -2,6 +2,12 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { watchObjectsUntil } from './observe.js';
 
+/** An attempt stops waiting this long before its deadline, so that it can still report what happened. */
+const MARGIN_MS = 1500;
+
+export const timeLeftToWait = ({ deadline }: { deadline: number }): number =>
+  deadline - MARGIN_MS - Date.now();
+
 /** The result of waiting for an object to be deleted. */
 export type DeletionWaitResult = { gone: true } | { gone: false; left: KubeObject };
 

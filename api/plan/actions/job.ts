@@ -22,6 +22,12 @@ const jobActionSchema = z
       .meta(PRESERVE)
       .describe('Job template: metadata and spec of a batch/v1 Job. Any string may contain placeholders.'),
     script: jobScriptSchema.optional(),
+    readOnly: z
+      .boolean()
+      .optional()
+      .describe(
+        'Declares that the Job changes nothing. Otherwise, and without a rollback, a revert lists its work as not undone.',
+      ),
     ttlSecondsAfterFinished: z
       .int()
       .min(0)

@@ -48,6 +48,7 @@ import type { Action, ActionType, Scalar, Stage } from '../types.js';
 import { checkForEach } from './copies.js';
 import { hasNoItems, referencePathAt, workflowKey } from './references.js';
 import { DRILL_SKIPS, drillModeOf, drillSpecOf } from '../drill/fenced.js';
+import { compileUndoSettings } from '../undo/undo-settings.js';
 import { findStageOutput, outlineSnapshot } from './passed-sources.js';
 
 /** Maximum number of stages in a run (S6.9). */
@@ -201,7 +202,8 @@ function compileUse(
         const storesBody = keptBodyAt(snapshot, { stage, workflow }, action)?.stored;
         const inRunMode = compileRunMode(action, compiled, snapshot, skip);
         const sources = compilePassedSources(snapshot, body, `${path}.params`, problems);
-        return [{ ...compiled, ...inRunMode, ...sources, ...(storesBody && { storesBody }) }];
+        const undo = compileUndoSettings(action, snapshot);
+        return [{ ...compiled, ...inRunMode, ...undo, ...sources, ...(storesBody && { storesBody }) }];
       }),
     },
   ];

@@ -203,6 +203,12 @@ export interface ActionInput {
   skip?: { reason: string; message: string };
   /** The action changes nothing (an HTTP read, a wait, a notification), so there is nothing to undo. */
   harmless?: true;
+  /** A Job without a rollback that may change something. Its undo deletes it and leaves its work. */
+  leavesWork?: true;
+  /** How long the automatic undo waits for a workload that it scales. Absent if the plan waits for none. */
+  workloadWaitMs?: number;
+  /** The automatic undo may delete a Namespace or CRD, and then first asks the bridge who else uses it. */
+  readsContents?: true;
   /** The whole response body is stored in status, because an undo reads it. */
   storesBody?: true;
   resume?: Resume;

@@ -1,6 +1,7 @@
 /** Reads from the status of an undo which effects it has removed, and which remain. */
 import type { UndoStageInput } from '../snapshot/run.js';
 import type { ActionStatus, StageStatus } from '../types.js';
+import { WORK_NOT_UNDONE } from './job-work.js';
 import { LEFT_IN_OTHER_CLUSTER } from './other-cluster.js';
 import { positionOf } from './undo.js';
 
@@ -8,7 +9,9 @@ import { positionOf } from './undo.js';
 const SETTLED = new Set(['AlreadyUndone', 'NotExecuted', 'NoEffect', 'NothingToUndo']);
 
 const isUndone = (action: ActionStatus): boolean =>
-  action.phase === 'Succeeded' || (action.phase === 'Skipped' && SETTLED.has(action.reason ?? ''));
+  action.phase === 'Succeeded'
+    ? action.reason !== WORK_NOT_UNDONE
+    : action.phase === 'Skipped' && SETTLED.has(action.reason ?? '');
 
 function positions(
   index: number,
@@ -32,7 +35,8 @@ export const listUndonePositions = (index: number, status: StageStatus): string[
     index,
     status,
     ({ phase, reason }) =>
-      phase === 'Succeeded' || reason === 'AlreadyUndone' || reason === LEFT_IN_OTHER_CLUSTER,
+      phase === 'Succeeded' ||
+      ['AlreadyUndone', LEFT_IN_OTHER_CLUSTER, WORK_NOT_UNDONE].includes(reason ?? ''),
   );
 
 /** Positions in a stage whose effect remains. */
@@ -42,6 +46,10 @@ export const listUnrevertedPositions = (index: number, status: StageStatus): str
 /** Positions in a stage whose effect no undo can remove, such as an HTTP request without a rollback. */
 export const listIrreversiblePositions = (index: number, status: StageStatus): string[] =>
   positions(index, status, ({ reason }) => reason === 'NoRollback');
+
+/** Positions in a stage whose Jobs are deleted, and of which only the work remains. */
+export const listWorkPositions = (index: number, status: StageStatus): string[] =>
+  positions(index, status, ({ reason }) => reason === WORK_NOT_UNDONE);
 
 const STOPPED = new Set(['UndoStopped', 'Cancelled', 'Interrupted', 'MayHaveRun']);
 
@@ -55,11 +63,29 @@ export function reportUnfinishedHooks(stages: readonly Pick<UndoStageInput, 'ind
   return unfinishedHooks.length === 0 ? {} : { unfinishedHooks };
 }
 
+export interface RevertReport {
+  undone: string[];
+  unreverted: string[];
+  unfinishedHooks?: string[];
+  /** Nothing but the work of Jobs is unreverted. */
+  leavesOnlyWork?: true;
+}
+
 /** What a revert has undone and what it has not, as the bridge records it. */
-export const buildRevertReport = (
-  stages: readonly StageStatus[],
-): { undone: string[]; unreverted: string[]; unfinishedHooks?: string[] } => ({
-  ...reportUnfinishedHooks(stages.map((status, index) => ({ index, status }))),
-  undone: stages.flatMap((stage, index) => listUndonePositions(index, stage)),
-  unreverted: stages.flatMap((stage, index) => listUnrevertedPositions(index, stage)),
-});
+export function buildRevertReport(stages: readonly StageStatus[]): RevertReport {
+  const listAll = (list: typeof listWorkPositions): string[] =>
+    stages.flatMap((stage, index) => list(index, stage));
+  const [unreverted, work] = [listAll(listUnrevertedPositions), listAll(listWorkPositions)];
+  // Only its undo shows that a nested plan has left such work, so the revert that resumes this one must repeat it.
+  const repeated = stages.some(({ phase }) => phase === 'Failed')
+    ? listAll((index, status) =>
+        positions(index, status, ({ type, reason }) => type === 'Plan' && reason === WORK_NOT_UNDONE),
+      )
+    : [];
+  return {
+    ...reportUnfinishedHooks(stages.map((status, index) => ({ index, status }))),
+    undone: listAll(listUndonePositions).filter((position) => !repeated.includes(position)),
+    unreverted,
+    ...(work.length > 0 && work.length === unreverted.length && { leavesOnlyWork: true }),
+  };
+}

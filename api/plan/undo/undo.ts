@@ -5,6 +5,7 @@ import type { ActionInput, StageInput, UndoStageInput, UndoStep, WorkflowInput }
 import { buildUndoViews, buildForwardViews } from '../snapshot/views.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../types.js';
 import { classifyEffect, isUnobserved } from './action-effect.js';
+import { JOB_WORK_ADVICE, WORK_NOT_UNDONE } from './job-work.js';
 import { buildUndoRecord } from './trace.js';
 import { withPassedValues } from '../snapshot/passed-values.js';
 import { LEFT_IN_OTHER_CLUSTER, leftInOtherClusters } from './other-cluster.js';
@@ -76,7 +77,7 @@ export function planUndo(request: UndoRequest): UndoStageInput[] {
 const leavesEffects = (status: StageStatus): boolean =>
   (status.workflowExecutions ?? []).some((workflow) =>
     (workflow.actionStatuses ?? []).some(({ reason = '' }) =>
-      ['NoRollback', 'SkippedByUser', 'MayHaveRun', LEFT_IN_OTHER_CLUSTER].includes(reason),
+      ['NoRollback', 'SkippedByUser', 'MayHaveRun', LEFT_IN_OTHER_CLUSTER, WORK_NOT_UNDONE].includes(reason),
     ),
   );
 
@@ -207,8 +208,7 @@ function skipReason(
     return { reason: 'NothingToUndo', message: 'the action changed nothing' };
   }
   const left = forward.leftIn && leftInOtherClusters(forward.leftIn);
-  if (isUndone)
-    return left ?? { reason: 'AlreadyUndone', message: 'an earlier revert has undone this action' };
+  if (isUndone) return left ?? (action?.leavesWork === true ? JOB_ALREADY_DELETED : ALREADY_UNDONE);
   if (isLost && action !== undefined && lacksClusters(action, forward)) return CLUSTERS_UNKNOWN;
   if (action !== undefined && isUnobserved(forward)) return skipUnobserved(action, forward, undoUnknown);
   if (
@@ -224,6 +224,11 @@ function skipReason(
   };
 }
 
+const ALREADY_UNDONE = { reason: 'AlreadyUndone', message: 'an earlier revert has undone this action' };
+const JOB_ALREADY_DELETED = {
+  reason: WORK_NOT_UNDONE,
+  message: `an earlier revert has deleted the Job, but its work is not undone; ${JOB_WORK_ADVICE}`,
+};
 const NO_EFFECT = { reason: 'NoEffect', message: 'the action failed before it had an effect' };
 const NOT_EXECUTED = { reason: 'NotExecuted', message: 'the action was not executed' };
 

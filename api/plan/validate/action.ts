@@ -22,11 +22,12 @@ import {
 } from '../actions/table.js';
 import { isStepType, traitsOf } from '../actions/traits.js';
 import { formatDuration, parseDuration } from '../../core/duration.js';
-import { HOOK_TYPES, hookOf } from '../order/hooks.js';
+import { HOOK_TYPES, hookOf, isRollbackHook } from '../order/hooks.js';
 import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import { rollbackSchema } from '../schema/actions/action.js';
 import type { Action, ActionType, RetryPolicy } from '../types.js';
+import { JOB_WORK_ADVICE, leavesJobWork, WORK_NOT_UNDONE } from '../undo/job-work.js';
 import { checkWhen } from '../when/when.js';
 import { error, readField, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkName } from './names.js';
@@ -336,6 +337,10 @@ function checkMissingRollback(action: Action, path: string): Problem[] {
       ];
     }
     return [];
+  }
+  if (leavesJobWork(action) && !isRollbackHook(action)) {
+    const message = `a revert deletes the Job, but does not undo its work; ${JOB_WORK_ADVICE}`;
+    return [{ ...warning(path, WORK_NOT_UNDONE, message), isAdvice: true }];
   }
   const { noInverse } = traitsOf(type);
   const block = blockOf(action);

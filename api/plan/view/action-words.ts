@@ -131,6 +131,7 @@ export function describeUndo(action: Action): string {
     return joinParts('; target: ', describeAction(rollback), isElsewhere && describeActionTarget(rollback));
   }
   if (isPassive(action) || changesNothing(action)) return 'Not needed';
+  if (action.job?.readOnly === true) return 'Deletes the Job';
   if (action.terraform?.undo === 'Destroy')
     return `Destroys ${action.terraform.targets?.join(', ') || "everything in the workspace's state"}`;
   if (traitsOf(action.type).noInverse !== undefined || action.type === 'Terraform')

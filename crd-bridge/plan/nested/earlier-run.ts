@@ -1,4 +1,5 @@
 /** Finds the nested execution that a Plan action continues instead of repeating it (S9.6). */
+import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { wasLost } from '../../../api/plan/reasons/properties.js';
 import { askLive } from '../../../api/plan/runs/graph.js';
@@ -64,8 +65,11 @@ async function findLostRollback(
 const wasRefused = ({ status }: CachedExecution): boolean =>
   isTerminalExecution(status?.phase) && status?.snapshotRef === undefined;
 
+/** The work of a Job is no reason to go on from a run whose other effects are gone. */
 const isUndone = ({ status }: CachedExecution): boolean =>
-  ['RolledBack', 'FullyReverted'].some((type) => findCondition(status?.conditions, type)?.status === 'True');
+  ['RolledBack', 'FullyReverted']
+    .map((type) => findCondition(status?.conditions, type))
+    .some((undo) => undo?.status === 'True' || undo?.reason === WORK_NOT_UNDONE);
 
 /** A user may have continued a nested execution directly. Undefined if a later part has been deleted. */
 export async function findLastPart(

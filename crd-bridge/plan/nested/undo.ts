@@ -1,3 +1,4 @@
+import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
 import type { Reason } from '../../../api/plan/reasons.js';
 import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import {
@@ -37,6 +38,8 @@ type UndoResult =
   | { kind: 'already'; message: string }
   | { kind: 'undone'; message: string; revert: DRPlanExecution }
   | { kind: 'partly'; message: string }
+  /** All is undone but the work of Jobs without a rollback. */
+  | { kind: 'work'; message: string }
   /** A drill has undone all but its requests without a rollback. */
   | { kind: 'irreversible'; message: string }
   | { kind: 'elsewhere'; message: string }
@@ -142,6 +145,8 @@ function findEarlierUndo(nested: DRPlanExecution, { task }: NestedTask): UndoRes
   const subject = formatNestedExecution(nested);
   if (cleanUpReasonOf(status) === 'RequestsNotUndone')
     return { kind: 'irreversible', message: `${subject} sent requests without a rollback` };
+  const work = findRemainingWork(nested, status?.revertedBy === undefined ? 'RolledBack' : 'FullyReverted');
+  if (work !== undefined && (status?.revertedBy !== undefined || !hasEffects(status))) return work;
   if (status?.revertedBy !== undefined) {
     const full = findCondition(status.conditions, 'FullyReverted');
     return full?.status === 'False'
@@ -154,6 +159,19 @@ function findEarlierUndo(nested: DRPlanExecution, { task }: NestedTask): UndoRes
   return (isFencedDrill(status) && !hasDrillLeftovers(status)) || !hasEffects(status)
     ? { kind: 'nothing' }
     : undefined;
+}
+
+function findRemainingWork(
+  nested: DRPlanExecution,
+  type: 'RolledBack' | 'FullyReverted',
+  { status }: DRPlanExecution = nested,
+): UndoResult | undefined {
+  const undo = findCondition(status?.conditions, type);
+  if (undo?.reason !== WORK_NOT_UNDONE) return undefined;
+  return {
+    kind: 'work',
+    message: `${formatNestedExecution(nested)} has Jobs without a rollback: ${undo.message}`,
+  };
 }
 
 /** Stops an automatic rollback that would undo the earlier actions while one of the nested plan stays in effect (S9.5, S11.5). */
@@ -227,6 +245,8 @@ function evaluateRevert(nested: DRPlanExecution, revert: DRPlanExecution): UndoR
         kind: 'elsewhere',
         message: `${formatNestedExecution(nested)} has objects in another cluster; ${describeCommandHint(revert.metadata)}`,
       };
+    const work = findRemainingWork(nested, 'FullyReverted', revert);
+    if (work !== undefined) return work;
     return full?.status === 'False'
       ? {
           kind:
@@ -267,6 +287,12 @@ function combineUndoResults(results: readonly Exclude<UndoResult, { kind: 'state
   if (partly.length > 0) return skipped('NotFullyReverted', partly.join('; '));
   const irreversible = messages('irreversible');
   if (irreversible.length > 0) return skipped('NoRollback', irreversible.join('; '));
+  const work = messages('work');
+  if (work.length > 0)
+    return {
+      kind: 'ended',
+      outcome: { phase: 'Succeeded', reason: WORK_NOT_UNDONE, message: work.join('; ') },
+    };
   const last = results.find((end) => end.kind === 'undone');
   if (last !== undefined) {
     return {

@@ -16,6 +16,7 @@ import { findCondition, setCondition } from '../../core/status/conditions.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
 import { closeProposal } from '../proposals/status.js';
 import { mergeStages } from './merge-stages.js';
+import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
 import { formatUnconfirmedSuffix, buildFullyRevertedCondition } from './revert-end.js';
 import { fitStatus } from './size-guard.js';
 import { REASONS_CLEARED_BY_UPDATE } from './stall.js';
@@ -304,11 +305,11 @@ export function applyFinish(
   const conditions: Omit<ConditionUpdate, 'observedGeneration'>[] = [];
   if (revert) conditions.push(buildFullyRevertedCondition(update, listUnconfirmedLocations(stages), stages));
   if (update.rolledBack !== undefined) {
-    const { complete, message } = update.rolledBack;
+    const { complete, leavesOnlyWork, message } = update.rolledBack;
     conditions.push({
       type: 'RolledBack',
       status: complete ? 'True' : 'False',
-      reason: complete ? 'RolledBack' : 'RollbackIncomplete',
+      reason: complete ? 'RolledBack' : leavesOnlyWork ? WORK_NOT_UNDONE : 'RollbackIncomplete',
       message: `${message}${complete ? formatUnconfirmedSuffix(update.rolledBack.stopUnconfirmed ?? []) : ''}`,
     });
   }

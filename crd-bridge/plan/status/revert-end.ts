@@ -6,6 +6,7 @@ import { setCondition } from '../../core/status/conditions.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { withParentCleanUp } from '../drill/result.js';
+import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
 import { awaitsOtherCluster } from '../../../api/plan/undo/other-cluster.js';
 
 /**
@@ -23,10 +24,11 @@ export function buildFullyRevertedCondition(
   const left = withActionNames(update.unreverted ?? [], stages);
   const complete = update.phase === 'Succeeded' && left.length === 0 && update.stillInEffect === undefined;
   const notUndone = left.length > 0 ? `not undone (stage/workflow/action): ${left.join(', ')}` : undefined;
+  const leavesOnlyWork = update.phase === 'Succeeded' && update.leavesOnlyWork === true;
   return {
     type: 'FullyReverted',
     status: complete ? 'True' : 'False',
-    reason: complete ? 'FullyReverted' : 'NotFullyReverted',
+    reason: complete ? 'FullyReverted' : leavesOnlyWork ? WORK_NOT_UNDONE : 'NotFullyReverted',
     message: complete
       ? `everything that the execution did was undone${formatUnconfirmedSuffix(unconfirmed)}`
       : [update.stillInEffect, notUndone].filter((part) => part !== undefined).join('; ') || update.message,
@@ -53,7 +55,7 @@ export const formatUnconfirmedSuffix = (locations: readonly string[]): string =>
 /** The parts of a revert's result that affect its target. */
 export interface RevertEnd extends Pick<
   FinishUpdate,
-  'phase' | 'message' | 'completionTime' | 'undone' | 'unreverted' | 'unfinishedHooks'
+  'phase' | 'message' | 'completionTime' | 'undone' | 'unreverted' | 'unfinishedHooks' | 'leavesOnlyWork'
 > {
   run: Pick<RunIdentity, 'name' | 'namespace' | 'uid'>;
   /** What stays in effect although no step shows it, such as an earlier attempt. The bridge adds it. */

@@ -1,5 +1,6 @@
 /** The bridge's activities for plan runs. Part of the plan contract. */
 import type { ActionOutputs, Unreachable } from '../../../api/plan/types.js';
+import type { RecordedContents } from '../../../api/plan/undo/contents.js';
 import type { MirrorEnvelope, SharedBridgeActivities } from '../../core/contract.js';
 import type { RunIdentity } from '../contract.js';
 import type { ActionOutcome, ActionTask } from './tasks.js';
@@ -58,4 +59,6 @@ export interface BridgeActivities extends SharedBridgeActivities<
    * It is level-triggered and idempotent.
    */
   nestedPlan: (request: NestedTask) => Promise<NestedState>;
+  /** Reads what other runs have in the Namespaces and CRDs that an undo would delete. Undefined if that is unknown. */
+  findContents: (task: ActionTask) => Promise<RecordedContents | undefined>;
 }

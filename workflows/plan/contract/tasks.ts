@@ -20,6 +20,7 @@ import type {
   Scalar,
   Unreachable,
 } from '../../../api/plan/types.js';
+import type { RecordedContents } from '../../../api/plan/undo/contents.js';
 import type { DuplicateOutputField } from '../../../api/plan/undo/lean-outputs.js';
 import { expandOutputs } from '../../../api/plan/undo/lean-outputs.js';
 import type { EffectSeal, RunIdentity } from '../contract.js';
@@ -68,6 +69,10 @@ export interface ActionTask {
   prior?: PriorRef;
   /** For an undo: what the forward run recorded. */
   forward?: ActionStatus;
+  /** For an automatic undo: how long to wait for a workload that it scales. It is part of `timeoutMs`. */
+  workloadWaitMs?: number;
+  /** For the undo of an action that created a Namespace or CRD. Absent if the bridge could not supply it. */
+  contents?: RecordedContents | undefined;
   /** With `at.cluster`: the clusterId of that ManagedCluster. */
   clusterId?: string;
   /** Limits for stopping a Job. Absent in runs started by an earlier release. */

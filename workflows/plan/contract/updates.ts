@@ -102,12 +102,16 @@ export interface FinishUpdate {
   /** For a Revert: the stage/workflow/action positions that were and were not undone. */
   undone?: string[];
   unreverted?: string[];
+  /** Nothing but the work of Jobs is unreverted. */
+  leavesOnlyWork?: true;
   /** The positions of the rollback hooks that the run's undo did not finish. */
   unfinishedHooks?: string[] | undefined;
   undoMayRun?: true | undefined;
   /** For onFailure: Rollback: whether everything was undone. */
   rolledBack?: {
     complete: boolean;
+    /** Nothing but the work of Jobs keeps it from being complete. */
+    leavesOnlyWork?: true;
     message: string;
     /**
      * Member clusters (as `namespace/name`) and pods where workloads that the rollback removed may still be running.

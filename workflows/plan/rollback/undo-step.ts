@@ -1,6 +1,12 @@
+import { ActivityCancellationType, proxyActivities } from '@temporalio/workflow';
 import { isDefaultRetry } from '../../../api/plan/actions/default-retry.js';
-import type { ActionAddress, UndoStep } from '../../../api/plan/snapshot/run.js';
+import type { ActionAddress, ActionInput, UndoStep } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../../api/plan/types.js';
+import { hasContents } from '../../../api/plan/undo/contents.js';
+import type { RecordedContents } from '../../../api/plan/undo/contents.js';
+import { taskQueues } from '../../core/contract.js';
+import { truncateSummary } from '../../core/text.js';
+import type { BridgeActivities } from '../contract/bridge.js';
 import { executeAction, actionTaskFields } from '../action/action.js';
 import { runClusterBatch } from '../action/cluster-batch.js';
 import { undoInClusters } from './cluster-undo.js';
@@ -26,10 +32,10 @@ export function undoStep(
   if (step.hook === true) return runHook(input, step, context);
   const { status, changed, vouchers, ...hooks } = context;
   // A custom rollback has its own timeouts and retries.
-  const { rollback } = step.input;
+  const { rollback, workloadWaitMs } = step.input;
   const rule =
     rollback === undefined
-      ? step.input
+      ? withWorkloadWait(step.input)
       : {
           ...step.input,
           totalTimeoutMs: undefined,
@@ -62,22 +68,40 @@ export function undoStep(
     outputs: step.outputs,
     phases: {},
     forward,
+    ...(workloadWaitMs !== undefined && { workloadWaitMs }),
     ...(forward.outputs?.priorRef !== undefined && { prior: forward.outputs.priorRef }),
   };
-  const totalMs = bounds.undoStepMs;
-  return rule.perCluster !== undefined && forward.clusterStatuses !== undefined
-    ? undoInClusters({
-        input: rule,
-        status,
-        task,
-        forward,
-        bounds,
-        totalMs,
-        changed,
-        sealsOf,
-        controls: hooks.controls,
-      })
-    : executeAction({ input: rule, task, bounds, totalMs, ...hooks });
+  const deletesContents =
+    step.input.readsContents === true && forward.outputs?.created?.some(hasContents) === true;
+  const totalMs = bounds.undoStepMs + (workloadWaitMs ?? 0);
+  const undo = (own: ActionTask): Promise<ActionOutcome> =>
+    executeAction({ input: rule, task: own, bounds, totalMs, ...hooks });
+  if (deletesContents) return findContents(task).then((contents) => undo({ ...task, contents }));
+  if (rule.perCluster === undefined || forward.clusterStatuses === undefined) return undo(task);
+  const { controls } = hooks;
+  return undoInClusters({ input: rule, status, task, forward, bounds, totalMs, changed, sealsOf, controls });
+}
+
+/** The wait for scaled workloads comes on top of the time that the action's writes may take. */
+function withWorkloadWait(input: ActionInput): ActionInput {
+  const { workloadWaitMs = 0, timeoutMs, totalTimeoutMs } = input;
+  return {
+    ...input,
+    timeoutMs: timeoutMs + workloadWaitMs,
+    ...(totalTimeoutMs !== undefined && { totalTimeoutMs: totalTimeoutMs + workloadWaitMs }),
+  };
+}
+
+/** Only the bridge can read other executions. If it does not answer in time, the undo goes on without their records. */
+function findContents(task: ActionTask): Promise<RecordedContents | undefined> {
+  const bridge = proxyActivities<BridgeActivities>({
+    taskQueue: taskQueues(task.run.cluster).bridge,
+    scheduleToCloseTimeout: '1m',
+    heartbeatTimeout: '8s',
+    cancellationType: ActivityCancellationType.TRY_CANCEL,
+    summary: truncateSummary(`records: ${task.name}`),
+  });
+  return bridge.findContents(task).catch(() => undefined);
 }
 
 /** An undo uses the parameters that its action ran with. A rollback hook uses the last ones. */

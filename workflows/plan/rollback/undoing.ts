@@ -5,11 +5,13 @@ import type { UndoStageInput } from '../../../api/plan/snapshot/run.js';
 import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import { isPassive } from '../../../api/plan/undo/action-effect.js';
+import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
 import { mayUndoStepRun } from '../../../api/plan/undo/effects.js';
 import {
   listIrreversiblePositions,
   listUnrevertedPositions,
   listUndonePositions,
+  listWorkPositions,
   reportUnfinishedHooks,
 } from '../../../api/plan/undo/report.js';
 import { planUndo, positionOf } from '../../../api/plan/undo/undo.js';
@@ -106,20 +108,26 @@ export async function revert(context: RunContext): Promise<RunConclusion> {
       message: `${failed.message ?? `stage "${failed.name}" was not undone`}; fix the cause and create another Revert, which resumes where this one stopped`,
     };
   }
-  const except = stages.some(hasSkippedUndo) ? ', except for the actions that were skipped' : '';
   return {
     phase: 'Succeeded',
     reason: 'Reverted',
-    message: `execution "${input.run.target?.name ?? ''}" was reverted${except}`,
+    message: `execution "${input.run.target?.name ?? ''}" was reverted${describeExceptions(stages)}`,
   };
 }
 
-const hasSkippedUndo = ({ workflowExecutions = [] }: StageStatus): boolean =>
-  workflowExecutions.some(({ actionStatuses = [] }) =>
-    actionStatuses.some(
-      ({ reason }) => reason === 'SkippedByUser' || reason === 'ConflictSkipped' || reason === 'MayHaveRun',
-    ),
-  );
+const SKIPPED_UNDO = new Set([
+  'SkippedByUser',
+  'ConflictSkipped',
+  'MayHaveRun',
+  'LeftInUse',
+  'PartlyRestored',
+]);
+
+function describeExceptions(stages: readonly StageStatus[]): string {
+  const reasons = listActionStatuses(stages).map(({ reason = '' }) => reason);
+  if (reasons.some((reason) => SKIPPED_UNDO.has(reason))) return ', except for the actions that were skipped';
+  return reasons.includes(WORK_NOT_UNDONE) ? ', except for the work of Jobs without a rollback' : '';
+}
 
 /** What an undo within a run has achieved. */
 export interface OwnUndo {
@@ -127,6 +135,8 @@ export interface OwnUndo {
   undone: string[];
   /** The positions and stages whose effects remain. */
   missing: string[];
+  /** The positions of the deleted Jobs whose work remains. They are not among `missing`. */
+  work: string[];
   /** The positions of actions that have neither an inverse nor a rollback. */
   irreversible: string[];
   unfinishedHooks?: string[];
@@ -166,6 +176,7 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
     ? { failed: undefined, left: plan }
     : await undoStages(context, plan, context.rollback, ({ index }, status) => ended.push({ index, status }));
   context.announce(undefined);
+  const work = ended.flatMap(({ index, status }) => listWorkPositions(index, status));
   const missing = [
     ...plan.flatMap((undo) =>
       undo.steps.length === 0 ? listUnrevertedPositions(undo.index, undo.status) : [],
@@ -179,7 +190,8 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
   );
   return {
     undone: ended.flatMap(({ index, status }) => listUndonePositions(index, status)),
-    missing,
+    missing: missing.filter((position) => !work.includes(position)),
+    work,
     // Only its undo shows that a nested plan has such actions.
     irreversible: [
       ...new Set(
@@ -197,21 +209,23 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
 export async function rollBack(
   context: RunContext,
 ): Promise<Pick<RunConclusion, 'rolledBack' | 'undone' | 'unfinishedHooks' | 'undoMayRun'>> {
-  const { undone, unfinishedHooks, undoMayRun, missing, failed, unconfirmed } = await undoOwnEffects(
+  const { undone, unfinishedHooks, undoMayRun, missing, work, failed, unconfirmed } = await undoOwnEffects(
     context,
     'rolling back',
   );
-  const list = `not undone: ${missing.join(', ')}`;
+  const left = [...missing, ...work.map((position) => `the work of the Jobs of ${position}`)];
+  const list = `not undone: ${left.join(', ')}`;
   return {
     undone,
     unfinishedHooks,
     undoMayRun,
     rolledBack: {
-      complete: failed === undefined && missing.length === 0,
+      complete: failed === undefined && left.length === 0,
+      ...(failed === undefined && missing.length === 0 && work.length > 0 && { leavesOnlyWork: true }),
       message:
         failed !== undefined
           ? `rollback stopped: ${failed.message ?? failed.name}; ${list}`
-          : missing.length > 0
+          : left.length > 0
             ? list
             : 'everything that the run did was undone',
       ...(unconfirmed.length > 0 && { stopUnconfirmed: unconfirmed }),

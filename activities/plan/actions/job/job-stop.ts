@@ -1,4 +1,5 @@
 /** Stops Jobs after a cancellation or timeout, when settling, and for an undo (S3.26). */
+import { JOB_WORK_ADVICE, leavesJobWork, WORK_NOT_UNDONE } from '../../../../api/plan/undo/job-work.js';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { formatDuration } from '../../../../api/core/duration.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
@@ -196,14 +197,17 @@ export async function undoJob(attempt: Attempt): Promise<AttemptResult> {
     }
     if (pods.kind === 'unconfirmed') unconfirmed.push(pods);
   }
+  // The Jobs of a fenced drill work only on what the drill discards.
+  const leavesWork = leavesJobWork(attempt.action) && attempt.task.run.fence === undefined;
   const message = [
-    `${jobs.map(describeJob).join(', ')} deleted`,
+    `${jobs.map(describeJob).join(', ')} deleted${leavesWork ? `, but its work is not undone; ${JOB_WORK_ADVICE}` : ''}`,
     ...unconfirmed.map(({ message }) => message),
   ].join('; ');
   const stopUnconfirmed = unconfirmed.flatMap(({ places }) => places);
   return {
     kind: 'succeeded',
     message,
+    ...(leavesWork && { reason: WORK_NOT_UNDONE }),
     ...(stopUnconfirmed.length > 0 && { outputs: { stopUnconfirmed } }),
   };
 }

@@ -5,7 +5,7 @@ import { recordedFields } from './managed-fields.js';
 import { isMarkedBy, withMarks, withoutMarks } from '../../objects/marks.js';
 import { buildReplaceBody } from './object-body.js';
 import { toRecordedObject } from './object-capture.js';
-import { planObjectRestore, toRecreatableObject } from './object-undo.js';
+import { planObjectRestore, toRecreatableObject } from './undo/recreate.js';
 
 const scope = { params: {}, planName: 'p', executionName: 'e', operation: 'Execute', outputs: {} };
 const configMap = (fields: Record<string, unknown>, metadata: Record<string, unknown> = {}): KubeObject => ({
@@ -129,7 +129,7 @@ describe('bodies that the server must accept', () => {
       spec: { template: { metadata: { labels: { app: 'x' } }, spec: {} } },
     });
   });
-  it('reads the fields that our field manager applied, treating lists as atomic', () => {
+  it('reads the fields that our field manager applied, with the keys of their list items', () => {
     const fieldsV1 = {
       'f:spec': { 'f:replicas': {}, 'f:containers': { 'k:{"name":"a"}': { 'f:image': {} } } },
     };

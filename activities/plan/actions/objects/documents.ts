@@ -1,3 +1,4 @@
+import { hasContents, isCrd } from '../../../../api/plan/undo/contents.js';
 import { isObject } from '../../../../api/core/json.js';
 import { flattenManifests } from '../../../../api/core/documents/manifest.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
@@ -117,8 +118,7 @@ async function resolveWithRefresh(kube: KubeClient, apiVersion: string, kind: st
   }
 }
 
-export const isCrdObject = ({ apiVersion = '', kind }: KubeObject): boolean =>
-  kind === 'CustomResourceDefinition' && apiVersion.startsWith('apiextensions.k8s.io/');
+export const isCrdObject: (object: KubeObject) => boolean = isCrd;
 
 /** Finds the spec of the CRD in `all` that defines the object's kind. */
 export function findCrdSpec(
@@ -141,10 +141,8 @@ export function findCrdSpec(
  * Otherwise the manifest order is kept.
  */
 export function sortForOperation(operation: ObjectOperation, objects: readonly KubeObject[]): KubeObject[] {
-  const isNeeded = (object: KubeObject): boolean =>
-    isCrdObject(object) || (object.kind === 'Namespace' && object.apiVersion === 'v1');
-  const needed = objects.filter(isNeeded);
-  const rest = objects.filter((object) => !isNeeded(object));
+  const needed = objects.filter(hasContents);
+  const rest = objects.filter((object) => !hasContents(object));
   return operation === 'Delete' ? [...rest, ...needed] : [...needed, ...rest];
 }
 

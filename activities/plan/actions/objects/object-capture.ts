@@ -22,7 +22,11 @@ export async function readPriorDocuments(
     const { apiVersion, kind } = key;
     const live = selected?.object ?? (await getObjectIfServed(kube, key, signal));
     const mayCreate = operation === 'Apply' && selected === undefined && subresource === undefined;
-    const found = mayCreate && live && isCreatedByDrill(live, { task }) ? undefined : live;
+    // An Apply creates such an object again, so its undo deletes it.
+    const isReplaced =
+      live !== undefined &&
+      (live.metadata.deletionTimestamp !== undefined || isCreatedByDrill(live, { task }));
+    const found = mayCreate && isReplaced ? undefined : live;
     const value =
       subresource && found && (await readSubresourcePart(kube, key, { subresource, signal }, found));
     documents.push({

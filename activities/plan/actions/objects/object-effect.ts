@@ -11,6 +11,7 @@ import { describeKey, type KubeObject, type ObjectKey } from '../../../../kube/o
 import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { isMarkedBy } from '../../objects/marks.js';
+import { timeLeftToWait, waitUntilGone } from '../../objects/object-wait.js';
 import { matchesManifest, referenceTo } from '../../objects/objects.js';
 import { isCreatedByDrill } from './drill-objects.js';
 
@@ -87,7 +88,25 @@ export function doneEffect(
   };
 }
 
-export const stillTerminating = (object: KubeObject, effect: 'Done' | 'None'): ObjectEffect => ({
+/** Waits within the attempt's timeout until a terminating object is gone. Returns a result if it is not. */
+export async function waitForDeletion(
+  object: KubeObject,
+  effect: 'Done' | 'None',
+  attempt: Attempt,
+): Promise<ObjectEffect | undefined> {
+  const key = keyOf(object);
+  attempt.reportProgress(
+    `waiting until ${describeKey(key)} is deleted${describeFinalizers(object)}, to create it again`,
+  );
+  const result = await waitUntilGone(
+    attempt.kube,
+    { key, uid: object.metadata.uid ?? '' },
+    { signal: attempt.signal, timeoutMs: timeLeftToWait(attempt) },
+  );
+  return result.gone ? undefined : stillTerminating({ ...object, metadata: result.left.metadata }, effect);
+}
+
+const stillTerminating = (object: KubeObject, effect: 'Done' | 'None'): ObjectEffect => ({
   kind: 'retry',
   reason: 'StillTerminating',
   message: `${describeKey(keyOf(object))} is still being deleted${describeFinalizers(object)}; it can be created when it is gone`,

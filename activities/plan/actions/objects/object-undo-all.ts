@@ -13,7 +13,10 @@ import type { PriorState } from '../../objects/prior.js';
 import { refusalResult, undoneOwner } from './object-action.js';
 import type { EffectBounds } from './object-effect.js';
 import { objectErrorToResult } from './object-errors.js';
-import { deleteCreatedObject, restoreObject } from './object-undo.js';
+import { restoreObject } from './object-undo.js';
+import { deleteCreatedObject } from './undo/delete-created.js';
+import { withOwnersLast } from './undo/recreate.js';
+import { verifyUndo } from './undo/verify-undo.js';
 import { isEffectUnknown, leaveToOtherRun, unmarkedEffect } from './undo-conflict.js';
 import type { UndoContext, UndoEffect } from './undo-conflict.js';
 import { restoreFieldOwners } from './owner-restore.js';
@@ -69,7 +72,11 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
       message: 'the action left nothing to undo',
     };
   }
-  const result = await runUndoSteps(steps.reverse(), attempt);
+  const result = await withVerification(
+    await runUndoSteps(steps.reverse(), attempt),
+    recorded.state,
+    attempt,
+  );
   // An object that is created again here is still missing at the site that may come back.
   const staysDeleted =
     task.run.journal !== undefined &&
@@ -77,6 +84,21 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
   return ranIn !== undefined && staysDeleted && result.kind === 'succeeded'
     ? inOtherCluster(ranIn, result.message)
     : result;
+}
+
+/** Objects in another cluster cannot be verified from here. */
+async function withVerification(
+  result: AttemptResult,
+  state: PriorState | undefined,
+  attempt: Attempt,
+): Promise<AttemptResult> {
+  if (state === undefined || (result.kind !== 'succeeded' && result.kind !== 'skipped')) return result;
+  if (attempt.task.forward?.ranIn !== undefined) return result;
+  try {
+    return await verifyUndo(result, state, attempt);
+  } catch (error) {
+    return objectErrorToResult(error, undefined, attempt, 'Done');
+  }
 }
 
 /** A backup lacks what was recorded after it. Only a write that leaves a mark can then be ruled out. */
@@ -207,7 +229,7 @@ function buildRestoreSteps(
   context: UndoContext,
   { beforeRestore }: UndoOptions,
 ): Step[] {
-  return (recorded?.documents ?? []).flatMap((document): Step[] => {
+  return withOwnersLast(recorded?.documents ?? []).flatMap((document): Step[] => {
     const { object, key } = document;
     if (object === null) return [];
     const after = recorded?.after.find((one) => isSameKey(one.key, key));
@@ -222,6 +244,7 @@ async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<A
   const messages: string[] = [];
   const skipped: string[] = [];
   let undone = 0;
+  let reason: string | undefined;
   for (const step of steps) {
     let effect: UndoEffect;
     try {
@@ -241,6 +264,7 @@ async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<A
         break;
       case 'skipped':
         skipped.push(effect.message);
+        reason ??= effect.reason ?? 'ConflictSkipped';
         break;
       case 'failed':
       case 'retry': {
@@ -261,7 +285,5 @@ async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<A
   const message = [...skipped, ...messages].join('; ');
   const ranIn = attempt.task.forward?.ranIn;
   if (ranIn !== undefined && undone < steps.length) return inOtherCluster(ranIn, message);
-  return skipped.length === 0
-    ? { kind: 'succeeded', message }
-    : { kind: 'skipped', reason: 'ConflictSkipped', message };
+  return reason === undefined ? { kind: 'succeeded', message } : { kind: 'skipped', reason, message };
 }

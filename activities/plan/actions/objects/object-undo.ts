@@ -1,20 +1,18 @@
 /**
- * The automatic undo for one object. It deletes what the action created and restores what it changed, but never
+ * The automatic undo for one object that existed before the action. It restores what the action changed, but never
  * overwrites later changes by others (S3.16, S5.47). Every step is idempotent.
  */
 import { ANNOTATIONS, FIELD_MANAGER } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
-import { isAlreadyExists, isConflict } from '../../../../kube/error.js';
+import { isConflict } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
-import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
+import type { KubeObject } from '../../../../kube/object.js';
 import { isMarkedBy, isMarkedSince, withMarksOf, withoutMarks } from '../../objects/marks.js';
-import { deleteObject, replacedMessage } from '../../objects/object-delete.js';
-import type { Deletion } from '../../objects/object-delete.js';
-import { waitUntilGone } from '../../objects/object-wait.js';
-import { isDeepSubset, getObjectIfServed, withoutServerFields } from '../../objects/objects.js';
+import { timeLeftToWait, waitUntilGone } from '../../objects/object-wait.js';
+import { getObjectIfServed, toServedKey, withoutServerFields } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
 import { restoreFieldOwners } from './owner-restore.js';
-import { findRecreatingController, findRenamingController } from './recreated.js';
+import { listWrittenFields } from './requested-fields.js';
 import { isMergeable, createJsonPatch, createMergePatch, keepsAnyEffect, planRestore } from './restore.js';
 import { intendedResult, writtenFields } from './written-fields.js';
 import type { RecordedObject } from './written-fields.js';
@@ -25,88 +23,16 @@ import {
   conflictEffect,
   deletedSinceEffect,
   isEffectUnknown,
-  isRecreatedByUndo,
   isSameObject,
   leaveToOtherRun,
   mayOverwrite,
+  movedFieldEffect,
   unmarkedEffect,
   WRITE_TRIES,
 } from './undo-conflict.js';
 import type { UndoContext, UndoEffect } from './undo-conflict.js';
+import { acceptRecreated, hasRecordedContent, recreateObject } from './undo/recreate.js';
 import { undoneUid } from '../../../../workflows/plan/contract.js';
-
-/**
- * Deletes an object that the action created. A different object with the same name is left alone, unless an undo
- * recreated it after a later action of the run deleted the original.
- */
-export async function deleteCreatedObject(
-  created: { key: ObjectKey; uid: string },
-  context: UndoContext,
-): Promise<UndoEffect> {
-  const { attempt } = context;
-  if (attempt.task.run.fence === undefined) return deleteVersion(created, context);
-  for (let tries = 1; ; tries += 1) {
-    const current = await getObjectIfServed(attempt.kube, created.key, attempt.signal);
-    const left =
-      current?.metadata.uid === created.uid ? leaveToOtherRun(current, undefined, context) : undefined;
-    try {
-      return left ?? (await deleteVersion(created, context, current?.metadata.resourceVersion));
-    } catch (error) {
-      if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
-    }
-  }
-}
-
-async function deleteVersion(
-  created: { key: ObjectKey; uid: string },
-  context: UndoContext,
-  resourceVersion?: string,
-): Promise<UndoEffect> {
-  const { attempt } = context;
-  const { key } = created;
-  let note: string | undefined;
-  const remove = async (uid: string): Promise<Deletion> => {
-    if (context.beforeDelete !== undefined) {
-      const found = await attempt.kube.get(key, { signal: attempt.signal });
-      if (found?.metadata.uid === uid && found.metadata.deletionTimestamp === undefined) {
-        note = await context.beforeDelete(found);
-      }
-    }
-    return deleteObject(
-      attempt.kube,
-      { key, uid },
-      {
-        signal: attempt.signal,
-        deadline: attempt.deadline,
-        resourceVersion,
-        finalizerWaitMs: context.finalizerWaitMs,
-        beforeEffect: () => attempt.beforeEffect(),
-      },
-    );
-  };
-  let result = await remove(created.uid);
-  const other = result.kind === 'absent' ? result.replacedBy : undefined;
-  if (other?.metadata.uid !== undefined && isRecreatedByUndo(other, context)) {
-    result = await remove(other.metadata.uid);
-  }
-  switch (result.kind) {
-    case 'deleted':
-      return {
-        kind: 'undone',
-        message: `${describeKey(key)} deleted${note === undefined ? '' : `; ${note}`}`,
-      };
-    case 'absent':
-      return {
-        kind: 'already',
-        message:
-          result.replacedBy === undefined
-            ? `${describeKey(key)} is already gone`
-            : replacedMessage(key, result.replacedBy),
-      };
-    case 'terminating':
-      return { kind: result.final ? 'failed' : 'retry', reason: 'StillTerminating', message: result.message };
-  }
-}
 
 /**
  * Restores an object's recorded values, and then their field managers.
@@ -176,7 +102,7 @@ async function restoreValues(
     if (prior.operation === 'Delete' || current === undefined) {
       const mayCreate = prior.operation === 'Delete' || removesFirst(prior);
       if (current !== undefined) return await undoDeleteOfExisting(prior, current, context);
-      return mayCreate ? await recreate(prior, context) : deletedSinceEffect(key, context);
+      return mayCreate ? await recreateObject(prior, attempt) : deletedSinceEffect(key, context);
     }
     const isUnmarked = after === undefined && !isMarkedBy(current, context.forwardKey);
     if (isUnmarked && !mayHaveLostMark(prior, current, context))
@@ -185,6 +111,8 @@ async function restoreValues(
     if (left !== undefined) return left;
     const overwrite = mayOverwrite(prior, current, context);
     if (isUnmarked && !overwrite) return unmarkedEffect(key, 'changed', context);
+    const moved = findMovedField(prior, after, current, context);
+    if (moved !== undefined) return movedFieldEffect(key, moved, current, context);
     const plan = planObjectRestore(prior, after, current, context.forwardKey, { overwrite });
     switch (plan.kind) {
       case 'nothing':
@@ -196,8 +124,10 @@ async function restoreValues(
     }
     attempt.beforeEffect();
     try {
-      await attempt.kube.patch(key, plan.patch, {
+      await attempt.kube.patch(toServedKey(key, current), plan.patch, {
         kind: plan.type,
+        // Another version may lack a recorded field, which must not be dropped silently.
+        ...(current.apiVersion !== key.apiVersion && { fieldValidation: 'Strict' }),
         fieldManager: FIELD_MANAGER,
         signal: attempt.signal,
       });
@@ -206,6 +136,19 @@ async function restoreValues(
       if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
     }
   }
+}
+
+/** A field that is absent in another version may only have another name there. After the undo, the mark is gone. */
+function findMovedField(
+  prior: RecordedObject,
+  after: AfterDocument | undefined,
+  current: KubeObject,
+  { forwardKey }: UndoContext,
+): string | undefined {
+  if (current.apiVersion === prior.key.apiVersion || !isMarkedBy(current, forwardKey)) return undefined;
+  return listWrittenFields(prior, current, after).find(
+    ({ written, found }) => written !== undefined && found === undefined,
+  )?.field;
 }
 
 const mayHaveLostMark = (prior: RecordedObject, current: KubeObject, context: UndoContext): boolean =>
@@ -281,13 +224,13 @@ async function undoDeleteOfExisting(
   if (current.metadata.deletionTimestamp !== undefined) {
     const gone = await waitUntilGone(
       attempt.kube,
-      { key, uid: current.metadata.uid ?? uid },
+      { key: toServedKey(key, current), uid: current.metadata.uid ?? uid },
       {
         signal: attempt.signal,
-        timeoutMs: Math.min(context.finalizerWaitMs, attempt.deadline - Date.now() - 1500),
+        timeoutMs: Math.min(context.finalizerWaitMs, timeLeftToWait(attempt)),
       },
     );
-    if (gone.gone) return recreate(prior, context);
+    if (gone.gone) return recreateObject(prior, attempt);
     return {
       kind: 'retry',
       reason: 'StillTerminating',
@@ -297,7 +240,7 @@ async function undoDeleteOfExisting(
   if (current.metadata.uid === uid) {
     return { kind: 'already', message: `${describeKey(key)} was not deleted` };
   }
-  if (isDeepSubset(comparable(toRecreatableObject(prior.object)), comparable(current))) {
+  if (hasRecordedContent(prior, current)) {
     return { kind: 'already', message: `${describeKey(key)} has already been recreated` };
   }
   return (
@@ -308,56 +251,6 @@ async function undoDeleteOfExisting(
       { key, canOverwrite: false, remedy: 'delete it, or give it the original content,' },
     )
   );
-}
-
-/** A controller's copy differs from the original in assigned values, such as a pod's node, but replaces it. */
-function acceptRecreated(prior: RecordedObject, current: KubeObject | undefined): UndoEffect | undefined {
-  const controller = current && findRecreatingController(prior, current);
-  if (controller === undefined) return undefined;
-  return { kind: 'already', message: `${describeKey(prior.key)} has been recreated by ${controller}` };
-}
-
-async function recreate(prior: RecordedObject, context: UndoContext): Promise<UndoEffect> {
-  const { attempt } = context;
-  const controller = findRenamingController(prior.object);
-  if (controller !== undefined) {
-    const message = `${describeKey(prior.key)} is not created again, because ${controller} replaces its pods`;
-    return { kind: 'already', message };
-  }
-  attempt.beforeEffect();
-  try {
-    await attempt.kube.create(toRecreatableObject(prior.object), {
-      fieldManager: FIELD_MANAGER,
-      signal: attempt.signal,
-    });
-  } catch (error) {
-    if (!isAlreadyExists(error)) throw error;
-    return (
-      acceptRecreated(prior, await attempt.kube.get(prior.key, { signal: attempt.signal })) ?? {
-        kind: 'retry',
-        reason: 'Conflict',
-        message: `${describeKey(prior.key)} was created by another client while the undo was recreating it`,
-      }
-    );
-  }
-  const content = prior.key.kind === 'Namespace' ? '; its contents are not restored' : '';
-  return { kind: 'undone', message: `${describeKey(prior.key)} created again${content}` };
-}
-
-/** Strips an object so that it can be created again. */
-export function toRecreatableObject(object: KubeObject): KubeObject {
-  const body = withoutServerFields(object);
-  if (object.kind !== 'Job' || !isObject(body.spec) || body.spec.manualSelector === true) return body;
-  // These are generated for each Job and refer to the old UID.
-  const { selector: _, ...spec } = body.spec;
-  const template = isObject(spec.template) ? spec.template : {};
-  const metadata = isObject(template.metadata) ? template.metadata : {};
-  const labels = Object.fromEntries(
-    Object.entries(isObject(metadata.labels) ? metadata.labels : {}).filter(
-      ([label]) => !/(^|\/)(controller-uid|job-name)$/.test(label),
-    ),
-  );
-  return { ...body, spec: { ...spec, template: { ...template, metadata: { ...metadata, labels } } } };
 }
 
 const comparable = (object: KubeObject): KubeObject => withoutMarks(withoutServerFields(object));

@@ -22,7 +22,7 @@ import {
   formatRemovedFields,
   formatLostListItems,
   doneEffect,
-  stillTerminating,
+  waitForDeletion,
   notFoundEffect,
   describeFinalizers,
 } from './object-effect.js';
@@ -186,6 +186,8 @@ async function apply(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): 
   const mayCreate = !task.prior?.object && task.selected === undefined;
   if (mayCreate && before.object !== undefined && isCreatedByDrill(before.object, attempt))
     return replaceDrillObject(before.object, task, attempt, bounds);
+  if (mayCreate && before.object?.metadata.deletionTimestamp !== undefined)
+    return (await waitForDeletion(before.object, 'None', attempt)) ?? apply(task, attempt, bounds);
   const wanted = withoutManagedFields(task.object);
   const body = withMarks(before.existed ? wanted : withDrillMark(wanted, attempt), attempt);
   const send = (force: boolean): Promise<Written> =>
@@ -214,9 +216,9 @@ async function apply(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): 
     written = await send(true);
     if (others.length > 0) note = `took ownership from other managers: ${describeConflicts(others)}`;
   }
-  // The clean-up of a drill has deleted it, and only a finalizer keeps it.
-  if (attempt.task.run.drills !== undefined && written.stored.metadata.deletionTimestamp !== undefined)
-    return stillTerminating(written.stored, 'Done');
+  // It has been deleted since it was read, and only a finalizer keeps it.
+  if (task.selected === undefined && written.stored.metadata.deletionTimestamp !== undefined)
+    return (await waitForDeletion(written.stored, 'Done', attempt)) ?? apply(task, attempt, bounds);
   const removed = findRemovedFields(before.object, written.stored, manager);
   return doneEffect(key, written.stored, {
     created: !before.existed,

@@ -3,7 +3,7 @@ import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { isConflict, isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { Attempt } from '../../attempt/handler.js';
-import { getObjectIfServed } from '../../objects/objects.js';
+import { getObjectIfServed, toServedKey } from '../../objects/objects.js';
 import type { PriorDocument } from '../../objects/prior.js';
 import { planOwnerRestore } from './field-owners.js';
 
@@ -33,7 +33,7 @@ export async function restoreFieldOwners(
       const managedFields = planned.length === 0 ? [{}] : planned;
       attempt.beforeEffect();
       await kube.patch(
-        key,
+        toServedKey(key, current),
         { metadata: { managedFields, resourceVersion, uid } },
         { kind: 'merge', fieldManager: FIELD_MANAGER, signal },
       );

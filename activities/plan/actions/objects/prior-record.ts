@@ -45,7 +45,10 @@ export async function recordPriorState(
   const recorded = await priors.record(
     forwardOwner(attempt),
     isLost ? documents.map((document) => ({ ...document, isLate: true })) : documents,
-    { isRepeated: attempt.isRepeated || task.run.chain !== undefined, renews: renewsPriorState(task) },
+    {
+      isRepeated: attempt.isRepeated || task.run.chain !== undefined || task.resume !== undefined,
+      renews: renewsPriorState(task),
+    },
   );
   return recorded.ok
     ? { kind: 'captured', prior: recorded.prior }

@@ -89,7 +89,11 @@ function listLeaves(node: RequestedField, merged: MergeKeys | undefined): Reques
     return (requested as unknown[]).flatMap((item) => {
       const find = (list: unknown): unknown =>
         Array.isArray(list) ? (list as unknown[]).find((one) => isRequestedItem(item, one, keys)) : undefined;
-      const inner = descend(field + formatItemKey(item, keys), item, find);
+      const inner = descend(
+        field + formatItemKey(find(node.prior) ?? find(node.found) ?? item, keys),
+        item,
+        find,
+      );
       const leaves = keys.length === 0 ? [inner] : listLeaves(inner, merged);
       // The path already has the keys, so they count only for an item that has nothing else.
       const keyPaths = keys.map((key) => appendFieldName(inner.field, key));

@@ -5,7 +5,7 @@ import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { isConflict } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { getObjectIfServed } from '../../objects/objects.js';
+import { getObjectIfServed, toServedKey } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
 import { createMergePatch, fieldMaskOf, planRestore } from './restore.js';
 import { partOf, readSubresourcePart } from './subresource.js';
@@ -33,7 +33,7 @@ export async function isRecreatedWithPart(
   );
   if (part === undefined || hasOldOwner !== true) return false;
   const { subresource, value } = part;
-  const found = await readSubresourcePart(kube, key, { subresource, signal }, current);
+  const found = await readSubresourcePart(kube, toServedKey(key, current), { subresource, signal }, current);
   return isDeepStrictEqual(found, mergePatch(value, partOf(intent, subresource)));
 }
 
@@ -50,7 +50,8 @@ export async function restoreSubresource(
   const intent = partOf(prior.intent, subresource);
   for (let tries = 1; ; tries += 1) {
     const object = await getObjectIfServed(kube, key, signal);
-    const current = object && (await readSubresourcePart(kube, key, { subresource, signal }, object));
+    const current =
+      object && (await readSubresourcePart(kube, toServedKey(key, object), { subresource, signal }, object));
     if (object === undefined || current === undefined) return deletedSinceEffect(key, context);
     const left = leaveToOtherRun(object, prior.object, context);
     if (left !== undefined) return left;
@@ -71,7 +72,12 @@ export async function restoreSubresource(
         ...(createMergePatch(current, plan.desired) as KubeObject),
         metadata: { resourceVersion, uid },
       };
-      await kube.patch(key, patch, { kind: 'merge', subresource, fieldManager: FIELD_MANAGER, signal });
+      await kube.patch(toServedKey(key, object), patch, {
+        kind: 'merge',
+        subresource,
+        fieldManager: FIELD_MANAGER,
+        signal,
+      });
       return { kind: 'undone', message: `${subresource} of ${describeKey(key)} restored${plan.overwritten}` };
     } catch (error) {
       if (!isConflict(error) || tries >= WRITE_TRIES) throw error;

@@ -1,6 +1,7 @@
 /** Decides what an undo does with an object that another client has changed since the action (S8.19, S8.20). */
 import { FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
 import { truncateWithEllipsis } from '../../../../api/core/text.js';
+import { quoteLiveValue } from '../../../../api/plan/quote-live-value.js';
 import { MAX_CONFLICT_FIELDS, type UndoConflict } from '../../../../api/plan/schema/undo-conflict.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import { keyOf } from '../../../../kube/client.js';
@@ -10,6 +11,7 @@ import { undoneUid } from '../../../../workflows/plan/contract.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { isMarkedBy } from '../../objects/marks.js';
 import { isMarkWrittenBy } from './managed-fields.js';
+import { listRequestedFields } from './requested-fields.js';
 import type { RestoreConflict } from './restore.js';
 import type { RecordedObject } from './written-fields.js';
 import { CONFLICT_ADVICE } from '../../../../api/plan/undo/conflict-advice.js';
@@ -20,8 +22,8 @@ export type UndoEffect =
   | { kind: 'undone'; message: string }
   /** There is nothing left to undo. */
   | { kind: 'already'; message: string }
-  /** The object keeps the action's effect, as `onConflict: Skip` allows. */
-  | { kind: 'skipped'; message: string }
+  /** The object keeps the action's effect. Without a reason, that is because of a conflict. */
+  | { kind: 'skipped'; reason?: 'LeftInUse' | 'PartlyRestored'; message: string }
   | { kind: 'failed'; reason: string; message: string; conflict?: UndoConflict }
   | { kind: 'retry'; reason: string; message: string };
 
@@ -63,13 +65,22 @@ export function changedSinceEffect(
 ): UndoEffect {
   const isSame = isSameObject(prior, current, context);
   const how = isSame ? 'changed by another client' : 'replaced by another object, which is never overwritten';
-  const show = prior.key.kind === 'Secret' ? () => 'a hidden value' : formatValue;
-  const fields = conflicts.map((one) => ({
-    field: truncateWithEllipsis(one.field, MAX_FIELD_CHARACTERS),
-    prior: show(one.prior),
-    written: show(one.expected),
-    found: show(one.found),
-  }));
+  const named = new Map(
+    listRequestedFields(prior, current).map(({ field, requested }) => [field, requested]),
+  );
+  const fields = conflicts.map(({ field, ...values }) => {
+    // A Replace or an Apply can also remove a field that the plan does not name.
+    const quote = (value: unknown): string =>
+      named.has(field) || value === undefined
+        ? quoteLiveValue(value, { kind: prior.key.kind, named: named.get(field) })
+        : 'a hidden value';
+    return {
+      field: truncateWithEllipsis(field, MAX_FIELD_CHARACTERS),
+      prior: quote(values.prior),
+      written: quote(values.expected),
+      found: quote(values.found),
+    };
+  });
   const problem = `${describeKey(prior.key)} has since been ${how}: ${describeRestoreConflicts(fields)}`;
   return conflictEffect(problem, context, {
     key: prior.key,
@@ -78,6 +89,18 @@ export function changedSinceEffect(
     remedy: 'set these fields manually',
   });
 }
+
+export const movedFieldEffect = (
+  key: ObjectKey,
+  field: string,
+  { apiVersion }: KubeObject,
+  context: UndoContext,
+): UndoEffect =>
+  conflictEffect(
+    `${describeKey(key)} is no longer served as ${key.apiVersion}, and has no ${field} in ${apiVersion}`,
+    context,
+    { key, canOverwrite: false, remedy: `serve ${key.apiVersion} again` },
+  );
 
 /** Whether the response to a write of the action may have been lost. Another client can have removed its mark since. */
 export const isEffectUnknown = ({ attempt: { task } }: UndoContext): boolean =>
@@ -168,12 +191,6 @@ function describeRestoreConflicts(conflicts: readonly ConflictingField[]): strin
   return conflicts.length > NAMED_CONFLICTS
     ? `${named}; and ${conflicts.length - NAMED_CONFLICTS} more fields`
     : named;
-}
-
-function formatValue(value: unknown): string {
-  if (value === undefined) return 'absent';
-  const text = JSON.stringify(value);
-  return text.length > 80 ? `${text.slice(0, 80)}…` : text;
 }
 
 /** A real run can start while a step of a drill's clean-up is already under way (O4.10). */

@@ -8,8 +8,7 @@ import { childPath } from '../../../../api/core/schemas/fields.js';
 import { isObject } from '../../../../api/core/json.js';
 import { isNamedList } from '../../../../api/core/documents/named-lists.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
-import { cutText, formatTruncatedList } from '../../../../api/core/text.js';
-import { SECRET_NAME } from '../../../../api/plan/template/secret-names.js';
+import { formatTruncatedList } from '../../../../api/core/text.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { withoutMarks } from '../../objects/marks.js';
 import type { ObjectTask } from '../../objects/object-task.js';
@@ -27,7 +26,6 @@ export interface ReviewedWrite {
 }
 
 const NAMED_FIELDS = 8;
-const SHOWN_CHARACTERS = 80;
 
 /** Lists everything about a write that must be reported. */
 export const reviewWrite = (write: ReviewedWrite): Refusal[] => [
@@ -102,40 +100,29 @@ function findKeptNulls(body: unknown, before: unknown, now: unknown, path: strin
 
 function findReplacedValues({ task, manager, before, stored }: ReviewedWrite): Refusal[] {
   if (task.operation !== 'Apply' || before === undefined) return [];
-  const isSecret = task.object.kind === 'Secret';
   return findAtomicValues(before, stored, manager).flatMap(({ path, was, is }) => {
-    const lost = findLostParts(was, is, path, isSecret);
+    const lost = findLostParts(was, is, path);
     if (lost.length === 0) return [];
     const message = `${path} is replaced as a whole, which removes ${formatTruncatedList(lost, NAMED_FIELDS)}; add to the manifest whatever must stay`;
     return [{ reason: 'ReplacesWhole', message }];
   });
 }
 
-/** Lists the keys and items that a value had and no longer has. */
-function findLostParts(was: unknown, is: unknown, path: string, isSecret: boolean): string[] {
+/** Lists the keys and items that a value had and no longer has. It quotes none, because the plan does not name them. */
+function findLostParts(was: unknown, is: unknown, path: string): string[] {
   if (was === undefined || was === null) return [];
   if (is === undefined) return [path];
   if (isNamedList(was)) {
-    return was.flatMap((item) => findLostParts(item, findNamed(is, item), namedPath(path, item), isSecret));
+    return was.flatMap((item) => findLostParts(item, findNamed(is, item), namedPath(path, item)));
   }
   if (Array.isArray(was) && Array.isArray(is)) {
-    // A list of arguments can have a flag such as --password in one item and its value in the next.
-    const isHidden = isSecret || SECRET_NAME.test(`${path} ${JSON.stringify(was)}`) || was.some(isFreeText);
-    return (was as unknown[]).flatMap((item, index) => {
-      if (is.some((other) => isDeepStrictEqual(item, other))) return [];
-      return [
-        `${path}[${index}]${isHidden ? '' : ` (${cutText(JSON.stringify(item), SHOWN_CHARACTERS, '…')})`}`,
-      ];
-    });
+    return (was as unknown[]).flatMap((item, index) =>
+      is.some((other) => isDeepStrictEqual(item, other)) ? [] : [`${path}[${index}]`],
+    );
   }
   if (!isObject(was) || !isObject(is)) return [];
-  return Object.entries(was).flatMap(([key, value]) =>
-    findLostParts(value, is[key], childPath(path, key), isSecret),
-  );
+  return Object.entries(was).flatMap(([key, value]) => findLostParts(value, is[key], childPath(path, key)));
 }
-
-/** Command lines and URLs can contain credentials. Names, hosts and addresses cannot. */
-const isFreeText = (item: unknown): boolean => typeof item === 'string' && !/^\w[\w./:-]*$/.test(item);
 
 const findNamed = (list: unknown, { name }: Record<string, unknown>): unknown =>
   Array.isArray(list) ? list.find((item) => isObject(item) && item.name === name) : undefined;

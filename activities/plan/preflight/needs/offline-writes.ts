@@ -6,6 +6,7 @@ import { keyOf } from '../../../../kube/client.js';
 import { APPS } from '../../actions/clusternet/clusternet.js';
 import { readManifest } from '../../actions/objects/documents.js';
 import { renderObjectOperation } from '../../actions/objects/operations.js';
+import { listContainedTypes } from '../../actions/objects/undo/deletion-losses.js';
 import type { ObjectOperation } from '../../objects/object-task.js';
 import { renderNamespace } from './need.js';
 import type { NeedContext } from './need.js';
@@ -43,12 +44,16 @@ function listManifestWrites(action: Action, context: NeedContext): Write[] {
   const hasSelector = selector !== undefined;
   const read = readManifest(manifest, context.scope, { hasSelector });
   if (!read.ok) throw new RenderError('InvalidManifest', read.message);
-  return read.objects.map(keyOf).map((key) => ({
-    operation,
-    on: { ...key, namespace: key.namespace || context.namespace, name: hasSelector ? undefined : key.name },
-    subresource,
-    mayBeAbsent: !hasSelector && subresource === undefined,
-  }));
+  return read.objects.map((object) => {
+    const key = keyOf(object);
+    return {
+      operation,
+      on: { ...key, namespace: key.namespace || context.namespace, name: hasSelector ? undefined : key.name },
+      subresource,
+      mayBeAbsent: !hasSelector && subresource === undefined,
+      contains: listContainedTypes(object),
+    };
+  });
 }
 
 function renderOperation(

@@ -10,8 +10,10 @@ import { RenderError, renderString } from '../../../../api/plan/template/render.
 import { hasValueFrom } from '../../../../api/plan/template/value-from.js';
 import type { ManifestRef } from '../../../../api/plan/template/value-from.js';
 import type { Action, Parameter } from '../../../../api/plan/types.js';
+import { findWorkloadWaitMs, mayScale } from '../../../../api/plan/undo/undo-settings.js';
+import { SCALABLE_KINDS } from '../../actions/objects/undo/scaled-workloads.js';
 import { listActionNeeds, listSecretNeeds } from './action-needs.js';
-import { coreObjects, renderNamespace, STAND_IN } from './need.js';
+import { coreObjects, optionalNeed, renderNamespace, STAND_IN } from './need.js';
 import type { Need, NeedContext } from './need.js';
 import { listOfflineWrites } from './offline-writes.js';
 import { listWriteNeeds } from './write-needs.js';
@@ -29,7 +31,7 @@ type Requirement =
 /** `source` names the part of the plan, for messages. */
 export type RunRequirement = Requirement & { source: string };
 
-type StepContext = NeedContext & { isFenced: boolean };
+type StepContext = NeedContext & { isFenced: boolean; waitsForWorkloads: boolean };
 
 export function* listRunRequirements(snapshot: Snapshot): Generator<RunRequirement> {
   const { globalParams = [], objectives, notifications = [], stages } = snapshot.plan.spec;
@@ -111,10 +113,11 @@ function findPinnedParameters(action: Action, context: StepContext): string[] {
 }
 
 function buildContext(
-  { plan, runMode }: Snapshot,
+  snapshot: Snapshot,
   { values, pending }: MergedParameters,
   declared: readonly Parameter[],
 ): StepContext {
+  const { plan, runMode } = snapshot;
   const awaited = declared
     .filter((entry) => entry.required === true || hasValueFrom(entry))
     .map(({ name }) => name);
@@ -122,6 +125,7 @@ function buildContext(
   return {
     namespace: plan.namespace,
     isFenced: runMode === 'Drill' && plan.spec.drill !== undefined,
+    waitsForWorkloads: findWorkloadWaitMs(snapshot) !== undefined,
     scope: {
       params: { ...values, ...Object.fromEntries(unknown.map((name) => [name, STAND_IN])) },
       planName: plan.name,
@@ -183,6 +187,7 @@ function* listStep(action: Action, context: StepContext): Generator<Requirement>
     ...listActionNeeds(action, context),
     ...writes.flatMap((write) => listWriteNeeds(write, action)),
   ];
+  if (context.waitsForWorkloads && mayScale(action)) needs.push(...writes.flatMap(listScaleNeeds));
   if (context.isFenced) needs.push(...listDrillNeeds(action, writes, needs));
   for (const need of needs) yield { kind: 'need', need, target };
   for (const message of listGaps(action, writes, context)) yield { kind: 'gap', message };
@@ -193,6 +198,12 @@ function* listStep(action: Action, context: StepContext): Generator<Requirement>
   }));
   yield { kind: 'nested', plan: render(action.plan.name), params };
 }
+
+/** The undo waits until the pods of a workload that it scales down are gone. */
+const listScaleNeeds = ({ on, subresource }: Write): Need[] =>
+  subresource === 'scale' || SCALABLE_KINDS.has(on.kind)
+    ? [{ ...optionalNeed(['list'], coreObjects('Pod', on.namespace)), isForUndo: true }]
+    : [];
 
 function* listDrillNeeds(
   { target }: Action,

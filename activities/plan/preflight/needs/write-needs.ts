@@ -13,6 +13,8 @@ export interface Write {
   subresource?: string | undefined;
   /** Whether the object may be absent, so that an Apply creates it. */
   mayBeAbsent: boolean;
+  /** For a Namespace or a CRD: the kinds that are deleted with it. */
+  contains?: readonly Need['on'][];
 }
 
 const VERBS: Record<ObjectOperation, { forward: string[]; undo: string[] }> = {
@@ -45,7 +47,7 @@ export function listWriteNeeds(write: Write, action: Action): Need[] {
   return needs;
 }
 
-function listObjectNeeds({ operation, on, mayBeAbsent }: Write, action: Action): Need[] {
+function listObjectNeeds({ operation, on, mayBeAbsent, contains = [] }: Write, action: Action): Need[] {
   const creates = operation === 'Apply' && mayBeAbsent;
   const recreates = operation === 'Replace' && action.type === 'Subscription';
   const forward = new Set(recreates ? RECREATE_VERBS : VERBS[operation].forward);
@@ -57,6 +59,11 @@ function listObjectNeeds({ operation, on, mayBeAbsent }: Write, action: Action):
     { verbs: undo.filter((verb) => !forward.has(verb)), on, isForUndo: true },
     // A repeated Create reads what an earlier attempt left.
     optionalNeed(['get'], on),
+    // The undo looks for what others have put there. A Role cannot exist in a Namespace that the plan has yet to create.
+    ...(undo.includes('delete') ? contains : []).map((type) => ({
+      ...optionalNeed(['list'], type),
+      isForUndo: true,
+    })),
     // The undo gives the fields back to their managers.
     ...(operation === 'Delete' && undo.length > 0
       ? [{ ...optionalNeed(['patch'], on), isForUndo: true }]

@@ -243,3 +243,35 @@ it('derives the permissions of a finally stage that reads runPhase [O12.12]', as
     expect.stringMatching(/^shop configmaps c .*patch/),
   );
 });
+
+describe('for a revert', () => {
+  it('grants list on what a created Namespace or CRD can contain [S3.76]', async () => {
+    const spec = { group: 'apps', names: { kind: 'Writer' }, versions: [{ name: 'v1', served: true }] };
+    const crd = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition', spec };
+    const manifest = stringify({ ...crd, metadata: { name: 'writers.apps' } });
+    const { rules } = await generate([
+      write('Apply', { name: 'standby' }, 'Namespace'),
+      { type: 'KubernetesResource', resource: { manifest } },
+    ]);
+    expect(rules()).toEqual(
+      expect.arrayContaining([
+        '* persistentvolumeclaims * list',
+        '* statefulsets * list',
+        '* writers * list',
+      ]),
+    );
+  });
+
+  it.each([true, false])(
+    'grants list on the pods of a scaled workload if the plan waits: %s [S3.77]',
+    async (waits) => {
+      const web = { apiVersion: 'apps/v1', kind: 'Deployment' };
+      const manifest = stringify({ ...web, metadata: { name: 'web' }, spec: { replicas: 1 } });
+      const { rules } = await generate([
+        { type: 'KubernetesResource', resource: { operation: 'Apply', manifest } },
+        ...(waits ? [{ type: 'Wait', wait: { for: { ...web, name: 'web' }, ready: true } }] : []),
+      ]);
+      expect(rules().includes('shop pods * list')).toBe(waits);
+    },
+  );
+});

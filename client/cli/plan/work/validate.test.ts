@@ -193,3 +193,13 @@ spec:
     ['8', 'InvalidWhen'],
   ]);
 });
+
+it('gives advice on a Job without a rollback, and passes --strict [S3.78]', async () => {
+  const job = '{name: promote, type: Job, job: {script: {image: "db:1", source: promote}}}';
+  const head = 'apiVersion: dr.bkbcs.tencent.com/v1alpha1\nkind: DRWorkflow\nmetadata: {name: w}';
+  await writeFile(join(folder, 'w.yaml'), `${head}\nspec: {actions: [${job}]}`);
+  expect(await run(folder, '--strict')).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('WorkNotUndone'),
+  });
+});

@@ -95,7 +95,8 @@ export async function runValidateCommand(
     );
   }
   const nothing = checked.length === 0 && allFaults.length === 0;
-  return errors > 0 || nothing || (options.strict === true && warnings > 0) ? EXIT.invalid : EXIT.ok;
+  const failsStrict = options.strict === true && problems.some(({ isAdvice }) => isAdvice !== true);
+  return errors > 0 || nothing || failsStrict ? EXIT.invalid : EXIT.ok;
 }
 
 /** Returns the ServiceAccounts in the manifests, as `namespace/name`. */

@@ -1,0 +1,39 @@
+/** Compiles what the automatic undo of an action needs to know about its plan. */
+import { rollbackOf, timeoutOf } from '../actions/action-defaults.js';
+import { drillSpecOf } from '../drill/fenced.js';
+import type { ActionInput } from '../snapshot/run.js';
+import type { Snapshot } from '../snapshot/snapshot-types.js';
+import type { Action } from '../types.js';
+import { leavesJobWork } from './job-work.js';
+
+const WORKLOAD_KINDS = new Set(['Pod', 'Deployment', 'StatefulSet', 'ReplicaSet']);
+/** A manifest that names such a kind, or leaves its kind to a placeholder. */
+const MAY_HAVE_CONTENTS = /\b(Namespace|CustomResourceDefinition)\b|^\s*(kind:.*)?\{\{/m;
+
+export function compileUndoSettings(
+  action: Action,
+  snapshot: Snapshot,
+): Pick<ActionInput, 'leavesWork' | 'workloadWaitMs' | 'readsContents'> {
+  if (leavesJobWork(action)) return drillSpecOf(snapshot) === undefined ? { leavesWork: true } : {};
+  const workloadWaitMs = mayScale(action) ? findWorkloadWaitMs(snapshot) : undefined;
+  const readsContents =
+    rollbackOf(action) === undefined && MAY_HAVE_CONTENTS.test(action.resource?.manifest ?? '');
+  return { ...(workloadWaitMs !== undefined && { workloadWaitMs }), ...(readsContents && { readsContents }) };
+}
+
+/** Whether the automatic undo of an action may change a replica count. */
+export function mayScale(action: Action): boolean {
+  const { resource } = action;
+  if (resource === undefined || rollbackOf(action) !== undefined) return false;
+  const { operation = 'Create', manifest } = resource;
+  return operation !== 'Create' && operation !== 'Delete' && manifest.includes('replicas');
+}
+
+/** The longest timeout of the plan's Waits for workloads or pods. Undefined if it has none. */
+export function findWorkloadWaitMs({ workflows }: Snapshot): number | undefined {
+  const timeouts = Object.values(workflows)
+    .flatMap(({ spec }) => spec.actions)
+    .filter(({ wait }) => WORKLOAD_KINDS.has(wait?.for?.kind ?? ''))
+    .map((wait) => timeoutOf(wait));
+  return timeouts.length === 0 ? undefined : Math.max(...timeouts);
+}
