@@ -1,10 +1,12 @@
 /** The rules for continuing a run that clients and the bridge share (S9). Workflow code imports this file. */
 import { isTerminalExecution } from '../core/phase.js';
+import { formatTruncatedList } from '../core/text.js';
 import { isSkipAllRevert } from './effects/skip-all.js';
 import type { PlanRefusal, Reason } from './reasons.js';
-import { DECISION_NEEDED } from './reasons/properties.js';
+import { DECISION_NEEDED, TOLERATED } from './reasons/properties.js';
 import type { ActionAddress } from './snapshot/run.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from './types.js';
+import { listPlacedActions } from './undo/placed-actions.js';
 import { positionOf } from './undo/undo.js';
 
 /** The failure of an action whose earlier effect cannot be found. */
@@ -17,7 +19,7 @@ export const decisionNeeded = (
 });
 
 /** Admission returns the outline of a continuation as warnings that begin with these words and a colon. */
-export const OUTLINE_LABELS = ['kept', 'runs', 'unknown', 'repeats', 'skips'] as const;
+export const OUTLINE_LABELS = ['kept', 'runs', 'unknown', 'repeats', 'skips', 'checked'] as const;
 
 /** Separates the outline from the other warnings of admission. */
 export function splitOutline(answers: readonly string[]): {
@@ -48,11 +50,14 @@ export const hasUndoBegun = ({ status = {} }: DRPlanExecution): boolean =>
   (status.undone ?? []).length > 0 ||
   (status.conditions ?? []).some(({ type }) => type === 'RolledBack' || type === 'FullyReverted');
 
+const MAX_LISTED = 10;
+
 /** Returns why an execution cannot be continued, as far as the execution itself shows. */
 export function checkContinuable(
   execution: DRPlanExecution,
-  { preempt = false } = {},
+  request: Pick<DRPlanExecutionSpec, 'preempt' | 'repeatActions' | 'skipActions'> = {},
 ): PlanRefusal | undefined {
+  const { preempt = false, repeatActions = [], skipActions = [] } = request;
   const { metadata, spec, status = {} } = execution;
   const refuse = (why: string, reason: Reason = 'NotContinuable'): PlanRefusal => ({
     reason,
@@ -67,7 +72,20 @@ export function checkContinuable(
       `was already continued by "${status.continuedBy.name}"; continue that execution instead`,
       'AlreadyContinued',
     );
-  if (status.phase === 'Succeeded') return refuse('has succeeded, so nothing is left to continue');
+  if (status.phase === 'Succeeded' && !hasUndoBegun(execution)) {
+    const tolerated = listPlacedActions(status.stageStatuses ?? []).filter(
+      (action) => action.status.reason === TOLERATED,
+    );
+    if (tolerated.length === 0) return refuse('has succeeded, so nothing is left to continue');
+    // The decisions of a preemption were made while the run was still going.
+    if (preempt || repeatActions.length + skipActions.length === 0)
+      return refuse(
+        `has succeeded, but has tolerated the failure of ${formatTruncatedList(
+          tolerated.map(({ path }) => path),
+          MAX_LISTED,
+        )}; run "drover continue ${metadata.name} --reason TEXT" with --repeat ACTION to do such a step now, or with --skip ACTION if it was done by hand`,
+      );
+  }
   if (!isTerminalExecution(status.phase) && !preempt)
     return refuse(
       `is ${status.phase ?? 'Pending'}; cancel it first, or in an Emergency take over with --preempt (spec.preempt)`,

@@ -149,9 +149,9 @@ export async function continueExecution(
   const params = Object.entries(options.params ?? {}).map(([name, value]) => ({ name, value }));
   return runCall(`the continuation of ${describeTarget(target)}`, options, async (call) => {
     const execution = await readExecution(connection, target, call);
-    const obstacle = checkContinuable(execution, options);
-    if (obstacle !== undefined) throw new DroverError('InvalidState', obstacle.message);
     const spec = buildContinueSpec(execution, options, params);
+    const obstacle = checkContinuable(execution, spec);
+    if (obstacle !== undefined) throw new DroverError('InvalidState', obstacle.message);
     const name = options.name ?? generateExecutionName(spec.planRef, 'Execute');
     return toExecution(
       await submitExecution(connection.kube, { namespace: target.namespace, name, spec }, call),

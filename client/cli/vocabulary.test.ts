@@ -62,6 +62,7 @@ const FLAGS: Record<string, RegExp> = {
   '--raw': /unformatted|without quotes/,
   '--reason <text>': /reason|^why |^how you know|^what you found/,
   '--refresh-only': /only the state/,
+  '--repeat <action>': /run this .*action/,
   '--replace <address>': /force replacement/,
   '--run-mode <mode>': /run mode|type of run/,
   '--selector <labels>': /by label/,

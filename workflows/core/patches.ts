@@ -26,6 +26,7 @@ export const PATCHES = {
   'repeats-interrupted': ['0.3.0', 'A skip repeats interrupted actions, and a retry keeps their history.'],
   'forced-skip': ['0.3.0', 'A forced skip gives up a running action.'],
   'skips-keep-order': ['0.3.0', 'A skipped action releases its dependents only after its dependencies.'],
+  'silent-target-holds-undo': ['0.4.0', 'A run that went past a silent target does not roll back.'],
 
   // Terraform runs
   'bounds-asks-of-full-hosts': ['0.1.0', 'An operation that waits long for a host continues as new.'],

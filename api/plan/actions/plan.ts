@@ -65,6 +65,10 @@ export const plan = {
         coverage: drillCoverageSchema.optional(),
         commandMayRun: z.boolean().optional().describe('One of its commands is not known to have ended.'),
         ranNothing: z.boolean().optional().describe('It succeeded, but its actions were left out.'),
+        unanswered: z
+          .enum(['Passed', 'Failed'])
+          .optional()
+          .describe('It went past, or failed at, a target that did not answer.'),
       })
       .optional()
       .describe('Plan: the nested execution.'),

@@ -3,6 +3,7 @@ import { formatDuration, parseDuration } from '../../core/duration.js';
 import { isTerminalExecution } from '../../core/phase.js';
 import { findCriticalPath } from '../critical-path.js';
 import type { PathSegment } from '../critical-path.js';
+import { isCatchUp } from '../runs/owed-steps.js';
 import { MAX_CRITICAL_SEGMENTS } from '../schema/objectives.js';
 import type { ObjectivesStatus } from '../schema/objectives.js';
 import type { DRPlanExecutionStatus, StageStatus } from '../types.js';
@@ -27,7 +28,8 @@ export function measureObjectives(
   now: number,
 ): ObjectivesStatus | undefined {
   const { objectives, stageStatuses: stages = [] } = status;
-  if (objectives?.rto === undefined) return objectives;
+  // A catch-up keeps the measurement of the run that recovered.
+  if (objectives?.rto === undefined || isCatchUp(status)) return objectives;
   const recovery = findRecovery(status, objectives.rto.recoveredAfter);
   const { measured: known, recoveredAt: _, waitingForPeople: __, ...unmeasured } = objectives.rto;
   if (known !== undefined && recovery.kind !== 'rolledBack') return objectives;

@@ -13,7 +13,7 @@ export const REQUESTS = {
       'Approve or reject it. If it has failed, retry it or abort.',
     ],
     EffectInDoubt: [
-      'The failed action may have taken effect with the old parameters.',
+      'A failed or repeated action may have taken effect with the old parameters, or an undo needs its outputs.',
       'Check what it did, then repeat the request with `--force`.',
     ],
     InvalidRequest: ['The request is malformed.', 'Correct the field that the message names.'],

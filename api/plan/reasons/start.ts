@@ -54,7 +54,7 @@ export const NOT_STARTED = {
       'Set it in the plan, or pass it with `-p NAME=VALUE`.',
     ],
     NotContinuable: [
-      'The execution succeeded, is no real run, or has been undone in part.',
+      'The execution succeeded and owes no step, is no real run, or has been undone in part.',
       'Revert it if necessary, then run the plan again.',
     ],
     OutputsLost: [

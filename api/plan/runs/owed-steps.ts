@@ -1,6 +1,5 @@
-/** The steps that an Emergency run has tolerated, and that are still to be done. */
+/** The steps that an Emergency run has tolerated, and that are still to be done (S9.9). */
 import { hasUndoBegun } from '../continuation.js';
-import { withoutFinally } from '../progress.js';
 import { TOLERATED } from '../reasons/properties.js';
 import type { ActionStatus, DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
 import { isFinished } from '../undo/action-effect.js';
@@ -29,7 +28,7 @@ export function listOwedSteps(execution: DRPlanExecution): OwedStep[] {
   if (spec.operationType !== 'Execute' || spec.runMode !== 'Emergency') return [];
   if (status.phase !== 'Succeeded' && !isCatchUp(status)) return [];
   if (status.continuedBy !== undefined || hasUndoBegun(execution)) return [];
-  return listPlacedActions(withoutFinally(status.stageStatuses ?? []))
+  return listPlacedActions(status.stageStatuses ?? [])
     .filter((action) => isOwed(action.status))
     .map(({ path, position, status: { message, reason, phase } }) => ({
       path,

@@ -13,7 +13,7 @@ const partSchema = z
   .object({
     ...executionLink,
     runMode: z.string().describe('Planned or Emergency.'),
-    phase: z.string().describe('Failed or Cancelled.'),
+    phase: z.string().describe('Failed or Cancelled, or Succeeded before a catch-up.'),
     reason: z.string().optional().describe('Why it ended.'),
   })
   .describe('An earlier execution.');

@@ -113,8 +113,9 @@ const earlierAttemptSchema = z
     effect: clusterActionStatusSchema.shape.effect,
     answers: approvalStateSchema.shape.answers.optional().describe('Approval: the answers.'),
     continued: z.boolean().optional().describe('Plan: the retry continued the nested execution.'),
+    succeeded: z.boolean().optional().describe('It succeeded, and a user repeated it.'),
   })
-  .describe('A failed attempt.');
+  .describe('An attempt that failed or was repeated.');
 
 export const actionStatusSchema = z
   .object({
@@ -153,6 +154,7 @@ export const actionStatusSchema = z
       .optional()
       .describe("The attempts before users' retries."),
     unreachable: unreachableSchema.optional(),
+    unanswered: z.boolean().optional().describe('Its tolerated failure was a timeout or a silent target.'),
     outputs: actionOutputsSchema.optional(),
     clusterStatuses: z
       .array(clusterActionStatusSchema)

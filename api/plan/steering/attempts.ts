@@ -5,7 +5,11 @@ import type { ActionStatus } from '../types.js';
 const MAX_ATTEMPTS = 20;
 const MAX_MESSAGE_CHARACTERS = 500;
 
-/** Adds an action's failure to its earlier attempts (O2.10). */
+/** Whether a user has repeated the action after its success. */
+export const hasSucceededBefore = ({ earlierAttempts = [] }: ActionStatus): boolean =>
+  earlierAttempts.some(({ succeeded }) => succeeded === true);
+
+/** Adds an action's result to its earlier attempts (O2.10). */
 export function recordAttempt(action: ActionStatus, continued?: boolean): void {
   const { earlierAttempts = [], startTime, completionTime, reason, message = '', effect, outputs } = action;
   const answers = outputs?.approval?.answers ?? [];
@@ -19,11 +23,14 @@ export function recordAttempt(action: ActionStatus, continued?: boolean): void {
       message: cutText(message, MAX_MESSAGE_CHARACTERS, '…'),
       effect,
       continued,
+      succeeded: action.phase === 'Succeeded' || undefined,
       answers: answers.length === 0 ? undefined : answers,
     },
   ];
+  const firstSuccess = all.findIndex(({ succeeded }) => succeeded);
   action.earlierAttempts = all.filter(
-    (attempt, index) => index === 0 || index > all.length - MAX_ATTEMPTS || attempt.answers !== undefined,
+    (attempt, index) =>
+      [0, firstSuccess].includes(index) || index > all.length - MAX_ATTEMPTS || attempt.answers !== undefined,
   );
   // The old question must not look open until the new one is asked.
   if (outputs?.approval !== undefined) delete action.outputs;

@@ -19,6 +19,7 @@ export const REQUESTS_ANNOTATION = `${GROUP}/requests`;
 export const FORCED_CANCEL = 'force-cancel';
 
 export const MAX_REASON_LENGTH = 500;
+export const MAX_REPEATS = 20;
 
 /** The value of a request's annotation (O1.2). */
 export interface SteerArguments {
@@ -32,6 +33,8 @@ export interface SteerArguments {
   force?: boolean;
   /** A retry continues the executions of nested plans instead of starting new ones. */
   continue?: boolean;
+  /** A retry also runs these actions of its workflow again, which have succeeded. By name. */
+  repeat?: string[];
 }
 
 /** A request as the bridge sends it to the run. */
@@ -83,6 +86,14 @@ const FIELDS: Record<Field, { expected: string; accepts: (value: unknown) => boo
     accepts: (value) =>
       isObject(value) && Object.keys(value).length > 0 && Object.values(value).every(isScalar),
   },
+  repeat: {
+    expected: `a list of 1 to ${MAX_REPEATS} action names`,
+    accepts: (value) =>
+      Array.isArray(value) &&
+      value.length > 0 &&
+      value.length <= MAX_REPEATS &&
+      value.every((name) => typeof name === 'string'),
+  },
   continue: { expected: 'true or false', accepts: (value) => typeof value === 'boolean' },
   force: { expected: 'true or false', accepts: (value) => typeof value === 'boolean' },
 };
@@ -91,7 +102,7 @@ const FIELDS_BY_VERB: Record<SteerVerb, readonly Field[]> = {
   pause: ['reason'],
   resume: ['reason'],
   'clean-up': ['reason'],
-  retry: ['reason', 'at', 'round', 'params', 'force', 'continue'],
+  retry: ['reason', 'at', 'round', 'params', 'force', 'continue', 'repeat'],
   skip: ['reason', 'at', 'round', 'force'],
   abort: ['reason', 'at', 'round'],
 };
@@ -154,10 +165,13 @@ export type SteerResult = { result: 'Applied'; message: string; waitingSince?: s
 
 /** Builds the entry of the audit trail for a request. */
 export function buildIntervention(
-  request: Pick<SteerRequest, 'id' | 'verb' | 'user' | 'verified' | 'time' | 'at' | 'reason' | 'params'>,
+  request: Pick<
+    SteerRequest,
+    'id' | 'verb' | 'user' | 'verified' | 'time' | 'at' | 'reason' | 'params' | 'repeat'
+  >,
   outcome: SteerResult,
 ): Intervention {
-  const { id, verb, user, verified, time, at, reason, params } = request;
+  const { id, verb, user, verified, time, at, reason, params, repeat } = request;
   return {
     id,
     verb,
@@ -167,6 +181,7 @@ export function buildIntervention(
     ...(at !== undefined && { at }),
     ...(reason !== undefined && { reason }),
     ...(params !== undefined && { params }),
+    ...(repeat !== undefined && { repeat }),
     ...('result' in outcome
       ? outcome
       : { result: 'Refused', refusal: outcome.reason, message: outcome.message }),

@@ -48,7 +48,7 @@ interface TargetRules {
   repeatsInterrupted?: () => boolean;
 }
 
-type TargetedRequest = Pick<SteerRequest, 'verb' | 'at' | 'round' | 'params' | 'force'>;
+type TargetedRequest = Pick<SteerRequest, 'verb' | 'at' | 'round' | 'params' | 'force' | 'repeat'>;
 
 /**
  * Finds what a request applies to, or why it cannot be applied.
@@ -71,6 +71,7 @@ export function findSteerTarget(
     const failed = listFailedActions(workflow);
     return (
       checkRound(request, action === undefined ? failed : [action]) ??
+      checkRepeatable(request, workflow) ??
       checkAnswer(request, failed, rules) ?? { kind: 'failure', workflow }
     );
   }
@@ -112,6 +113,22 @@ function checkRound({ round, at }: TargetedRequest, failed: readonly ActionStatu
     : stateChanged(`the request is for round ${round}, but the failure at ${at} is from round ${current}`);
 }
 
+function checkRepeatable(
+  { repeat = [], at }: TargetedRequest,
+  { actionStatuses = [] }: WorkflowExecutionStatus,
+): Refusal | undefined {
+  for (const name of repeat) {
+    const phase = actionStatuses.find((action) => action.name === name)?.phase;
+    if (phase === undefined)
+      return stateChanged(
+        `the workflow of ${at} has no action ${JSON.stringify(name)}; to repeat one of another workflow, abort the run and continue it with --repeat`,
+      );
+    if (phase !== 'Succeeded')
+      return stateChanged(`action "${name}" is ${phase}, and only one that has succeeded can be repeated`);
+  }
+  return undefined;
+}
+
 function checkAnswer(
   { verb, params, force }: TargetedRequest,
   failed: readonly ActionStatus[],
@@ -142,6 +159,8 @@ export interface WaitingWorkflow {
   at: string;
   stage: string;
   failed: ActionStatus[];
+  /** A retry keeps them, unless it repeats them. */
+  succeeded: ActionStatus[];
   /** The first action that failed on its own. A request for it cannot answer a later failure of the workflow. */
   cause: { at: string; round: number; action: ActionStatus };
 }
@@ -158,6 +177,7 @@ export const listWaitingWorkflows = (stages: readonly StageStatus[]): WaitingWor
         round: action.round ?? 0,
         action,
       };
-      return [{ at, stage: name, failed, cause }];
+      const succeeded = (workflow.actionStatuses ?? []).filter(({ phase }) => phase === 'Succeeded');
+      return [{ at, stage: name, failed, succeeded, cause }];
     }),
   );

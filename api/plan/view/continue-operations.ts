@@ -2,6 +2,7 @@
 import type { ViewInput, ViewInputs, ViewOperation } from '../../core/view/model.js';
 import { hasFlag, optionalFlags, optionalText, readNamesInput, requiredText } from '../../core/view/parts.js';
 import { buildContinuationSpec, checkContinuable } from '../continuation.js';
+import { listOwedSteps } from '../runs/owed-steps.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
 import { isInDoubt } from '../undo/action-effect.js';
 import { listPlacedActions, type PlacedAction } from '../undo/placed-actions.js';
@@ -14,6 +15,7 @@ const KEEPS = 'A new execution keeps the finished actions and runs the others';
 const FORCE = 'Continue although a lost run may have rolled back, or a finally stage has run.';
 
 export function listContinueOperations(execution: DRPlanExecution): ViewOperation[] {
+  if (execution.status?.phase === 'Succeeded') return listCatchUps(execution);
   const isLive = execution.status?.phase === 'Running';
   if (checkContinuable(execution, { preempt: isLive }) !== undefined) return [];
   const planned = buildContinuation(execution, {
@@ -34,13 +36,26 @@ export function listContinueOperations(execution: DRPlanExecution): ViewOperatio
   return execution.spec.runMode === 'Emergency' ? [planned] : [planned, emergency];
 }
 
+const listCatchUps = (execution: DRPlanExecution): ViewOperation[] =>
+  listOwedSteps(execution).length === 0
+    ? []
+    : [
+        buildContinuation(execution, {
+          id: 'continue',
+          label: 'Catch up',
+          description:
+            'A new execution does the tolerated steps that you choose. It undoes nothing, even if they fail.',
+        }),
+      ];
+
 function buildContinuation(
   execution: DRPlanExecution,
   texts: Pick<ViewOperation, 'id' | 'label' | 'description'>,
   fields: Partial<DRPlanExecutionSpec> = {},
 ): ViewOperation {
+  const owed = new Set(listOwedSteps(execution).map(({ position }) => position));
   const doubtful = listPlacedActions(execution.status?.stageStatuses ?? [])
-    .filter(({ status }) => isInDoubt(status))
+    .filter(({ status, position }) => isInDoubt(status) || owed.has(position))
     .slice(0, MAX_DECISIONS);
   const chosen = (inputs: ViewInputs, choice: 'repeat' | 'skip'): string[] => [
     ...doubtful.filter((one) => inputs[toInputName(one)] === choice).map(({ position }) => position),

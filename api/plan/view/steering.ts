@@ -6,6 +6,7 @@ import {
   optionalFlags,
   optionalText,
   readListInput,
+  readNamesInput,
   readPairsInput,
   readTextInput,
   requiredText,
@@ -100,22 +101,31 @@ export function listFailureAnswers(execution: DRPlanExecution, waiting: WaitingW
 
 const MAX_NAMED_FAILURES = 2;
 
-function buildRetry(execution: DRPlanExecution, { failed }: WaitingWorkflow, target: Target): ViewOperation {
+function buildRetry(
+  execution: DRPlanExecution,
+  { failed, succeeded }: WaitingWorkflow,
+  target: Target,
+): ViewOperation {
   const retry = buildSteerOperation(execution, 'retry', target);
-  if (!failed.some(({ type }) => type === 'Plan')) return retry;
   const flags = optionalFlags({
     continue: 'Keep the finished actions of the nested plan. Otherwise all of it runs again.',
   });
   return {
     ...retry,
-    inputs: [{ ...flags, isAdvanced: false }, ...retry.inputs],
-    ...toAnnotationWrites(steerAnnotation('retry'), (inputs) =>
-      JSON.stringify({
+    inputs: [
+      ...(failed.some(({ type }) => type === 'Plan') ? [{ ...flags, isAdvanced: false }] : []),
+      ...retry.inputs,
+      ...(succeeded.length === 0 ? [] : [{ ...optionalText('repeatActions'), isAdvanced: true }]),
+    ],
+    ...toAnnotationWrites(steerAnnotation('retry'), (inputs) => {
+      const repeat = readNamesInput(inputs, 'repeatActions');
+      return JSON.stringify({
         ...target,
         reason: readTextInput(inputs, 'reason'),
         continue: hasFlag(inputs, 'continue') || undefined,
-      }),
-    ),
+        repeat: repeat.length === 0 ? undefined : repeat,
+      });
+    }),
   };
 }
 

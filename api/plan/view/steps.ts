@@ -132,8 +132,8 @@ function listWorkflowSteps(
 const listAttemptSteps = ({ name, earlierAttempts = [] }: ActionStatus, parent: string): ViewStep[] =>
   earlierAttempts.map((attempt) => ({
     ...toStep(
-      { ...attempt, phase: 'Failed' },
+      { ...attempt, phase: attempt.succeeded === true ? 'Succeeded' : 'Failed' },
       { id: `${parent}#${attempt.number}`, parent, level: 'attempt', name: `${name} #${attempt.number}` },
     ),
-    tone: attempt.reason === 'FailFast' ? 'idle' : 'warning',
+    tone: attempt.reason === 'FailFast' || attempt.succeeded === true ? 'idle' : 'warning',
   }));

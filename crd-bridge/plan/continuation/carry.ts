@@ -1,14 +1,15 @@
 /** Builds the stages of a continuation, each with the status from which it starts (S9.3). Pure. */
 import { resolveDependencies } from '../../../api/core/graph.js';
 import { progressOf } from '../../../api/plan/progress.js';
-import { PASSED_OVER } from '../../../api/plan/reasons/properties.js';
+import { PASSED_OVER, TOLERATED } from '../../../api/plan/reasons/properties.js';
 import type { ActionInput, StageInput } from '../../../api/plan/snapshot/run.js';
-import { recordAttempt } from '../../../api/plan/steering/attempts.js';
+import { hasSucceededBefore, recordAttempt } from '../../../api/plan/steering/attempts.js';
 import { resolveRunParamChanges } from '../../../api/plan/steering/params.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import { isFinished, isUnobserved, mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { StartRejectedError } from '../start/start-rejected.js';
+import { catchesUp, withNormalLimits } from './catch-up.js';
 import { buildChainStatus, toRunChain } from './chain.js';
 import { assignUndoOrder, findAncestors } from './order.js';
 import { isReopened, type ContinuationRequest, type OutlinedAction } from './actions.js';
@@ -25,6 +26,10 @@ export function carryStages(
   const changes = resolveRunParamChanges(snapshot, spec.params ?? []);
   if ('reason' in changes) throw new StartRejectedError(changes);
   const byPosition = new Map(outline.map((action) => [action.position, action]));
+  const toInput = (action: OutlinedAction): ActionInput => {
+    const input = withResume(request, action, outline);
+    return catchesUp(request) ? withNormalLimits(input, action) : input;
+  };
   const carried = stages.map((input, stage) => {
     const recorded = predecessor.status?.stageStatuses?.[stage];
     const uses = input.workflows.map((use, workflow) => {
@@ -34,7 +39,7 @@ export function carryStages(
       const known = recorded?.workflowExecutions?.[workflow];
       if (known === undefined || actions.length < use.actions.length) throw incompleteStatus(request);
       return {
-        input: { ...use, actions: actions.map((action) => withResume(request, action, outline)) },
+        input: { ...use, actions: actions.map(toInput) },
         status: carryWorkflow(
           known,
           actions.map((action) => ({
@@ -90,8 +95,9 @@ function withResume(
   const untouched = status.clusterStatuses?.filter(
     (part) => !lost && !mayHaveEffect(part) && part.reason !== 'Interrupted',
   );
+  const isExecuted = action.nested?.hasSucceeded === true || hasSucceededBefore(status);
   const resume = {
-    ...(treatment === 'repeat' && action.nested?.hasSucceeded === true && { reruns: true }),
+    ...(treatment === 'repeat' && isExecuted && { reruns: true }),
     keepsKey: effect === 'Unknown' && input.step === undefined,
     repeats: treatment === 'repeat',
     mayLackRecord:
@@ -108,7 +114,8 @@ function carryAction(
   const status = structuredClone(action.status);
   if (action.treatment === 'keep') return { carriedOver: predecessor.metadata.name, ...status };
   const effect = needsUndo(action) && !startsOver(action) ? effectOf(action) : 'None';
-  if (status.phase === 'Failed') recordAttempt(status);
+  const isRepeated = action.treatment === 'repeat' && status.phase === 'Succeeded';
+  if (status.phase === 'Failed' || status.reason === TOLERATED || isRepeated) recordAttempt(status);
   const { name, type, hookType, round, order, overrides, earlierAttempts, clusterStatuses } = status;
   const outputs = withLostCommand(action);
   const lacksClusters =

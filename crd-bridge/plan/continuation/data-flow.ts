@@ -3,6 +3,7 @@ import { hasTruncatedBody } from '../../../api/plan/snapshot/body-excerpt.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import { readsAnyAction } from '../../../api/plan/snapshot/views.js';
 import { usesParameter } from '../../../api/plan/steering/params.js';
+import { undoNeedsOutputsOf } from '../../../api/plan/steering/repeats.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { rejectStart } from '../start/start-rejected.js';
 import { isHarmless, needsUndo } from './treatment.js';
@@ -21,9 +22,8 @@ export const readsFrom = (reader: OutlinedAction, source: OutlinedAction): boole
     : isPassedFrom(reader, source);
 
 export const undoReadsFrom = (reader: OutlinedAction, source: OutlinedAction): boolean =>
-  isSibling(reader, source) && Object.hasOwn(reader.input.undoReads?.outputs ?? {}, source.name);
+  isSibling(reader, source) && undoNeedsOutputsOf(reader.input, source.name);
 
-/** Within a workflow, an undo reads the newest outputs of the other actions. */
 export function assertOutputsReplaceable(source: OutlinedAction, outline: readonly OutlinedAction[]): void {
   if (source.status.phase !== 'Succeeded' || isHarmless(source)) return;
   const readers = outline.filter((one) => !isReopened(one) && needsUndo(one) && undoReadsFrom(one, source));

@@ -56,7 +56,7 @@ function ran(name: string, action: object, outcome: { phase: string } = DONE, st
       phase: parent ? outcome.phase : 'Failed',
       startTime: '2026-01-01T00:00:00Z',
       temporal: { workflowId: 'dr/old/n/e/u' },
-      snapshotRef: { name },
+      snapshotRef: { name, digest: name },
       stageStatuses,
       ...status,
     },

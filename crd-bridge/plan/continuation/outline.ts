@@ -1,6 +1,5 @@
 /** Decides what a continuation does with every action, and checks that this is safe (S9.2, S9.3). Pure. */
 import { error, formatFieldValue } from '../../../api/core/schemas/fields.js';
-import { OUTLINE_LABELS } from '../../../api/plan/continuation.js';
 import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
 import { isFinished } from '../../../api/plan/undo/action-effect.js';
@@ -13,18 +12,14 @@ import {
   type LocatedAction,
   type OutlinedAction,
 } from './actions.js';
+import { assertChoosesOwedStep, catchesUp } from './catch-up.js';
 import {
   assertOutputsKnown,
   assertOutputsReplaceable,
   assertSameTarget,
   listReopenedSources,
 } from './data-flow.js';
-import {
-  assertMayFollowFinally,
-  describeFinally,
-  hasFinallyRunInChain,
-  listStartedInFinally,
-} from './finally.js';
+import { assertMayFollowFinally, hasFinallyRunInChain } from './finally.js';
 import { findPositionsBefore } from './order.js';
 import {
   decideTreatment,
@@ -60,10 +55,12 @@ export function outlineContinuation(
     treatment: decideTreatment(action, {
       ...common,
       choice: choices.get(action.position),
-      isPassed: passed.has(action.position),
+      isPassed: catchesUp(request) || passed.has(action.position),
     }),
   }));
-  reopenStaleConditions(outline, stages, common);
+  // Weeks may have passed, so a catch-up starts no step that its user has not named.
+  if (catchesUp(request)) assertChoosesOwedStep(request, outline);
+  else reopenStaleConditions(outline, stages, common);
   for (const action of outline) assertNestedApprovals(request, action, chosen.get(action.position));
   assertDecided(request, outline);
   for (const action of outline.filter(isReopened)) {
@@ -74,7 +71,7 @@ export function outlineContinuation(
   return outline;
 }
 
-const isChanged = ({ spec, predecessor, snapshot }: ContinuationRequest): boolean =>
+export const isChanged = ({ spec, predecessor, snapshot }: ContinuationRequest): boolean =>
   (spec.params ?? []).length > 0 || snapshot.runMode !== (predecessor.spec.runMode ?? 'Planned');
 
 const hasMovedRunOn = (action: RecordedAction): boolean =>
@@ -126,9 +123,10 @@ function resolveChoices(
   actions: readonly LocatedAction[],
 ): Map<string, Choice> {
   const choices = new Map<string, Choice>();
+  // An action may finish between the user's decision and a preemption, and must then not run twice.
+  const mayRepeatWrite = spec.preempt !== true || hasFinallyRunInChain(actions);
   const choose = (action: LocatedAction, choice: Choice): string | undefined => {
-    const refusal = refuseChoice(action, choice, { hasFinallyRun: hasFinallyRunInChain(actions), requester });
-    // The action may have finished between the user's decision and the preemption.
+    const refusal = refuseChoice(action, choice, { mayRepeatWrite, requester });
     if (refusal !== undefined)
       return spec.preempt === true && action.type !== 'Approval' ? undefined : refusal;
     if ((choices.get(action.position) ?? choice) !== choice) return 'which is also repeated; choose one';
@@ -195,34 +193,4 @@ function assertDecided({ predecessor }: ContinuationRequest, outline: readonly O
       DECISION_NEEDED,
       `${doubts.join(', and ')}; check the targets, then run "drover continue ${predecessor.metadata.name} --reason TEXT" with --repeat ACTION or --skip ACTION for each (spec.repeatActions, spec.skipActions)`,
     );
-}
-
-const LABELS = {
-  keep: 'kept',
-  run: 'runs',
-  resume: 'unknown',
-  undecided: 'unknown',
-  repeat: 'repeats',
-  skip: 'skips',
-} as const;
-
-/** What admission reports to the user before the run starts (S9.7). */
-export function describeOutline(request: ContinuationRequest, outline: readonly OutlinedAction[]): string[] {
-  const labelOf = (one: OutlinedAction): string =>
-    LABELS[one.treatment === 'resume' && effectOf(one) === 'Done' ? 'run' : one.treatment];
-  const lines = OUTLINE_LABELS.flatMap((label) => {
-    const some = outline.filter((one) => one.input.skip === undefined && labelOf(one) === label);
-    return some.length === 0 ? [] : `${label}: ${formatActions(some)}`;
-  });
-  const started = listStartedInFinally(outline);
-  if (started.length > 0) lines.unshift(describeFinally(started));
-  const stale = outline.filter(
-    ({ treatment, status }) => treatment === 'keep' && status.reason === 'WhenFalse',
-  );
-  return stale.length === 0 || !isChanged(request)
-    ? lines
-    : [
-        `the run mode or a parameter changes, but later steps have run, so these actions stay skipped by their conditions unless you --repeat them: ${formatActions(stale)}`,
-        ...lines,
-      ];
 }

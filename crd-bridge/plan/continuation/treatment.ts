@@ -2,8 +2,9 @@
 import { traitsOf } from '../../../api/plan/actions/traits.js';
 import { DECISION_NEEDED, PASSED_OVER } from '../../../api/plan/reasons/properties.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
+import { isHarmlessInput, refuseRepeat } from '../../../api/plan/steering/repeats.js';
 import type { ActionStatus } from '../../../api/plan/types.js';
-import { classifyEffect, isFinished, isPassive } from '../../../api/plan/undo/action-effect.js';
+import { classifyEffect, isFinished } from '../../../api/plan/undo/action-effect.js';
 import type { NestedRef } from '../../../workflows/plan/contract/bridge.js';
 
 export type Choice = 'repeat' | 'skip';
@@ -45,7 +46,7 @@ export interface Circumstances {
 export const effectOf = ({ input, status }: RecordedAction): NonNullable<ActionStatus['effect']> =>
   input.skip === undefined ? classifyEffect(status) : 'None';
 
-export const isHarmless = ({ input }: RecordedAction): boolean => input.harmless === true || isPassive(input);
+export const isHarmless = ({ input }: RecordedAction): boolean => isHarmlessInput(input);
 
 /** Whether an undo of the action would have something to do. */
 export const needsUndo = (action: RecordedAction): boolean =>
@@ -104,15 +105,13 @@ export function isOwnApproval({ outputs }: ActionStatus, requester: string | und
 export function refuseChoice(
   action: RecordedAction,
   choice: Choice,
-  { hasFinallyRun, requester }: { hasFinallyRun: boolean; requester: string | undefined },
+  { mayRepeatWrite, requester }: { mayRepeatWrite: boolean; requester: string | undefined },
 ): string | undefined {
   if (action.input.type === 'Approval') return 'an Approval, which only its approvers can pass';
   if ((action.status.ranIn ?? action.nested?.ranIn) !== undefined) return undefined;
   if (action.nested?.approvals.some((one) => isOwnApproval(one, requester)) === true) return undefined;
-  // A per-cluster action never runs again in a cluster where it has succeeded.
-  const mayReopen = hasFinallyRun && choice === 'repeat' && action.input.perCluster === undefined;
-  if (action.isInFinally === true || mayReopen) return undefined;
-  if (action.status.phase === 'Succeeded' && (choice === 'skip' || !isHarmless(action)))
-    return 'which has succeeded and is kept; leave it out';
-  return undefined;
+  if (action.isInFinally === true || action.status.phase !== 'Succeeded') return undefined;
+  return choice === 'repeat' && (mayRepeatWrite || isHarmless(action))
+    ? refuseRepeat(action.input)
+    : 'which has succeeded and is kept; leave it out';
 }

@@ -82,7 +82,7 @@ describe('the treatment of an action [S9.3]', () => {
     ['approval', approvedBy('ben'), 'runs'],
     ['approval', skipped('WhenFalse'), 'runs'],
   ])('%s after %j: %s', (type, outcome, label) => {
-    expect(continueAfter([[ACTIONS[type], outcome]]).warnings).toEqual([`${label}: 0/0/0 (s0/0/a)`]);
+    expect(continueAfter([[ACTIONS[type], outcome]]).warnings[0]).toBe(`${label}: 0/0/0 (s0/0/a)`);
   });
 
   it.each([
@@ -151,7 +151,7 @@ it.each([
     { repeatActions: ['b'], params: [{ name: 'to', value: 'b' }] },
     'may have taken effect with the old value',
   ],
-  [{ repeatActions: ['a'] }, 'is "a", which has succeeded'],
+  [{ skipActions: ['a'] }, 'is "a", which has succeeded'],
   [{ repeatActions: ['b'], skipActions: ['1/0/0'] }, 'also repeated'],
   [{ skipActions: ['z'] }, 'not an action of the execution to continue'],
 ])('refuses %j [S9.2]', (spec, message) => {
@@ -201,4 +201,24 @@ it('keeps the place of a stage that runs late [S9.5]', () => {
     2,
     undefined,
   ]);
+});
+
+it('repeats a successful write with a new key, except in a preemption [S9.8]', () => {
+  const after = (spec: object) => continueAfter([[post('a'), DONE]], { repeatActions: ['a'], ...spec });
+  expect(after({}).first).toMatchObject({ phase: 'Pending', effect: 'Done', resume: { keepsKey: false } });
+  const { first, warnings } = after({ preempt: true });
+  expect([first.phase, warnings[0]]).toEqual(['Succeeded', expect.stringContaining('is not repeated')]);
+});
+
+it('catches up with normal limits, and evaluates no other condition again [S9.9]', () => {
+  const { first, warnings } = continueAfter(
+    [
+      [post('a', { emergency: { tolerateFailure: true } }), skipped('ToleratedInEmergency')],
+      [post('b'), skipped('WhenFalse')],
+    ],
+    { repeatActions: ['a'], runMode: 'Emergency' },
+    { phase: 'Succeeded' },
+  );
+  expect([first.phase, first.emergency]).toEqual(['Pending', undefined]);
+  expect(warnings).toContain('kept: 1/0/0 (s1/1/b)');
 });

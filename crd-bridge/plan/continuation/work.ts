@@ -1,6 +1,7 @@
 /** Compiles a continuation, and records it on both executions. */
 import { UNVERIFIED_USER } from '../../../api/core/request-records.js';
 import { pendingStage } from '../../../api/plan/progress.js';
+import { isCatchUp } from '../../../api/plan/runs/owed-steps.js';
 import type { Intervention } from '../../../api/plan/schema/steering.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
@@ -8,8 +9,10 @@ import { compileWork, type RunWork } from '../start/work.js';
 import type { DrDeps } from '../types.js';
 import type { ContinuationRequest, OutlinedAction } from './actions.js';
 import { carryStages } from './carry.js';
+import { catchesUp } from './catch-up.js';
 import { buildChainStatus } from './chain.js';
-import { describeOutline, outlineContinuation } from './outline.js';
+import { outlineContinuation } from './outline.js';
+import { describeOutline } from './outline-text.js';
 
 /** @throws StartRejectedError */
 export function compileContinuation(request: ContinuationRequest): RunWork & { warnings: string[] } {
@@ -18,12 +21,13 @@ export function compileContinuation(request: ContinuationRequest): RunWork & { w
   const stages = carryStages(request, fresh.input.stages, outline);
   return {
     ...fresh,
-    input: { ...fresh.input, stages },
+    // The failure of a catch-up is no reason to undo a recovery that is in service.
+    input: { ...fresh.input, stages, ...(catchesUp(request) && { onFailure: 'Stop' as const }) },
     statuses: stages.map(pendingStage),
     // An older worker would run every action again.
-    revision: 3,
+    revision: fresh.revision === 4 ? 4 : 3,
     continuation: { chain: buildChainStatus(request.predecessor), audit: buildAuditEntry(request, outline) },
-    warnings: describeOutline(request, outline),
+    warnings: describeOutline(request, outline, Date.now()),
   };
 }
 
@@ -51,7 +55,7 @@ function buildAuditEntry(
 /** A run cannot end before its start is recorded, so the plan's next holder sees this mark. */
 export async function markPredecessor(
   { writer, caches }: Pick<DrDeps, 'writer' | 'caches'>,
-  { namespace, name, uid }: RunIdentity,
+  { namespace, name, uid, plan }: RunIdentity,
   { continuation }: RunWork,
 ): Promise<void> {
   const predecessor = continuation?.chain.parts.at(-1);
@@ -60,5 +64,12 @@ export async function markPredecessor(
     caches.executions,
     { namespace, name: predecessor.name, uid: predecessor.uid },
     ({ status }) => ({ ...status, continuedBy: { name, uid } }),
+  );
+  if (!isCatchUp({ continues: continuation?.chain })) return;
+  // Only the last part can be reverted, and its revert must make the plan Ready even if that part has failed.
+  await writer.status(caches.plans, plan, ({ status }) =>
+    status?.executedBy?.uid === predecessor.uid
+      ? { ...status, executedBy: { ...status.executedBy, name, uid } }
+      : undefined,
   );
 }

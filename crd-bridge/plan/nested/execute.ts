@@ -85,7 +85,7 @@ async function prepareFirstRun(
   const mustRepeat =
     task.runPhase !== undefined ||
     task.resume?.reruns === true ||
-    (parent !== undefined && objects.wasExecutedByPreempted(parent, spec.planRef));
+    (parent !== undefined && objects.wasExecutedBySuperseded(parent, spec.planRef));
   const rerun = mustRepeat ? 'Allowed' : requested;
   return objects.adaptToDrill({ task, action, spec: { ...spec, ...(rerun !== undefined && { rerun }) } });
 }

@@ -65,8 +65,8 @@ export interface NestedObjects {
   cancel(run: RunIdentity, execution: CachedExecution, options: StopOptions): Promise<void>;
   /** Whether the run of a deleted execution is still open. With `stop`, also signals the run to cancel. */
   isOpen(run: RunIdentity, execution: { name: string; uid: string }, options: StopOptions): Promise<boolean>;
-  /** Whether a run that the parent has preempted made the plan Executed. */
-  wasExecutedByPreempted(parent: DRPlanExecution, plan: string): boolean;
+  /** Whether a run that the parent has preempted, or replaces as an Emergency, made the plan Executed. */
+  wasExecutedBySuperseded(parent: DRPlanExecution, plan: string): boolean;
   listUnobserved(parent: DRPlanExecution): string[];
   /** The names of the other reverts of this revert's target, newest first. */
   listEarlierReverts(run: RunIdentity): string[];
@@ -150,7 +150,7 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
         await runs.signalCancel(workflowId, { ...buildCancelRequest(run, options), via: 'Delete' });
       return true;
     },
-    wasExecutedByPreempted: (parent, plan) =>
+    wasExecutedBySuperseded: (parent, plan) =>
       listSuperseded(caches, parent, plan).includes(
         caches.plans.get(parent.metadata.namespace, plan)?.status?.executedBy?.uid ?? '',
       ),

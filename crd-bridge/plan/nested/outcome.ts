@@ -3,6 +3,7 @@ import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
 import { hasEffects, mayCommandRun, mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
+import { summarizeUnanswered } from '../../../api/plan/runs/unanswered-steps.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { NestedOutcome, NestedRef, NestedState } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/status/conditions.js';
@@ -58,9 +59,11 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
 
 /** Builds the action outcome for a finished Execute. */
 export function nestedExecuteOutcome(execution: DRPlanExecution): NestedOutcome {
-  const { status, metadata } = execution;
+  const { status, metadata, spec } = execution;
+  const unanswered = summarizeUnanswered(status?.stageStatuses, spec.runMode);
   const planExecutionRef = {
     ...nestedExecutionRef(execution),
+    ...(unanswered && { unanswered }),
     ...(mayHaveLeftCommand(status) && { commandMayRun: true }),
     ...(status?.drillCoverage && { coverage: status.drillCoverage }),
     ...(status?.phase === 'Succeeded' && !hasDoneWork(status.stageStatuses ?? []) && { ranNothing: true }),

@@ -1,4 +1,5 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { isCatchUp } from '../../../api/plan/runs/owed-steps.js';
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { EventNote } from '../../core/status/events.js';
 import { describeReplicationLag } from './projection.js';
@@ -8,6 +9,7 @@ export function listObjectiveEvents(
   before: DRPlanExecutionStatus | undefined,
   after: DRPlanExecutionStatus,
 ): EventNote[] {
+  if (isCatchUp(after)) return [];
   const { rto, rpo } = after.objectives ?? {};
   const notes: EventNote[] = [];
   const warn = (reason: string, key: string, message: string): void =>

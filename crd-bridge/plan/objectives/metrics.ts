@@ -2,6 +2,7 @@
 import { Counter } from 'prom-client';
 import type { Registry } from 'prom-client';
 import { parseDuration } from '../../../api/core/duration.js';
+import { isCatchUp } from '../../../api/plan/runs/owed-steps.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import { createHistogram } from '../../../runtime/metrics/histogram.js';
 import { createCallbackGauge } from '../../core/callback-gauge.js';
@@ -54,7 +55,7 @@ export function createObjectiveMetrics(
   return {
     written(before, { spec, status }) {
       const result = resultOf(status);
-      if (result === undefined || resultOf(before) !== undefined) return;
+      if (result === undefined || resultOf(before) !== undefined || isCatchUp(status)) return;
       const labels = { run_mode: spec.runMode ?? 'Planned' };
       results.inc({ ...labels, result });
       const measuredMs = parseDuration(status?.objectives?.rto?.measured ?? '');

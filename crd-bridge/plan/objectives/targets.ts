@@ -2,6 +2,7 @@ import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
+import { catchesUp } from '../continuation/catch-up.js';
 import { buildAccountContext } from '../start/account-context.js';
 import { readReplicationLag } from './replication-lag.js';
 
@@ -22,6 +23,7 @@ export async function readObjectiveTargets(
   kube: KubeClient,
   { execution: { metadata, spec }, snapshot, account, isResumed, predecessor }: StartingRun,
 ): Promise<ObjectivesStatus | undefined> {
+  if (predecessor !== undefined && catchesUp({ predecessor })) return predecessor.status?.objectives;
   const targets = findTimeTarget(spec, snapshot);
   if (targets === undefined) return undefined;
   const earlier = predecessor?.status?.objectives?.rpo;

@@ -1,16 +1,19 @@
-/** Finds the runs that a preemption replaces (O2.7). */
+/** Finds the runs that a preemption or an Emergency run replaces (O2.7, O2.13). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunFinder } from '../../../api/plan/runs/graph.js';
-import { listPartLinks, type RunLink } from '../../../api/plan/runs/links.js';
+import { isOpenRun, listPartLinks, type RunLink } from '../../../api/plan/runs/links.js';
 import { listNestingLevels } from '../../../api/plan/runs/relations.js';
 import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { DrDeps } from '../types.js';
 
-/** An execution and those that it is nested in, innermost first. The outermost one may have been deleted. */
+/**
+ * An execution and those that it is nested in, innermost first. The outermost one may have been deleted. A user's
+ * continuation of a nested run is that user's own until it has ended.
+ */
 const listLineage = (runs: RunFinder<DRPlanExecution>, run: DRPlanExecution): RunLink[] => [
   run.metadata,
-  ...listNestingLevels(runs, run).map(({ link }) => link),
+  ...listNestingLevels(runs, run, isOpenRun(run) ? 'execution' : 'chain').map(({ link }) => link),
 ];
 
 /** Finds the outermost execution, if it would react to the end of a nested one, for example with a rollback. */
@@ -32,8 +35,9 @@ function waitsFor({ status }: DRPlanExecution, { metadata }: DRPlanExecution): b
 }
 
 /**
- * Lists the runs of a plan that an execution replaces, because it preempts or is nested in a run that does: all earlier
- * runs of the preempted plan, and their nested runs. A run that has ended can have left a nested run open or Executed.
+ * Lists the runs of a plan that an execution replaces, also as part of an outer run. A preemption replaces all earlier
+ * runs of its plan, and any other Emergency run the failed attempts. That includes their nested runs, because a run that
+ * has ended can have left one open or Executed.
  *
  * @returns their UIDs
  */
@@ -53,17 +57,27 @@ export function listSuperseded(
     const known = historyOf(earlier.spec.planRef).map(({ uid }) => uid);
     return [link, ...listPartLinks(earlier).filter(({ uid }) => known.includes(uid))];
   };
-  const preempted = listLineage(graph, execution)
-    .flatMap(withEarlierParts)
-    .flatMap(({ name, uid: own = '' }) => {
-      const { spec } = graph.find(namespace, { name }) ?? {};
-      const newestFirst = spec?.preempt === true ? historyOf(spec.planRef).map(({ uid = '' }) => uid) : [];
-      return newestFirst.slice(newestFirst.indexOf(own) + 1);
-    });
+  const own = listLineage(graph, execution).flatMap(withEarlierParts);
+  const isOtherAttempt = ({ operationType, phase, uid }: ExecutionRecord): boolean =>
+    operationType === 'Execute' &&
+    (phase === 'Failed' || phase === 'Cancelled') &&
+    !own.some((link) => link.uid === uid);
+  const replaced = own
+    .flatMap((link) => {
+      const { spec } = graph.find(namespace, { name: link.name }) ?? {};
+      if (spec === undefined) return [];
+      const newestFirst = historyOf(spec.planRef);
+      const earlier = newestFirst.slice(newestFirst.findIndex(({ uid }) => uid === link.uid) + 1);
+      if (spec.preempt === true) return earlier;
+      return spec.operationType === 'Execute' && spec.runMode === 'Emergency'
+        ? earlier.filter(isOtherAttempt)
+        : [];
+    })
+    .map(({ uid = '' }) => uid);
   return historyOf(planName).flatMap(({ name, uid = '' }) => {
     const run = graph.find(namespace, { name, uid });
     const lineage = run === undefined ? [{ uid }] : listLineage(graph, run);
-    return lineage.some((one) => preempted.includes(one.uid ?? '')) ? uid : [];
+    return lineage.some((one) => replaced.includes(one.uid ?? '')) ? uid : [];
   });
 }
 

@@ -7,6 +7,7 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../api/plan/types.js';
 import type { SnapshotRef } from '../../../workflows/plan/contract.js';
 import { checkPredecessor, checkUnseenRollback } from '../continuation/predecessor.js';
+import { checkLaterWriters } from '../continuation/later-writers.js';
 import { checkUnseenOuterUndo, type OuterRunReader } from '../continuation/outer-undo.js';
 import { readLiveExecution } from '../executions.js';
 import { rejectStart, StartRejectedError, throwIfRejected } from './start-rejected.js';
@@ -129,7 +130,8 @@ export async function findContinuedWork(
   };
   throwIfRejected(
     checkUnseenRollback(succession, snapshot) ??
-      (await checkUnseenOuterUndo(outerRuns, execution, predecessor)),
+      (await checkUnseenOuterUndo(outerRuns, execution, predecessor)) ??
+      (await checkLaterWriters(deps, succession, snapshot)),
   );
   return { snapshot: { ...snapshot, runMode: execution.spec.runMode ?? 'Planned' }, predecessor };
 }

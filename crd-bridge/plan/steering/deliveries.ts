@@ -1,18 +1,16 @@
 /** Sends users' requests to their runs (O1.6). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import type { Refusal } from '../../../api/core/refusal.js';
-import { resolveParamChanges } from '../../../api/plan/steering/params.js';
-import { parsePosition, STEER_VERBS, steerAnnotation } from '../../../api/plan/steering/request.js';
-import type { SteerArguments, SteerRequest } from '../../../api/plan/steering/request.js';
-import type { DRPlanExecution, ParamOverride } from '../../../api/plan/types.js';
+import { STEER_VERBS, steerAnnotation } from '../../../api/plan/steering/request.js';
+import type { SteerRequest } from '../../../api/plan/steering/request.js';
 import type { SignalResult } from '../../../temporal/calls.js';
-import { sealedOverride, sealedSteerRequest } from '../../../workflows/plan/seals/sealed.js';
+import { sealedSteerRequest } from '../../../workflows/plan/seals/sealed.js';
 import type { Delivery } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
 import { readRequests, withUnverifiedRequest } from '../../core/admission/requests.js';
 import type { RequestRecord } from '../../core/admission/requests.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { listOpenRequests, STEERING_RULES, toSteerRequest } from './records.js';
+import { prepareRetry } from './retry.js';
 
 export type DeliveryDeps = Pick<
   DrDeps,
@@ -57,10 +55,10 @@ async function sendRequest(
     reportUnverified(deps, execution, `request ${id}`);
     return 'accepted';
   }
-  const changes = await sealParamChanges(deps, execution, parsed);
+  const retry = await prepareRetry(deps, execution, parsed);
   const request: SteerRequest = {
     ...parsed,
-    ...(changes && ('reason' in changes ? { refusal: changes } : { override: changes })),
+    ...('reason' in retry ? { refusal: retry } : retry.override && { override: retry.override }),
   };
   const seal = deps.sealer.seal('steer', sealedSteerRequest(execution.metadata.uid ?? '', request));
   return deps.runs.steer(workflowId, { ...request, seal });
@@ -81,27 +79,4 @@ async function findVerifiedRecord(
     return annotations && { annotations };
   });
   return record;
-}
-
-/** Checks a retry's parameters against the run's snapshot and seals them. Undefined if it changes none. */
-export async function sealParamChanges(
-  { sealer, snapshots }: Pick<DrDeps, 'sealer' | 'snapshots'>,
-  { metadata: { namespace = 'default', uid = '' }, status }: DRPlanExecution,
-  { at, params }: SteerArguments,
-): Promise<ParamOverride | Refusal | undefined> {
-  const position = parsePosition(at);
-  if (params === undefined || position === undefined || status?.snapshotRef === undefined) return undefined;
-  try {
-    const changes = resolveParamChanges(
-      await snapshots.read({ ...status.snapshotRef, namespace }),
-      position,
-      params,
-    );
-    return 'reason' in changes
-      ? changes
-      : { ...changes, seal: sealer.seal('override', sealedOverride(uid, position, changes)) };
-  } catch (error) {
-    if (!(error instanceof Error) || error.name === 'KubeError') throw error;
-    return { reason: 'SnapshotUnreadable', message: `${error.message}; retry without changing parameters` };
-  }
 }

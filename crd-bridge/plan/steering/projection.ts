@@ -86,6 +86,7 @@ function toEvent({
   verified,
   reason,
   params,
+  repeat,
   result,
   refusal,
   message = '',
@@ -94,6 +95,7 @@ function toEvent({
     verb,
     ...(at === undefined ? [] : [`at ${at}`]),
     ...(params === undefined ? [] : [`with ${JSON.stringify(params)}`]),
+    ...(repeat === undefined ? [] : [`repeating ${repeat.join(', ')}`]),
     `by ${user}${verified ? '' : ' (not verified)'}`,
   ].join(' ');
   const outcome = refusal === undefined ? message : `${refusal}: ${message}`;

@@ -22,8 +22,8 @@ import type { RequestedAction, RequestStamps } from '../../core/admission/reques
 import type { ReviewedObject, ReviewRequest } from '../../core/admission/review.js';
 import type { PlanAuthorizer } from '../review/authorizer.js';
 import type { DrDeps } from '../types.js';
-import { sealParamChanges } from './deliveries.js';
 import { listOpenRequests, STEERING_RULES } from './records.js';
+import { prepareRetry } from './retry.js';
 
 export interface SteeringReviewDeps {
   dr: Pick<DrDeps, 'sealer' | 'snapshots'>;
@@ -53,14 +53,16 @@ export function stampSteerRequests(
     if (!parsed.ok) return parsed.refusal;
     const { args } = parsed;
     const plan = { namespace: request.namespace, name: execution.spec.planRef };
-    const unauthorized = await deps.authority.onPlan(subject, verbsFor(execution, verb, args), plan);
+    const retry = await prepareRetry(deps.dr, execution, args);
+    // A repeat that is refused may be a write, and its refusal shows what the snapshot contains.
+    const repeatsWrite = args.repeat !== undefined && ('reason' in retry || retry.repeatsWrite === true);
+    const verbs = verbsFor(execution, repeatsWrite || isOverride(verb, args));
+    const unauthorized = await deps.authority.onPlan(subject, verbs, plan);
     if (unauthorized !== undefined && deps.authority.mode === 'Enforce') return unauthorized;
     if (unauthorized !== undefined)
       warnings.push(`would be refused with --authorization=Enforce: ${unauthorized.message}`);
     const refusal = checkLimits(execution, verb) ?? checkState(execution, verb, args);
-    if (refusal !== undefined) return refusal;
-    const changes = await sealParamChanges(deps.dr, execution, args);
-    return changes !== undefined && 'reason' in changes ? changes : undefined;
+    return refusal ?? ('reason' in retry ? retry : undefined);
   };
   return stampRequests(request, object, {
     rules: STEERING_RULES,
@@ -74,8 +76,8 @@ export function stampSteerRequests(
 }
 
 /** A user who may start a fenced drill may also steer it. */
-const verbsFor = ({ status }: DRPlanExecution, verb: SteerVerb, args: SteerArguments): PlanVerb[] => [
-  isOverride(verb, args) ? 'override' : 'steer',
+const verbsFor = ({ status }: DRPlanExecution, overrides: boolean): PlanVerb[] => [
+  overrides ? 'override' : 'steer',
   ...(status?.drillCoverage === undefined ? [] : (['drill'] as const)),
 ];
 

@@ -3,6 +3,7 @@ import { isTerminalItem } from '../../../api/core/phase.js';
 import { unnamedCommandOf } from '../../../api/plan/outage.js';
 import { formatElapsed, progressOf } from '../../../api/plan/progress.js';
 import { DECISION_NEEDED, isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
+import { hasFailedUnanswered } from '../../../api/plan/runs/unanswered-steps.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import type { ScheduleDecision } from '../../core/concurrency.js';
@@ -77,6 +78,7 @@ export function withLostCommand(
 export function tolerateFailure(status: ActionStatus): void {
   if (!failedOnItsOwn(status) || status.reason === DECISION_NEEDED) return;
   const message = `the failure is tolerated in an emergency: ${status.reason ?? ''}: ${status.message ?? ''}`;
+  if (hasFailedUnanswered(status)) status.unanswered = true;
   markSkipped(status, { reason: 'ToleratedInEmergency', message });
 }
 

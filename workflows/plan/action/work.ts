@@ -6,6 +6,7 @@ import { progressOf } from '../../../api/plan/progress.js';
 import { withBodyExcerpt } from '../../../api/plan/snapshot/body-excerpt.js';
 import type { ActionInput, WorkflowInput } from '../../../api/plan/snapshot/run.js';
 import { buildForwardViews } from '../../../api/plan/snapshot/views.js';
+import { hasSucceededBefore } from '../../../api/plan/steering/attempts.js';
 import type { ActionOutputs, ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { now, markSkipped } from '../../core/outcome.js';
@@ -188,11 +189,14 @@ function beginAction(
 function resumeOf(
   { chain }: RunIdentity,
   { resume }: ActionInput,
-  { startTime, earlierAttempts, effect }: ActionStatus,
+  status: ActionStatus,
 ): ActionInput['resume'] {
+  const { startTime, earlierAttempts, effect } = status;
   if (startTime === undefined) return resume;
   if (earlierAttempts?.at(-1)?.continued === true)
     return { keepsKey: false, repeats: false, mayLackRecord: effect !== 'None' };
+  if (hasSucceededBefore(status) && effect === 'Done')
+    return { keepsKey: false, repeats: true, reruns: true, mayLackRecord: true };
   return chain === undefined || (effect ?? 'None') === 'None'
     ? undefined
     : { mayLackRecord: false, ...resume, keepsKey: false, repeats: true };
@@ -220,7 +224,8 @@ function finishAction(
   else if (userSkip !== undefined) markSkipped(own, userSkip);
   if (own.effect === 'None' && isGivenUp) own.effect = 'Unknown';
   if (runner.input.actions[index]?.emergency?.tolerateFailure === true) tolerateFailure(own);
-  const keepsOrder = runner.run.chain !== undefined && own.order !== undefined;
+  // A step that runs again is still undone after the steps that follow it.
+  const keepsOrder = (runner.run.chain !== undefined || hasSucceededBefore(own)) && own.order !== undefined;
   if (outcome.phase !== 'Skipped' && !keepsOrder) own.order = runner.nextOrder();
   status.progress = progressOf(status.actionStatuses ?? []);
   status.currentAction = status.actionStatuses?.find((other) => other.phase === 'Running')?.name;

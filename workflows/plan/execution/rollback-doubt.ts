@@ -1,12 +1,21 @@
 import { mayCommandRun, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
+import { findPassedUnanswered } from '../../../api/plan/runs/unanswered-steps.js';
+import { isPatched } from '../../core/patches.js';
 import type { RunContext } from './run-context.js';
 
-/** Undoing the steps around such an action could lift a fence while a promotion stays (S9.5, S11.5). */
+/**
+ * Undoing the steps around such an action could lift a fence while a promotion stays (S9.5, S11.5), or stop the only
+ * site that is still alive (O2.12).
+ */
 export function findRollbackDoubt({
   input,
   stages,
 }: Pick<RunContext, 'input' | 'stages'>): string | undefined {
   if (input.run.chain?.lost === true && mayHaveUnobserved({ stageStatuses: stages }))
     return 'an action of the lost run may have taken effect';
-  return mayCommandRun(stages, 'ownRun') ? 'a command may still be running, or would start again' : undefined;
+  if (mayCommandRun(stages, 'ownRun')) return 'a command may still be running, or would start again';
+  const passed = findPassedUnanswered(stages, input.run.runMode);
+  return passed !== undefined && isPatched('silent-target-holds-undo')
+    ? `the target of action "${passed.name}" did not answer, so a rollback could return to a site that is down`
+    : undefined;
 }

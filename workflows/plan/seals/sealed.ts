@@ -76,6 +76,8 @@ export const sealedAnswer = (uid: string, { seal: _, ...answer }: ApprovalAnswer
 export const sealedSteerRequest = (uid: string, { seal: _, ...request }: SteerRequest): unknown => ({
   uid,
   request,
+  // A worker of release 0.3.0 would retry without the repeats. This makes it reject the request.
+  ...(request.repeat !== undefined && { revision: 4 }),
 });
 
 /** The seal of changed parameters is bound to one use of a workflow in one run. */

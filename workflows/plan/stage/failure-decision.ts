@@ -18,18 +18,20 @@ export function describeUserSkip({ user, verified, reason }: SteerRequest): stri
   return `skipped${by}${reason === undefined ? '' : `: ${reason}`}`;
 }
 
-/** Retries or skips the failed actions. Those that they interrupted or kept from starting become Pending. */
+/** Retries or skips the failed actions. Those that they interrupted or kept from starting become Pending, as do repeats. */
 export function resolveFailures(workflow: WorkflowExecutionStatus, decision: SteerRequest): void {
   const { override } = decision;
   if (override !== undefined) workflow.paramOverrides = [...(workflow.paramOverrides ?? []), override];
   for (const [index, action] of (workflow.actionStatuses ?? []).entries()) {
     const hasFailed = action.phase === 'Failed';
+    const isRepeated = decision.repeat?.includes(action.name) === true;
     if (hasFailed && isSkippedBy(decision, action, index)) {
       action.message = `${describeUserSkip(decision)}; it had failed: ${action.message ?? action.reason ?? ''}`;
       action.phase = 'Skipped';
       action.reason = 'SkippedByUser';
-    } else if (hasFailed || (action.phase === 'Skipped' && !isIntentionalSkip(action.reason))) {
-      if (hasFailed && repeatsInterrupted())
+    } else if (hasFailed || isRepeated || (action.phase === 'Skipped' && !isIntentionalSkip(action.reason))) {
+      if (isRepeated) recordAttempt(action);
+      else if (hasFailed && repeatsInterrupted())
         recordAttempt(action, action.type === 'Plan' ? decision.continue : undefined);
       action.phase = 'Pending';
       delete action.completionTime;

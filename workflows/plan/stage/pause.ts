@@ -66,7 +66,12 @@ export function createPauses(setup: PauseSetup): Pauses {
     if (entry === undefined || entry.decision !== undefined)
       return stateChanged('another request has already answered this failure');
     entry.decision = request;
-    return { result: 'Applied', message: EFFECTS[request.verb] ?? '', waitingSince: entry.since };
+    const repeats = request.repeat === undefined ? '' : `, and so do these: ${request.repeat.join(', ')}`;
+    return {
+      result: 'Applied',
+      message: `${EFFECTS[request.verb] ?? ''}${repeats}`,
+      waitingSince: entry.since,
+    };
   };
   listenForUnsealedDecisions(setup, decide);
 

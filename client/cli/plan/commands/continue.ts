@@ -6,7 +6,7 @@ import { addNewExecutionOptions } from './shared.js';
 export function addContinue(program: Command, perform: CommandRunner): void {
   const command = program
     .command('continue')
-    .summary('go on with a failed, cancelled or lost run')
+    .summary('go on with a stopped run, or catch up on tolerated steps')
     .description(
       'Create an execution that keeps the finished actions of a run and executes the others. Shows what is kept, what runs and what is unknown, and asks for confirmation first.',
     )
@@ -19,7 +19,7 @@ export function addContinue(program: Command, perform: CommandRunner): void {
     )
     .option(
       '--repeat <action>',
-      'run this action although it may have taken effect, by name or position (repeatable)',
+      'run this action although it has succeeded, was tolerated or may have taken effect, by name or position (repeatable)',
       collectRepeatedOption,
     )
     .option('--skip <action>', 'do not run this action (repeatable)', collectRepeatedOption)
@@ -45,6 +45,10 @@ export function addContinue(program: Command, perform: CommandRunner): void {
     [
       "continue shop-switchover-x7k2p --run-mode Emergency --skip drain --reason 'site A is lost'",
       'finish a switchover as a failover',
+    ],
+    [
+      "continue shop-failover-m4q8z --repeat fence --reason 'site A is back'",
+      'do a step that a successful Emergency run has tolerated',
     ],
   ]);
 }

@@ -45,6 +45,7 @@ const MORE_EXAMPLES: Partial<Record<SteerVerb, [string, string][]>> = {
       'retry shop-switchover-x7k2p --action promote -p endpoint=db-2 --reason typo --wait',
       'retry with another value of a parameter',
     ],
+    ['retry shop-switchover-x7k2p --repeat login --reason "token expired"', 'log in again before the retry'],
   ],
   skip: [
     [
@@ -87,8 +88,13 @@ export function addResolve(program: Command, perform: CommandRunner): void {
           "change one of the plan's changeableParams (repeatable; needs --reason)",
           collectRepeatedOption,
         )
+        .option(
+          '--repeat <action>',
+          'also run this successful action of the same workflow again (repeatable; a write needs --reason)',
+          collectRepeatedOption,
+        )
         .option('--continue', 'keep the finished actions of a nested plan instead of running all of it again')
-        .option('--force', 'change parameters although a failed action may have taken effect');
+        .option('--force', 'change parameters although a failed or repeated action may have taken effect');
     }
     addExamples(command, [
       [`${answer} shop-switchover-x7k2p --stage promote`, REQUEST_TEXTS[answer].summary],

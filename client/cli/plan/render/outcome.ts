@@ -1,4 +1,5 @@
 import { checkContinuable } from '../../../../api/plan/continuation.js';
+import { listOwedSteps } from '../../../../api/plan/runs/owed-steps.js';
 import { hasEffects } from '../../../../api/plan/undo/effects.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { listRunItemEdges } from '../transitions.js';
@@ -49,6 +50,11 @@ export function outcomeLines(
   if (phase !== 'Succeeded') next.push(`timeline: ${formatCommand(`logs ${metadata.name}`)}`);
   if (checkContinuable(execution) === undefined)
     next.push(`to continue after fixing the cause: ${formatCommand(`continue ${metadata.name}`)}`);
+  const [owed] = listOwedSteps(execution);
+  if (owed !== undefined && phase === 'Succeeded')
+    next.push(
+      `to do a tolerated step once its target is back: ${formatCommand(`continue ${metadata.name} --repeat ${owed.position} --reason TEXT`)}`,
+    );
   if (canBeReverted) next.push(`to revert: ${formatCommand(`revert ${metadata.name}`)}`);
   const mayBeIncomplete =
     phase !== 'Succeeded' && status?.conditions?.some(({ reason }) => reason === 'NothingToUndo') !== true;

@@ -17,6 +17,8 @@ export interface LiveRun {
   isSealed: boolean;
   /** Set if it uses fields that release 0.1.0 does not know. */
   revision?: number;
+  /** Whether a retry has repeated an action that had succeeded. */
+  hasRepeated?: true;
   /** The payload encoding of its input in Temporal. */
   inputEncoding?: string;
   /** Why its workflow tasks are failing, if they are. */
@@ -69,6 +71,7 @@ async function inspectRun(
     ...(run.build !== undefined && { build: run.build }),
     ...(run.memo?.release !== undefined && { release: run.memo.release }),
     ...(run.memo?.revision !== undefined && { revision: run.memo.revision }),
+    ...(status?.interventions?.some(({ repeat }) => repeat !== undefined) === true && { hasRepeated: true }),
     ...(inputEncoding !== undefined && { inputEncoding }),
     ...(run.failing !== undefined && { failing: run.failing.message }),
   };

@@ -69,8 +69,8 @@ export const BREAKING_CHANGES: readonly BreakingChange[] = [
   {
     id: 'effects',
     since: '0.4.0',
-    concerns: ({ revision = 0 }) => revision >= 4,
-    harm: 'an older build rejects a run that repeats an action that has succeeded: it fails with NotSealed',
+    concerns: ({ revision = 0, hasRepeated = false }) => revision >= 4 || hasRepeated,
+    harm: 'an older build rejects a run that is sealed as revision 4 with NotSealed, and stalls one in which a retry has repeated a successful action',
   },
 ];
 

@@ -30,9 +30,9 @@ export async function runContinueCommand(
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const predecessor = await getObject(kube, 'DRPlanExecution', namespace, earlier, context.formatCommand);
-  const obstacle = checkContinuable(predecessor, options);
-  if (obstacle !== undefined) throw new CliError(obstacle.message);
   const spec = buildContinueSpec(predecessor, options, params);
+  const obstacle = checkContinuable(predecessor, spec);
+  if (obstacle !== undefined) throw new CliError(obstacle.message);
   if (needsOverride(spec) && (spec.reason ?? '').trim() === '')
     throw usageError(
       '--repeat, --skip, -p, --preempt and --force need a reason for the audit trail',

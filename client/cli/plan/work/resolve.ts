@@ -1,5 +1,6 @@
 import { userInfo } from 'node:os';
 import { findSimilarNames } from '../../../../api/core/similar-names.js';
+import { listAgeFacts } from '../../../../api/plan/steering/kept-results.js';
 import type { SteerArguments } from '../../../../api/plan/steering/request.js';
 import { listWaitingWorkflows, wasInterrupted } from '../../../../api/plan/steering/targets.js';
 import type { DRPlan } from '../../../../api/plan/types.js';
@@ -24,10 +25,11 @@ export interface ResolveOptions extends RequestOptions {
   param?: string[];
   force?: boolean;
   continue?: boolean;
+  repeat?: string[];
 }
 
 /** A workflow or an action that a request is for. */
-interface Target extends Pick<SteerArguments, 'at' | 'round'> {
+interface Target extends Pick<SteerArguments, 'at' | 'round' | 'repeat'> {
   label: string;
 }
 
@@ -47,7 +49,7 @@ export async function answerFailure(
   const run = await openSteeredRun(context, answer, text);
   // Fails if the run has not started.
   workflowIdOf(run.execution);
-  const targets = findTargets(run, options);
+  const targets = withRepeats(run, findTargets(run, options), options);
   const labels = targets.map(({ label }) => label).join(', ');
   const params =
     options.param === undefined
@@ -62,6 +64,7 @@ export async function answerFailure(
       ['actions', labels === '' ? 'those that have failed' : labels],
       ...params,
       ...(answer === 'retry' && options.continue !== true ? describeRepeatedPlans(run, targets) : []),
+      ...describeKeptResults(run, targets, answer),
       ...(answer === 'skip' && options.force === true ? [FORCED_SKIP] : []),
     ],
     options,
@@ -70,8 +73,13 @@ export async function answerFailure(
   try {
     if (targets.length === 0)
       throw new CliError(`no workflow of execution "${run.key.name}" waits after a failure`);
-    for (const { at, round } of targets) {
-      const id = await submitSteerRequest(run.cluster.kube, run.key, answer, { at, round, ...shared });
+    for (const { at, round, repeat } of targets) {
+      const id = await submitSteerRequest(run.cluster.kube, run.key, answer, {
+        at,
+        round,
+        repeat,
+        ...shared,
+      });
       if (id === undefined) throw requestNotRecorded(answer);
       ids.push(id);
     }
@@ -85,6 +93,53 @@ export async function answerFailure(
     await sendUnsealedSignal(run, answer, options);
   }
   return reportRequests(run, ids, options);
+}
+
+/** A name is repeated in each of the workflows that has such an action, as in the copies of a `forEach`. */
+function withRepeats(
+  { execution }: SteeredRun,
+  targets: Target[],
+  { repeat = [] }: ResolveOptions,
+): Target[] {
+  if (targets.length === 0) return targets;
+  const all = listPlacedActions(execution.status?.stageStatuses ?? []);
+  const repeated = repeat.flatMap((entry) => {
+    const matches = all.filter(
+      ({ name, path, position }) =>
+        [name, path, position].includes(entry) && targets.some(({ at }) => isSameWorkflow(at, position)),
+    );
+    if (matches.length > 0) return matches;
+    const found = findPlacedAction(entry, all, 'the execution');
+    if (typeof found === 'string') throw new CliError(`--repeat is ${JSON.stringify(entry)}, ${found}`);
+    throw new CliError(`--repeat is ${JSON.stringify(entry)}, which is not in a workflow that is retried`, {
+      hints: ['abort the run, then continue it with --repeat'],
+    });
+  });
+  return targets.map((target) => {
+    const names = repeated.flatMap(({ name, position }) => (isSameWorkflow(target.at, position) ? name : []));
+    return names.length === 0 ? target : { ...target, repeat: [...new Set(names)] };
+  });
+}
+
+const isSameWorkflow = (a: string | undefined, b: string): boolean =>
+  a?.split('/', 2).join() === b.split('/', 2).join();
+
+/** The run goes on with these results, however old they are. */
+function describeKeptResults(
+  { execution: { status = {} } }: SteeredRun,
+  targets: readonly Target[],
+  answer: FailureAnswer,
+): (readonly [string, string])[] {
+  if (answer === 'abort') return [];
+  const kept = listWaitingWorkflows(status.stageStatuses ?? []).flatMap(({ at, succeeded }) => {
+    const target = targets.find((one) => isSameWorkflow(one.at, at));
+    return target === undefined ? [] : succeeded.filter(({ name }) => target.repeat?.includes(name) !== true);
+  });
+  const repeats = [...new Set(targets.flatMap(({ repeat = [] }) => repeat))];
+  return [
+    ...(repeats.length === 0 ? [] : [['repeats', repeats.join(', ')] as const]),
+    ...listAgeFacts(status, kept, Date.now()),
+  ];
 }
 
 function describeRepeatedPlans(
@@ -102,7 +157,7 @@ function describeRepeatedPlans(
 
 function buildArguments(
   answer: FailureAnswer,
-  { reason, param, force, action, continue: continues }: ResolveOptions,
+  { reason, param, force, action, repeat, continue: continues }: ResolveOptions,
 ): SteerArguments {
   if (answer === 'skip') {
     if (force === true && action === undefined)
@@ -112,9 +167,9 @@ function buildArguments(
     // Scripts for earlier releases, which had no --action, skip without a reason.
     return { reason: reason ?? 'no reason given', force };
   }
-  if (param === undefined && force === true)
-    throw usageError('--force applies only with -p', 'remove --force');
-  if (param === undefined) return { reason, continue: continues };
+  if ((param ?? repeat) === undefined && force === true)
+    throw usageError('--force applies only with -p or --repeat', 'remove --force');
+  if (param === undefined) return { reason, continue: continues, force };
   if (continues === true)
     throw usageError('--continue keeps the parameters of a nested execution', 'remove -p or --continue');
   if (reason === undefined)
@@ -169,7 +224,7 @@ async function maySignal(
 ): Promise<boolean> {
   if (
     options.action !== undefined ||
-    options.param !== undefined ||
+    (options.param ?? options.repeat) !== undefined ||
     (options.wait ?? options.continue) === true
   )
     return false;

@@ -205,6 +205,7 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   ValidWithWarnings: '有效，但有警告',
 
   Continue: '继续执行',
+  'Catch up': '补做',
   'Continue as an emergency': '以紧急模式继续',
   'Preempt with an emergency run': '以紧急执行抢占',
   'Check readiness': '检查就绪状态',

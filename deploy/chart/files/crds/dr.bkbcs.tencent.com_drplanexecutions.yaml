@@ -582,7 +582,7 @@ spec:
                                     maxItems: 250
                                     type: array
                                     items:
-                                      description: A failed attempt.
+                                      description: An attempt that failed or was repeated.
                                       type: object
                                       properties:
                                         number:
@@ -648,6 +648,9 @@ spec:
                                         continued:
                                           description: "Plan: the retry continued the nested execution."
                                           type: boolean
+                                        succeeded:
+                                          description: It succeeded, and a user repeated it.
+                                          type: boolean
                                       required:
                                         - number
                                   unreachable:
@@ -678,6 +681,9 @@ spec:
                                       - name
                                       - since
                                       - cause
+                                  unanswered:
+                                    description: Its tolerated failure was a timeout or a silent target.
+                                    type: boolean
                                   outputs:
                                     description: Outputs of an action.
                                     type: object
@@ -1174,6 +1180,12 @@ spec:
                                           ranNothing:
                                             description: It succeeded, but its actions were left out.
                                             type: boolean
+                                          unanswered:
+                                            description: It went past, or failed at, a target that did not answer.
+                                            enum:
+                                              - Passed
+                                              - Failed
+                                            type: string
                                         required:
                                           - name
                                           - plan
@@ -1504,6 +1516,11 @@ spec:
                         recoveredAfter:
                           description: "The stage that stops the clock (default: all)."
                           type: string
+                        healthChecks:
+                          description: Positions of the actions that only read a target. A run that skips one has no recovery time.
+                          type: array
+                          items:
+                            type: string
                         startTime:
                           description: When the clock started.
                           type: string
@@ -1523,7 +1540,7 @@ spec:
                           description: Part of that time spent in pauses, waiting failures and approvals.
                           type: string
                         state:
-                          description: OnTrack, AtRisk, Met, Missed, or NotMeasured if no recovery ran.
+                          description: OnTrack, AtRisk, Met, Missed, or NotMeasured if nothing shows a recovery.
                           type: string
                       required:
                         - target
@@ -2000,7 +2017,7 @@ spec:
                             description: Planned or Emergency.
                             type: string
                           phase:
-                            description: Failed or Cancelled.
+                            description: Failed or Cancelled, or Succeeded before a catch-up.
                             type: string
                           reason:
                             description: Why it ended.
@@ -2119,6 +2136,12 @@ spec:
                         description: "retry: the parameters to change."
                         x-kubernetes-preserve-unknown-fields: true
                         type: object
+                      repeat:
+                        description: "retry: the successful actions to run again."
+                        maxItems: 20
+                        type: array
+                        items:
+                          type: string
                       result:
                         description: Whether the run applied the request.
                         enum:

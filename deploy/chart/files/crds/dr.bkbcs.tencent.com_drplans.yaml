@@ -589,6 +589,14 @@ spec:
                         - DryRun
                         - Skip
                       type: string
+                    mayOverlap:
+                      description: Other plans, as name or namespace/name, whose real runs do not keep a drill from their objects, such as an install or a failback.
+                      maxItems: 100
+                      type: array
+                      items:
+                        minLength: 1
+                        maxLength: 317
+                        type: string
                     holdFor:
                       description: How long the result stays before the clean-up (default 0s, at most 24h).
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
@@ -1270,6 +1278,29 @@ spec:
                       - name
                       - operationType
                       - phase
+                unrevertedAttempts:
+                  description: The newest 20 failed or cancelled runs that are still in effect, before and after the last successful run. Newest first.
+                  maxItems: 20
+                  type: array
+                  items:
+                    description: A failed or cancelled run.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the execution.
+                        type: string
+                      uid:
+                        description: Its UID.
+                        type: string
+                      startTime:
+                        description: When it started.
+                        type: string
+                        format: date-time
+                      repeatedBy:
+                        description: The successful execution that came after it.
+                        type: string
+                    required:
+                      - name
                 currentDrill:
                   description: The running fenced drill. Other executions do not wait for it; they cancel it.
                   type: object

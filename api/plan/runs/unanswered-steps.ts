@@ -1,0 +1,41 @@
+/** Finds the steps that a run went past without an answer from their targets (O2.12). Workflow code imports this file. */
+import { TOLERATED } from '../reasons/properties.js';
+import { listActionStatuses } from '../status-actions.js';
+import type { ActionStatus, StageStatus } from '../types.js';
+
+/** A Wait, a Job or a Subscription reaches a dead site through a healthy API server, so it only runs out of time. */
+const NO_ANSWER: ReadonlySet<string | undefined> = new Set([
+  'Unreachable',
+  'Timeout',
+  'TotalTimeout',
+  'NotReady',
+  'NoReadyCluster',
+]);
+
+export const hasFailedUnanswered = (action: ActionStatus): boolean =>
+  action.phase === 'Failed' &&
+  (action.unreachable !== undefined ||
+    action.outputs?.planExecutionRef?.unanswered !== undefined ||
+    [action, ...(action.clusterStatuses ?? [])].some(({ reason }) => NO_ANSWER.has(reason)));
+
+/** Finds an action that was tolerated or given up in an emergency, or whose nested plan has one. */
+export const findPassedUnanswered = (
+  stages: readonly StageStatus[] | undefined,
+  runMode: string | undefined,
+): ActionStatus | undefined =>
+  listActionStatuses(stages).find(
+    ({ reason, unanswered, unreachable, outputs }) =>
+      outputs?.planExecutionRef?.unanswered === 'Passed' ||
+      (runMode === 'Emergency' &&
+        (reason === TOLERATED || reason === 'SkippedByUser') &&
+        (unanswered === true || unreachable !== undefined)),
+  );
+
+/** The value of `planExecutionRef.unanswered` for a nested execution. */
+export function summarizeUnanswered(
+  stages: readonly StageStatus[] | undefined,
+  runMode: string | undefined,
+): 'Passed' | 'Failed' | undefined {
+  if (findPassedUnanswered(stages, runMode) !== undefined) return 'Passed';
+  return listActionStatuses(stages).some(hasFailedUnanswered) ? 'Failed' : undefined;
+}

@@ -1,0 +1,91 @@
+/** What admission reports to the user before a continuation starts (S9.7). Pure. */
+import { OUTLINE_LABELS } from '../../../api/plan/continuation.js';
+import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
+import { describePause, describeResultAges } from '../../../api/plan/steering/kept-results.js';
+import { findActivePause } from '../../../api/plan/steering/waiting.js';
+import { findPlacedAction, formatActions } from '../../../api/plan/undo/revert-choices.js';
+import type { ContinuationRequest, OutlinedAction } from './actions.js';
+import { describeFinally, listStartedInFinally } from './finally.js';
+import { isChanged } from './outline.js';
+import { effectOf, isHarmless } from './treatment.js';
+
+const LABELS = {
+  keep: 'kept',
+  run: 'runs',
+  resume: 'unknown',
+  undecided: 'unknown',
+  repeat: 'repeats',
+  skip: 'skips',
+} as const;
+
+/** @param now Unix milliseconds */
+export function describeOutline(
+  request: ContinuationRequest,
+  outline: readonly OutlinedAction[],
+  now: number,
+): string[] {
+  const labelOf = (one: OutlinedAction): string =>
+    LABELS[one.treatment === 'resume' && effectOf(one) === 'Done' ? 'run' : one.treatment];
+  const lines = OUTLINE_LABELS.flatMap((label) => {
+    const some = outline.filter((one) => one.input.skip === undefined && labelOf(one) === label);
+    return some.length === 0 ? [] : `${label}: ${formatActions(some)}`;
+  });
+  const kept = outline.filter(({ treatment }) => treatment === 'keep');
+  const checks = kept.filter((action) => canBecomeStale(request, action));
+  const ages = describeResultAges(
+    checks.map(({ status, path }) => ({ ...status, name: path })),
+    now,
+  );
+  const started = listStartedInFinally(outline);
+  return [
+    ...warnAboutPause(request, now),
+    ...warnAboutConditions(request, kept),
+    ...warnAboutIgnoredRepeats(request, outline),
+    ...(started.length === 0 ? [] : [describeFinally(started)]),
+    ...lines,
+    ...(ages === undefined ? [] : [`checked: ${ages}`]),
+  ];
+}
+
+/** A check, an approval or a login. A message and a timer have no result. */
+function canBecomeStale({ snapshot }: ContinuationRequest, action: OutlinedAction): boolean {
+  const { type, wait, secretOutputs } = resolveBody(snapshot, action.at).action;
+  return (
+    secretOutputs !== undefined || (isHarmless(action) && type !== 'Notify' && wait?.duration === undefined)
+  );
+}
+
+/** The cancel that ended a paused run has not resolved what the user paused it for. */
+function warnAboutPause({ predecessor: { metadata, status } }: ContinuationRequest, now: number): string[] {
+  const pause =
+    status?.phase === 'Succeeded' ? undefined : findActivePause({ interventions: status?.interventions });
+  return pause === undefined
+    ? []
+    : [
+        `execution "${metadata.name}" was paused and not resumed, and its continuation does not wait; paused ${describePause(pause, now)}`,
+      ];
+}
+
+function warnAboutConditions(request: ContinuationRequest, kept: readonly OutlinedAction[]): string[] {
+  const stale = kept.filter(({ status }) => status.reason === 'WhenFalse');
+  return stale.length === 0 || !isChanged(request)
+    ? []
+    : [
+        `the run mode or a parameter changes, but later steps have run, so these actions stay skipped by their conditions unless you --repeat them: ${formatActions(stale)}`,
+      ];
+}
+
+function warnAboutIgnoredRepeats(
+  { spec }: ContinuationRequest,
+  outline: readonly OutlinedAction[],
+): string[] {
+  const ignored = (spec.repeatActions ?? []).flatMap((entry) => {
+    const found = findPlacedAction(entry, outline, 'the execution');
+    return typeof found !== 'string' && found.treatment === 'keep' ? found : [];
+  });
+  return ignored.length === 0
+    ? []
+    : [
+        `with --preempt, a write that has succeeded is not repeated; to repeat it, cancel the run first: ${formatActions(ignored)}`,
+      ];
+}
