@@ -59,11 +59,23 @@ async function openSite() {
   return { ...relay, name, host: new URL(relay.url).host, target: { kubeconfigSecretRef: { name } } };
 }
 
+const revert = async (run: DRPlanExecution) => stack.ended(await stack.revert(await stack.ended(run)));
+
+/** Reverts a run, and then the one that it preempted. Only the last revert restores the original state. */
 async function expectReverted(...runs: DRPlanExecution[]) {
-  for (const run of runs)
-    expect(
-      condition(await stack.ended(await stack.revert(await stack.ended(run))), 'FullyReverted'),
-    ).toMatchObject({ status: 'True' });
+  for (const run of runs.slice(0, -1)) {
+    const { phase, unreverted = [] } = (await revert(run)).status;
+    expect([phase, unreverted]).toEqual(['Succeeded', []]);
+  }
+  expect(condition(await revert(runs.at(-1)), 'FullyReverted')).toMatchObject({ status: 'True' });
+}
+
+async function expectRevertToLeave(run: DRPlanExecution, attempt: DRPlanExecution) {
+  await stack.ended(attempt);
+  expect(condition(await revert(run), 'FullyReverted')).toMatchObject({
+    status: 'False',
+    message: expect.stringContaining(`attempt "${attempt.metadata.name}" is not reverted`),
+  });
 }
 
 describe('a target that does not answer', () => {
@@ -322,7 +334,7 @@ describe('run --preempt', () => {
     await arrived('after-create');
     const run = await stack.ended(await stack.execute(name, PREEMPT));
     expect(run.status.phase).toBe('Succeeded');
-    await expectReverted(run);
+    await expectRevertToLeave(run, old);
     expect(await stack.kube.get(mapKey('made'))).toBeDefined();
     await expectReverted(old);
     expect(await stack.kube.get(mapKey('made'))).toBeUndefined();
@@ -348,8 +360,7 @@ describe('run --preempt', () => {
     const old = await stack.execute(name, { runMode: 'Planned' });
     await poll(() => stack.kube.get(mapKey('earlier')));
     const second = await stack.execute(name, PREEMPT);
-    await stack.ended(old);
-    await expectReverted(second);
+    await expectRevertToLeave(second, old);
     expect(actionAt(await stack.ended(await stack.execute(name, PREEMPT)), 0, 0, 0).reason).toBe(
       'AlreadyExists',
     );

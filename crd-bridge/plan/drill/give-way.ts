@@ -4,7 +4,7 @@
  * a crash, and the runs of other namespaces, which count only once they have recorded a write.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { listDrillWrites, matchDrillWrites, type Overlap } from '../../../api/plan/drill/overlap.js';
+import { listDrillWrites, type Overlap } from '../../../api/plan/drill/overlap.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { nameWithin } from '../../../api/plan/effects/ends.js';
 import { isRealRun } from '../../../api/plan/effects/recorded.js';
@@ -22,6 +22,7 @@ import {
   findOtherPlanOverlaps,
   isProtectedFrom,
   listOtherPlansRuns,
+  matchOtherPlanWrites,
 } from './other-plans.js';
 import { RECHECK_MS } from './preempt.js';
 
@@ -54,7 +55,7 @@ export async function stopOverlappingDrills(
     const drill = await readOpenDrill(deps, execution);
     if (drill === undefined || !isProtectedFrom(drill.snapshot, real)) return;
     writes ??= listWrites({ name: real.metadata.name, snapshot });
-    await stopDrill(deps, drill, real, matchDrillWrites(drill.writes, writes));
+    await stopDrill(deps, drill, real, matchOtherPlanWrites(drill.snapshot, drill.writes, writes));
   };
   const stopping = Promise.all(drills.map(stop)).catch((error: unknown) => {
     const { namespace, name } = real.metadata;

@@ -1,6 +1,7 @@
 /** Compares a fenced drill with the real runs of other plans, which share no lock with it (O4.11). */
 import { matchDrillWrites, type Overlap } from '../../../api/plan/drill/overlap.js';
 import { nameWithin } from '../../../api/plan/effects/ends.js';
+import { UNKNOWN } from '../../../api/plan/effects/targets.js';
 import type { Write } from '../../../api/plan/effects/writes.js';
 import { nestingOf } from '../../../api/plan/runs/links.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
@@ -55,7 +56,25 @@ export async function findOtherPlanOverlaps(
   const inEffect = (found?.writes ?? []).filter(
     ({ at, isFinally }) => at >= since && !(isFinally && isReverted),
   );
-  return matchDrillWrites(writes, inEffect);
+  return matchOtherPlanWrites(drill, writes, inEffect);
+}
+
+/**
+ * A drill can write no object outside its fence. A manifest that cannot be rendered would match every drill of the
+ * namespace, so it counts only once its objects are recorded.
+ */
+export function matchOtherPlanWrites(
+  drill: Snapshot,
+  own: readonly Write[],
+  real: readonly Write[],
+): Overlap[] {
+  const reach = [UNKNOWN, ...(drill.plan.spec.drill?.fence.namespaces ?? [])];
+  return matchDrillWrites(
+    own,
+    real.filter(
+      ({ via, target }) => via !== 'object' || (target.kind !== UNKNOWN && reach.includes(target.namespace)),
+    ),
+  );
 }
 
 export function describeOtherPlanRun(namespace: string | undefined, real: DRPlanExecution): string {

@@ -17,6 +17,7 @@ const bySelector = {
       '{ apiVersion: apps/v1, kind: Deployment, metadata: { namespace: west }, spec: { replicas: 1 } }',
   },
 };
+const unrendered = { type: 'KubernetesResource', resource: { manifest: '{{ .outputs.x.values.manifest }}' } };
 const withRollback = { ...request('on'), rollback: request('off') };
 const running = { status: { phase: 'Running', stageStatuses: [] } };
 const team = { namespace: 'team' };
@@ -68,6 +69,7 @@ it.each<[string, SampleStep, Run[], string | undefined]>([
     ],
     '"failover"',
   ],
+  ['a running plan that cannot be rendered', scale(1), [['other', unrendered, running]], undefined],
   ['an install that it may overlap', scale(1), [['install', scale(0)]], undefined],
   ['such a plan in another namespace', scale(1), [['setup', scale(0), team]], undefined],
   [
