@@ -1,8 +1,8 @@
 /** Second attempts, ended effects, and drills beside other plans, with every result read from the target. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { GROUP } from '../../api/core/group.js';
-import type { DRPlanExecution } from '../../api/plan/types.js';
-import { grant } from '../support/accounts.js';
+import type { DRPlan, DRPlanExecution } from '../../api/plan/types.js';
+import { grant, type RbacRule } from '../support/accounts.js';
 import { drover } from '../support/drover.js';
 import { actionAt, condition, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
@@ -32,7 +32,11 @@ async function createDeployment(replicas: number): Promise<string> {
 }
 const replicasOf = (...names: string[]) =>
   Promise.all(
-    names.map(async (name) => (await stack.kube.get({ ...DEPLOYMENT, namespace: west, name })).spec.replicas),
+    names.map(
+      async (name) =>
+        (await stack.kube.get<{ spec: { replicas: number } }>({ ...DEPLOYMENT, namespace: west, name })).spec
+          .replicas,
+    ),
   );
 const patch = (name: string, replicas: number, subresource?: 'scale') => ({
   type: 'KubernetesResource',
@@ -54,7 +58,8 @@ const createPlan = async (actions: object[], plan = {}, where = stack) =>
   (await where.simplePlan(unique('plan'), actions, { plan })).metadata.name;
 const run = async (plan: string, spec = {}, where = stack) => where.ended(await where.execute(plan, spec));
 const named = (name: string) => ({ metadata: { name } }) as DRPlanExecution;
-const untilPlan = (name: string, isReached) => poll(() => stack.getPlan(name), isReached);
+const untilPlan = (name: string, isReached: (plan: DRPlan) => boolean) =>
+  poll(() => stack.getPlan(name), isReached);
 
 async function cli(...args: string[]): Promise<{ code: number; text: string }> {
   const { code, out, err } = await drover(...args, '--yes', '-n', stack.namespace);
@@ -151,7 +156,7 @@ describe.concurrent('revert --skip-all [S5.64]', () => {
   it('needs the verb override, also on the nested plan', async () => {
     const { outer, executed, phases, sites } = await runNested();
     const user = unique('user');
-    const allow = (rules) =>
+    const allow = (rules: RbacRule[]) =>
       grant(stack.kube, { namespace: stack.namespace, name: unique('role') }, rules, {
         kind: 'User',
         name: user,

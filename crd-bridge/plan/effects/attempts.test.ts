@@ -13,7 +13,7 @@ const PLAN = { metadata: { name: 'p', namespace: 'dr' } };
 const UNDONE = { undone: ['0/0/0'], revertedBy: { name: 'undo' } };
 
 /** A history of plan p, one letter for each run. */
-const RUNS = {
+const RUNS: Record<string, [SampleStep[], object?]> = {
   S: [[scale(1)]],
   F: [[scale(1), wait('Failed')]],
   /** Failed after it had only waited. */

@@ -13,7 +13,7 @@ const failed = (step: SampleStep, effect?: 'None'): SampleStep => ({
 const reverted = { revertedBy: { name: 'undo' } };
 
 describe('the end of a write', () => {
-  const FIELDS = {
+  const FIELDS: Record<string, string[]> = {
     replicas: ['spec', 'replicas'],
     image: ['spec', 'containers', 'app', 'image'],
     object: [],

@@ -16,11 +16,12 @@ export async function withWhatRevertLeaves(
   if (skipsAll(run.target.skip)) {
     const ended = `the changes of execution "${run.target.name}" stay in place, because the revert skipped all actions`;
     const stillInEffect = attempts.length === 0 ? ended : `${ended}; ${describeAttempts(attempts)}`;
-    return { ...update, message: stillInEffect, stillInEffect };
+    return { ...update, leavesOnlyWork: undefined, message: stillInEffect, stillInEffect };
   }
   if (attempts.length === 0) return update;
   return {
     ...update,
+    leavesOnlyWork: undefined,
     message: `${message}, but ${describeAttempts(attempts)}`,
     stillInEffect: adviseOnAttempts(attempts),
   };

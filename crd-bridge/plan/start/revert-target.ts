@@ -1,6 +1,7 @@
 /** Rules for which execution a Revert may target (S5.45). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { traitsOf } from '../../../api/plan/actions/traits.js';
+import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import type { RunGraph } from '../../../api/plan/runs/graph.js';
@@ -140,7 +141,14 @@ export function checkTargetIsNewest(
   history: readonly ExecutionRecord[] = [],
 ): PlanRefusal | undefined {
   const { namespace } = target.metadata;
-  const successor = target.status?.continuedBy;
+  const { continuedBy: successor, revertedBy } = target.status ?? {};
+  // Only a revert with undoUnknown gets this far, and it would undo every skipped action.
+  const earlier = revertedBy && graph.find(namespace, revertedBy);
+  if (earlier !== undefined && earlier.metadata.uid !== revert.metadata.uid && isSkipAllRevert(earlier.spec))
+    return {
+      reason: 'AlreadyReverted',
+      message: `the effects of execution "${target.metadata.name}" were ended for good by "${earlier.metadata.name}"; undo them by hand`,
+    };
   if (
     successor !== undefined &&
     (revert.spec.force !== true || graph.find(namespace, successor) !== undefined)

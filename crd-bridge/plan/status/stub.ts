@@ -2,6 +2,7 @@
  * Trims executions for the cache: an active execution is kept in full, and a finished one is reduced to a few fields.
  */
 import { summarizeWrites } from '../../../api/plan/effects/recorded.js';
+import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
 import { hasEffects, listUnobservedPositions } from '../../../api/plan/undo/effects.js';
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
@@ -88,6 +89,7 @@ function stubSpec(spec: DRPlanExecution['spec']): DRPlanExecution['spec'] {
     ...(revertExecutionRef !== undefined && { revertExecutionRef }),
     ...(continueExecutionRef !== undefined && { continueExecutionRef }),
     ...(mode !== undefined && { mode }),
+    ...(isSkipAllRevert(spec) && { skipActions: spec.skipActions }),
     ...(spec.preempt === true && { preempt: true }),
     ...(spec.runMode === 'Preview' && { runMode: spec.runMode }),
     ...(ttlSecondsAfterFinished !== undefined && { ttlSecondsAfterFinished }),
