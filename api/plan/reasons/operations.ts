@@ -60,6 +60,10 @@ export const CONDITIONS = {
       'Check who created the object that the message names.',
     ],
     NotEvaluated: ['The readiness checks have not run yet.'],
+    AttemptNotReverted: [
+      'A failed or cancelled run of the plan is still in effect, and only its revert restores the original state.',
+      'Run the `drover revert` command in the message, or continue that run.',
+    ],
     LeftToParent: ['A nested drill keeps its changes until its parent cleans up.'],
     NoEvidence: [
       'The action succeeded, but that proves less than it seems to.',
