@@ -117,3 +117,7 @@ rules:
   - apiGroups: ['']
     resources: [secrets]
     verbs: [get, create, patch]
+  # Readiness warns if a quota has no room for those Secrets.
+  - apiGroups: ['']
+    resources: [resourcequotas]
+    verbs: [list]
