@@ -70,8 +70,12 @@ export const CONDITIONS = {
       'Check what its message names, and give the action a condition that tests it.',
     ],
     NothingRan: [
-      'The actions of the recovery were left out, so there is no recovery time.',
+      'The actions of the recovery were left out, or a user skipped a health check, so there is no recovery time.',
       'Check why they were skipped. In a drill, set `drill: Run` on them.',
+    ],
+    SecretQuota: [
+      'A ResourceQuota has no room for the Secrets in which a run keeps its prior state.',
+      'Raise the quota, or delete old executions, which own such Secrets.',
     ],
     CertificateExpired: ['A certificate that an action uses has expired.', 'Renew it in its Secret.'],
     CertificateExpiring: ['A certificate that an action uses expires soon.', 'Renew it in its Secret.'],

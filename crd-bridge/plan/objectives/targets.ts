@@ -1,6 +1,9 @@
+import { changesNothing } from '../../../api/plan/actions/action-defaults.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
+import { workflowSpecOf } from '../../../api/plan/snapshot/references.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
-import type { DRPlanExecution } from '../../../api/plan/types.js';
+import type { Action, DRPlanExecution } from '../../../api/plan/types.js';
+import { positionOf } from '../../../api/plan/undo/undo.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { catchesUp } from '../continuation/catch-up.js';
 import { buildAccountContext } from '../start/account-context.js';
@@ -42,13 +45,35 @@ export async function readObjectiveTargets(
 /** @returns undefined if the run has no objectives at all */
 export function findTimeTarget(
   spec: DRPlanExecution['spec'],
-  { plan }: Snapshot,
+  snapshot: Snapshot,
 ): ObjectivesStatus | undefined {
-  const { objectives } = plan.spec;
+  const { objectives } = snapshot.plan.spec;
   if (objectives === undefined || spec.operationType !== 'Execute' || spec.runMode === 'Preview')
     return undefined;
   const { rto: target, recoveredAfter } = objectives;
-  return target === undefined
-    ? {}
-    : { rto: { target, ...(recoveredAfter !== undefined && { recoveredAfter }), state: 'OnTrack' } };
+  if (target === undefined) return {};
+  const healthChecks = listHealthChecks(snapshot);
+  return {
+    rto: {
+      target,
+      ...(recoveredAfter !== undefined && { recoveredAfter }),
+      ...(healthChecks.length > 0 && { healthChecks }),
+      state: 'OnTrack',
+    },
+  };
 }
+
+/** The status of a skipped action does not show whether it was a check, a write or a timer. */
+const listHealthChecks = (snapshot: Snapshot): string[] =>
+  snapshot.plan.spec.stages.flatMap(({ workflows }, stage) =>
+    workflows.flatMap((reference, workflow) =>
+      (workflowSpecOf(snapshot, reference)?.actions ?? []).flatMap((one, action) =>
+        isHealthCheck(one) ? positionOf({ stage, workflow, action }) : [],
+      ),
+    ),
+  );
+
+const isHealthCheck = (action: Action): boolean =>
+  action.wait?.for !== undefined ||
+  action.job?.readOnly === true ||
+  (['HTTP', 'Exec'].includes(action.type) && changesNothing(action));
