@@ -3,6 +3,7 @@ import type { WorkerActivities } from '../workflows/plan/contract/tasks.js';
 import { createActionActivities } from './plan/actions/activities.js';
 import { createNotificationActivities } from './plan/notifications/activities.js';
 import { createPreflightActivities } from './plan/preflight/activities.js';
+import { createReadBackActivities } from './plan/read-back/activities.js';
 import type { ActivityDeps } from './plan/deps.js';
 import { createEntityActivities } from './core/entities.js';
 import { createTerraformActivities, type TerraformActivities } from './terraform/activities.js';
@@ -27,6 +28,7 @@ export const createActivities = (
   ...createEntityActivities(deps.sealer),
   ...createActionActivities(deps),
   ...createPreflightActivities(deps),
+  ...createReadBackActivities(deps),
   ...createNotificationActivities(deps),
   ...(systems.migration !== undefined && createMigrationActivities(systems.migration)),
   ...(systems.placement !== undefined && createPlacementActivities(systems.placement)),

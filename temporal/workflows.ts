@@ -44,6 +44,8 @@ export interface Workflows {
     summary?: string;
     /** Search attributes of type Keyword; they must be registered. */
     attributes?: Record<string, string>;
+    /** Temporal ends the workflow after this time, also if no worker has picked it up. */
+    timeoutMs?: number;
   }): Promise<StartResult>;
   /**
    * Strongly consistent. Undefined if the workflow is not found, which includes workflows deleted by retention.
@@ -59,20 +61,21 @@ export interface Workflows {
   update(workflowId: string, update: { id: string; name: string; argument: unknown }): Promise<UpdateResult>;
   /** The input of a run, which any client may have started. Undefined if the run is not found. */
   input(workflowId: string, runId: string): Promise<unknown>;
-  /** The result of a completed workflow. */
-  result(workflowId: string): Promise<unknown>;
+  /** The result of a workflow that has completed, or completes within the timeout. */
+  result(workflowId: string, timeoutMs?: number): Promise<unknown>;
 }
 
 /** The caller owns the client's connection and closes it. */
 export function createWorkflows(client: Client): Workflows {
   const call = createTemporalCall(client);
   return {
-    start: ({ type, workflowId, taskQueue, input, memo, summary, attributes }) =>
+    start: ({ type, workflowId, taskQueue, input, memo, summary, attributes, timeoutMs }) =>
       startWorkflowOnce(client, call, type, {
         workflowId,
         taskQueue,
         args: [input],
         memo: { ...memo },
+        workflowExecutionTimeout: timeoutMs,
         ...(attributes !== undefined && {
           typedSearchAttributes: Object.entries(attributes).map(([name, value]) => ({
             key: defineSearchAttributeKey(name, 'KEYWORD'),
@@ -113,6 +116,6 @@ export function createWorkflows(client: Client): Workflows {
       }
     },
     input: (workflowId, runId) => readWorkflowInput(client, { workflowId, runId }),
-    result: (workflowId) => call(() => client.workflow.getHandle(workflowId).result()),
+    result: (workflowId, timeoutMs) => call(() => client.workflow.getHandle(workflowId).result(), timeoutMs),
   };
 }

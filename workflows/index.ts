@@ -1,6 +1,7 @@
 /** The workflow types that a worker registers. */
 export { drPlanExecution } from './plan/execution/execution.js';
 export { drNotification } from './plan/notification.js';
+export { drReadBack } from './plan/read-back.js';
 export { drReadiness } from './plan/readiness.js';
 export { drStage } from './plan/stage/stage.js';
 export { drStageRollback } from './plan/rollback/stage-rollback.js';

@@ -34,6 +34,7 @@ import { canonicalJson } from './json.js';
  * - `resolve`: a user's decision for a waiting workflow, as delivered by the bridge
  * - `adoption`: the identity of a run that a release without seals started
  * - `readiness`: the input or the result of a readiness evaluation
+ * - `read-back`: the input or the result of a comparison of writes with their targets
  * - `notification`: a message about a run or a plan, and its destination
  * - `vcs`: a call to a git host, or its result
  */
@@ -64,6 +65,7 @@ export const SEAL_PURPOSES = [
   'resolve',
   'adoption',
   'readiness',
+  'read-back',
   'notification',
   'vcs',
   'step',

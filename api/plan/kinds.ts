@@ -110,6 +110,20 @@ export const DR_KINDS = [
         description: 'Phase of the newest execution',
         priority: 1,
       },
+      {
+        name: 'Effects-Hold',
+        type: 'string',
+        jsonPath: '.status.conditions[?(@.type=="EffectsHold")].status',
+        description: 'Whether the run in effect still holds',
+        priority: 1,
+      },
+      {
+        name: 'Effects',
+        type: 'string',
+        jsonPath: '.status.conditions[?(@.type=="EffectsHold")].message',
+        description: 'What holds, and what is undone or owed',
+        priority: 1,
+      },
     ],
     reviewed: true,
     access: [

@@ -23,6 +23,7 @@ import { listRunSteps, toneOfPhase } from './view/steps.js';
 import { toUntriedTables } from './view/untried.js';
 import { listRunWaits } from './view/waits.js';
 import { progressText } from './view/progress.js';
+import { listRevertPreviewTables } from './view/revert-preview.js';
 
 export { buildPlanView } from './view/plan.js';
 export { buildReportView } from './view/report.js';
@@ -60,7 +61,11 @@ export function buildExecutionView(execution: DRPlanExecution, options: RunViewO
       ...toLinks('Preempted by', 'DRPlanExecution', status.preemptedBy?.name),
     ],
     criticalPath: listCriticalSteps(status),
-    tables: [buildRunParameterTable(execution), ...toUntriedTables(status.preflight)],
+    tables: [
+      buildRunParameterTable(execution),
+      ...toUntriedTables(status.preflight),
+      ...listRevertPreviewTables(status),
+    ],
     badge: spec.operationType === 'Revert' ? 'Revert' : spec.runMode === 'Planned' ? undefined : spec.runMode,
     repeat: describeRepeat(execution),
   };

@@ -36,6 +36,9 @@ import { withNotifications } from './notifications/notifying-writer.js';
 import { createUndeliveredActivity } from './notifications/undelivered.js';
 import { createObjectiveTimers } from './objectives/controller.js';
 import { withObjectives } from './objectives/measuring-writer.js';
+import { createFinishReader } from './read-back/at-finish.js';
+import { createEffectsController } from './read-back/plan-controller.js';
+import { createRevertPreviewController } from './read-back/preview-controller.js';
 import { createReadinessController } from './readiness/controller.js';
 import { createReportController } from './report/controller.js';
 import { createRetentionSweep } from './retention/retention-sweep.js';
@@ -78,6 +81,7 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
   const deps = buildDependencies(services, policies, metrics, site);
   const { caches } = deps;
   metrics.watch(caches);
+  const readDeps = { ...deps, workflows: services.workflows };
   const workflows = createWorkflowKind(deps);
   const plans = createPlanKind(deps, workflows);
   const executions = createExecutionKind(deps, createExecutionStarts(deps));
@@ -114,7 +118,10 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
     createRunController<CachedExecution>(services, {
       cache: caches.executions,
       kind: executions,
-      mirror: createPlanMirrorHandler({ mirror: createPlanMirror(deps), verifier }),
+      mirror: createPlanMirrorHandler({
+        mirror: createPlanMirror(deps, createFinishReader(readDeps)),
+        verifier,
+      }),
       quietMs: () => deps.pace().beginMs,
       rank: queueRankOf,
       watches: [enqueueOnPlanChange(deps), refreshParentOnChange(deps)],
@@ -130,6 +137,8 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
     { cache: policies, review },
     triggers,
     createReadinessController(services, deps, policies),
+    createEffectsController(services, readDeps),
+    createRevertPreviewController(services, readDeps),
     createObjectiveTimers(services, deps),
     createReportController(services, deps),
   ];

@@ -40,6 +40,7 @@ export interface ExecutionStub {
   /** Also set if no undo has finished. */
   hasUndoBegun?: true;
   isBehindJournal?: true;
+  hasOpenRevertCheck?: true;
   /** Whether it has actions that may have run after its last known status, and no successor. */
   hasUnobserved?: true;
   /** For a restored drill: the UID that marks its objects. */

@@ -420,7 +420,10 @@ tests:
         values: '0x9 1x50'
       - series: 'drover_bridge_objectives_total{run_mode="Planned", result="RTOMissed", instance="b1"}'
         values: '2x60'
+      - series: 'drover_bridge_plans_by_effects{status="True", reason="RevertWouldConflict", instance="b1"}'
+        values: '1x60'
     alert_rule_test:
+      - { alertname: DroverRecoveryNotInEffect, eval_time: 40m }
       - { alertname: DroverPlanNotReady, eval_time: 40m }
       - { alertname: DroverReadinessUnknown, eval_time: 40m }
       - { alertname: DroverRecoveryLate, eval_time: 40m }
@@ -441,7 +444,17 @@ tests:
         values: '0x9 1x5'
       - series: 'drover_bridge_objectives_total{run_mode="Drill", result="RTOMissed", instance="b1"}'
         values: '0x9 1x50'
+      - series: 'drover_bridge_plans_by_effects{status="False", reason="StepsOwed", instance="b1"}'
+        values: '2x60'
     alert_rule_test:
+      - alertname: DroverRecoveryNotInEffect
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, reason: StepsOwed }
+            exp_annotations:
+              summary: 'A recovery is not fully in effect: StepsOwed'
+              description: The targets of 2 of the Executed plans differ from their run, or steps are still owed. The EffectsHold condition of each plan names them.
+              runbook_url: docs/operate/runbooks.md#droverrecoverynotineffect
       - alertname: DroverPlanNotReady
         eval_time: 6m
         exp_alerts:

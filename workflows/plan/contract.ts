@@ -57,7 +57,8 @@ export interface SnapshotRef {
   namespace: string;
   /** SHA-256 of the snapshot's canonical JSON, hex. */
   digest: string;
-  parts: number;
+  /** Absent in a reference from status. The first part has the number too. */
+  parts?: number;
 }
 
 /** The executions that a run continues (S9.4). */

@@ -1,5 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import { errorMessage } from '../../../api/core/errors.js';
+import { isObject } from '../../../api/core/json.js';
 import { snapshotPartName } from '../../../api/plan/naming.js';
 import { decodeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
@@ -29,31 +30,32 @@ const CACHE_SIZE = 16;
 export function createSnapshotStore(management: KubeClient): SnapshotStore {
   const cache = new LRUCache<string, Promise<Snapshot>>({ max: CACHE_SIZE });
 
-  async function load(ref: SnapshotRef): Promise<Snapshot> {
-    const parts = await Promise.all(
-      Array.from({ length: ref.parts }, async (_, index) => {
-        const name = snapshotPartName(ref.name, index);
-        const part = await management
-          .get<KubeObject & { data?: unknown }>({
-            apiVersion: 'apps/v1',
-            kind: 'ControllerRevision',
-            namespace: ref.namespace,
-            name,
-          })
-          .catch((error: unknown) => {
-            if (!(error instanceof KubeError) || error.code !== 403) throw error;
-            throw new SnapshotError(
-              `cannot read this run's snapshot: ${error.message}; grant the worker "get" on controllerrevisions.apps in namespace ${ref.namespace}`,
-            );
-          });
-        if (part === undefined) {
-          throw new SnapshotError(
-            `ControllerRevision ${ref.namespace}/${name}, which holds this run's snapshot, is gone; start a new execution`,
-          );
-        }
-        return part.data;
-      }),
+  async function readPart(ref: SnapshotRef, index: number): Promise<unknown> {
+    const name = snapshotPartName(ref.name, index);
+    const part = await management
+      .get<KubeObject & { data?: unknown }>({
+        apiVersion: 'apps/v1',
+        kind: 'ControllerRevision',
+        namespace: ref.namespace,
+        name,
+      })
+      .catch((error: unknown) => {
+        if (!(error instanceof KubeError) || error.code !== 403) throw error;
+        throw new SnapshotError(
+          `cannot read this run's snapshot: ${error.message}; grant the worker "get" on controllerrevisions.apps in namespace ${ref.namespace}`,
+        );
+      });
+    if (part !== undefined) return part.data;
+    throw new SnapshotError(
+      `ControllerRevision ${ref.namespace}/${name}, which holds this run's snapshot, is gone; start a new execution`,
     );
+  }
+
+  async function load(ref: SnapshotRef): Promise<Snapshot> {
+    const first = await readPart(ref, 0);
+    const total = ref.parts ?? (isObject(first) && typeof first.total === 'number' ? first.total : 1);
+    const rest = Array.from({ length: total - 1 }, (_, index) => readPart(ref, index + 1));
+    const parts = [first, ...(await Promise.all(rest))];
     try {
       return decodeSnapshot(parts, ref.digest);
     } catch (error) {

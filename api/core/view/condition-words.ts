@@ -4,6 +4,9 @@ import type { Condition } from '../schema.js';
 const WORDS = new Map([
   ['Approved=False', 'The proposal was not approved'],
   ['CleanedUp=False', 'The drill left changes behind'],
+  ['EffectsHold=False', 'The recovery is not fully in effect'],
+  ['EffectsHold=True', 'The recovery is in effect'],
+  ['EffectsHold=Unknown', 'The effects were not checked'],
   ['FullyReverted=False', 'Not everything was undone'],
   ['InventorySynced=False', 'The inventory is not in sync'],
   ['Journaled=False', 'The continuous backup is behind'],

@@ -105,6 +105,8 @@ export interface ViewOperation {
   subject?: string | undefined;
   /** What the user needs to see in order to decide. */
   table?: ViewTable | undefined;
+  /** The ID of an operation that the confirmation requests at once. Its result is the view's table with that ID. */
+  check?: string | undefined;
   /** The user needs all of them. */
   permissions: ViewPermission[];
   inputs: ViewInput[];

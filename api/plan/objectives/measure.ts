@@ -17,7 +17,7 @@ type RtoStatus = NonNullable<ObjectivesStatus['rto']>;
 const AT_RISK_SHARE = 0.8;
 
 /**
- * Brings `status.objectives` up to date. Once the clock has stopped, only a rollback changes it.
+ * Brings `status.objectives` up to date. Once the clock has stopped, only a rollback or a read-back changes it.
  *
  * @param created the execution's creation time
  * @param now Unix milliseconds
@@ -32,7 +32,7 @@ export function measureObjectives(
   if (objectives?.rto === undefined || isCatchUp(status)) return objectives;
   const recovery = findRecovery(status, objectives.rto.recoveredAfter);
   const { measured: known, recoveredAt: _, waitingForPeople: __, ...unmeasured } = objectives.rto;
-  if (known !== undefined && recovery.kind !== 'rolledBack') return objectives;
+  if (known !== undefined && recovery.kind !== 'rolledBack' && recovery.kind !== 'undone') return objectives;
   // A drill's preflight is not part of a real recovery.
   const start =
     status.drillCoverage === undefined

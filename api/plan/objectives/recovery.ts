@@ -4,11 +4,13 @@ import { flatMapActions, listActionStatuses } from '../status-actions.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
 import { withoutFinally } from '../progress.js';
 import { isPassive } from '../undo/action-effect.js';
+import { findEffectsHold } from '../read-back/names.js';
 
 export type Recovery =
   /** `at` is in Unix milliseconds. */
   | { kind: 'recovered'; at: number }
-  | { kind: 'incomplete' | 'rolledBack' }
+  /** `undone`: at the end of the run, its targets no longer had what it recovered (S14.3). */
+  | { kind: 'incomplete' | 'rolledBack' | 'undone' }
   /** The stages have ended without a failure, but their actions were left out, or a user skipped a health check. */
   | { kind: 'nothingRan'; skippedCheck?: string };
 
@@ -23,6 +25,7 @@ export function findRecovery(
   const at = Math.max(...needed.map(endOf));
   if (!needed.every(hasEndedWithoutFailure) || !Number.isFinite(at)) return { kind: 'incomplete' };
   if (conditions.some(({ type }) => type === 'RolledBack')) return { kind: 'rolledBack' };
+  if (findEffectsHold({ conditions })?.reason === 'RecoveryUndone') return { kind: 'undone' };
   const earlier = stages.filter((stage) => endOf(stage) <= at);
   const showsNothing = !listActionStatuses(needed).some(showsRecovery);
   // If this stage shows nothing, the stages before it must.

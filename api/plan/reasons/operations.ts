@@ -45,7 +45,7 @@ export const REQUESTS = {
 export const CONDITIONS = {
   title: 'A condition needs attention',
   intro:
-    'These are reasons of RecoveryReady on a plan, and of ObjectiveMet, CleanedUp, ReportStored and StopUnconfirmed on an execution.',
+    'These are reasons of RecoveryReady and EffectsHold on a plan, and of EffectsHold, ObjectiveMet, CleanedUp, ReportStored and StopUnconfirmed on an execution.',
   reasons: {
     ChecksFailed: [
       'A required readiness check fails, so a recovery would probably fail too.',
@@ -54,6 +54,28 @@ export const CONDITIONS = {
     ClusterDidNotConfirm: [
       'Deleted workloads may still be running in a member cluster.',
       'Check that cluster before you start them elsewhere.',
+    ],
+    EffectsHold: ['Nothing that the run wrote has been undone.'],
+    EffectsNotChecked: [
+      'Some writes of the run could not be compared with their targets.',
+      'Fix the cause in the message, then run `drover ready PLAN --now`.',
+    ],
+    EffectsUndone: [
+      'Another client has put back a value that the run changed, or an object that it deleted.',
+      'Suspend that client or correct its source, then run the plan again.',
+    ],
+    NothingToCompare: ['The run changed no object, or later runs have written all its fields again.'],
+    RecoveryUndone: [
+      'A workload that the run started is at zero, one that it stopped runs, or an object that it created is lost.',
+      'Suspend the client that did this, usually GitOps, then run the plan again.',
+    ],
+    RevertWouldConflict: [
+      'Fields that the run wrote have other values now, so its revert would stop.',
+      '`drover revert NAME --dry-run` lists them.',
+    ],
+    StepsOwed: [
+      'An Emergency run has tolerated steps that are still not done.',
+      'When their target is back, run `drover continue NAME --repeat ACTION`.',
     ],
     NameTaken: [
       'Something that Drover did not create has the name that it needs.',

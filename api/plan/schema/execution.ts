@@ -11,6 +11,7 @@ import type { KubernetesObject } from '../../core/schema.js';
 import { drillStatusFields } from './drill.js';
 import { steeringStatusFields } from './steering.js';
 import { stageStatusSchema } from './stage-status.js';
+import { revertPreviewSchema } from './read-back.js';
 
 const actionListField = (description: string) =>
   z
@@ -203,6 +204,7 @@ export const executionStatusSchema = z
       .max(256)
       .optional()
       .describe('Revert: actions not undone, as stage/workflow/action.'),
+    revertPreview: revertPreviewSchema.optional(),
     ...continuationStatusFields,
     ...steeringStatusFields,
     ...drillStatusFields,

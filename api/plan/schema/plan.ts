@@ -9,6 +9,7 @@ import { reportSettingsSchema } from './report.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { drillRecordFields, drillSchema } from './drill.js';
 import { steeringSchema } from './steering.js';
+import { effectsCheckSchema } from './read-back.js';
 
 export const workflowReferenceSchema = z
   .object({
@@ -201,6 +202,7 @@ export const planStatusSchema = z
       .describe('Recent fenced drills, newest first. Entries outlive the executions.'),
     observedGeneration: z.int().optional().describe('Generation of the spec that was checked.'),
     readiness: readinessStatusSchema.optional(),
+    effectsCheck: effectsCheckSchema.optional(),
   })
   .describe('State of the plan.');
 /** Status of a DRPlan. */

@@ -12,6 +12,7 @@ const GOOD_WHEN_TRUE = new Set([
   'CleanedUp',
   'ObjectiveMet',
   'RecoveryReady',
+  'EffectsHold',
   'ReportStored',
   'Active',
 ]);

@@ -10,6 +10,7 @@ import { findLastRunProblem } from './last-run.js';
 import { listPlanOperations, type StartForm } from './plan-operations.js';
 import { findingProblem } from './problems.js';
 import { listPlanSteps } from './steps.js';
+import { EFFECTS_HOLD, findEffectsHold } from '../read-back/names.js';
 
 /** What a caller has read besides the plan. */
 export interface PlanViewOptions {
@@ -30,6 +31,7 @@ export function buildPlanView(plan: DRPlan, { form, recentRuns }: PlanViewOption
   } = status;
   const ready = conditions.find(({ type }) => type === 'Ready');
   const recovery = conditions.find(({ type }) => type === 'RecoveryReady');
+  const effects = findEffectsHold(status);
   const lastRun = findLastRunProblem(status, recentRuns);
   const problems = failuresFirst([
     ...(lastRun === undefined ? [] : [lastRun.problem]),
@@ -57,6 +59,8 @@ export function buildPlanView(plan: DRPlan, { form, recentRuns }: PlanViewOption
       'Runs as': spec.serviceAccountName,
       Readiness: recovery && `${READINESS_WORDS[recovery.status]} (${recovery.reason})`,
       'Last check': readiness?.evaluatedAt,
+      'Effects hold':
+        effects && `${effects.status} (${effects.reason}), checked ${status.effectsCheck?.checkedAt}`,
     }),
     links: [
       ...toLinks('Running', 'DRPlanExecution', currentExecution?.name),
@@ -98,6 +102,11 @@ function listPlanProblems({ phase, conditions = [], readiness }: DRPlanStatus): 
   const hasProblem = findings.some(({ level }) => level === 'Problem');
   return failuresFirst([
     ...notReady.map((condition) => conditionProblem(condition, 'failure')),
+    ...conditions
+      .filter(({ type, status }) => type === EFFECTS_HOLD && status === 'False')
+      .map((condition) =>
+        conditionProblem(condition, condition.reason === 'RecoveryUndone' ? 'failure' : 'warning'),
+      ),
     ...findings.map(findingProblem),
     ...failed
       .filter(({ name }) => name !== 'ActionsAccepted' || !hasProblem)

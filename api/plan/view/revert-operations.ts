@@ -15,6 +15,7 @@ import { hasEffects, mayHaveUnobserved } from '../undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../undo/placed-actions.js';
 import { describeNewExecution, readRunAccount } from './new-execution.js';
 import { isFencedDrill } from './steering.js';
+import { buildRevertCheck, CHECK_REVERT } from './revert-preview.js';
 
 const FLAGS = {
   force: 'Revert although a newer run has not been reverted.',
@@ -47,7 +48,12 @@ export function listRevertOperations(
   return [
     isReverted
       ? { ...revert, id: 'undo-unknown', label: 'Undo unknown actions', description: FLAGS.undoUnknown }
-      : { ...revert, description: describeRevert(listAttemptsBefore(plan, execution), metadata.name) },
+      : {
+          ...revert,
+          description: describeRevert(listAttemptsBefore(plan, execution), metadata.name),
+          check: CHECK_REVERT,
+        },
+    ...(isReverted ? [] : [buildRevertCheck(execution)]),
   ];
 }
 

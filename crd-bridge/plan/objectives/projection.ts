@@ -40,6 +40,12 @@ function decideVerdict({ rto, rpo }: ObjectivesStatus, status: DRPlanExecutionSt
       reason: 'NotRecovered',
       message: 'the recovery was rolled back after a later failure',
     };
+  if (kind === 'undone')
+    return {
+      status: 'False',
+      reason: 'NotRecovered',
+      message: 'another client undid the recovery before the run ended; see the condition EffectsHold',
+    };
   if (kind === 'nothingRan')
     return {
       status: 'Unknown',

@@ -18,16 +18,21 @@ import { applyRevertToTarget } from './revert-end.js';
 import { listUnconfirmedLocations } from './stop-unconfirmed.js';
 import { drillRecordOf, isFencedDrill } from '../drill/result.js';
 import { assertNoNewRequests, withUnansweredRequests } from '../steering/records.js';
+import type { FinishReader } from '../read-back/at-finish.js';
 
 /**
  * Records the end of a run: first on the plan, then on the target of a revert, then on the execution itself, so that a
  * terminal phase implies that everything else is done. After a crash between two steps, the run is still waiting for
  * this activity. Temporal retries it, and each step is idempotent.
  */
-export async function finishRun(deps: MirrorDeps, reported: FinishUpdate): Promise<void> {
-  const update = await withWhatRevertLeaves(deps, reported);
+export async function finishRun(
+  deps: MirrorDeps,
+  reported: FinishUpdate,
+  readBack?: FinishReader,
+): Promise<void> {
+  const sent = await withWhatRevertLeaves(deps, reported);
   const { caches, mutex, writer } = deps;
-  const { run } = update;
+  const { run } = sent;
   const found = await findExecution(deps, run);
   if (isUnrecorded(found)) {
     throw new NotRecordedError(`the start of run ${run.namespace}/${run.name} is not recorded yet`);
@@ -35,6 +40,8 @@ export async function finishRun(deps: MirrorDeps, reported: FinishUpdate): Promi
   // The end was already recorded, on the target too. The execution may still hold the plan lock if it was ended while
   // its run was starting.
   const hasEnded = isTerminalExecution(found?.status?.phase);
+  // The run still holds its plan, so no other run of the plan changes the targets meanwhile.
+  const update = { ...sent, readBack: hasEnded ? undefined : found && (await readBack?.(found, sent)) };
   const ref = { namespace: run.plan.namespace, name: run.plan.name, uid: run.plan.uid };
   const identity = identityOfRun(run);
   await mutex.run(`DRPlan ${ref.namespace}/${ref.name}`, () =>
@@ -65,6 +72,9 @@ export async function finishRun(deps: MirrorDeps, reported: FinishUpdate): Promi
     action: 'Finish',
     message: update.message === '' ? update.reason : update.message,
   });
+  if (update.readBack?.status !== 'False') return;
+  const { reason, message } = update.readBack;
+  deps.events.record(result.object, { type: 'Warning', reason, action: 'Check', message });
 }
 
 /** The end as the plan records it. For a fenced drill, it includes what the execution's status will show. */

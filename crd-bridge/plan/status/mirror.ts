@@ -10,6 +10,7 @@ import { finishRun } from './finish-run.js';
 import type { MirrorDeps } from './mirror-deps.js';
 import { projectRun } from './project-run.js';
 import { applyMirror } from './projection.js';
+import type { FinishReader } from '../read-back/at-finish.js';
 
 /** Mirrors the progress of plan runs into the status of their executions. */
 export interface PlanMirror {
@@ -22,7 +23,7 @@ export interface PlanMirror {
  * Creates the mirror that writes run updates to status. Both methods are idempotent and never fail a run: an execution
  * that is deleted, has another UID or has ended counts as success, and Temporal retries all other errors.
  */
-export function createPlanMirror(deps: MirrorDeps): PlanMirror {
+export function createPlanMirror(deps: MirrorDeps, readBack?: FinishReader): PlanMirror {
   const { mutex } = deps;
   const batch = createWriteBatcher<MirrorUpdate>({ mutex, write: (updates) => writeUpdates(deps, updates) });
   return {
@@ -32,7 +33,7 @@ export function createPlanMirror(deps: MirrorDeps): PlanMirror {
     },
     async finish(update) {
       const known = await addInterruptedActions(deps, update);
-      await mutex.run(executionMutexKey(update.run), () => finishRun(deps, known));
+      await mutex.run(executionMutexKey(update.run), () => finishRun(deps, known, readBack));
     },
   };
 }

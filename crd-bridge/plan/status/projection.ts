@@ -17,7 +17,7 @@ import type { ConditionUpdate } from '../../core/status/conditions.js';
 import { closeProposal } from '../proposals/status.js';
 import { mergeStages } from './merge-stages.js';
 import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
-import { formatUnconfirmedSuffix, buildFullyRevertedCondition } from './revert-end.js';
+import { formatUnconfirmedSuffix, buildFullyRevertedCondition, withReadBack } from './revert-end.js';
 import { fitStatus } from './size-guard.js';
 import { REASONS_CLEARED_BY_UPDATE } from './stall.js';
 import { withUnconfirmedStops, listUnconfirmedLocations } from './stop-unconfirmed.js';
@@ -27,6 +27,7 @@ import { withInterventions, withWaitingState } from '../steering/projection.js';
 import { withAbandonedActions } from '../preemption/abandoned.js';
 import { withUnreachable } from './unreachable.js';
 import { markUnobserved } from './unobserved.js';
+import { EFFECTS_HOLD } from '../../../api/plan/read-back/names.js';
 
 function withConditions(
   status: DRPlanExecutionStatus,
@@ -304,15 +305,9 @@ export function applyFinish(
   );
   const conditions: Omit<ConditionUpdate, 'observedGeneration'>[] = [];
   if (revert) conditions.push(buildFullyRevertedCondition(update, listUnconfirmedLocations(stages), stages));
-  if (update.rolledBack !== undefined) {
-    const { complete, leavesOnlyWork, message } = update.rolledBack;
-    conditions.push({
-      type: 'RolledBack',
-      status: complete ? 'True' : 'False',
-      reason: complete ? 'RolledBack' : leavesOnlyWork ? WORK_NOT_UNDONE : 'RollbackIncomplete',
-      message: `${message}${complete ? formatUnconfirmedSuffix(update.rolledBack.stopUnconfirmed ?? []) : ''}`,
-    });
-  }
+  else if (update.rolledBack !== undefined)
+    conditions.push(buildRolledBackCondition(update.rolledBack, update));
+  else if (update.readBack !== undefined) conditions.push({ type: EFFECTS_HOLD, ...update.readBack });
   const concluded = withConditions(
     withUnconfirmedStops(
       withAbandonedActions(ended, update.run),
@@ -324,6 +319,23 @@ export function applyFinish(
     update.completionTime,
   );
   return fitStatus(withDrillResult(concluded, update.cleanUp));
+}
+
+function buildRolledBackCondition(
+  { stopUnconfirmed = [], leavesOnlyWork, ...own }: NonNullable<FinishUpdate['rolledBack']>,
+  { readBack }: FinishUpdate,
+): Omit<ConditionUpdate, 'observedGeneration'> {
+  const { complete, message } = withReadBack(own, readBack);
+  return {
+    type: 'RolledBack',
+    status: complete ? 'True' : 'False',
+    reason: complete
+      ? 'RolledBack'
+      : leavesOnlyWork && readBack?.status !== 'False'
+        ? WORK_NOT_UNDONE
+        : 'RollbackIncomplete',
+    message: `${message}${complete ? formatUnconfirmedSuffix(stopUnconfirmed) : ''}`,
+  };
 }
 
 function rolledBackPositions(update: FinishUpdate, stages: readonly StageStatus[]): string[] {

@@ -24,15 +24,29 @@ export function buildFullyRevertedCondition(
   const left = withActionNames(update.unreverted ?? [], stages);
   const complete = update.phase === 'Succeeded' && left.length === 0 && update.stillInEffect === undefined;
   const notUndone = left.length > 0 ? `not undone (stage/workflow/action): ${left.join(', ')}` : undefined;
-  const leavesOnlyWork = update.phase === 'Succeeded' && update.leavesOnlyWork === true;
+  const leavesOnlyWork =
+    update.phase === 'Succeeded' && update.leavesOnlyWork === true && update.readBack?.status !== 'False';
+  const message = complete
+    ? `everything that the execution did was undone${formatUnconfirmedSuffix(unconfirmed)}`
+    : [update.stillInEffect, notUndone].filter((part) => part !== undefined).join('; ') || update.message;
+  const result = withReadBack({ complete, message }, update.readBack);
   return {
     type: 'FullyReverted',
-    status: complete ? 'True' : 'False',
-    reason: complete ? 'FullyReverted' : leavesOnlyWork ? WORK_NOT_UNDONE : 'NotFullyReverted',
-    message: complete
-      ? `everything that the execution did was undone${formatUnconfirmedSuffix(unconfirmed)}`
-      : [update.stillInEffect, notUndone].filter((part) => part !== undefined).join('; ') || update.message,
+    status: result.complete ? 'True' : 'False',
+    reason: result.complete ? 'FullyReverted' : leavesOnlyWork ? WORK_NOT_UNDONE : 'NotFullyReverted',
+    message: result.message,
   };
+}
+
+type UndoResult = { complete: boolean; message: string };
+
+/** An undo is complete only if nothing that was read back contradicts it (S14.4). */
+export function withReadBack(
+  { complete, message }: UndoResult,
+  readBack: FinishUpdate['readBack'],
+): UndoResult {
+  if (readBack?.status === 'False' && complete) return { complete: false, message: readBack.message };
+  return { complete, message: readBack === undefined ? message : `${message}; ${readBack.message}` };
 }
 
 /** Longer lists have only positions, because a condition's message is limited in size. */
@@ -55,7 +69,14 @@ export const formatUnconfirmedSuffix = (locations: readonly string[]): string =>
 /** The parts of a revert's result that affect its target. */
 export interface RevertEnd extends Pick<
   FinishUpdate,
-  'phase' | 'message' | 'completionTime' | 'undone' | 'unreverted' | 'unfinishedHooks' | 'leavesOnlyWork'
+  | 'phase'
+  | 'message'
+  | 'completionTime'
+  | 'undone'
+  | 'unreverted'
+  | 'unfinishedHooks'
+  | 'leavesOnlyWork'
+  | 'readBack'
 > {
   run: Pick<RunIdentity, 'name' | 'namespace' | 'uid'>;
   /** What stays in effect although no step shows it, such as an earlier attempt. The bridge adds it. */

@@ -17,6 +17,7 @@ import { STOP_UNCONFIRMED } from './stop-unconfirmed.js';
 import type { CachedExecution, RetentionReason } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
 import { hasUndoBegun } from '../../../api/plan/continuation.js';
+import { findOpenRevertCheck } from '../../../api/plan/read-back/names.js';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const KEPT_ANNOTATIONS: ReadonlySet<string> = new Set([
@@ -55,6 +56,7 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
       ...(status.continuedBy === undefined &&
         listUnobservedPositions(status).length > 0 && { hasUnobserved: true as const }),
       ...(origin !== undefined && { origin }),
+      ...(findOpenRevertCheck(execution) !== undefined && { hasOpenRevertCheck: true as const }),
       ...(isBehindJournal(status) && { isBehindJournal: true as const }),
     },
   };

@@ -1,4 +1,5 @@
 /** The status updates that plan runs send. Part of the plan contract. */
+import type { ReadBackVerdict } from '../../../api/plan/read-back/types.js';
 import type { EndReason } from '../../../api/plan/reasons/properties.js';
 import type {
   ActionStatus,
@@ -107,6 +108,8 @@ export interface FinishUpdate {
   /** The positions of the rollback hooks that the run's undo did not finish. */
   unfinishedHooks?: string[] | undefined;
   undoMayRun?: true | undefined;
+  /** Set by the bridge: how the targets compare with the run's writes, or with its undo. */
+  readBack?: ReadBackVerdict | undefined;
   /** For onFailure: Rollback: whether everything was undone. */
   rolledBack?: {
     complete: boolean;

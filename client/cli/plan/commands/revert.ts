@@ -12,6 +12,11 @@ export function addRevert(program: Command, perform: CommandRunner): void {
     )
     .argument('<execution>', 'name of the execution to undo')
     .option('--all-attempts', 'also revert the failed attempts that the run repeated, newest first')
+    .option(
+      '--dry-run',
+      'read the targets, and list what would be restored, deleted or left, and every conflict',
+    )
+    .option('--strict', 'with --watch: exit with 1 unless everything was undone')
     .option('--force', 'revert the run even if a newer run has not been reverted')
     .option(
       '--skip <action>',
@@ -36,6 +41,7 @@ export function addRevert(program: Command, perform: CommandRunner): void {
     );
   addNewExecutionOptions(command);
   addExamples(command, [
+    ['revert shop-switchover-x7k2p --dry-run', 'see what a revert would do'],
     [
       'revert shop-switchover-x7k2p --all-attempts --watch',
       'revert a run and its failed attempts, and watch',

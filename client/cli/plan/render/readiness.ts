@@ -6,6 +6,7 @@ import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 import { describeForecast } from './forecast.js';
+import { findEffectsHold } from '../../../../api/plan/read-back/names.js';
 
 const toneOf = (style: Style, status: string, isRequired = true): ((text: string) => string) =>
   status === 'True' ? style.good : status === 'False' && isRequired ? style.bad : style.warn;
@@ -21,12 +22,18 @@ export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; 
   } = findRecoveryReady(plan) ?? {};
   const { evaluatedAt, checks = [], findings = [], outage } = plan.status?.readiness ?? {};
   const isOutdated = evaluatedAt !== undefined && observedGeneration !== plan.metadata.generation;
+  const effects = findEffectsHold(plan.status);
   const checked = timeWithAge(evaluatedAt, age(evaluatedAt, now));
   const lines = fieldLines(
     [
       ['Recovery ready', toneOf(style, status)(oneLine(`${status} (${reason})`))],
       // Otherwise the checks below explain the status.
       ['Message', status === 'Unknown' ? oneLine(message) : undefined],
+      [
+        'Effects hold',
+        effects && toneOf(style, effects.status)(oneLine(`${effects.status} (${effects.reason})`)),
+      ],
+      ['Effects', effects && oneLine(effects.message)],
       ['Checked', isOutdated ? `${checked}, before the plan last changed` : checked],
     ],
     style,
@@ -54,7 +61,8 @@ export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; 
 
 /** The MESSAGE cell of a valid plan that is not ready. */
 export function summarizeReadinessProblem(plan: Pick<DRPlan, 'status'>): string {
-  const condition = findRecoveryReady(plan);
+  const [condition, effects] = [findRecoveryReady(plan), findEffectsHold(plan.status)];
+  if (effects?.status === 'False') return oneLine(`EffectsHold=False ${effects.message}`);
   return condition?.status === 'False' || condition?.reason === 'Stale'
     ? oneLine(`RecoveryReady=${condition.status} ${condition.message}`)
     : '';

@@ -15,6 +15,7 @@ import { parsePlanArgument } from '../name-argument.js';
 import { describePreviewEnd, runPreview } from '../preview.js';
 import { describeReadiness } from '../render/readiness.js';
 import { getObject, keyFor } from '../resources.js';
+import { findEffectsHold } from '../../../../api/plan/read-back/names.js';
 
 /** Options of `drover ready`. */
 export interface ReadyOptions {
@@ -43,7 +44,11 @@ export async function showReadiness(
       terminal.out(line);
   } else {
     const { evaluatedAt, checks = [], findings = [] } = plan.status?.readiness ?? {};
-    await printValue(terminal, { plan: name, condition, evaluatedAt, checks, findings }, options.output);
+    await printValue(
+      terminal,
+      { plan: name, condition, evaluatedAt, checks, findings, effects: findEffectsHold(plan.status) },
+      options.output,
+    );
   }
   return condition?.status === 'True' ? EXIT.ok : EXIT.invalid;
 }
@@ -63,7 +68,7 @@ async function readCheckedPlan(
   });
 }
 
-/** Requests an evaluation, and returns the plan once it has the result or is executed. */
+/** Requests an evaluation, and returns the plan once it has the result. */
 async function evaluateNow(
   context: CommandContext,
   cluster: ClusterConnection,
@@ -131,8 +136,12 @@ const requestOf = ({ metadata }: DRPlan): string | undefined =>
   metadata.annotations?.[CHECK_READINESS_ANNOTATION];
 
 /** If another user has replaced the request, the answer to theirs is new enough. */
-const isAnswered = (plan: DRPlan): boolean =>
-  plan.status?.readiness?.request === requestOf(plan) || findRecoveryReady(plan)?.reason === 'PlanExecuted';
+function isAnswered(plan: DRPlan): boolean {
+  const { readiness, effectsCheck } = plan.status ?? {};
+  if (findRecoveryReady(plan)?.reason !== 'PlanExecuted') return readiness?.request === requestOf(plan);
+  // A bridge before 0.4.0 does not check an Executed plan.
+  return effectsCheck === undefined || effectsCheck.request === requestOf(plan);
+}
 
 function assertNotLocked({ metadata, status }: DRPlan): void {
   if (status?.currentExecution === undefined) return;

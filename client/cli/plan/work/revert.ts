@@ -22,9 +22,14 @@ import { warnBeforeRevert } from '../../../../api/plan/effects/attempts.js';
 import { skipsAll } from '../../../../api/plan/effects/skip-all.js';
 import { listRunsToRevert, readPlanOf, revertInTurn } from './revert-attempts.js';
 import { EXIT } from '../../core/exit-codes.js';
+import { formatTruncatedList } from '../../../../api/core/text.js';
+import { listCreatedObjects } from '../../../../api/plan/read-back/revert-preview.js';
+import { showRevertDryRun } from './revert-dry-run.js';
+import { requireFullRevert } from './revert-strict.js';
 
 /** Options of `drover revert`. */
-export type RevertOptions = RevertRequest & NewExecutionOptions & { allAttempts?: boolean };
+export type RevertOptions = RevertRequest &
+  NewExecutionOptions & { allAttempts?: boolean; dryRun?: boolean; strict?: boolean };
 
 /** Creates the execution that reverts another execution. */
 export async function runRevertCommand(
@@ -34,6 +39,13 @@ export async function runRevertCommand(
 ): Promise<number> {
   const givenName = parseExecutionArgument(text);
   assertSkipAllOptions(options);
+  if (options.strict === true && options.watch !== true)
+    throw usageError('--strict needs the result of the revert', 'add --watch');
+  if (options.dryRun === true && (options.skipAll ?? options.allAttempts ?? options.undoUnknown) === true)
+    throw usageError(
+      '--dry-run checks the plain revert of one run',
+      'remove --skip-all, --all-attempts and --undo-unknown',
+    );
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const given = await getObject(kube, 'DRPlanExecution', namespace, givenName, context.formatCommand);
@@ -46,6 +58,8 @@ export async function runRevertCommand(
   const choices = describeChoices(spec, target);
   // No revert starts unless the choices fit all of them.
   for (const attempt of attempts) describeChoices(spec, attempt);
+  if (options.dryRun === true)
+    return showRevertDryRun(context, cluster, { target, spec, output: options.output });
   const { planRef } = target.spec;
   const name = options.name ?? generateExecutionName(planRef, 'Revert');
   const describeRun = ({ metadata, status }: DRPlanExecution): string =>
@@ -62,6 +76,7 @@ export async function runRevertCommand(
       ...attempts.map((attempt) => ['and then', describeRun(attempt)] as const),
       ...(restored === undefined ? [] : [['restored from', `cluster ${restored.cluster}`] as const]),
       ...choices,
+      ...describeDeletions(spec, [target, ...attempts]),
       ['execution', name],
     ],
     warnings: [
@@ -76,9 +91,24 @@ export async function runRevertCommand(
     prompt,
     yes: options.yes === true,
   });
-  return revertInTurn(context, cluster, { first: execution, attempts, options }, (last) =>
+  const code = await revertInTurn(context, cluster, { first: execution, attempts, options }, (last) =>
     reportCreatedExecution(context, cluster, last, options),
   );
+  return code === EXIT.ok && options.strict === true
+    ? requireFullRevert(context, cluster, [target, ...attempts])
+    : code;
+}
+
+const MAX_NAMED_DELETIONS = 20;
+
+function describeDeletions(
+  spec: DRPlanExecutionSpec,
+  targets: readonly DRPlanExecution[],
+): (readonly [string, string])[] {
+  const created = (skipsAll(spec.skipActions) ? [] : targets).flatMap(({ status }) =>
+    listCreatedObjects(status, resolveRevertChoices(spec, status?.stageStatuses ?? []).choices.skip),
+  );
+  return created.length === 0 ? [] : [['deletes', formatTruncatedList(created, MAX_NAMED_DELETIONS)]];
 }
 
 function assertSkipAllOptions({

@@ -184,6 +184,7 @@ export const ENGLISH = {
   stayOn: (count: number, cluster: string): string =>
     `${count} ${count === 1 ? 'stays' : 'stay'} on ${cluster}`,
   moveStages: { queued: 'queued', restoring: 'restoring', available: 'available', stuck: 'stuck' },
+  notInEffect: 'Recoveries that are not fully in effect',
   notReady: 'Plans that are not ready',
   nextDrills: 'Next scheduled drills',
   nothingWaits: 'Nothing is waiting for a decision.',
@@ -314,6 +315,7 @@ export const ENGLISH = {
   notCopied: (names: string): string =>
     `These values are secret or looked up, so they were not copied: ${names}.`,
   draftRestored: 'This form has the values that you typed before.',
+  readingTargets: 'Reading the targets…',
   changedSince: (object: string): string => `${object} has been changed since the run:`,
   typeToConfirm: (text: string): string => `Type ${text} to confirm`,
   addParameter: 'Add a parameter',

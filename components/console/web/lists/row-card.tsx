@@ -79,6 +79,7 @@ function RowItem({
   const notes = [
     ...waits.slice(0, FIRST_WAITS).map(({ message }) => message),
     ...(cause === undefined ? [] : [cause]),
+    ...(cells['Effects-Hold'] === 'False' ? [cells.Effects] : []),
   ];
   const time =
     kind.isTaskFlow || LONG_LIVED_KINDS.has(kind.kind) ? undefined : (cells.Next ?? ended ?? created);

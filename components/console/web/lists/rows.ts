@@ -37,6 +37,7 @@ function toneOf({ isTaskFlow }: ConsoleKind, phase: string, cells: ListRow['cell
   if (cells.Waiting !== undefined || cells.stuck === 'True') return 'waiting';
   if (isTaskFlow && HOLDS.has(cells.Reason ?? '')) return 'waiting';
   if (phase === 'Ready' && cells['Recovery-Ready'] === 'False') return 'failure';
+  if (cells['Effects-Hold'] === 'False') return 'warning';
   // Operators use this word for an object at rest, and name the flow while one runs.
   if (isTaskFlow && phase === 'running') return 'success';
   return (

@@ -10,6 +10,7 @@ import { Facts, Table } from '../ui/layout.js';
 import { Notice, ProblemNotice } from '../ui/states.js';
 import { LongText } from '../ui/text.js';
 import { InputField } from './fields.js';
+import { LiveCheck } from './live-check.js';
 import { Preview } from './preview.js';
 import { useOperationForm, type OpenDialog, type OperationForm } from './use-operation.js';
 
@@ -37,7 +38,7 @@ export function OperationDialog({ omitted = [], onSent, onClose, ...open }: Prop
     <dialog
       ref={dialog}
       aria-labelledby="operation"
-      className={operation.table === undefined ? undefined : 'wide'}
+      className={(operation.table ?? operation.check) === undefined ? undefined : 'wide'}
       onClose={() => {
         form.abandon();
         onClose();
@@ -57,6 +58,7 @@ export function OperationDialog({ omitted = [], onSent, onClose, ...open }: Prop
             [t.name, address.name],
           ]}
         />
+        {operation.check !== undefined && <LiveCheck id={operation.check} />}
         {form.isRestored && <Notice tone="idle">{t.draftRestored}</Notice>}
         {omitted.length > 0 && <Notice tone="warning">{t.notCopied(omitted.join(', '))}</Notice>}
         <Inputs inputs={operation.inputs} form={form} />

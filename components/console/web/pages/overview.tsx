@@ -43,6 +43,7 @@ export function OverviewPage(): ReactNode {
   const drills = rows
     .filter(isScheduledDrill)
     .sort((a, b) => compare(a.cells.Next ?? '', b.cells.Next ?? ''));
+  const notInEffect = rows.filter(({ cells }) => cells['Effects-Hold'] === 'False');
   return (
     <>
       <PageTitle title={t.overview} />
@@ -58,6 +59,7 @@ export function OverviewPage(): ReactNode {
             rows.filter(({ tone }) => tone === 'waiting'),
           )}
         </div>
+        {notInEffect.length > 0 && card(t.notInEffect, '', isPlan, notInEffect)}
         <Evacuations kinds={kinds} />
         {card(
           t.inProgress,

@@ -1,0 +1,188 @@
+/** Compares one object with the writes of a run (S14.1). Pure. All lists of writes are oldest first. */
+import { isObject } from '../../../api/core/json.js';
+import { formatTruncatedList } from '../../../api/core/text.js';
+import type { Comparison } from '../../../api/plan/read-back/types.js';
+import type { KubeObject } from '../../../kube/object.js';
+import { findRecreatingController } from '../actions/objects/recreated.js';
+import { findFieldManager, toFieldPath } from './field-path.js';
+import { isSame, isTerminating, listChanges, listRequested, REPLICAS } from './recorded-write.js';
+import type { LiveObject, RecordedWrite, WriteOf } from './recorded-write.js';
+import { hasFieldEnded } from '../../../api/plan/effects/ends.js';
+
+const MAX_NAMED_FIELDS = 3;
+const IGNORED: Comparison = { result: 'Ignored' };
+const HOLDS: Comparison = { result: 'Holds' };
+/** The field manager of the HorizontalPodAutoscaler. */
+const AUTOSCALER = 'kube-controller-manager';
+
+export const describeFields = (fields: readonly { field: string }[]): string =>
+  formatTruncatedList(
+    fields.map(({ field }) => field),
+    MAX_NAMED_FIELDS,
+  );
+
+/** Each field counts for the last write that changed it. */
+export function compareWithWritten(
+  writes: readonly RecordedWrite[],
+  live: LiveObject | undefined,
+): Comparison[] {
+  return writes.map((write, index) => {
+    const later = writes.slice(index + 1);
+    if (isTransient(write) || later.some(({ kind }) => kind !== 'Changed')) return IGNORED;
+    if ([write, ...later].some((one) => hasEnded(one))) return IGNORED;
+    if (write.source.isEarlierAttempt === true && later.every(({ source }) => source.isEarlierAttempt))
+      return IGNORED;
+    if (write.kind === 'Deleted') return compareDeleted(write, live);
+    if (write.kind === 'Created')
+      return compareCreated(write, live, later.length > 0 || hasEnded(write, REPLICAS));
+    return compareChanged(write, live, later as WriteOf<'Changed'>[]);
+  });
+}
+
+/** Without a field, it answers for the object's existence. Any later write ends a deletion. */
+function hasEnded({ kind, key, source: { ends = [], at } }: RecordedWrite, field?: string): boolean {
+  const all = kind === 'Deleted' ? ends.map((end) => ({ ...end, fields: [[]] })) : ends;
+  return hasFieldEnded(all, at, key, field === undefined ? undefined : toFieldPath(field));
+}
+
+/** Whether the write is not meant to last, or may not have happened. */
+function isTransient({ key, source, action, ...write }: RecordedWrite): boolean {
+  const hasTtl = /\bttl(SecondsAfterFinished)?"?\s*:/.test(action.resource?.manifest ?? '');
+  return (
+    (source.isUnfinished ?? source.isUndone) === true ||
+    action.hookType !== undefined ||
+    (write.kind === 'Created' && (hasTtl || key.kind === 'Job' || key.kind === 'Pod')) ||
+    // A controller owns the status.
+    (write.kind === 'Changed' && write.prior.part?.subresource === 'status')
+  );
+}
+
+const replicasOf = (object: KubeObject | undefined): unknown =>
+  isObject(object?.spec) ? object.spec.replicas : undefined;
+const isPositive = (count: unknown): boolean => typeof count === 'number' && count > 0;
+
+export const hasController = ({ metadata }: KubeObject): boolean =>
+  metadata.ownerReferences?.some(({ controller }) => controller) === true;
+
+function compareDeleted({ prior }: WriteOf<'Deleted'>, live: LiveObject | undefined): Comparison {
+  if (live === undefined || isTerminating(live)) return HOLDS;
+  // A plan deletes such an object in order to get a new one.
+  if (hasController(live.object) || findRecreatingController(prior, live.object) !== undefined)
+    return IGNORED;
+  if (['Pod', 'PersistentVolumeClaim'].includes(prior.key.kind)) return IGNORED;
+  const endsRecovery = isPositive(replicasOf(live.object)) || undefined;
+  return { result: 'Undone', detail: 'it was deleted, and is back', endsRecovery };
+}
+
+function compareCreated(
+  { uid, intent }: WriteOf<'Created'>,
+  live: LiveObject | undefined,
+  isChangedLater: boolean,
+): Comparison {
+  if (live === undefined || isTerminating(live)) {
+    const detail = `it was created, and is ${live === undefined ? 'gone' : 'being deleted'}`;
+    return { result: 'Undone', detail, endsRecovery: true };
+  }
+  if (!isChangedLater && isPositive(replicasOf(intent)) && replicasOf(live.object) === 0)
+    return stopped(live);
+  return live.object.metadata.uid === uid
+    ? HOLDS
+    : { result: 'Changed', detail: 'another object has its name' };
+}
+
+const stopped = (live: LiveObject): Comparison => ({
+  result: 'Undone',
+  detail: `it was started, and has no replicas${setBy(live, REPLICAS)}`,
+  endsRecovery: true,
+});
+
+function setBy({ object }: LiveObject, field: string): string {
+  const manager = findFieldManager(object, field);
+  return manager === undefined ? '' : `, set by "${manager}"`;
+}
+
+function compareChanged(
+  write: WriteOf<'Changed'>,
+  live: LiveObject | undefined,
+  later: readonly WriteOf<'Changed'>[],
+): Comparison {
+  const { prior, source } = write;
+  const known = live ?? { object: prior.object };
+  const replaced = new Set(later.flatMap((one) => listChanges(one, known)).map(({ field }) => field));
+  const repeated = new Set(later.flatMap((one) => listRequested(one, known)).map(({ field }) => field));
+  const counts = ({ field }: { field: string }): boolean =>
+    !replaced.has(field) &&
+    ![write, ...later].some((one) => hasEnded(one, field)) &&
+    (source.isEarlierAttempt !== true || repeated.has(field));
+  // The request counts here, because a mutating webhook can keep the count from being stored.
+  const scaled = listRequested(write, known)
+    .filter((one) => counts(one) && !(isPositive(one.requested) && repeated.has(one.field)))
+    .find(
+      (one) => one.field === REPLICAS && (isPositive(one.requested) || !isSame(one.requested, one.prior)),
+    );
+
+  const isOther = live !== undefined && live.object.metadata.uid !== prior.object.metadata.uid;
+  if ((live === undefined || isOther) && (prior.selectedBy !== undefined || prior.key.kind === 'Pod'))
+    return IGNORED;
+  if (live === undefined || isTerminating(live))
+    return isPositive(scaled?.requested)
+      ? { result: 'Undone', detail: 'it was started, and is gone', endsRecovery: true }
+      : { result: 'Changed', detail: 'it is gone' };
+  if (isPositive(scaled?.requested) && scaled?.found === 0) return stopped(live);
+  if (scaled?.requested === 0 && isPositive(scaled.found))
+    return {
+      result: 'Undone',
+      detail: `it was stopped, and has replicas${setBy(live, REPLICAS)}`,
+      endsRecovery: true,
+    };
+  return compareFields(listChanges(write, live).filter(counts), live);
+}
+
+function compareFields(fields: ReturnType<typeof listChanges>, live: LiveObject): Comparison {
+  const different = fields.filter(({ found, written }) => !isSame(found, written));
+  const undone = different.filter(
+    ({ field, found, prior }) =>
+      isSame(found, prior) && !(field === REPLICAS && findFieldManager(live.object, field) === AUTOSCALER),
+  );
+  const [first] = undone.length > 0 ? undone : different;
+  if (first === undefined) return fields.length === 0 ? IGNORED : HOLDS;
+  const by = setBy(live, first.field);
+  return undone.length > 0
+    ? { result: 'Undone', detail: `the prior value is back in ${describeFields(undone)}${by}` }
+    : { result: 'Changed', detail: `another value is in ${describeFields(different)}${by}` };
+}
+
+/**
+ * Finds the writes that still hold after their undo. An object counts only if the automatic undo has handled all its
+ * writes, because a custom rollback can leave any state on purpose.
+ */
+export function compareWithPrior(
+  writes: readonly RecordedWrite[],
+  live: LiveObject | undefined,
+): Comparison[] {
+  const [first] = writes;
+  if (first === undefined || writes.some(({ source, action }) => source.isUndone !== true || action.rollback))
+    return writes.map(() => IGNORED);
+  const firstPriors = new Map<string, unknown>();
+  const holds = (detail: string): Comparison => ({ result: 'Holds', detail });
+  return writes.map((write) => {
+    if (write.kind === 'Created') {
+      const isLeft = write === first && live !== undefined && live.object.metadata.uid === write.uid;
+      return isLeft && !isTerminating(live) ? holds('it still exists') : { result: 'Undone' };
+    }
+    if (first.kind === 'Created' || write.key.kind === 'Pod') return IGNORED;
+    if (write.kind === 'Deleted')
+      return live === undefined || isTerminating(live) ? holds('it is gone again') : { result: 'Undone' };
+    if (live === undefined || write.prior.part?.subresource === 'status') return IGNORED;
+    if (write.prior.selectedBy !== undefined && live.object.metadata.uid !== write.prior.object.metadata.uid)
+      return IGNORED;
+    const changes = listChanges(write, live);
+    for (const { field, prior } of changes) if (!firstPriors.has(field)) firstPriors.set(field, prior);
+    const left = changes.filter(
+      ({ field, found, written }) => isSame(found, written) && !isSame(found, firstPriors.get(field)),
+    );
+    return left[0] === undefined
+      ? { result: 'Undone' }
+      : holds(`the run's value is in ${describeFields(left)}${setBy(live, left[0].field)}`);
+  });
+}

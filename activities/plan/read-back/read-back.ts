@@ -1,0 +1,164 @@
+/** Reads the objects that actions have written, and compares them with the records (S14.2). It changes nothing. */
+import { formatDuration } from '../../../api/core/duration.js';
+import { errorMessage } from '../../../api/core/errors.js';
+import { truncateWithEllipsis } from '../../../api/core/text.js';
+import { notChecked, toReadings } from '../../../api/plan/read-back/readings.js';
+import type { Reading, WritingAction } from '../../../api/plan/read-back/types.js';
+import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
+import { parsePosition } from '../../../api/plan/steering/request.js';
+import { writesToOwnCluster } from '../../../api/plan/undo/other-cluster.js';
+import { describeKey } from '../../../kube/object.js';
+import { forEachWithLimit } from '../../../runtime/concurrency.js';
+import { effectOwnerOf } from '../../../workflows/plan/contract.js';
+import type { ReadBackInput, SiteReadings } from '../../../workflows/plan/contract/read-back.js';
+import type { SnapshotStore } from '../attempt/snapshots.js';
+import { getObjectIfServed } from '../objects/objects.js';
+import type { PriorStore } from '../objects/prior.js';
+import { compareWithPrior, compareWithWritten } from './compare.js';
+import { listRecordedWrites } from './recorded-write.js';
+import type { LiveObject, RecordedWrite } from './recorded-write.js';
+import { createClusterOpener, NotReadable } from './targets.js';
+import type { ActionCluster, OpenCluster, TargetDeps } from './targets.js';
+import { forecastContents, forecastUndos } from './undo-forecast.js';
+
+export interface ReadBackDeps extends TargetDeps {
+  snapshots: SnapshotStore;
+  priors: PriorStore;
+}
+
+/** An action with its records. One of another site has no cluster, because only that site's workers may connect. */
+type LoadedAction = { source: WritingAction; site: string | undefined } & (
+  | { cluster: ActionCluster; writes: RecordedWrite[] }
+  | { cause: string }
+);
+
+const CONCURRENCY = 8;
+const MAX_CAUSE_CHARACTERS = 300;
+
+/** Every action is reported by the workers of its own site, and an object is compared with the writes of one site. */
+export async function readBack(
+  input: ReadBackInput,
+  site: string | undefined,
+  deps: ReadBackDeps,
+): Promise<SiteReadings> {
+  const signal = AbortSignal.timeout(input.limitMs);
+  const explain = (error: unknown): string =>
+    signal.aborted
+      ? `the check did not get to it within ${formatDuration(input.limitMs)}`
+      : truncateWithEllipsis(errorMessage(error), MAX_CAUSE_CHARACTERS);
+  const context = { ...deps, input, site, signal, explain, open: createClusterOpener(input, signal, deps) };
+
+  const loaded = new Map<WritingAction, LoadedAction>();
+  await forEachWithLimit(input.actions, CONCURRENCY, async (source) => {
+    loaded.set(source, await loadAction(source, context));
+  });
+  const actions = input.actions.flatMap((source) => loaded.get(source) ?? []);
+  const listUnread = (of: string | undefined): Reading[] =>
+    actions.flatMap((one) =>
+      'cause' in one && one.site === of && one.source.isEarlierAttempt !== true
+        ? notChecked(one.source, one.cause)
+        : [],
+    );
+
+  const readings = listUnread(site);
+  await forEachWithLimit(groupByObject(actions), CONCURRENCY, async (group) => {
+    readings.push(...(await readObject(group, context)));
+  });
+  const sites = site === undefined ? new Set(actions.flatMap((one) => one.site ?? [])) : [];
+  const elsewhere = [...sites].map((name) => ({ site: name, readings: toReadings(listUnread(name)) }));
+  return { site, readings: toReadings(readings), elsewhere };
+}
+
+interface Context extends ReadBackDeps {
+  input: ReadBackInput;
+  site: string | undefined;
+  signal: AbortSignal;
+  explain: (error: unknown) => string;
+  open: OpenCluster;
+}
+
+async function loadAction(source: WritingAction, context: Context): Promise<LoadedAction> {
+  let site: string | undefined;
+  try {
+    context.signal.throwIfAborted();
+    const given = context.input.runs.find(({ name }) => name === source.execution);
+    const at = { stage: -1, workflow: -1, action: -1, ...parsePosition(source.at) };
+    if (given === undefined) throw new NotReadable('its run is unknown');
+    const snapshot = await context.snapshots.read(given.snapshot);
+    const body = resolveBody(snapshot, at);
+    site = body.action.site?.name;
+    if (site !== context.site) throw new NotReadable(`no worker of site "${site}" has answered`);
+    if (source.ranIn !== undefined && writesToOwnCluster(body.action))
+      throw new NotReadable(`its objects are in cluster ${source.ranIn}, which Drover has left`);
+    const run = {
+      ...given,
+      serviceAccountName: snapshot.plan.spec.serviceAccountName ?? given.serviceAccountName,
+    };
+    const { name, uid } = effectOwnerOf(run);
+    const owner = { namespace: run.namespace, execution: { name, uid }, at };
+    const found = source.priorRef && (await context.priors.find(owner, source.priorRef, { byDigest: true }));
+    if (found?.ok === false) throw new NotReadable(`its prior state cannot be read (${found.reason})`);
+    const writes = listRecordedWrites(source, body.action, found?.state);
+    return { source, site, writes, cluster: await context.open(run, source, body) };
+  } catch (error) {
+    return { source, site, cause: context.explain(error) };
+  }
+}
+
+interface ObjectWrites {
+  cluster: ActionCluster;
+  writes: [RecordedWrite, ...RecordedWrite[]];
+}
+
+function groupByObject(actions: readonly LoadedAction[]): ObjectWrites[] {
+  const groups = new Map<string, ObjectWrites>();
+  for (const { cluster, writes } of actions.filter((action) => 'writes' in action))
+    for (const write of writes) {
+      const group = write.key.apiVersion.split('/').at(-2);
+      const id = `${cluster.host} ${group} ${describeKey(write.key)}`;
+      const known = groups.get(id);
+      groups.set(id, { cluster, writes: known === undefined ? [write] : [...known.writes, write] });
+    }
+  return [...groups.values()].filter(({ writes }) =>
+    writes.some(({ source }) => source.isEarlierAttempt !== true),
+  );
+}
+
+async function readObject({ cluster, writes }: ObjectWrites, context: Context): Promise<Reading[]> {
+  const [{ key }] = writes;
+  const object = `${describeKey(key)}${cluster.host === '' ? '' : ` in cluster ${cluster.host}`}`;
+  const isScaled = writes.some(
+    (write) => write.kind === 'Changed' && write.prior.part?.subresource === 'scale',
+  );
+  try {
+    const live = await cluster.read(async (kube, signal): Promise<LiveObject | undefined> => {
+      const found = await getObjectIfServed(kube, key, signal);
+      if (found === undefined || !isScaled || key.apiVersion === 'apps/v1') return found && { object: found };
+      const served = { ...key, apiVersion: found.apiVersion ?? key.apiVersion };
+      return { object: found, scale: await kube.get(served, { subresource: 'scale', signal }) };
+    });
+    const isUndone = context.input.expects === 'prior';
+    const comparisons = (isUndone ? compareWithPrior : compareWithWritten)(writes, live);
+    const undos = isUndone ? [] : forecastUndos(writes, live);
+    const deletion = undos.findIndex((undo) => undo?.forecast === 'Delete');
+    if (context.input.isPreview === true && live !== undefined && deletion >= 0)
+      undos[deletion] = await cluster.read((kube, signal) =>
+        forecastContents(live.object, {
+          kube,
+          signal,
+          ownUids: context.input.runs.map((run) => effectOwnerOf(run).uid),
+        }),
+      );
+    return writes.map(({ source: { execution, at, name } }, index) => ({
+      execution,
+      at,
+      name,
+      object,
+      result: 'Ignored',
+      ...comparisons[index],
+      undo: undos[index],
+    }));
+  } catch (error) {
+    return writes.map(({ source }) => notChecked(source, context.explain(error), object));
+  }
+}

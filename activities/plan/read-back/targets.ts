@@ -1,0 +1,84 @@
+/** Reads objects as a run's actions would, and gives up on a cluster at its first silence. */
+import { formatDuration } from '../../../api/core/duration.js';
+import { resolveActionScope } from '../../../api/plan/actions/action-scope.js';
+import type { WritingAction } from '../../../api/plan/read-back/types.js';
+import type { ActionBody } from '../../../api/plan/snapshot/run.js';
+import type { KubeClient } from '../../../kube/client.js';
+import { KubeError } from '../../../kube/error.js';
+import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import type { ReadBackInput } from '../../../workflows/plan/contract/read-back.js';
+import { openPlanAccount } from '../attempt/plan-account.js';
+import type { PlanAccountDeps } from '../attempt/plan-account.js';
+import { withPolicyGuard } from '../attempt/policies.js';
+import type { TargetConnector } from '../attempt/target.js';
+import type { CredentialBroker } from '../cloud/broker.js';
+
+export interface TargetDeps extends PlanAccountDeps {
+  targets: TargetConnector;
+  credentials: CredentialBroker;
+}
+
+/** Its message is the cause of a result "not checked". */
+export class NotReadable extends Error {
+  override readonly name = 'NotReadable';
+}
+
+export interface ActionCluster {
+  /** Empty for Drover's own cluster. */
+  host: string;
+  /** @throws NotReadable, KubeError */
+  read<T>(request: (kube: KubeClient, signal: AbortSignal) => Promise<T>): Promise<T>;
+}
+
+export type OpenCluster = (
+  run: RunIdentity,
+  source: WritingAction,
+  body: ActionBody,
+) => Promise<ActionCluster>;
+
+/** @param signal ends all reads */
+export function createClusterOpener(
+  { silent, limitMs }: Pick<ReadBackInput, 'silent' | 'limitMs'>,
+  signal: AbortSignal,
+  deps: TargetDeps,
+): OpenCluster {
+  const requestMs = limitMs / 2;
+  const silentHosts = new Set(silent.filter(({ kind }) => kind === 'Cluster').map(({ name }) => name));
+  const accounts = new Map<string, ReturnType<typeof openPlanAccount>>();
+
+  const toCluster = (kube: KubeClient, host: string): ActionCluster => ({
+    host,
+    async read(request) {
+      const cluster = host === '' ? 'the API server' : `cluster ${host}`;
+      if (silentHosts.has(host)) throw new NotReadable(`${cluster} does not answer`);
+      const timeout = AbortSignal.timeout(requestMs);
+      try {
+        return await request(kube, AbortSignal.any([signal, timeout]));
+      } catch (error) {
+        if (!timeout.aborted && !(error instanceof KubeError && error.code === 0)) throw error;
+        silentHosts.add(host);
+        throw new NotReadable(`${cluster} did not answer within ${formatDuration(requestMs)}`);
+      }
+    },
+  });
+
+  return async (run, { overrides }, body) => {
+    const opening = accounts.get(run.name) ?? openPlanAccount(run, signal, deps);
+    accounts.set(run.name, opening);
+    const account = await opening;
+    if ('reason' in account) throw new NotReadable(account.message);
+    const { kube, policy } = account;
+    if (body.action.target === undefined) return toCluster(kube, '');
+    const view = { run, direction: 'forward', outputs: {}, phases: {}, overrides } as const;
+    const { scope } = resolveActionScope(view, { ...body, passed: undefined });
+    const reader = { kube, namespace: run.plan.namespace, signal };
+    const target = await deps.targets.open(body.action.target, scope, reader, {
+      cloud: deps.credentials(run),
+      policy,
+    });
+    if ('kind' in target) throw new NotReadable(target.message);
+    const refused = policy.refuseCluster(target.server.hostname, Number(target.server.port) || 443);
+    if (refused !== undefined) throw new NotReadable(refused);
+    return toCluster(withPolicyGuard(target.kube, policy), target.peer.name);
+  };
+}

@@ -1,0 +1,98 @@
+/** Foresees what the automatic undo would do with one object (S14.5). */
+import type { Comparison } from '../../../api/plan/read-back/types.js';
+import { acceptRecreated, hasRecordedContent } from '../actions/objects/undo/recreate.js';
+import { findRenamingController } from '../actions/objects/recreated.js';
+import { describeFields } from './compare.js';
+import { isSame, isTerminating, listChanges } from './recorded-write.js';
+import type { LiveObject, RecordedWrite, WriteOf } from './recorded-write.js';
+import { formatTruncatedList } from '../../../api/core/text.js';
+import type { KubeObject } from '../../../kube/object.js';
+import { findDeletionLosses, type DeletionCheck } from '../actions/objects/undo/deletion-losses.js';
+
+type Forecast = Comparison['undo'];
+
+/** The object as the undos of the later writes would leave it. */
+interface State {
+  live: LiveObject | undefined;
+  restored: Map<string, unknown>;
+}
+
+/**
+ * @param writes oldest first
+ * @returns undefined for a write that the automatic undo does not handle
+ */
+export function forecastUndos(writes: readonly RecordedWrite[], live: LiveObject | undefined): Forecast[] {
+  const state: State = { live, restored: new Map() };
+  const forecast = (write: RecordedWrite): Forecast => {
+    const { source, action } = write;
+    if ((source.isUndone ?? source.isEarlierAttempt ?? action.rollback) !== undefined) return undefined;
+    if (source.staysInEffect === true) return { forecast: 'Leave', detail: 'a finally stage is not undone' };
+    if (write.kind === 'Changed') return forecastRestore(write, state);
+    return write.kind === 'Created' ? forecastDelete(write, state) : forecastRecreate(write, state);
+  };
+  return writes.toReversed().map(forecast).reverse();
+}
+
+function conflict({ action }: RecordedWrite, detail: string, canOverwrite?: true): Forecast {
+  return action.resource?.onConflict === 'Skip'
+    ? { forecast: 'Leave', detail: `${detail}, and onConflict is Skip` }
+    : { forecast: 'Conflict', detail, canOverwrite };
+}
+
+function forecastDelete({ uid }: WriteOf<'Created'>, state: State): Forecast {
+  if (state.live === undefined) return { forecast: 'Nothing', detail: 'it is gone' };
+  if (state.live.object.metadata.uid !== uid)
+    return { forecast: 'Leave', detail: 'another object has its name' };
+  state.live = undefined;
+  return { forecast: 'Delete' };
+}
+
+function forecastRecreate(write: WriteOf<'Deleted'>, state: State): Forecast {
+  const { prior } = write;
+  if (findRenamingController(prior.object) !== undefined)
+    return { forecast: 'Nothing', detail: 'its controller replaces it' };
+  if (state.live !== undefined && !isTerminating(state.live))
+    return hasRecordedContent(prior, state.live.object) ||
+      acceptRecreated(prior, state.live.object) !== undefined
+      ? { forecast: 'Nothing', detail: 'it exists again' }
+      : conflict(write, 'another client has created it again with other content');
+  state.live = { object: prior.object };
+  state.restored.clear();
+  return {
+    forecast: 'Recreate',
+    detail: prior.key.kind === 'Namespace' ? 'without its contents' : undefined,
+  };
+}
+
+function forecastRestore(write: WriteOf<'Changed'>, { live, restored }: State): Forecast {
+  const { prior, action } = write;
+  const isSameObject = live?.object.metadata.uid === prior.object.metadata.uid;
+  if (!isSameObject && prior.selectedBy !== undefined) return { forecast: 'Nothing', detail: 'it is gone' };
+  if (live === undefined) return conflict(write, 'another client has deleted it');
+  const open = listChanges(write, live)
+    .map((one) => (restored.has(one.field) ? { ...one, found: restored.get(one.field) } : one))
+    .filter((one) => !isSame(one.found, one.prior));
+  for (const one of open) restored.set(one.field, one.prior);
+  const changed = open.filter(({ found, written }) => !isSame(found, written));
+  if (changed.length > 0 && !(isSameObject && action.resource?.onConflict === 'Overwrite'))
+    return conflict(
+      write,
+      `another client has changed ${describeFields(changed)}`,
+      isSameObject || undefined,
+    );
+  return open.length === 0
+    ? { forecast: 'Nothing', detail: 'it has its prior values' }
+    : { forecast: 'Restore', detail: describeFields(open) };
+}
+
+const MAX_NAMED_LOSSES = 3;
+
+/** An undo leaves a Namespace or CRD that others use. */
+export async function forecastContents(object: KubeObject, check: DeletionCheck): Promise<Forecast> {
+  const { lost, unlisted } = await findDeletionLosses(object, check);
+  if (lost.length > 0)
+    return { forecast: 'Leave', detail: `it contains ${formatTruncatedList(lost, MAX_NAMED_LOSSES)}` };
+  const detail =
+    unlisted.length === 0 ? undefined : `with its contents; the account may not list ${unlisted.join(', ')}`;
+  return { forecast: 'Delete', detail };
+}

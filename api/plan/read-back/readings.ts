@@ -1,0 +1,34 @@
+/** Counts readings, and keeps the important ones within the size of a payload. */
+import { UNDO_FORECASTS, type Reading, type Readings, type WritingAction } from './types.js';
+
+export const MAX_READINGS = 200;
+
+function rankOf({ result, endsRecovery, undo }: Reading): number {
+  if (result === 'Undone') return endsRecovery === true ? -2 : -1;
+  return UNDO_FORECASTS.indexOf(undo?.forecast ?? (result === 'Holds' ? 'Conflict' : 'Nothing'));
+}
+
+export function joinReadings(parts: readonly Readings[]): Readings {
+  const counts: Readings['counts'] = {};
+  for (const [result, count] of parts.flatMap((part) => Object.entries(part.counts)))
+    counts[result as Reading['result']] = (counts[result as Reading['result']] ?? 0) + count;
+  const listed = parts.flatMap((part) => part.listed).sort((a, b) => rankOf(a) - rankOf(b));
+  return { listed: listed.slice(0, MAX_READINGS), counts };
+}
+
+export const toReadings = (readings: readonly Reading[]): Readings =>
+  joinReadings(readings.map((reading) => ({ listed: [reading], counts: { [reading.result]: 1 } })));
+
+export const notChecked = (
+  { execution, at, name }: WritingAction,
+  cause: string,
+  object?: string,
+): Reading => ({
+  execution,
+  at,
+  name,
+  object,
+  result: 'NotChecked',
+  detail: cause,
+  undo: { forecast: 'NotChecked', detail: cause },
+});

@@ -1,0 +1,88 @@
+/** Says what a revert would do with each object and action (S14.5). */
+import type { RevertPreview, RevertStep } from '../schema/read-back.js';
+import type { UndoStageInput } from '../snapshot/run.js';
+import type { DRPlanExecutionStatus } from '../types.js';
+import { withoutFinally } from '../progress.js';
+import { listPlacedActions } from '../undo/placed-actions.js';
+import { positionOf } from '../undo/undo.js';
+import { MAX_READINGS } from './readings.js';
+import { UNDO_FORECASTS, type Readings, type UndoForecast } from './types.js';
+import { writesObjects } from './writing-actions.js';
+
+type Step = RevertStep & { undo: UndoForecast };
+
+/** The steps that have no object to read, from the plan of a revert. */
+export function listUnreadSteps(
+  execution: string,
+  status: DRPlanExecutionStatus,
+  undo: readonly UndoStageInput[],
+): Step[] {
+  const planned = new Map(undo.flatMap(({ steps }) => steps.map((step) => [positionOf(step.at), step])));
+  return listPlacedActions(status.stageStatuses ?? []).flatMap(
+    ({ position, name, status: forward }): Step[] => {
+      const [stage = 0, workflow = 0, index = 0] = position.split('/').map(Number);
+      const own = { execution, at: position, action: name };
+      const step = planned.get(position);
+      if (step === undefined) {
+        const { reason, message } =
+          undo.find((one) => one.index === stage)?.status.workflowExecutions?.[workflow]?.actionStatuses?.[
+            index
+          ] ?? {};
+        return reason === 'NoRollback' || reason === 'MayHaveRun' ? [{ ...own, undo: 'Leave', message }] : [];
+      }
+      if (step.hook === true) return [{ ...own, undo: 'Rollback', message: 'runs as a rollback hook' }];
+      if (step.input.rollback !== undefined)
+        return [{ ...own, undo: 'Rollback', message: `runs its rollback (${step.input.rollback.type})` }];
+      if (writesObjects(forward) || forward.type === 'Plan') return [];
+      return forward.type === 'Job'
+        ? [{ ...own, undo: 'Delete', message: 'deletes the Job, which does not undo its work' }]
+        : [
+            {
+              ...own,
+              undo: 'NotChecked',
+              message: `only a revert shows how a ${forward.type} action is undone`,
+            },
+          ];
+    },
+  );
+}
+
+export function buildRevertPreview(
+  execution: string,
+  { listed, counts }: Readings,
+  unread: readonly Step[],
+): Pick<RevertPreview, 'steps' | 'omitted'> {
+  const read = listed.flatMap(({ execution: of, at, name, object, undo }): Step[] =>
+    undo === undefined
+      ? []
+      : [
+          {
+            execution: of,
+            at,
+            action: name,
+            object,
+            undo: undo.forecast,
+            message: undo.detail,
+            canOverwrite: undo.canOverwrite,
+          },
+        ],
+  );
+  const all = [...read, ...unread]
+    .map((step) => ({ ...step, execution: step.execution === execution ? undefined : step.execution }))
+    .sort((a, b) => UNDO_FORECASTS.indexOf(a.undo) - UNDO_FORECASTS.indexOf(b.undo));
+  const unlisted = Object.values(counts).reduce((sum, count) => sum + count, 0) - listed.length;
+  return {
+    steps: all.slice(0, MAX_READINGS),
+    omitted: unlisted + Math.max(0, all.length - MAX_READINGS) || undefined,
+  };
+}
+
+/** The objects that a run has created and no revert has deleted. Status alone shows them. */
+export const listCreatedObjects = (
+  { stageStatuses = [], undone = [] }: DRPlanExecutionStatus = {},
+  skip: readonly string[] = [],
+): string[] =>
+  listPlacedActions(withoutFinally(stageStatuses))
+    .filter(({ position, status }) => writesObjects(status) && ![...undone, ...skip].includes(position))
+    .flatMap(({ status }) => status.outputs?.created ?? [])
+    .map(({ kind, namespace, name }) => `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`);

@@ -1,0 +1,65 @@
+/** What is read back from the targets of a run (S14). Workflow code imports this file. */
+import type { WriteEnd } from '../effects/ends.js';
+import type { ActionOutputs, ParamOverride } from '../types.js';
+
+/** An action that has written objects. */
+export interface WritingAction extends Pick<ActionOutputs, 'priorRef' | 'created'> {
+  /** The name of its execution. */
+  execution: string;
+  at: string;
+  name: string;
+  overrides?: ParamOverride[] | undefined;
+  /** It may not have reached all its objects. */
+  isUnfinished?: true | undefined;
+  /** It belongs to an earlier attempt, and counts only for what the run has requested again. */
+  isEarlierAttempt?: true | undefined;
+  /** No undo touches it, because it is in a `finally` stage. */
+  staysInEffect?: true | undefined;
+  isUndone?: true | undefined;
+  /** The cluster that Drover was in when the action ran, if it has moved since. */
+  ranIn?: string | undefined;
+  /** Its writes that other runs have ended. */
+  ends?: WriteEnd[] | undefined;
+}
+
+export const UNDO_FORECASTS = [
+  'Conflict',
+  'Delete',
+  'Leave',
+  'NotChecked',
+  'Recreate',
+  'Restore',
+  'Rollback',
+  'Nothing',
+] as const;
+export type UndoForecast = (typeof UNDO_FORECASTS)[number];
+
+/** How an object compares with one action's write. Its texts have paths, never values. */
+export interface Comparison {
+  /** `Ignored`: a later write, a controller or a TTL accounts for the object. */
+  result: 'Holds' | 'Undone' | 'Changed' | 'NotChecked' | 'Ignored';
+  /** Follows the object's name, or gives the cause of `NotChecked`. */
+  detail?: string | undefined;
+  /** A started workload is at zero, a stopped one runs, or a created object is lost. */
+  endsRecovery?: true | undefined;
+  undo?: { forecast: UndoForecast; detail?: string | undefined; canOverwrite?: true | undefined } | undefined;
+}
+
+export interface Reading extends Comparison, Pick<WritingAction, 'execution' | 'at' | 'name'> {
+  /** Absent if the action's objects are unknown. */
+  object?: string | undefined;
+}
+
+export interface Readings {
+  /** The most important ones. */
+  listed: Reading[];
+  /** Of all. */
+  counts: Partial<Record<Comparison['result'], number>>;
+}
+
+/** The part of a condition that depends on the readings. */
+export interface ReadBackVerdict {
+  status: 'True' | 'False' | 'Unknown';
+  reason: string;
+  message: string;
+}

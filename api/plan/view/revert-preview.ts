@@ -1,0 +1,45 @@
+/** Requests and shows what a revert would do (S14.5). */
+import { countOf } from '../../core/text.js';
+import type { ViewOperation, ViewTable } from '../../core/view/model.js';
+import { toAnnotationWrites } from '../../core/view/parts.js';
+import { CHECK_REVERT_ANNOTATION } from '../read-back/names.js';
+import type { RevertPreview } from '../schema/read-back.js';
+import type { DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
+import { listRequestPermissions } from './steering.js';
+
+/** The ID of the operation and of its table. */
+export const CHECK_REVERT = 'check-revert';
+
+export const buildRevertCheck = (execution: DRPlanExecution): ViewOperation => ({
+  id: CHECK_REVERT,
+  label: 'Check the revert',
+  description: 'The targets are read to show what a revert would do. Nothing is changed.',
+  permissions: listRequestPermissions(execution),
+  inputs: [],
+  isDangerous: false,
+  // Any value that status does not answer yet is a new request.
+  ...toAnnotationWrites(
+    CHECK_REVERT_ANNOTATION,
+    `after ${execution.status?.revertPreview?.checkedAt ?? 'the run'}`,
+  ),
+});
+
+export const toRevertPreviewTable = ({ steps, omitted, checkedAt }: RevertPreview): ViewTable => ({
+  id: CHECK_REVERT,
+  title: 'What a revert would do',
+  columns: ['Undo', 'Action', 'Object', 'Details'],
+  rows: steps.map(({ undo, execution, at, action, object = '', message = '' }) => ({
+    cells: [undo, `${action} (${execution === undefined ? at : `${at} of ${execution}`})`, object, message],
+  })),
+  note: `Read at ${checkedAt}.${omitted === undefined ? '' : ` ${countOf(omitted, 'further step')} not listed.`}`,
+});
+
+/** The result describes nothing once everything has been undone. */
+export const listRevertPreviewTables = ({
+  revertPreview,
+  conditions = [],
+}: DRPlanExecutionStatus): ViewTable[] =>
+  revertPreview === undefined ||
+  conditions.some(({ type, status }) => type === 'FullyReverted' && status === 'True')
+    ? []
+    : [toRevertPreviewTable(revertPreview)];

@@ -1,0 +1,105 @@
+/** Compares the result of a run with its targets, before the bridge records that result (S14.3, S14.4). */
+import { findRecovery } from '../../../api/plan/objectives/recovery.js';
+import type { ReadBackVerdict } from '../../../api/plan/read-back/types.js';
+import { decideEffectsHold, decideUndoHolds } from '../../../api/plan/read-back/verdicts.js';
+import { writesObjects } from '../../../api/plan/read-back/writing-actions.js';
+import { listActionStatuses } from '../../../api/plan/status-actions.js';
+import type { DRPlanExecution } from '../../../api/plan/types.js';
+import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
+import { readLiveExecution } from '../executions.js';
+import { applyFinish } from '../status/projection.js';
+import { readBack } from './request.js';
+import type { ReadBackDeps, ReadBackRequest, Subject } from './request.js';
+import { describeSubjects, listWithNested, withOtherRuns } from './subjects.js';
+import { errorMessage } from '../../../api/core/errors.js';
+
+/** The end of the run is recorded that much later at most, if a target has just become silent. */
+const LIMIT_MS = 4000;
+
+/** Undefined if there is nothing to report. */
+export type FinishReader = (
+  execution: DRPlanExecution,
+  update: FinishUpdate,
+) => Promise<ReadBackVerdict | undefined>;
+
+/** No error of the check keeps a run from ending. */
+export const createFinishReader =
+  (deps: ReadBackDeps): FinishReader =>
+  (running, update) =>
+    readAtFinish(deps, running, update).catch((error: unknown) => ({
+      status: 'Unknown',
+      reason: 'EffectsNotChecked',
+      message: `not read back: ${errorMessage(error)}`,
+    }));
+
+async function readAtFinish(
+  deps: ReadBackDeps,
+  running: DRPlanExecution,
+  update: FinishUpdate,
+): Promise<ReadBackVerdict | undefined> {
+  const { run, rolledBack, phase } = update;
+  if (run.fence !== undefined || run.runMode === 'Preview' || phase === 'Cancelled') return undefined;
+  const status = applyFinish(running.status ?? {}, { ...update, readBack: undefined });
+  if (status === undefined) return undefined;
+  const execution = { ...running, status };
+  const options = {
+    occasion: `${run.uid} ${update.runId}`,
+    limitMs: LIMIT_MS,
+    silent: listSilent(execution),
+  };
+  if (run.operation === 'Revert')
+    return phase === 'Succeeded' ? readRevert(deps, execution, update, options) : undefined;
+  if (rolledBack !== undefined)
+    return rolledBack.complete || rolledBack.leavesOnlyWork === true
+      ? readUndone(deps, execution, options)
+      : undefined;
+  const hasRecovered =
+    phase === 'Succeeded' ||
+    findRecovery(status, status.objectives?.rto?.recoveredAfter).kind === 'recovered';
+  return hasRecovered ? readRecovered(deps, execution, options) : undefined;
+}
+
+type Options = Pick<ReadBackRequest, 'occasion' | 'limitMs' | 'silent'>;
+
+const listSilent = ({ status }: DRPlanExecution): Options['silent'] =>
+  listActionStatuses(status?.stageStatuses).flatMap(({ unreachable }) =>
+    unreachable === undefined ? [] : { kind: unreachable.kind, name: unreachable.name },
+  );
+
+const hasWrites = ({ execution }: Subject): boolean =>
+  listActionStatuses(execution.status?.stageStatuses).some(writesObjects);
+
+async function readRecovered(
+  deps: ReadBackDeps,
+  execution: DRPlanExecution,
+  options: Options,
+): Promise<ReadBackVerdict | undefined> {
+  const own = await listWithNested(deps, execution);
+  const facts = describeSubjects(own);
+  if (!own.some(hasWrites) && facts.owed.length === 0) return undefined;
+  const subjects = await withOtherRuns(deps, own);
+  return decideEffectsHold({
+    ...facts,
+    readings: await readBack(deps, { ...options, subjects, expects: 'written' }),
+  });
+}
+
+async function readRevert(
+  deps: ReadBackDeps,
+  revert: DRPlanExecution,
+  { run, undone = [] }: FinishUpdate,
+  options: Options,
+): Promise<ReadBackVerdict | undefined> {
+  if (run.target === undefined || !hasWrites({ execution: revert })) return undefined;
+  const target = await readLiveExecution(deps.kube, run.namespace, run.target.name);
+  if (target?.metadata.uid !== run.target.uid) return undefined;
+  return readUndone(deps, { ...target, status: { ...target.status, undone } }, options);
+}
+
+/** The revert of a nested execution reads its own objects. */
+const readUndone = async (
+  deps: ReadBackDeps,
+  execution: DRPlanExecution,
+  options: Options,
+): Promise<ReadBackVerdict | undefined> =>
+  decideUndoHolds(await readBack(deps, { ...options, subjects: [{ execution }], expects: 'prior' }));

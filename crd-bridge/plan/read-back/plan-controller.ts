@@ -1,0 +1,172 @@
+/** Keeps `EffectsHold` up to date on an Executed plan (S14.6). It has its own queue, so it never delays a run. */
+import { EFFECTS_HOLD, findEffectsHold } from '../../../api/plan/read-back/names.js';
+import { toReadings } from '../../../api/plan/read-back/readings.js';
+import type { ReadBackVerdict } from '../../../api/plan/read-back/types.js';
+import { decideEffectsHold } from '../../../api/plan/read-back/verdicts.js';
+import { readinessIntervalMs } from '../../../api/plan/readiness/interval.js';
+import { askLive } from '../../../api/plan/runs/graph.js';
+import { followChain } from '../../../api/plan/runs/relations.js';
+import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
+import { createCallbackGauge } from '../../core/callback-gauge.js';
+import { enqueueOn, getCachedObject } from '../../core/controller.js';
+import type { Controller } from '../../core/controller.js';
+import { keyOf, refOf } from '../../core/object-ref.js';
+import type { Services } from '../../core/services.js';
+import { setCondition } from '../../core/status/conditions.js';
+import { readLiveExecution } from '../executions.js';
+import { findExecutionInEffect } from '../lock/plan-state.js';
+import { readRequest } from '../readiness/schedule.js';
+import type { DrDeps } from '../types.js';
+import { readBack, type ReadBackDeps } from './request.js';
+import { describeSubjects, listWithNested, withOtherRuns } from './subjects.js';
+
+type Deps = ReadBackDeps & Pick<DrDeps, 'events' | 'writer'>;
+
+const LIMIT_MS = 20_000;
+/** The plan is written before the run's own final status. */
+const AFTER_RUN_MS = 500;
+/** Keeps a delay within the range of a timer. */
+const MAX_DELAY_MS = 3_600_000;
+
+export function createEffectsController(
+  { gate, metrics }: Pick<Services, 'gate' | 'metrics'>,
+  deps: Deps,
+): Controller {
+  const { plans } = deps.caches;
+  createCallbackGauge(metrics.registry, {
+    name: 'drover_bridge_plans_by_effects',
+    help: 'Executed plans by status and reason of the EffectsHold condition. Each replica reports the total.',
+    labelNames: ['status', 'reason'],
+  }).add(() =>
+    plans.list().flatMap((plan) => {
+      const { status, reason } = findEffectsHold(plan.status) ?? {};
+      return status === undefined ? [] : [[{ status, reason }, 1] as const];
+    }),
+  );
+  const keysOf = (candidates: readonly DRPlan[]): string[] =>
+    candidates.filter((plan) => isChecked(plan) || plan.status?.effectsCheck !== undefined).map(keyOf);
+  return {
+    cache: plans,
+    name: 'DRPlanEffects',
+    reconciler: {
+      async reconcile(key) {
+        const plan = getCachedObject(plans, key);
+        return plan === undefined || gate.closed() !== undefined ? undefined : reconcilePlan(deps, plan);
+      },
+      watches: [enqueueOn(plans, ({ object }) => keysOf([object]))],
+      resyncKeys: () => keysOf(plans.list()),
+    },
+  };
+}
+
+/** Without `spec.readiness` no target is read, but an Emergency run can still owe steps. */
+function isChecked({ spec, status }: DRPlan): boolean {
+  const inEffect = findExecutionInEffect(status);
+  if (inEffect === undefined) return false;
+  const row = status?.executionHistory?.find(({ uid }) => uid === inEffect.uid);
+  return spec.readiness !== undefined || row === undefined || row.runMode === 'Emergency';
+}
+
+/** Changes with every run of the plan, and when the checks are switched on or off. */
+const describeInputs = ({ spec, status }: DRPlan): string =>
+  `${status?.executionHistory?.[0]?.uid} ${spec.readiness === undefined ? 'steps' : 'targets'}`;
+
+function findDueTime(plan: DRPlan): number {
+  const { checkedAt = '', inputs, request } = plan.status?.effectsCheck ?? {};
+  if (inputs !== describeInputs(plan) || request !== readRequest(plan)) return 0;
+  return plan.spec.readiness === undefined
+    ? Infinity
+    : Date.parse(checkedAt) + readinessIntervalMs(plan.spec.readiness);
+}
+
+/** @returns the requeue delay in milliseconds */
+async function reconcilePlan(deps: Deps, plan: DRPlan): Promise<number | undefined> {
+  const { caches, kube, writer } = deps;
+  if (!isChecked(plan)) {
+    await writer.status(caches.plans, refOf(plan), (now) =>
+      isChecked(now) ? undefined : withCheck(now.status),
+    );
+    return undefined;
+  }
+  const waitMs = findDueTime(plan) - kube.now();
+  // A run or a revert changes the targets, and its end enqueues the plan.
+  if (plan.status?.currentExecution !== undefined || waitMs === Infinity) return undefined;
+  if (waitMs > 0) return Math.min(waitMs, MAX_DELAY_MS);
+  const execution = await readRunInEffect(deps, plan);
+  if (execution !== undefined && execution.status?.completionTime === undefined) return AFTER_RUN_MS;
+
+  const before = findEffectsHold(plan.status);
+  const verdict = await checkPlan(deps, plan, execution);
+  const check = {
+    checkedAt: new Date(kube.now()).toISOString(),
+    inputs: describeInputs(plan),
+    request: readRequest(plan),
+  };
+  const result = await writer.status(caches.plans, refOf(plan), (now) =>
+    // Otherwise another replica was faster, or a run has started.
+    now.status?.effectsCheck?.checkedAt === plan.status?.effectsCheck?.checkedAt &&
+    describeInputs(now) === check.inputs
+      ? withCheck(now.status, check, verdict)
+      : undefined,
+  );
+  if (result.kind === 'written' && verdict?.status === 'False' && verdict.reason !== before?.reason) {
+    const { reason, message } = verdict;
+    deps.events.record(result.object, {
+      type: 'Warning',
+      reason,
+      action: 'Check',
+      message,
+      key: check.checkedAt,
+    });
+  }
+  return undefined;
+}
+
+function readRunInEffect(
+  { kube }: Deps,
+  { metadata: { namespace }, status }: DRPlan,
+): Promise<DRPlanExecution | undefined> {
+  return askLive(
+    (name) => readLiveExecution(kube, namespace, name),
+    (runs) => {
+      // A restore gives the execution another UID.
+      const first = runs.find(namespace, { name: findExecutionInEffect(status)?.name ?? '' });
+      return first && followChain(runs, first).last;
+    },
+  );
+}
+
+async function checkPlan(
+  deps: Deps,
+  plan: DRPlan,
+  execution: DRPlanExecution | undefined,
+): Promise<ReadBackVerdict | undefined> {
+  const { spec, status } = plan;
+  if (execution === undefined) {
+    const message = `not checked: execution "${findExecutionInEffect(status)?.name}" has been deleted, and with it the record of its writes`;
+    return spec.readiness && { status: 'Unknown', reason: 'EffectsNotChecked', message };
+  }
+  const own = await listWithNested(deps, execution);
+  const facts = describeSubjects(own);
+  if (spec.readiness === undefined)
+    return facts.owed.length === 0 ? undefined : decideEffectsHold({ ...facts, readings: toReadings([]) });
+  const readings = await readBack(deps, {
+    subjects: await withOtherRuns(deps, own),
+    occasion: `${describeInputs(plan)} ${readRequest(plan)} ${status?.effectsCheck?.checkedAt}`,
+    expects: 'written',
+    limitMs: LIMIT_MS,
+  });
+  return decideEffectsHold({ ...facts, readings });
+}
+
+function withCheck(
+  { effectsCheck: _, ...status }: DRPlanStatus = {},
+  check?: DRPlanStatus['effectsCheck'],
+  verdict?: ReadBackVerdict,
+): DRPlanStatus {
+  const conditions =
+    verdict === undefined
+      ? status.conditions?.filter(({ type }) => type !== EFFECTS_HOLD)
+      : setCondition(status.conditions, { type: EFFECTS_HOLD, ...verdict }, check?.checkedAt ?? '');
+  return { ...status, conditions, ...(check && { effectsCheck: check }) };
+}

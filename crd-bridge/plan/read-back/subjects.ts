@@ -1,0 +1,74 @@
+/** Finds the executions whose writes make up one recovery. */
+import { isFencedDrill } from '../drill/result.js';
+import { hasUnreadableEffect } from '../../../api/plan/read-back/writing-actions.js';
+import type { HoldFacts } from '../../../api/plan/read-back/verdicts.js';
+import { isOpenRun, listPartLinks } from '../../../api/plan/runs/links.js';
+import { listOwedSteps } from '../../../api/plan/runs/owed-steps.js';
+import { listFamily } from '../../../api/plan/runs/relations.js';
+import { listActionStatuses } from '../../../api/plan/status-actions.js';
+import type { DRPlanExecution } from '../../../api/plan/types.js';
+import { hasEffects } from '../../../api/plan/undo/effects.js';
+import { readLiveExecution } from '../executions.js';
+import type { DrDeps } from '../types.js';
+import type { Subject } from './request.js';
+import { listEndedWrites } from '../effects/query.js';
+
+type SubjectDeps = Pick<DrDeps, 'caches' | 'kube' | 'snapshots'>;
+
+async function readAll({ kube }: SubjectDeps, runs: readonly DRPlanExecution[]): Promise<DRPlanExecution[]> {
+  const found = await Promise.all(
+    runs.map(({ metadata }) => readLiveExecution(kube, metadata.namespace, metadata.name)),
+  );
+  return found
+    .filter((run) => run !== undefined)
+    .filter((run) => !isOpenRun(run) && !isFencedDrill(run.status));
+}
+
+/** The execution, and those nested in it that are still in effect. */
+export async function listWithNested(deps: SubjectDeps, execution: DRPlanExecution): Promise<Subject[]> {
+  const parts = listPartLinks(execution);
+  const nested = listFamily(deps.caches.graph, execution.metadata.namespace, parts, 'chain').filter(
+    ({ metadata, spec }) =>
+      spec.operationType === 'Execute' && parts.every(({ name }) => name !== metadata.name),
+  );
+  const inEffect = (await readAll(deps, nested)).filter(
+    (run) =>
+      (hasEffects(run.status) && run.status?.revertedBy === undefined) || listOwedSteps(run).length > 0,
+  );
+  return [execution, ...inEffect].map((one) => ({ execution: one }));
+}
+
+/** A run that repeats a failed attempt finds that attempt's values, so only the attempt has recorded a change. */
+async function listEarlierAttempts(
+  deps: SubjectDeps,
+  { metadata, spec }: DRPlanExecution,
+): Promise<Subject[]> {
+  const { plans, graph } = deps.caches;
+  const history = plans.get(metadata.namespace, spec.planRef)?.status?.executionHistory ?? [];
+  const earlier = history.slice(history.findIndex(({ uid }) => uid === metadata.uid) + 1);
+  const attempts = earlier
+    .flatMap((row) => (row.operationType === 'Execute' ? (graph.find(metadata.namespace, row) ?? []) : []))
+    .filter(({ stub, status }) => stub?.hasEffects === true && status?.revertedBy === undefined);
+  return (await readAll(deps, attempts)).map((execution) => ({ execution, isEarlierAttempt: true }));
+}
+
+/** Adds what decides whether the writes of a recovery should still hold. The first subject is the outermost. */
+export async function withOtherRuns(deps: SubjectDeps, own: readonly Subject[]): Promise<Subject[]> {
+  const names = new Set(own.map(({ execution }) => execution.metadata.name));
+  const subjects: Subject[] = [];
+  for (const { execution } of own) {
+    const ends = await listEndedWrites(deps, execution);
+    // The worker orders the recovery's own writes, because only it sees their values.
+    subjects.push({ execution, ends: ends.filter(({ by = '' }) => !names.has(by)) });
+  }
+  return [...subjects, ...(own[0] === undefined ? [] : await listEarlierAttempts(deps, own[0].execution))];
+}
+
+export const describeSubjects = (subjects: readonly Subject[]): Omit<HoldFacts, 'readings'> => ({
+  unreadable: subjects
+    .flatMap(({ execution }) => listActionStatuses(execution.status?.stageStatuses))
+    .filter(hasUnreadableEffect).length,
+  owed: subjects.flatMap(({ execution }) =>
+    listOwedSteps(execution).map((step) => ({ ...step, execution: execution.metadata.name })),
+  ),
+});
