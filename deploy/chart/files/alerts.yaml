@@ -236,6 +236,14 @@ groups:
           summary: The readiness of a plan is unknown
           description: Readiness checks have no recent result for {{ $value }} of the plans.
           runbook_url: docs/operate/runbooks.md#droverreadinessunknown
+      - alert: DroverRecoveryNotInEffect
+        expr: max by (reason) (drover_bridge_plans_by_effects{status="False"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A recovery is not fully in effect: {{ $labels.reason }}'
+          description: The targets of {{ $value }} of the Executed plans differ from their run, or steps are still owed. The EffectsHold condition of each plan names them.
+          runbook_url: docs/operate/runbooks.md#droverrecoverynotineffect
       - alert: DroverRecoveryLate
         expr: max by (run_mode, state) (drover_bridge_runs_by_rto{state=~"AtRisk|Missed", run_mode!="Drill"}) > 0
         for: 0m

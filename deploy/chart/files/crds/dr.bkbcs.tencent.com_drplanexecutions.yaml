@@ -1979,6 +1979,57 @@ spec:
                   type: array
                   items:
                     type: string
+                revertPreview:
+                  description: What a revert would do, as "drover revert --dry-run" requested it.
+                  type: object
+                  properties:
+                    request:
+                      description: The check-revert annotation that this result answers.
+                      type: string
+                    checkedAt:
+                      description: When the targets were read.
+                      type: string
+                      format: date-time
+                    steps:
+                      description: Conflicts, then deletions, then the rest.
+                      maxItems: 200
+                      type: array
+                      items:
+                        description: What a revert would do with one object or action.
+                        type: object
+                        properties:
+                          execution:
+                            description: The nested execution that has the action.
+                            type: string
+                          at:
+                            description: Position of the action, such as 0/1/2.
+                            type: string
+                          action:
+                            description: Name of the action.
+                            type: string
+                          object:
+                            description: Kind, namespace and name of the object.
+                            type: string
+                          undo:
+                            description: Conflict, Delete, Leave, NotChecked, Recreate, Restore, Rollback or Nothing.
+                            type: string
+                          message:
+                            description: The fields, or the cause. It never has their values.
+                            type: string
+                          canOverwrite:
+                            description: "Conflict: overwriteActions resolves it."
+                            type: boolean
+                        required:
+                          - at
+                          - action
+                          - undo
+                    omitted:
+                      description: Number of further steps.
+                      type: integer
+                      format: int64
+                  required:
+                    - request
+                    - steps
                 journal:
                   description: Set if the run was started with continuous backup.
                   type: object

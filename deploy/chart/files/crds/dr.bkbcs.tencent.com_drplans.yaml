@@ -71,6 +71,16 @@ spec:
           jsonPath: .status.executionHistory[0].phase
           description: Phase of the newest execution
           priority: 1
+        - name: Effects-Hold
+          type: string
+          jsonPath: .status.conditions[?(@.type=="EffectsHold")].status
+          description: Whether the run in effect still holds
+          priority: 1
+        - name: Effects
+          type: string
+          jsonPath: .status.conditions[?(@.type=="EffectsHold")].message
+          description: What holds, and what is undone or owed
+          priority: 1
       selectableFields:
         - jsonPath: .status.phase
       schema:
@@ -1598,3 +1608,19 @@ spec:
                     request:
                       description: The check-readiness annotation that this result answers.
                       type: string
+                effectsCheck:
+                  description: The latest check of an Executed plan. The condition EffectsHold has its result.
+                  type: object
+                  properties:
+                    checkedAt:
+                      description: When the targets were read.
+                      type: string
+                      format: date-time
+                    inputs:
+                      description: Identifies the runs that this result is for.
+                      type: string
+                    request:
+                      description: The check-readiness annotation that this result answers.
+                      type: string
+                  required:
+                    - inputs

@@ -593,6 +593,9 @@ spec:
                             required:
                               - image
                               - source
+                          readOnly:
+                            description: Declares that the Job changes nothing. Otherwise, and without a rollback, a revert lists its work as not undone.
+                            type: boolean
                           ttlSecondsAfterFinished:
                             description: Seconds to keep the finished Job; overrides the template.
                             type: integer
