@@ -67,8 +67,8 @@ async function checkNow(name) {
     (plan) =>
       plan.status?.effectsCheck !== undefined && condition(plan, 'RecoveryReady')?.reason === 'PlanExecuted',
   );
-  const { stdout } = await cli('ready', name, '--now');
-  return { stdout, hold: holdOf(await stack.getPlan(name)) };
+  const { out } = await cli('ready', name, '--now');
+  return { out, hold: holdOf(await stack.getPlan(name)) };
 }
 
 describe.concurrent('a run that has recovered', () => {
@@ -101,7 +101,7 @@ describe.concurrent('a run that has recovered', () => {
       () => stack.get(ended),
       (now) => condition(now, 'ReportStored')?.status === 'True',
     ).then(() => cli('report', 'get', ended.metadata.name, '--format', 'json'));
-    expect(report.stdout).toContain('it was started, and has no replicas');
+    expect(report.out).toContain('it was started, and has no replicas');
   });
 
   it('includes its nested runs, and raises no alarm over its own later writes [S14.3]', async ({
@@ -113,7 +113,7 @@ describe.concurrent('a run that has recovered', () => {
       write('close', 'Apply', mapKey(inner), { data: { mode: 'closed' } }),
       write('add', 'Create', mapKey(`${inner}-new`)),
     ]);
-    const reopen = write('reopen', 'Patch', mapKey(inner), { data: { mode: 'open' } });
+    const reopen = write('reopen', 'Apply', mapKey(inner), { data: { mode: 'open' } });
     await stack.simplePlan(outer, [{ name: 'nested', type: 'Plan', plan: { name: inner } }, reopen], {
       plan: { readiness: {} },
     });
@@ -144,10 +144,10 @@ describe.concurrent('an Executed plan', () => {
     expect((await checkNow(name)).hold).toMatchObject({ status: 'True', reason: 'RevertWouldConflict' });
 
     await edit(key, { data: { site: 'canary-a' } });
-    const { stdout, hold } = await checkNow(name);
+    const { out, hold } = await checkNow(name);
     expect(hold).toMatchObject({ status: 'False', reason: 'EffectsUndone' });
-    expect(stdout).toContain('the prior value is back in data.site, set by "gitops"');
-    expect(stdout).not.toContain('canary');
+    expect(out).toContain('the prior value is back in data.site, set by "gitops"');
+    expect(out).not.toContain('canary');
     const metrics = await (await fetch(servers.endpoints.metrics.bridge)).text();
     expect(metrics).toMatch(/plans_by_effects\{status="False",reason="EffectsUndone".*\} [1-9]/);
 
@@ -179,7 +179,7 @@ describe.concurrent('an Executed plan', () => {
     const record =
       ended.status.stageStatuses[0].workflowExecutions[0].actionStatuses[1].outputs.priorRef.name;
     await kube.delete({ ...mapKey(record), kind: 'Secret' });
-    const role = { ...mapKey(name), apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role' };
+    const role = { ...mapKey(`account-${name}`), apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role' };
     await edit(role, { rules: [{ ...rules[0], resources: ['secrets'] }] });
     const { hold } = await poll(
       () => checkNow(name),
@@ -226,7 +226,7 @@ describe.concurrent('a revert', () => {
     const shown = await cli('revert', target, '--dry-run');
     expect(shown.code).toBe(1);
     expect(
-      shown.stdout
+      shown.out
         .trim()
         .split('\n')
         .map((line) => line.split(/ {2,}/)),
@@ -246,7 +246,7 @@ describe.concurrent('a revert', () => {
     expect((await stack.kube.get(kept)).data.site).toBe('b');
 
     const reverted = await cli('revert', target, '--overwrite', 'edit', '--yes', '--watch', '--strict');
-    expect(reverted.stderr).toMatch(new RegExp(`deletes:? +ConfigMap ${stack.namespace}/${added.name}`));
+    expect(reverted.err).toMatch(new RegExp(`deletes:? +ConfigMap ${stack.namespace}/${added.name}`));
     expect(reverted.code).toBe(0);
   });
 
@@ -285,7 +285,7 @@ describe.concurrent('a revert', () => {
     const name = unique('rolled');
     await prepare(
       name,
-      [gate(`${name}-go`), write('fail', 'Patch', mapKey('absent'), {}, { retryPolicy: { limit: 0 } })],
+      [gate(`${name}-go`), write('fail', 'Create', mapKey(name), {}, { retryPolicy: { limit: 0 } })],
       { onFailure: 'Rollback' },
     );
     const started = await stack.execute(name);
