@@ -125,4 +125,8 @@ rules:
   - apiGroups: ['']
     resources: [secrets]
     verbs: [get, create, patch]
+  # Readiness warns if a quota has no room for those Secrets.
+  - apiGroups: ['']
+    resources: [resourcequotas]
+    verbs: [list]
 {{- end }}
