@@ -109,11 +109,11 @@ describe.concurrent('an action that has succeeded', () => {
     const started = await stack.execute(await plan(actions, { onFailure: 'Pause' }));
     const { name } = (await untilWaiting(stack, started, 'Failure')).metadata;
     const plain = await cli('retry', name, '--wait');
-    expect(plain.stderr).toMatch(/kept +login \(\w+ ago\)/);
+    expect(plain.err).toMatch(/kept +login \(\w+ ago\)/);
     await stack.until(started, (now) => actionAt(now, 0, 0, 1).message?.includes('401') === true);
     await untilWaiting(stack, started, 'Failure');
     const repeated = await cli('retry', name, '--repeat', 'login', '--reason', 'expired', '--wait');
-    expect(repeated.stderr).toContain('and so do these: login');
+    expect(repeated.err).toContain('and so do these: login');
     const { status } = await stack.ended(started);
     expect([status.phase, state.accepted, new Set(state.loginKeys).size]).toEqual([
       'Succeeded',
@@ -135,7 +135,7 @@ describe.concurrent('an action that has succeeded', () => {
     await steer(stack, started, 'pause', 'the replica is lagging');
     await annotate(stack.kube, started, 'cancel', 'true');
     const { name } = (await stack.ended(started)).metadata;
-    const { stderr } = await cli(
+    const { err } = await cli(
       'continue',
       name,
       '--repeat',
@@ -146,8 +146,8 @@ describe.concurrent('an action that has succeeded', () => {
       'expired',
       '--watch',
     );
-    expect(stderr).toMatch(/checked +\S+a-lag \(\w+ ago\)/);
-    expect(stderr).toMatch(/paused by .* ago: the replica is lagging/);
+    expect(err).toMatch(/checked +\S+a-lag \(\w+ ago\)/);
+    expect(err).toMatch(/paused by .* ago: the replica is lagging/);
     expect([state.accepted, new Set(state.loginKeys).size]).toEqual([['/switch'], 2]);
   });
 
@@ -228,7 +228,7 @@ describe.concurrent('an action that has succeeded', () => {
 describe.concurrent('a tolerated step of a successful run [S9.9]', () => {
   const failOver = async (id: string) =>
     run(
-      await plan([write(`${id}-old`, 'Patch', TOLERANT), write(`${id}-traffic`)], {
+      await plan([write(`${id}-old`, 'Replace', TOLERANT), write(`${id}-traffic`)], {
         onFailure: 'Rollback',
         objectives: { rto: '10m' },
       }),
@@ -304,7 +304,11 @@ describe.concurrent('an Emergency run', () => {
   });
 
   it('rolls back if the target of the tolerated step has answered [O2.12]', async ({ expect }) => {
-    expect(await failLate('j', write('j-missing', 'Patch', TOLERANT))).toEqual(['Failed', false, undefined]);
+    expect(await failLate('j', write('j-missing', 'Replace', TOLERANT))).toEqual([
+      'Failed',
+      false,
+      undefined,
+    ]);
   });
 
   it('repeats the nested plans of a failed attempt, but not those of another run [O2.13]', async ({

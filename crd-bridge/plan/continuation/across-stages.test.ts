@@ -286,6 +286,6 @@ describe('a finally stage', () => {
   it('changes nothing about a continuation if it was skipped [S12.9]', () => {
     const { next } = build([gave('a'), FAILED, SKIPPED, { phase: 'Skipped', reason: 'Cancelled' }]);
     expect(next().statuses[3].phase).toBe('Pending');
-    expect(() => next({ repeatActions: ['open'] })).toThrow('which has succeeded');
+    expect(() => next({ skipActions: ['open'] })).toThrow('which has succeeded');
   });
 });
