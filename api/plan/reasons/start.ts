@@ -185,6 +185,10 @@ export const REVERTS = {
       'The action changed objects in the cluster where Drover ran before a takeover or a restore.',
       'Revert again after moving back. If that cluster is gone, revert with `--skip`.',
     ],
+    LeftInUse: [
+      'A Namespace or CRD that the run created was not deleted, because others have objects in it.',
+      'If they are not needed, run the `kubectl delete` command in the message.',
+    ],
     LeftInOtherCluster: [
       'The action was repeated in another cluster, and its earlier objects remain.',
       'Restore them by hand in the cluster that the message names.',
@@ -208,6 +212,10 @@ export const REVERTS = {
       'A later execution of the plan builds on this one.',
       'Revert the later execution first, or set `spec.force`.',
     ],
+    PartlyRestored: [
+      'A deleted object did not come back whole, such as a Namespace without its contents or a claim without its volume.',
+      'Restore the part that the message names.',
+    ],
     PriorStateForged: [
       'The saved state from before the action has no valid seal.',
       'Check who can write Secrets in the namespace, then restore the object yourself.',
@@ -225,6 +233,14 @@ export const REVERTS = {
     SnapshotUnreadable: [
       'The snapshot of the run is gone or was modified.',
       "Restore its ControllerRevision from a backup, or undo the run's changes yourself.",
+    ],
+    StillRunning: [
+      'The undo scaled a workload to zero, and its pods did not stop within the timeout of the plan\'s Wait.',
+      'Revert again when they have stopped. If you know that they cannot write, revert with `--skip`.',
+    ],
+    WorkNotUndone: [
+      'A Job without a rollback was deleted, which does not reverse what it did.',
+      'Undo its work yourself. Add a `rollback` to the action, or set `job.readOnly` if the Job changes nothing.',
     ],
     Superseded: [
       'Another request has changed the placement since this action.',
