@@ -6,5 +6,5 @@ export const WORK_NOT_UNDONE = 'WorkNotUndone';
 
 export const JOB_WORK_ADVICE = 'add a rollback to the action, or set job.readOnly if the Job changes nothing';
 
-export const leavesJobWork = ({ job, rollback }: Action): boolean =>
-  job !== undefined && job.readOnly !== true && (rollback ?? undefined) === undefined;
+export const leavesJobWork = ({ type, job, rollback }: Action): boolean =>
+  type === 'Job' && job !== undefined && job.readOnly !== true && (rollback ?? undefined) === undefined;

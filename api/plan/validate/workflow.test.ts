@@ -26,7 +26,7 @@ const pod = { restartPolicy: 'Never', containers: [{ name: 'c', image: 'busybox'
 const job = (spec: Loose = {}, podSpec: Loose = pod): Loose => ({
   name: 'j',
   type: 'Job',
-  job: { template: { spec: { template: { spec: podSpec }, ...spec } } },
+  job: { readOnly: true, template: { spec: { template: { spec: podSpec }, ...spec } } },
 });
 const feed = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', namespace: 'shop' };
 const globalization = (block: Loose, name = 'g'): Loose => ({

@@ -5,7 +5,8 @@ import { recordedFields } from './managed-fields.js';
 import { isMarkedBy, withMarks, withoutMarks } from '../../objects/marks.js';
 import { buildReplaceBody } from './object-body.js';
 import { toRecordedObject } from './object-capture.js';
-import { planObjectRestore, toRecreatableObject } from './undo/recreate.js';
+import { planObjectRestore } from './object-undo.js';
+import { toRecreatableObject } from './undo/recreate.js';
 
 const scope = { params: {}, planName: 'p', executionName: 'e', operation: 'Execute', outputs: {} };
 const configMap = (fields: Record<string, unknown>, metadata: Record<string, unknown> = {}): KubeObject => ({

@@ -200,6 +200,6 @@ it('gives advice on a Job without a rollback, and passes --strict [S3.78]', asyn
   await writeFile(join(folder, 'w.yaml'), `${head}\nspec: {actions: [${job}]}`);
   expect(await run(folder, '--strict')).toMatchObject({
     code: 0,
-    out: expect.stringContaining('WorkNotUndone'),
+    out: [expect.stringContaining('WorkNotUndone')],
   });
 });
