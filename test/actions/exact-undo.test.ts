@@ -1,5 +1,6 @@
 /** An undo is as fine as its write, takes nothing from others, and reports what it could not bring back. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { API_VERSION } from '../../api/core/group.js';
 import type { Action, DRPlanExecution, DRPlanSpec } from '../../api/plan/types.js';
 import { listActionStatuses } from '../../api/plan/status-actions.js';
 import { keyOf } from '../../kube/client.js';
@@ -10,10 +11,20 @@ import { condition, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
 let stack: Stack;
+let policy: KubeObject;
 beforeAll(async () => {
   stack = await openStack('exact');
+  policy = await stack.kube.create({
+    apiVersion: API_VERSION,
+    kind: 'DRPolicy',
+    metadata: { name: unique('crds') },
+    spec: { namespaces: [stack.namespace], allow: ['APIExtensions'] },
+  });
 });
-afterAll(() => stack.close());
+afterAll(async () => {
+  await stack.kube.delete(keyOf(policy));
+  await stack.close();
+});
 
 const build = (apiVersion: string, kind: string, fields: object = {}, metadata: object = {}): KubeObject => ({
   apiVersion,
@@ -98,7 +109,7 @@ function workload(
     'apps/v1',
     kind,
     { spec: { replicas, selector: { matchLabels: { app: name } }, template } },
-    { name, namespace },
+    { name, namespace, labels: { app: name } },
   );
 }
 
@@ -109,11 +120,22 @@ const host = (value: string) => ({ env: [{ name: 'DB_HOST', value }] });
 const CLAIM = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
 
 describe.concurrent('lists', () => {
+  /** A Patch has an automatic undo only with a selector. */
+  function changeApp(operation: string, web: KubeObject, fields: object, more = {}): Action {
+    if (operation === 'Apply') return write(operation, withFields(web, app(fields)), more);
+    const selector = { matchLabels: { app: web.metadata.name } };
+    return write(
+      operation,
+      { apiVersion: web.apiVersion, kind: web.kind, ...app(fields) },
+      { selector, ...more },
+    );
+  }
+
   it.each([['Apply', {}] as const, ['Patch', { patchType: 'strategic' }] as const])(
     'a release survives the undo of a variable by %s [S3.16]',
     async (operation, more) => {
       const web = await stack.create(workload('Deployment', 0));
-      const ran = await run([write(operation, withFields(web, app(host('db-b'))), more)]);
+      const ran = await run([changeApp(operation, web, host('db-b'), more)]);
       await edit(web, app({ image: 'shop:2' }), 'strategic');
       expect((await revert(ran)).full).toMatchObject({ status: 'True' });
       expect(await read(web)).toMatchObject(
@@ -127,7 +149,7 @@ describe.concurrent('lists', () => {
     ['Patch', 'spec.template.spec.containers was'],
   ])('a conflict of %s quotes no field that the plan does not name [S8.19]', async (operation, text) => {
     const web = await stack.create(workload('Deployment', 0));
-    const ran = await run([write(operation, withFields(web, app({ image: 'shop:1', ...host('db-b') })))]);
+    const ran = await run([changeApp(operation, web, { image: 'shop:1', ...host('db-b') })]);
     await edit(web, app({ env: [...host('db-c').env, { name: 'TOKEN', value: 'canary-2' }] }), 'strategic');
     const { ended, steps } = await revert(ran);
     expect(steps[0]).toMatchObject({ reason: 'Conflict', message: expect.stringContaining(text) });
