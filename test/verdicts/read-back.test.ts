@@ -7,6 +7,12 @@ import { createAccount } from '../support/accounts.js';
 import { drover } from '../support/drover.js';
 import { servers } from '../support/servers.js';
 import { condition, openStack, poll, unique, type Stack } from '../support/stack.js';
+import { isDeepSubset } from '../../activities/plan/objects/objects.js';
+import type { Action, DRPlan, DRPlanExecution } from '../../api/plan/types.js';
+import type { ObjectKey } from '../../kube/object.js';
+import type { DRReport } from '../../api/plan/report/kind.js';
+import { REPORT_TYPE } from '../../api/plan/report/names.js';
+import { reportNameOf, unpackReport } from '../../api/plan/report/stored.js';
 
 let stack: Stack;
 beforeAll(async () => {
@@ -15,12 +21,23 @@ beforeAll(async () => {
 afterAll(() => stack.close());
 
 const cli = (...args: string[]) => drover(...args, '-n', stack.namespace);
-const mapKey = (name) => ({ apiVersion: 'v1', kind: 'ConfigMap', namespace: stack.namespace, name });
-const webKey = (name) => ({ ...mapKey(name), apiVersion: 'apps/v1', kind: 'Deployment' });
-const toObject = ({ apiVersion, kind, ...metadata }, body = {}) => ({ apiVersion, kind, metadata, ...body });
-const put = (key, body?) => stack.create(toObject(key, body));
-const edit = (key, body) => stack.kube.patch(key, body, { kind: 'merge', fieldManager: 'gitops' });
-const putWeb = (name, replicas) =>
+const mapKey = (name: string): ObjectKey => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  namespace: stack.namespace,
+  name,
+});
+const webKey = (name: string) => ({ ...mapKey(name), apiVersion: 'apps/v1', kind: 'Deployment' });
+const toObject = ({ apiVersion, kind, ...metadata }: ObjectKey, body = {}) => ({
+  apiVersion,
+  kind,
+  metadata,
+  ...body,
+});
+const put = (key: ObjectKey, body?: object) => stack.create(toObject(key, body));
+const edit = (key: ObjectKey, body: object) =>
+  stack.kube.patch(key, body, { kind: 'merge', fieldManager: 'gitops' });
+const putWeb = (name: string, replicas: number) =>
   put(webKey(name), {
     spec: {
       replicas,
@@ -32,36 +49,36 @@ const putWeb = (name, replicas) =>
     },
   });
 
-const write = (name, operation, key, body?, more = {}) => ({
+const write = (name: string, operation: string, key: ObjectKey, body?: object, more = {}) => ({
   name,
   type: 'KubernetesResource',
   resource: { operation, manifest: JSON.stringify(toObject(key, body)) },
   ...more,
 });
-const scale = (name, key, replicas) => {
+const scale = (name: string, key: ObjectKey, replicas: number) => {
   const action = write(name, 'Patch', key, { spec: { replicas } });
   return { ...action, resource: { ...action.resource, subresource: 'scale' } };
 };
 /** Holds a run until the test creates the ConfigMap. */
-const gate = (name, more = {}) => ({
+const gate = (name: string, more = {}) => ({
   name: 'gate',
   type: 'Wait',
   wait: { for: { apiVersion: 'v1', kind: 'ConfigMap', name }, ready: true },
   ...more,
 });
-const untilExists = (key, isReady = (_) => true) =>
+const untilHas = (key: ObjectKey, part: object) =>
   poll(
     () => stack.kube.get(key),
-    (found) => found !== undefined && isReady(found),
+    (found) => isDeepSubset(part, found),
   );
-const run = async (plan, spec?) => stack.ended(await stack.execute(plan, spec));
-const holdOf = (object) => condition(object, 'EffectsHold');
-const untilPlanHas = (name, reason) =>
+const run = async (plan: string, spec?: object) => stack.ended(await stack.execute(plan, spec));
+const holdOf = (object: DRPlan | DRPlanExecution) => condition(object, 'EffectsHold');
+const untilPlanHas = (name: string, reason: string | undefined) =>
   poll(
     () => stack.getPlan(name),
     (plan) => holdOf(plan)?.reason === reason,
   );
-async function checkNow(name) {
+async function checkNow(name: string) {
   await poll(
     () => stack.getPlan(name),
     (plan) =>
@@ -78,7 +95,7 @@ describe.concurrent('a run that has recovered', () => {
     const plan = { objectives: { rto: '10m' }, report: {} };
     await stack.simplePlan(name, [scale('start', webKey(name), 2), gate(name)], { plan });
     const started = await stack.execute(name);
-    await untilExists(webKey(name), ({ spec }) => spec.replicas === 2);
+    await untilHas(webKey(name), { spec: { replicas: 2 } });
     await edit(webKey(name), { spec: { replicas: 0 } });
     await put(mapKey(name));
 
@@ -97,11 +114,9 @@ describe.concurrent('a run that has recovered', () => {
     await poll(events, ({ items }) =>
       items.some((one) => one.reason === 'RecoveryUndone' && one.type === 'Warning'),
     );
-    const report = await poll(
-      () => stack.get(ended),
-      (now) => condition(now, 'ReportStored')?.status === 'True',
-    ).then(() => cli('report', 'get', ended.metadata.name, '--format', 'json'));
-    expect(report.out).toContain('it was started, and has no replicas');
+    const reportKey = { ...REPORT_TYPE, namespace: stack.namespace, name: reportNameOf(ended.metadata) };
+    const report = await poll(() => stack.kube.get<DRReport>(reportKey));
+    expect(String(unpackReport(report).json.content)).toContain('it was started, and has no replicas');
   });
 
   it('includes its nested runs, and raises no alarm over its own later writes [S14.3]', async ({
@@ -135,7 +150,7 @@ describe.concurrent('an Executed plan', () => {
     const name = unique('weeks');
     const key = mapKey(name);
     await put(key, { data: { site: 'canary-a' } });
-    const point = (site) => [write('point', 'Apply', key, { data: { site } })];
+    const point = (site: string) => [write('point', 'Apply', key, { data: { site } })];
     await stack.simplePlan(name, point('canary-b'), { plan: { readiness: {} } });
     const failover = await run(name);
     await untilPlanHas(name, 'EffectsHold');
@@ -251,7 +266,7 @@ describe.concurrent('a revert', () => {
   });
 
   /** Its undo waits at a gate, after the later action has been undone. */
-  const prepare = async (name, rest, plan?) => {
+  const prepare = async (name: string, rest: Action[], plan?: object) => {
     await put(mapKey(name), { data: { site: 'a' } });
     const { name: _, ...rollback } = gate(`${name}-gate`);
     const first = write('first', 'Patch', mapKey(name), { data: { other: 'x' } }, { rollback });
@@ -270,7 +285,7 @@ describe.concurrent('a revert', () => {
     await prepare(name, []);
     const target = await run(name);
     const reverting = cli('revert', target.metadata.name, '--yes', '--watch', '--strict');
-    await untilExists(mapKey(`${name}-site`), ({ data }) => data.site === 'a');
+    await untilHas(mapKey(`${name}-site`), { data: { site: 'a' } });
     await edit(mapKey(`${name}-site`), { data: { site: 'b' } });
     await put(mapKey(`${name}-gate`));
 
@@ -289,9 +304,9 @@ describe.concurrent('a revert', () => {
       { onFailure: 'Rollback' },
     );
     const started = await stack.execute(name);
-    await untilExists(mapKey(`${name}-site`), ({ data }) => data.site === 'b');
+    await untilHas(mapKey(`${name}-site`), { data: { site: 'b' } });
     await put(mapKey(`${name}-go`));
-    await untilExists(mapKey(`${name}-site`), ({ data }) => data.site === 'a');
+    await untilHas(mapKey(`${name}-site`), { data: { site: 'a' } });
     await edit(mapKey(`${name}-site`), { data: { site: 'b' } });
     await put(mapKey(`${name}-gate`));
     expect(condition(await stack.ended(started), 'RolledBack')).toMatchObject({

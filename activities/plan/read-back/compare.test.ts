@@ -4,36 +4,44 @@ import { compareWithPrior, compareWithWritten } from './compare.js';
 import { forecastUndos } from './undo-forecast.js';
 
 const key = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: 'shop', name: 'web' };
-const web = (spec, metadata = {}) => ({
+const web = (spec: unknown, metadata = {}) => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', namespace: 'shop', uid: 'first', ...metadata },
   spec,
 });
-const live = (spec, metadata?) => ({ object: web(spec, metadata) });
-const ownedBy = (manager, field) => ({
+const live = (spec: object, metadata?: object) => ({ object: web(spec, metadata) });
+const ownedBy = (manager: string, field: string) => ({
   managedFields: [{ manager, fieldsV1: { 'f:spec': { [`f:${field}`]: {} } } }],
 });
-const common = ({ action, ...source } = {}) => ({
+const common = ({ action, ...source }: { action?: object } = {}) => ({
   key,
   action: { name: 'a', ...action },
   source: { execution: 'x', at: '0/0/0', name: 'a', ...source },
 });
-const changed = (from, to, { stored = to, ...more } = {}) => ({
+const changed = (from: object, to: object, { stored = to, ...more }: { stored?: object } = {}) => ({
   ...common(more),
   kind: 'Changed',
   prior: { key, operation: 'Patch', object: web(from), intent: web(to, { uid: undefined }) },
   after: { key, object: web(mergePatch(from, stored)) },
 });
-const created = (spec = {}, more?) => ({ ...common(more), kind: 'Created', uid: 'first', intent: web(spec) });
-const deleted = (spec = {}, more?) => ({
+const created = (spec = {}, more?: object) => ({
+  ...common(more),
+  kind: 'Created',
+  uid: 'first',
+  intent: web(spec),
+});
+const deleted = (spec = {}, more?: object) => ({
   ...common(more),
   kind: 'Deleted',
   prior: { key, operation: 'Delete', object: web(spec), intent: web({}) },
 });
-const scaled = (from, to, more?) => changed({ replicas: from }, { replicas: to }, more);
-const moved = (more?) => changed({ site: 'a' }, { site: 'b' }, more);
-const ends = (...field) => ({ ends: [{ position: '0/0/0', fields: [field], cause: 'Overwritten' }] });
+const scaled = (from: number, to: number, more?: object) =>
+  changed({ replicas: from }, { replicas: to }, more);
+const moved = (more?: object) => changed({ site: 'a' }, { site: 'b' }, more);
+const ends = (...field: string[]) => ({
+  ends: [{ position: '0/0/0', fields: [field], cause: 'Overwritten' }],
+});
 const attempt = { isEarlierAttempt: true };
 const terminating = { deletionTimestamp: '2027-01-01T00:00:00Z' };
 
@@ -170,7 +178,7 @@ describe('an object after an undo [S14.4]', () => {
 });
 
 describe('the forecast of an undo [S14.5]', () => {
-  const onConflict = (value) => ({ action: { resource: { onConflict: value } } });
+  const onConflict = (value: string) => ({ action: { resource: { onConflict: value } } });
   it.each([
     [[moved()], live({ site: 'b' }), ['Restore']],
     [[moved()], live({ site: 'a' }), ['Nothing']],

@@ -12,6 +12,7 @@ import type { PlanAccountDeps } from '../attempt/plan-account.js';
 import { withPolicyGuard } from '../attempt/policies.js';
 import type { TargetConnector } from '../attempt/target.js';
 import type { CredentialBroker } from '../cloud/broker.js';
+import { withBoundedSignal } from '../../core/bounded-signal.js';
 
 export interface TargetDeps extends PlanAccountDeps {
   targets: TargetConnector;
@@ -51,14 +52,14 @@ export function createClusterOpener(
     async read(request) {
       const cluster = host === '' ? 'the API server' : `cluster ${host}`;
       if (silentHosts.has(host)) throw new NotReadable(`${cluster} does not answer`);
-      const timeout = AbortSignal.timeout(requestMs);
-      try {
-        return await request(kube, AbortSignal.any([signal, timeout]));
-      } catch (error) {
-        if (!timeout.aborted && !(error instanceof KubeError && error.code === 0)) throw error;
-        silentHosts.add(host);
-        throw new NotReadable(`${cluster} did not answer within ${formatDuration(requestMs)}`);
-      }
+      return withBoundedSignal(signal, requestMs, (bounded) =>
+        request(kube, bounded).catch((error: unknown) => {
+          const isSilent = bounded.aborted || (error instanceof KubeError && error.code === 0);
+          if (signal.aborted || !isSilent) throw error;
+          silentHosts.add(host);
+          throw new NotReadable(`${cluster} did not answer within ${formatDuration(requestMs)}`);
+        }),
+      );
     },
   });
 

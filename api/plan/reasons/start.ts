@@ -235,7 +235,7 @@ export const REVERTS = {
       "Restore its ControllerRevision from a backup, or undo the run's changes yourself.",
     ],
     StillRunning: [
-      'The undo scaled a workload to zero, and its pods did not stop within the timeout of the plan\'s Wait.',
+      "The undo scaled a workload to zero, and its pods did not stop within the timeout of the plan's Wait.",
       'Revert again when they have stopped. If you know that they cannot write, revert with `--skip`.',
     ],
     WorkNotUndone: [
