@@ -1,0 +1,49 @@
+/** Histories that every run plays, so that each rule meets the situations that it is meant for. */
+import type { Change, Command, History } from './histories.js';
+
+const failover = { do: 'run', plan: 'failover' } as const;
+const change = (what: Change): Command => ({ do: 'change', what });
+
+export const EXAMPLES: Record<string, History> = {
+  'a release during the failover': { steps: ['point'], commands: [failover, change('release')] },
+  'a retired API version': { steps: ['writer'], commands: [failover, change('retiredVersion')] },
+  'retention after a second attempt': {
+    steps: ['stop'],
+    commands: [{ ...failover, fault: 'refusal' }, failover, { do: 'retention' }],
+  },
+  'a deleted owner and its dependent': { steps: ['owner'], commands: [failover] },
+  'a deleted claim': { steps: ['claim'], commands: [failover] },
+
+  'GitOps before the health check': {
+    steps: [],
+    gateBefore: 'up',
+    commands: [{ ...failover, during: 'gitOpsOfNew' }],
+  },
+  'GitOps after the health check': { steps: [], commands: [{ ...failover, during: 'gitOpsOfNew' }] },
+  'a webhook that lowers replicas': { steps: [], commands: [change('capWebhook'), failover] },
+  'an Apply on a terminating object': { steps: ['entry'], commands: [change('slowFinalizer'), failover] },
+  'a skipped health check': {
+    steps: [],
+    onFailure: 'Pause',
+    commands: [{ ...failover, fault: 'podQuota', skips: true }],
+  },
+
+  "another team's claim": { steps: ['standby'], commands: [failover, change('tenant')] },
+  "another plan's objects": {
+    steps: ['standby'],
+    commands: [failover, { do: 'run', plan: 'pay' }, { do: 'revert', of: 'shop' }],
+  },
+
+  'a drill that holds': { steps: [], commands: [{ do: 'drill', plan: 'rehearsal', holds: true }, failover] },
+  'a drill with a rollback': {
+    steps: [],
+    hasCustomRollback: true,
+    commands: [failover, { do: 'drill', plan: 'rehearsal' }],
+  },
+
+  'a Wait for a Secret': { steps: [], commands: [{ ...failover, fault: 'wrongSecret' }] },
+  'a conflict with a database URL': { steps: ['route'], commands: [failover, change('edit')] },
+  'an expired token': { steps: [], commands: [{ ...failover, fault: 'expiredToken' }] },
+
+  'a forward failback': { steps: ['stop', 'route'], commands: [failover, { do: 'run', plan: 'failback' }] },
+};
