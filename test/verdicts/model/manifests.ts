@@ -120,6 +120,7 @@ export function toManifests(generated: Case, places: Places) {
     type: 'Job',
     job: {
       namespace: objects,
+      readOnly: true,
       script: { image: 'busybox', source: 'true', env: { TOKEN: '{{ .outputs.login.secrets.token }}' } },
     },
   };
