@@ -20,6 +20,13 @@ export const EXAMPLES: Record<string, History> = {
     commands: [{ ...failover, during: 'gitOpsOfNew' }],
   },
   'GitOps after the health check': { steps: [], commands: [{ ...failover, during: 'gitOpsOfNew' }] },
+  'GitOps during a second attempt': {
+    steps: [],
+    commands: [
+      { ...failover, fault: 'refusal' },
+      { ...failover, during: 'gitOpsOfNew' },
+    ],
+  },
   'a webhook that lowers replicas': { steps: [], commands: [change('capWebhook'), failover] },
   'an Apply on a terminating object': { steps: ['entry'], commands: [change('slowFinalizer'), failover] },
   'a skipped health check': {

@@ -1,7 +1,7 @@
 /** The person on call, who starts executions, answers their failures, and takes the way out that Drover offers. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { API_VERSION } from '../../../api/core/group.js';
-import type { DRPlanExecution } from '../../../api/plan/types.js';
+import { API_VERSION, GROUP } from '../../../api/core/group.js';
+import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { poll } from '../../support/poll.js';
@@ -36,6 +36,13 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
       (now) => now?.status && (hasEnded(now) || holds(now)),
       { expected: `${run.metadata.name}: ${String(holds)}` },
     );
+
+  const keyOf = (plan: Plan) => ({
+    apiVersion: API_VERSION,
+    kind: 'DRPlan',
+    namespace,
+    name: `${id}-${plan}`,
+  });
 
   /** @returns the execution, unless admission refuses it */
   async function create(plan: Plan, what: string, spec: object): Promise<DRPlanExecution | undefined> {
@@ -126,9 +133,25 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
         ),
     );
 
+  /** Asks whether the effects of an Executed plan still hold, and waits for the answer. */
+  async function checkEffects(plan: Plan) {
+    const key = keyOf(plan);
+    if ((await stack.getPlan(key.name)).status.phase !== 'Executed') return;
+    await kube.patch(
+      key,
+      { metadata: { annotations: { [`${GROUP}/check-readiness`]: id } } },
+      { kind: 'merge' },
+    );
+    await poll(() =>
+      versions.some(
+        ({ metadata, status }: DRPlan) => metadata.name === key.name && status?.effectsCheck?.request === id,
+      ),
+    );
+  }
+
   /** Lets one sweep remove all that it may. The Event that names an expired preview marks the end of that sweep. */
   async function applyRetention(plan: Plan) {
-    const key = { apiVersion: API_VERSION, kind: 'DRPlan', namespace, name: `${id}-${plan}` };
+    const key = keyOf(plan);
     const setTtl = (ttlSecondsAfterFinished: number | null) =>
       kube.patch(key, { spec: { ttlSecondsAfterFinished } }, { kind: 'merge' });
     const untilObserved = ({ metadata: { generation } }: KubeObject) =>
@@ -145,5 +168,16 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
     await untilObserved(await setTtl(null));
   }
 
-  return { start, revert, cleanUp, applyRetention, awaitReports, read, until, notices, created };
+  return {
+    start,
+    revert,
+    cleanUp,
+    checkEffects,
+    applyRetention,
+    awaitReports,
+    read,
+    until,
+    notices,
+    created,
+  };
 }

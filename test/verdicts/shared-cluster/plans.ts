@@ -1,6 +1,7 @@
 /** Writes the plans of a history. */
 import { hasFault, listChanges, listSteps, STEPS } from './histories.js';
 import type { History, Plan, Step } from './histories.js';
+import { isUndisturbed } from './oracle.js';
 import { CLAIM } from './site.js';
 import type { Site } from './site.js';
 
@@ -128,6 +129,7 @@ export function buildPlan(plan: Plan, site: Site, history: History, url: string)
       onFailure: plan === 'failover' ? history.onFailure : undefined,
       objectives: { rto: '1h' },
       report: {},
+      readiness: isUndisturbed(history) ? {} : undefined,
       drill: isDrilled
         ? { fence: { namespaces: [site.namespace] }, default: 'Run', holdFor: '1h' }
         : undefined,

@@ -12,7 +12,7 @@ import { listSteps } from './histories.js';
 import type { Command, History, Plan, RunCommand } from './histories.js';
 import { createNeighbors, withoutNewPods } from './neighbors.js';
 import { createOperator, isHolding } from './operator.js';
-import { applyRules } from './oracle.js';
+import { applyRules, isUndisturbed } from './oracle.js';
 import type { Moment, Run, Verdict } from './oracle.js';
 import { buildPlan, listStepsBeforeGate } from './plans.js';
 import { createSite, deleteSites, describeSite, plantSecret, readSites } from './site.js';
@@ -239,6 +239,7 @@ async function playCommands(scene: Scene): Promise<Verdict> {
   await createObjects(scene);
   await scene.observe();
   for (const command of history.commands) await execute(scene, command);
+  if (isUndisturbed(history)) await Promise.all(listPlans(history).map(operator.checkEffects));
   await revertEverything(scene);
   await operator.awaitReports();
   const ofKind = (kind: string) => published.versions.filter((one) => one.kind === kind);
