@@ -156,6 +156,13 @@ function planSoak(seed) {
         ),
       ),
       planModel('long-plan-model', 40, '1000'),
+      taking(
+        40,
+        onServers('long-shared-cluster', ['test/verdicts/shared-cluster.test.ts'], {
+          DROVER_MODEL_CASES: '500',
+          DROVER_MODEL_SEED: String(seed),
+        }),
+      ),
       models('long-models', 30, '10000'),
       taking(60, onServers('long-load', filesOf('load'), alone)),
     ),
