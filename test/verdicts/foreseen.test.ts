@@ -131,7 +131,7 @@ describe.concurrent('readiness', () => {
     [
       'asks a person for',
       [
-        { type: 'Approval', approval: { message: 'restore it', approvers: [{ kind: 'User', name: 'ada' }] } },
+        { type: 'Approval', approval: { message: 'restore it', approvers: { users: ['ada'] } } },
         waitFor({ ...MAP, name: 'restored' }),
       ],
     ],

@@ -81,7 +81,7 @@ describe.concurrent('a workload at zero replicas', () => {
       const name = unique('web');
       if (exists) await put(DEPLOYMENT, name, workload(name, 0));
       await createPlan(name, [
-        [start(name), waitFor('gate', { ...MAP, name })],
+        [start(name), waitFor('gate', { ...MAP, name }, { ready: true })],
         [up({ ...DEPLOYMENT, ...watch(name) }), switchTraffic(name)],
       ]);
       const run = await untilPhase(await stack.execute(name), 0, 1, 'Running');
@@ -104,7 +104,7 @@ describe.concurrent('a workload at zero replicas', () => {
     expect,
   }) => {
     const name = unique('web');
-    await put(DEPLOYMENT, name, { spec: { ...workload(name, 0).spec, minReadySeconds: 600 } });
+    await put(DEPLOYMENT, name, { spec: { ...workload(name, 0).spec, minReadySeconds: 300 } });
     await createPlan(name, [[scale(name, 2), up({ ...DEPLOYMENT, name }), switchTraffic(name)]]);
     const first = await untilMessage(await stack.execute(name), 0, 1, 'of 2 replicas');
     await patch(DEPLOYMENT, name, { spec: { replicas: 0 } });

@@ -13,7 +13,7 @@ export function warnOfAbsentObjects(
   isCertain: (step: CheckedStep) => boolean,
 ): void {
   for (const [index, checked] of steps.entries()) {
-    if (!isCertain(checked)) continue;
+    if (!isCertain(checked) || dependsOnMode(checked)) continue;
     const { findings, type } = checked.result;
     for (const absent of findings.flatMap((finding) => finding.absent ?? [])) {
       const isExpected =
@@ -26,6 +26,9 @@ export function warnOfAbsentObjects(
     }
   }
 }
+
+/** A check without a mode also takes the steps of mode Delete, whose objects exist only after an install. */
+const dependsOnMode = ({ step }: CheckedStep): boolean => /\bmode\b/.test(step.body.action.when ?? '');
 
 /** The order does not matter: a Delete may clear the way for a later write, and a Wait may run beside one. */
 const writes = ({ result }: CheckedStep, { kind, name }: AbsentObject): boolean =>
