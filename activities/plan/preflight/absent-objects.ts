@@ -1,4 +1,5 @@
 /** Foresees that a Delete or a Wait names an object that is gone or has been renamed (O5.9). */
+import { readsMode } from '../../../api/plan/when/when.js';
 import { warningFinding } from '../../core/finding.js';
 import type { AbsentObject } from '../../core/finding.js';
 import { mayCure } from './cures.js';
@@ -28,7 +29,8 @@ export function warnOfAbsentObjects(
 }
 
 /** A check without a mode also takes the steps of mode Delete, whose objects exist only after an install. */
-const dependsOnMode = ({ step }: CheckedStep): boolean => /\bmode\b/.test(step.body.action.when ?? '');
+const dependsOnMode = ({ step }: CheckedStep): boolean =>
+  step.body.action.when !== undefined && readsMode(step.body.action.when);
 
 /** The order does not matter: a Delete may clear the way for a later write, and a Wait may run beside one. */
 const writes = ({ result }: CheckedStep, { kind, name }: AbsentObject): boolean =>
