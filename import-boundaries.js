@@ -161,8 +161,10 @@ const SANDBOX_API = [
   'plan/order/(hooks|nesting)',
   'plan/snapshot/(body-excerpt|parts|passed-values|run|views)',
   'plan/steering/(attempts|request|targets)',
+  'plan/read-back/types',
   'plan/reasons/properties',
-  'plan/undo/(action-effect|effects|lean-outputs|other-cluster|report|shared-views|trace|undo)',
+  'plan/runs/unanswered-steps',
+  'plan/undo/(action-effect|contents|effects|job-work|lean-outputs|other-cluster|report|shared-views|trace|undo)',
   'terraform/(engine/engine|operation/(operation|result|terms|verdict)|plans/facts|run-ends|run-stages|task-digest)',
 ];
 

@@ -377,7 +377,7 @@ describe.concurrent('a plan that waits for workloads [S3.77]', () => {
     const { old, next, ran } = await switchOver('Deployment', '4s', '40s', account);
     const { phase, ended } = await revert(ran);
     // Only Kubernetes 1.35 and later count the terminating pods of a Deployment.
-    const counts = 'terminatingReplicas' in ((await read(next))?.status as object);
+    const counts = 'terminatingReplicas' in ((await read(next)).status as object);
     expect([phase, condition(ended, 'StopUnconfirmed')?.status]).toEqual([
       'Succeeded',
       counts ? undefined : 'True',

@@ -35,7 +35,7 @@ async function check(on: Stack, name: string) {
   const { code, err } = await drover('ready', name, '--now', '-n', on.namespace);
   if (code !== 0) throw new Error(`drover ready exited with ${code}: ${err}`);
   const plan = await on.getPlan(name);
-  const { findings = [], checks } = plan.status.readiness;
+  const { findings = [], checks } = plan.status?.readiness ?? {};
   return {
     ...condition(plan, 'RecoveryReady'),
     findings,
@@ -103,7 +103,7 @@ describe.concurrent('readiness', () => {
       reason: 'ChecksPassed',
       message: 'no check failed (0 steps passed, 0 failed, 1 not checked)',
     });
-    expect(ready.checks[1].message).toContain('is not checked: grant the worker list on resourcequotas');
+    expect(ready.checks?.[1]?.message).toContain('is not checked: grant the worker list on resourcequotas');
   });
 
   it('warns of a Delete of, and a Wait for, an object that has been renamed [O5.9]', async ({ expect }) => {

@@ -10,7 +10,7 @@ import { condition, openStack, poll, unique, type Stack } from '../support/stack
 import { isDeepSubset } from '../../activities/plan/objects/objects.js';
 import type { Action, DRPlan, DRPlanExecution } from '../../api/plan/types.js';
 import type { ObjectKey } from '../../kube/object.js';
-import type { DRReport } from '../../api/plan/report/kind.js';
+import type { DRReport } from '../../api/plan/schema/report.js';
 import { REPORT_TYPE } from '../../api/plan/report/names.js';
 import { reportNameOf, unpackReport } from '../../api/plan/report/stored.js';
 

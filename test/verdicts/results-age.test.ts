@@ -96,7 +96,7 @@ async function startTokenService() {
     },
     { name: 'switch', type: 'HTTP', ...ONCE, http: call('switch'), rollback: { http: call('back') } },
   ];
-  return { state, actions, close: () => void server.close().closeAllConnections() };
+  return { state, actions, close: () => server.close().closeAllConnections() };
 }
 
 describe.concurrent('an action that has succeeded', () => {

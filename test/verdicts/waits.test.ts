@@ -17,10 +17,14 @@ beforeAll(async () => {
 });
 afterAll(() => stack.close());
 
-const keyOf = (type, name) => ({ ...type, namespace: stack.namespace, name });
+const keyOf = (type: { apiVersion: string; kind: string }, name: string) => ({
+  ...type,
+  namespace: stack.namespace,
+  name,
+});
 const put = (type, name, fields = {}) =>
   stack.create({ ...type, metadata: { name, namespace: stack.namespace, labels: { name } }, ...fields });
-const patch = (type, name, fields, subresource?: string) =>
+const patch = (type: typeof MAP, name: string, fields, subresource?: string) =>
   stack.kube.patch(keyOf(type, name), fields, { kind: 'merge', subresource });
 const workload = (name, replicas) => ({
   spec: {

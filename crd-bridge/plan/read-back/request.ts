@@ -99,7 +99,7 @@ async function runWorkflow(
 ): Promise<Readings> {
   const { cluster, sealer, workflows } = deps;
   const runs = subjects.map(({ execution }) => buildIdentity(deps, execution));
-  const [{ namespace = '', name = '', uid = '' } = {}] = runs;
+  const { namespace = '', name = '', uid = '' } = runs[0] ?? {};
   // Only a holder of the keyring can predict the ID.
   const [digits] = sealer.digits({ uid, occasion });
   const workflowId = `dr-read-back/${cluster}/${namespace}/${name.slice(0, 100)}/${digits}`;

@@ -34,7 +34,7 @@ export function listWrittenFields(
   current: KubeObject,
   after?: AfterDocument,
 ): WrittenField[] {
-  const isStoredKnown = (recorded.part === undefined ? after?.object : after?.part) != null;
+  const isStoredKnown = isObject(recorded.part === undefined ? after?.object : after?.part);
   return listRequestedFields(recorded, current, after).flatMap(
     ({ field, requested, prior, stored, found }) => {
       // Without the stored value, any value that has the requested fields counts, because the server adds defaults.

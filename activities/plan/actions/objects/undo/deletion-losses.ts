@@ -99,7 +99,7 @@ async function listForeignObjects(
 function isInUse(object: KubeObject): boolean {
   const { kind, metadata, status } = object;
   if (metadata.deletionTimestamp !== undefined) return false;
-  if (kind === 'Job') return jobEndOf(object as Parameters<typeof jobEndOf>[0]) === undefined;
+  if (kind === 'Job') return jobEndOf(object) === undefined;
   return kind !== 'Pod' || !isObject(status) || (status.phase !== 'Succeeded' && status.phase !== 'Failed');
 }
 
