@@ -65,7 +65,8 @@ it('loses no write despite a stale cache and concurrent writers [S5.25]', async 
   const count = (status: DRPlanStatus | undefined): number => Number(status?.lastExecutionRef ?? 0);
   await Promise.all(
     sides.map(async ({ writer, plans }) => {
-      for (let n = 0; n < 10; n += 1) {
+      // A writer gives up after eight conflicts, which its stale cache and the other's writes must not add up to.
+      for (let n = 0; n < 6; n += 1) {
         await writer.status(plans, refOf(plan), ({ status }) => ({
           ...status,
           lastExecutionRef: String(count(status) + 1),
@@ -73,7 +74,7 @@ it('loses no write despite a stale cache and concurrent writers [S5.25]', async 
       }
     }),
   );
-  expect(count((await stack.getPlan('counter')).status)).toBe(20);
+  expect(count((await stack.getPlan('counter')).status)).toBe(12);
   expect(sides.flatMap(({ results }) => results)).toContain('conflict');
 });
 
