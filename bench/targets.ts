@@ -295,5 +295,12 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
     sizes: { megabytes: 100 },
   },
   { scenario: 'report', figure: 'stored after the run', must: { atMost: 3 }, sizes: { workflows: 100 } },
+  {
+    scenario: 'effects',
+    figure: 'run against one without read-back',
+    must: { atMost: 1.15 },
+    sizes: { actions: 20 },
+  },
+  { scenario: 'effects', figure: 'checks of 200 plans', must: { atMost: 2 }, sizes: { actions: 20 } },
   { scenario: 'related', figure: 'many against few', must: { atMost: 1.2 }, sizes: { executions: 5000 } },
 ];

@@ -18,6 +18,7 @@ import { outageScenario } from './outage.js';
 import { pollsScenario } from './polls.js';
 import { readinessScenario } from './readiness.js';
 import { readmissionScenario } from './readmission.js';
+import { effectsScenario } from './effects.js';
 import { relatedScenario } from './related.js';
 import { reportScenario } from './report.js';
 import { resumeScenario } from './resume.js';
@@ -58,6 +59,7 @@ export const SCENARIOS: readonly Scenario[] = [
   readmissionScenario,
   retainedScenario,
   relatedScenario,
+  effectsScenario,
   journalScenario,
   takeoverScenario,
   writesScenario,

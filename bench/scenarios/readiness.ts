@@ -10,7 +10,7 @@ import { watchObjects } from '../lib/object-watch.js';
 import type { ObjectWatch } from '../lib/object-watch.js';
 import { withProgressStep } from '../lib/progress.js';
 
-const PLAN = { apiVersion: API_VERSION, kind: 'DRPlan' };
+export const PLAN = { apiVersion: API_VERSION, kind: 'DRPlan' };
 const EVALUATION_LIMIT_MS = 120_000;
 
 /**
@@ -59,7 +59,7 @@ export const readinessScenario: Scenario = {
   },
 };
 
-async function createPlans(bench: Bench, namespace: string, names: string[]): Promise<void> {
+export async function createPlans(bench: Bench, namespace: string, names: string[]): Promise<void> {
   const { kube } = bench.system;
   const actions = Array.from({ length: bench.size('actions') }, (_, index): Action => {
     const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `$(planName)-${index}` } };
@@ -79,7 +79,7 @@ async function createPlans(bench: Bench, namespace: string, names: string[]): Pr
   await forEachConcurrently(names, (name) => kube.create({ ...PLAN, metadata: { namespace, name }, spec }));
 }
 
-const untilReady = (
+export const untilReady = (
   plans: ObjectWatch<DRPlan>,
   name: string,
   request: string | undefined,

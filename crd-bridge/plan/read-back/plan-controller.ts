@@ -7,7 +7,6 @@ import { readinessIntervalMs } from '../../../api/plan/readiness/interval.js';
 import { askLive } from '../../../api/plan/runs/graph.js';
 import { followChain } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
-import { createCallbackGauge } from '../../core/callback-gauge.js';
 import { enqueueOn, getCachedObject } from '../../core/controller.js';
 import type { Controller } from '../../core/controller.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
@@ -17,6 +16,7 @@ import { readLiveExecution } from '../executions.js';
 import { findExecutionInEffect } from '../lock/plan-state.js';
 import { readRequest } from '../readiness/schedule.js';
 import type { DrDeps } from '../types.js';
+import { createEffectsMetrics } from './metrics.js';
 import { readBack, type ReadBackDeps } from './request.js';
 import { describeSubjects, listWithNested, withOtherRuns } from './subjects.js';
 
@@ -33,16 +33,7 @@ export function createEffectsController(
   deps: Deps,
 ): Controller {
   const { plans } = deps.caches;
-  createCallbackGauge(metrics.registry, {
-    name: 'drover_bridge_plans_by_effects',
-    help: 'Executed plans by status and reason of the EffectsHold condition. Each replica reports the total.',
-    labelNames: ['status', 'reason'],
-  }).add(() =>
-    plans.list().flatMap((plan) => {
-      const { status, reason } = findEffectsHold(plan.status) ?? {};
-      return status === undefined ? [] : [[{ status, reason }, 1] as const];
-    }),
-  );
+  createEffectsMetrics(metrics.registry, () => plans.list());
   const keysOf = (candidates: readonly DRPlan[]): string[] =>
     candidates.filter((plan) => isChecked(plan) || plan.status?.effectsCheck !== undefined).map(keyOf);
   return {

@@ -5,6 +5,7 @@ import type { ActionStatus } from '../../../api/plan/types.js';
 import { hasContents } from '../../../api/plan/undo/contents.js';
 import type { RecordedContents } from '../../../api/plan/undo/contents.js';
 import { taskQueues } from '../../core/contract.js';
+import { isPatched } from '../../core/patches.js';
 import { truncateSummary } from '../../core/text.js';
 import type { BridgeActivities } from '../contract/bridge.js';
 import { executeAction, actionTaskFields } from '../action/action.js';
@@ -76,7 +77,9 @@ export function undoStep(
   const totalMs = bounds.undoStepMs + (workloadWaitMs ?? 0);
   const undo = (own: ActionTask): Promise<ActionOutcome> =>
     executeAction({ input: rule, task: own, bounds, totalMs, ...hooks });
-  if (deletesContents) return findContents(task).then((contents) => undo({ ...task, contents }));
+  // The bridge is upgraded first, so a worker of release 0.3.0 can have had this input.
+  if (deletesContents && isPatched('undo-reads-contents'))
+    return findContents(task).then((contents) => undo({ ...task, contents }));
   if (rule.perCluster === undefined || forward.clusterStatuses === undefined) return undo(task);
   const { controls } = hooks;
   return undoInClusters({ input: rule, status, task, forward, bounds, totalMs, changed, sealsOf, controls });
