@@ -486,6 +486,10 @@ rules:
   - apiGroups: ['']
     resources: [secrets]
     verbs: [get, create, patch]
+  # Readiness warns if a quota has no room for those Secrets.
+  - apiGroups: ['']
+    resources: [resourcequotas]
+    verbs: [list]
 
 ---
 apiVersion: rbac.authorization.k8s.io/v1

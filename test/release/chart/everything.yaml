@@ -1284,6 +1284,10 @@ rules:
   - apiGroups: ['']
     resources: [secrets]
     verbs: [get, create, patch]
+  # Readiness warns if a quota has no room for those Secrets.
+  - apiGroups: ['']
+    resources: [resourcequotas]
+    verbs: [list]
 
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml
@@ -4360,6 +4364,17 @@ spec:
       expr: sum(max by (reason) (drover_bridge_plans_by_readiness{reason=~"Stale|NotEvaluated"}))
         > 0
       for: 30m
+      labels:
+        severity: warning
+    - alert: DroverRecoveryNotInEffect
+      annotations:
+        description: The targets of {{ $value }} of the Executed plans differ from their
+          run, or steps are still owed. The EffectsHold condition of each plan names
+          them.
+        runbook_url: docs/operate/runbooks.md#droverrecoverynotineffect
+        summary: 'A recovery is not fully in effect: {{ $labels.reason }}'
+      expr: max by (reason) (drover_bridge_plans_by_effects{status="False"}) > 0
+      for: 5m
       labels:
         severity: warning
     - alert: DroverRecoveryLate

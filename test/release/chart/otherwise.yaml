@@ -518,6 +518,10 @@ rules:
   - apiGroups: ['']
     resources: [secrets]
     verbs: [get, create, patch]
+  # Readiness warns if a quota has no room for those Secrets.
+  - apiGroups: ['']
+    resources: [resourcequotas]
+    verbs: [list]
 
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml

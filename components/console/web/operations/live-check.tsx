@@ -33,7 +33,7 @@ export function LiveCheck({ id }: { id: string }): ReactNode {
     ) : (
       <ProblemNotice problem={problem} />
     );
-  const table = view.tables.find((one) => one.id === id);
+  const table = view.tables?.find((one) => one.id === id);
   if (table === undefined) return undefined;
   return (
     <div className="comparison">
