@@ -122,7 +122,7 @@ describe('the view of an execution', () => {
       });
     expect(
       [run, withStatus({ revertedBy: { name: 'r' } }), drill('True'), drill('False')].map(operationsOf),
-    ).toEqual([['revert'], [], [], ['revert']]);
+    ).toEqual([['revert', 'check-revert'], [], [], ['revert', 'check-revert']]);
   });
 
   it('warns about a successful run that hides a failure [O10.7]', () => {

@@ -1,7 +1,6 @@
 /** Counts readings, and keeps the important ones within the size of a payload. */
+import { MAX_READINGS } from '../schema/read-back.js';
 import { UNDO_FORECASTS, type Reading, type Readings, type WritingAction } from './types.js';
-
-export const MAX_READINGS = 200;
 
 function rankOf({ result, endsRecovery, undo }: Reading): number {
   if (result === 'Undone') return endsRecovery === true ? -2 : -1;

@@ -1,11 +1,10 @@
 /** Says what a revert would do with each object and action (S14.5). */
-import type { RevertPreview, RevertStep } from '../schema/read-back.js';
+import { MAX_READINGS, type RevertPreview, type RevertStep } from '../schema/read-back.js';
 import type { UndoStageInput } from '../snapshot/run.js';
 import type { DRPlanExecutionStatus } from '../types.js';
 import { withoutFinally } from '../progress.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
 import { positionOf } from '../undo/undo.js';
-import { MAX_READINGS } from './readings.js';
 import { UNDO_FORECASTS, type Readings, type UndoForecast } from './types.js';
 import { writesObjects } from './writing-actions.js';
 

@@ -52,6 +52,7 @@ export const objectivesStatusSchema = z
         recoveredAfter: z.string().optional().describe('The stage that stops the clock (default: all).'),
         healthChecks: z
           .array(z.string())
+          .max(2000)
           .optional()
           .describe(
             'Positions of the actions that only read a target. A run that skips one has no recovery time.',

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { time } from '../../core/schema.js';
-import { MAX_READINGS } from '../read-back/readings.js';
+
+export const MAX_READINGS = 200;
 
 const revertStepSchema = z
   .object({

@@ -12,11 +12,8 @@ export function addRevert(program: Command, perform: CommandRunner): void {
     )
     .argument('<execution>', 'name of the execution to undo')
     .option('--all-attempts', 'also revert the failed attempts that the run repeated, newest first')
-    .option(
-      '--dry-run',
-      'read the targets, and list what would be restored, deleted or left, and every conflict',
-    )
-    .option('--strict', 'with --watch: exit with 1 unless everything was undone')
+    .option('--dry-run', 'list what would be restored, deleted or left, and every conflict; change nothing')
+    .option('--strict', 'with --watch: exit with code 1 on warnings that something was not undone')
     .option('--force', 'revert the run even if a newer run has not been reverted')
     .option(
       '--skip <action>',

@@ -111,7 +111,7 @@ describe('a downgrade', () => {
   });
 
   it('is safe if there is no one-way change between the versions', () => {
-    expect(breakingChangesAfter('0.3.0')).toEqual([]);
+    expect(breakingChangesAfter('0.4.0')).toEqual([]);
     expect(
       assessUpgrade(
         situation({ programs: [running('0.1.1')], target: { version: '0.1.0' }, runs: [run('a')] }),

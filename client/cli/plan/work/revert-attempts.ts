@@ -4,13 +4,13 @@ import { listAttemptsBefore } from '../../../../api/plan/effects/attempts.js';
 import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
-import { buildRevertSpec } from '../../../shared/executions.js';
+import { buildRevertSpec, type RevertRequest } from '../../../shared/executions.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { getObject, keyFor } from '../resources.js';
 import { createExecution, reportCreatedExecution } from '../start-execution.js';
-import type { RevertOptions } from './revert.js';
+import type { NewExecutionOptions } from '../commands/shared.js';
 
 /** Only for a warning, so a plan that cannot be read does not stop the revert. */
 export const readPlanOf = (
@@ -46,7 +46,11 @@ export async function revertInTurn(
     first,
     attempts,
     options,
-  }: { first: DRPlanExecution; attempts: readonly DRPlanExecution[]; options: RevertOptions },
+  }: {
+    first: DRPlanExecution;
+    attempts: readonly DRPlanExecution[];
+    options: RevertRequest & NewExecutionOptions;
+  },
   reportLast: (revert: DRPlanExecution) => Promise<number>,
 ): Promise<number> {
   let revert = first;
