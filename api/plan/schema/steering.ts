@@ -1,7 +1,6 @@
 /** The fields with which users steer a run, and the audit trail of their requests. */
 import { z } from 'zod';
 import { PRESERVE, time, waitsSchema } from '../../core/schema.js';
-import { MAX_REPEATS } from '../steering/request.js';
 
 /** The newest entries that `status.interventions` keeps (O1.9). */
 export const MAX_INTERVENTIONS = 250;
@@ -36,11 +35,7 @@ export const interventionSchema = z
     time: z.string().describe('When it was requested.'),
     reason: z.string().optional().describe('The reason that the user gave.'),
     params: paramValues('retry: the parameters to change.').optional(),
-    repeat: z
-      .array(z.string())
-      .max(MAX_REPEATS)
-      .optional()
-      .describe('retry: the successful actions to run again.'),
+    repeat: z.array(z.string()).max(20).optional().describe('retry: the successful actions to run again.'),
     result: z.enum(['Applied', 'Refused']).describe('Whether the run applied the request.'),
     refusal: z.string().optional().describe('Stable CamelCase reason of a refusal.'),
     message: z.string().optional().describe('Human-readable details.'),

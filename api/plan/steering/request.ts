@@ -19,7 +19,7 @@ export const REQUESTS_ANNOTATION = `${GROUP}/requests`;
 export const FORCED_CANCEL = 'force-cancel';
 
 export const MAX_REASON_LENGTH = 500;
-export const MAX_REPEATS = 20;
+const MAX_REPEATS = 20;
 
 /** The value of a request's annotation (O1.2). */
 export interface SteerArguments {
