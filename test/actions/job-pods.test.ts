@@ -37,6 +37,7 @@ const job = (
   ...(more.timeout !== undefined && { timeout: more.timeout }),
   job: {
     namespace: stack.namespace,
+    readOnly: true,
     template: {
       spec: {
         backoffLimit: 0,

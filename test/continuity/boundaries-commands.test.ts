@@ -71,7 +71,7 @@ async function createCommandPlan(site: Site, target: KubeClient, id: string) {
       },
       { name: 'command', ...exec('command'), rollback: exec('undo-command') },
       { name: 'call', ...call('call'), rollback: call('undo-call') },
-      { name: 'script', type: 'Job', ...ON_TARGET, job: { namespace: id, script } },
+      { name: 'script', type: 'Job', ...ON_TARGET, job: { namespace: id, script, readOnly: true } },
     ],
   });
   await site.create('DRWorkflow', `${id}-close`, { actions: [request('close')] });

@@ -83,7 +83,7 @@ async function createPlans(site: Site, cluster: KubeClient, id: string) {
     [write(id, 'Apply'), write(id, 'Create'), write(id, 'Delete')],
     [
       post(base, 'promote', 'body=b'),
-      { name: 'job', type: 'Job', ...ON_TARGET, job: { namespace: id, template } },
+      { name: 'job', type: 'Job', ...ON_TARGET, job: { namespace: id, template, readOnly: true } },
       { name: 'nested', type: 'Plan', plan: { name: `${id}-inner` } },
       post(base, 'route', 'to={{ .outputs.promote.httpResponse.body | default "unknown" }}'),
     ],

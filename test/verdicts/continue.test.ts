@@ -65,6 +65,7 @@ const job = (name) => ({
   type: 'Job',
   job: {
     namespace: stack.namespace,
+    readOnly: true,
     template: {
       spec: { template: { spec: { restartPolicy: 'Never', containers: [{ name, image: 'busybox' }] } } },
     },
