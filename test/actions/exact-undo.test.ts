@@ -1,5 +1,5 @@
 /** An undo is as fine as its write, takes nothing from others, and reports what it could not bring back. */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import type { Action, DRPlanExecution, DRPlanSpec } from '../../api/plan/types.js';
 import { listActionStatuses } from '../../api/plan/status-actions.js';
@@ -61,7 +61,7 @@ async function start(actions: Action[], plan: Partial<DRPlanSpec> = {}): Promise
 
 async function run(actions: Action[], plan: Partial<DRPlanSpec> = {}): Promise<DRPlanExecution> {
   const ended = await stack.ended(await start(actions, plan));
-  expect(ended.status).toMatchObject({ phase: 'Succeeded' });
+  if (ended.status?.phase !== 'Succeeded') throw new Error(`the run has failed: ${ended.status?.message}`);
   return ended;
 }
 
@@ -131,9 +131,9 @@ describe.concurrent('lists', () => {
     );
   }
 
-  it.each([['Apply', {}] as const, ['Patch', { patchType: 'strategic' }] as const])(
+  it.for([['Apply', {}] as const, ['Patch', { patchType: 'strategic' }] as const])(
     'a release survives the undo of a variable by %s [S3.16]',
-    async (operation, more) => {
+    async ([operation, more], { expect }) => {
       const web = await stack.create(workload('Deployment', 0));
       const ran = await run([changeApp(operation, web, host('db-b'), more)]);
       await edit(web, app({ image: 'shop:2' }), 'strategic');
@@ -144,17 +144,20 @@ describe.concurrent('lists', () => {
     },
   );
 
-  it.each([
+  it.for([
     ['Apply', 'env[name=DB_HOST].value was "db-b" after the action and is "db-c" now'],
     ['Patch', 'spec.template.spec.containers was'],
-  ])('a conflict of %s quotes no field that the plan does not name [S8.19]', async (operation, text) => {
-    const web = await stack.create(workload('Deployment', 0));
-    const ran = await run([changeApp(operation, web, { image: 'shop:1', ...host('db-b') })]);
-    await edit(web, app({ env: [...host('db-c').env, { name: 'TOKEN', value: 'canary-2' }] }), 'strategic');
-    const { ended, steps } = await revert(ran);
-    expect(steps[0]).toMatchObject({ reason: 'Conflict', message: expect.stringContaining(text) });
-    expect(JSON.stringify(ended.status)).not.toContain('canary');
-  });
+  ])(
+    'a conflict of %s quotes no field that the plan does not name [S8.19]',
+    async ([operation, text], { expect }) => {
+      const web = await stack.create(workload('Deployment', 0));
+      const ran = await run([changeApp(operation, web, { image: 'shop:1', ...host('db-b') })]);
+      await edit(web, app({ env: [...host('db-c').env, { name: 'TOKEN', value: 'canary-2' }] }), 'strategic');
+      const { ended, steps } = await revert(ran);
+      expect(steps[0]).toMatchObject({ reason: 'Conflict', message: expect.stringContaining(text) });
+      expect(JSON.stringify(ended.status)).not.toContain('canary');
+    },
+  );
 });
 
 function buildCrd(): { crd: KubeObject; writer: (version: string, fields?: object) => KubeObject } {
@@ -179,7 +182,7 @@ const isServed = ({ apiVersion = '', kind = '' }: KubeObject): Promise<boolean> 
     () => false,
   );
 
-it.concurrent('an undo finds its objects after their API version is retired [S3.74]', async () => {
+it.concurrent('an undo finds its objects after their API version is retired [S3.74]', async ({ expect }) => {
   const { crd, writer } = buildCrd();
   await stack.kube.create(crd);
   const [created, selected, deleted] = [true, false, false].map((primary) =>
@@ -211,29 +214,32 @@ it.concurrent('an undo finds its objects after their API version is retired [S3.
 const buildNamespace = (): KubeObject => build('v1', 'Namespace', {}, { namespace: undefined });
 
 describe.concurrent('a recreated object [S3.75]', () => {
-  it.each(['first', 'last'])('belongs to its recreated owner, which was deleted %s', async (when) => {
-    const owner = await stack.create(build('v1', 'ConfigMap'));
-    const { name, uid } = owner.metadata;
-    const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid }];
-    const secret = await stack.create(build('v1', 'Secret', {}, { ownerReferences }));
-    const manifest = (when === 'first' ? [owner, secret] : [secret, owner]).map((one) => withFields(one));
-    expect((await revert(await run([write('Delete', manifest)]))).full).toMatchObject({ status: 'True' });
-    const now = (await read(owner))?.metadata.uid;
-    expect(now).not.toBe(uid);
-    expect((await read(secret))?.metadata.ownerReferences).toEqual([{ ...ownerReferences[0], uid: now }]);
-  });
+  it.for(['first', 'last'])(
+    'belongs to its recreated owner, which was deleted %s',
+    async (when, { expect }) => {
+      const owner = await stack.create(build('v1', 'ConfigMap'));
+      const { name, uid } = owner.metadata;
+      const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid }];
+      const secret = await stack.create(build('v1', 'Secret', {}, { ownerReferences }));
+      const manifest = (when === 'first' ? [owner, secret] : [secret, owner]).map((one) => withFields(one));
+      expect((await revert(await run([write('Delete', manifest)]))).full).toMatchObject({ status: 'True' });
+      const now = (await read(owner))?.metadata.uid;
+      expect(now).not.toBe(uid);
+      expect((await read(secret))?.metadata.ownerReferences).toEqual([{ ...ownerReferences[0], uid: now }]);
+    },
+  );
 
-  it('is not undone if it is a Namespace, whose contents are lost', async () => {
+  it('is not undone if it is a Namespace, whose contents are lost', async ({ expect }) => {
     const namespace = await stack.kube.create(buildNamespace());
     const { steps, full, phase } = await revert(await run([write('Delete', withFields(namespace))]));
     expect([phase, full?.status, steps[0]?.reason]).toEqual(['Succeeded', 'False', 'PartlyRestored']);
     expect(await read(namespace)).toBeDefined();
   });
 
-  it.each([
+  it.for([
     [true, 'True'],
     [false, 'False'],
-  ])('is undone only if a claim is bound again: %s', async (binds, fullyReverted) => {
+  ])('is undone only if a claim is bound again: %s', async ([binds, fullyReverted], { expect }) => {
     const annotations = { 'pv.kubernetes.io/bind-completed': 'yes' };
     const claim = build(
       'v1',
@@ -267,7 +273,7 @@ describe.concurrent('a Namespace or CRD that the run created [S3.76]', () => {
   };
   const WRITES = ['get', 'create', 'patch', 'delete'];
 
-  it('stays if it has a foreign claim, and the rest is undone', async () => {
+  it('stays if it has a foreign claim, and the rest is undone', async ({ expect }) => {
     const namespace = buildNamespace();
     const [before, own] = [build('v1', 'ConfigMap'), build('v1', 'ConfigMap', {}, within(namespace))];
     const ran = await run([write('Create', before), write('Apply', [namespace, own])]);
@@ -285,10 +291,10 @@ describe.concurrent('a Namespace or CRD that the run created [S3.76]', () => {
     ]);
   });
 
-  it.each([
+  it.for([
     ['stays while another run has an object in it', false],
     ['is deleted once the other run is reverted', true],
-  ])('%s, even if the plan may not list', async (_, isReverted) => {
+  ])('%s, even if the plan may not list', async ([_, isReverted], { expect }) => {
     const namespace = buildNamespace();
     const ran = await run([write('Apply', namespace)], await createAccount({ namespaces: WRITES }));
     const other = await run([write('Apply', build('v1', 'ConfigMap', {}, within(namespace)))]);
@@ -300,7 +306,7 @@ describe.concurrent('a Namespace or CRD that the run created [S3.76]', () => {
     expect(await isKept(namespace)).toBe(!isReverted);
   });
 
-  it('is deleted with the pods and claims of its own workloads', async () => {
+  it('is deleted with the pods and claims of its own workloads', async ({ expect }) => {
     const namespace = buildNamespace();
     const [web, db] = ['Deployment', 'StatefulSet'].map((kind) =>
       workload(kind, 1, { stop: '2s', ...within(namespace) }),
@@ -319,7 +325,7 @@ describe.concurrent('a Namespace or CRD that the run created [S3.76]', () => {
     expect(await read(namespace)).toBeUndefined();
   });
 
-  it.each([true, false])('stays only if a CRD has a foreign instance: %s', async (hasForeign) => {
+  it.for([true, false])('stays only if a CRD has a foreign instance: %s', async (hasForeign, { expect }) => {
     const { crd, writer } = buildCrd();
     const ran = await run([write('Apply', [crd, writer('v1')])]);
     if (hasForeign) await stack.kube.create(writer('v1'));
@@ -349,19 +355,22 @@ describe.concurrent('a plan that waits for workloads [S3.77]', () => {
     return { old, next, ran };
   }
 
-  it.each(['StatefulSet', 'Deployment'])('starts the old %s after the new one has stopped', async (kind) => {
-    const { old, next, ran } = await switchOver(kind, '4s', '40s');
-    const reverting = revert(ran);
-    await poll(
-      () => listPods(old),
-      (pods) => pods.length > 0,
-    );
-    expect(await listPods(next)).toEqual([]);
-    expect((await reverting).full).toMatchObject({ status: 'True' });
-    expect(await read(old)).toMatchObject({ status: { readyReplicas: 1 } });
-  });
+  it.for(['StatefulSet', 'Deployment'])(
+    'starts the old %s after the new one has stopped',
+    async (kind, { expect }) => {
+      const { old, next, ran } = await switchOver(kind, '4s', '40s');
+      const reverting = revert(ran);
+      await poll(
+        () => listPods(old),
+        (pods) => pods.length > 0,
+      );
+      expect(await listPods(next)).toEqual([]);
+      expect((await reverting).full).toMatchObject({ status: 'True' });
+      expect(await read(old)).toMatchObject({ status: { readyReplicas: 1 } });
+    },
+  );
 
-  it('fails its revert while pods still run, and resumes it', async () => {
+  it('fails its revert while pods still run, and resumes it', async ({ expect }) => {
     const { old, next, ran } = await switchOver('StatefulSet', '25s', '12s');
     const { phase, steps } = await revert(ran);
     expect([phase, steps[1]?.reason]).toEqual(['Failed', 'StillRunning']);
@@ -372,7 +381,7 @@ describe.concurrent('a plan that waits for workloads [S3.77]', () => {
     expect(await read(old)).toMatchObject({ spec: { replicas: 1 } });
   });
 
-  it('reverts without the permission to list pods', async () => {
+  it('reverts without the permission to list pods', async ({ expect }) => {
     const account = await createAccount({ deployments: ['get'], 'deployments/scale': ['get', 'patch'] });
     const { old, next, ran } = await switchOver('Deployment', '4s', '40s', account);
     const { phase, ended } = await revert(ran);
@@ -393,7 +402,7 @@ describe.concurrent('an Apply on a terminating object [S3.79]', () => {
     return { object, action: write('Apply', withFields(object, { data: { site: 'b' } })) };
   }
 
-  it('waits and creates it, and its undo deletes it', async () => {
+  it('waits and creates it, and its undo deletes it', async ({ expect }) => {
     const { object, action } = await createTerminating();
     const started = await start([action]);
     await stack.until(started, ({ status }) => JSON.stringify(status ?? {}).includes('example.com/balancer'));
@@ -404,7 +413,7 @@ describe.concurrent('an Apply on a terminating object [S3.79]', () => {
     expect(await read(object)).toBeUndefined();
   });
 
-  it('fails after its timeout, without a write', async () => {
+  it('fails after its timeout, without a write', async ({ expect }) => {
     const { object, action } = await createTerminating();
     const { status } = await stack.ended(
       await start([{ ...action, timeout: '3s', retryPolicy: { limit: 0 } }]),
@@ -424,29 +433,40 @@ describe.concurrent('a Job without a rollback [S3.78]', () => {
   });
   const WORK = { status: 'False', reason: 'WorkNotUndone' };
 
-  it.each([
+  it.for([
     [undefined, WORK],
     [true, { status: 'True' }],
-  ])('with readOnly %s is deleted by a rollback, which reports %j', async (readOnly, expected) => {
-    const fail = write('Replace', build('v1', 'ConfigMap'));
-    const ended = await stack.ended(await start([job(readOnly), fail], { onFailure: 'Rollback' }));
-    expect(condition(ended, 'RolledBack')).toMatchObject(expected);
-    const name = listActionStatuses(ended.status?.stageStatuses)[0]?.outputs?.jobRef?.name;
-    await poll(
-      () => read(build('batch/v1', 'Job', {}, { name })),
-      (found) => found === undefined,
-    );
-  });
+  ])(
+    'with readOnly %s is deleted by a rollback, which reports %j',
+    async ([readOnly, expected], { expect }) => {
+      const fail = write('Replace', build('v1', 'ConfigMap'));
+      const ended = await stack.ended(await start([job(readOnly), fail], { onFailure: 'Rollback' }));
+      expect(condition(ended, 'RolledBack')).toMatchObject(expected);
+      const name = listActionStatuses(ended.status?.stageStatuses)[0]?.outputs?.jobRef?.name;
+      await poll(
+        () => read(build('batch/v1', 'Job', {}, { name })),
+        (found) => found === undefined,
+      );
+    },
+  );
 
-  it.each(['own', 'nested'])('in its %s plan is still not undone when a revert is resumed', async (where) => {
-    const fence = await stack.create(build('v1', 'ConfigMap', { data: { writable: 'true' } }));
-    const inner = unique('inner');
-    if (where === 'nested') await stack.simplePlan(inner, [job()]);
-    const promote: Action = where === 'own' ? job() : { name: 'inner', type: 'Plan', plan: { name: inner } };
-    const ran = await run([write('Apply', withFields(fence, { data: { writable: 'false' } })), promote]);
-    await edit(fence, { data: { writable: 'maybe' } });
-    expect((await revert(ran)).phase).toBe('Failed');
-    const { phase, full } = await revert(ran, { overwriteActions: ['0/0/0'] });
-    expect([phase, full, (await read(fence))?.data]).toMatchObject(['Succeeded', WORK, { writable: 'true' }]);
-  });
+  it.for(['own', 'nested'])(
+    'in its %s plan is still not undone when a revert is resumed',
+    async (where, { expect }) => {
+      const fence = await stack.create(build('v1', 'ConfigMap', { data: { writable: 'true' } }));
+      const inner = unique('inner');
+      if (where === 'nested') await stack.simplePlan(inner, [job()]);
+      const promote: Action =
+        where === 'own' ? job() : { name: 'inner', type: 'Plan', plan: { name: inner } };
+      const ran = await run([write('Apply', withFields(fence, { data: { writable: 'false' } })), promote]);
+      await edit(fence, { data: { writable: 'maybe' } });
+      expect((await revert(ran)).phase).toBe('Failed');
+      const { phase, full } = await revert(ran, { overwriteActions: ['0/0/0'] });
+      expect([phase, full, (await read(fence))?.data]).toMatchObject([
+        'Succeeded',
+        WORK,
+        { writable: 'true' },
+      ]);
+    },
+  );
 });

@@ -1,5 +1,5 @@
 /** Second attempts, ended effects, and drills beside other plans, with every result read from the target. */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, it } from 'vitest';
 import { GROUP } from '../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../api/plan/types.js';
 import { grant, type RbacRule } from '../support/accounts.js';
@@ -81,7 +81,9 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     return { plan, first, second, sites: () => replicasOf(old, standby) };
   }
 
-  it('is not fully reverted alone, which the confirmation, the result and the plan report', async () => {
+  it('is not fully reverted alone, which the confirmation, the result and the plan report', async ({
+    expect,
+  }) => {
     const { plan, first, second, sites } = await failThenSucceed();
     const revert = unique('revert');
     expect((await cli('revert', second, '--name', revert)).text).toContain(
@@ -99,7 +101,7 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     await untilPlan(plan, (now) => condition(now, 'UnrevertedAttempts') === undefined);
   });
 
-  it('is reverted together with it by --all-attempts, newest first', async () => {
+  it('is reverted together with it by --all-attempts, newest first', async ({ expect }) => {
     const { plan, first, second, sites } = await failThenSucceed();
     const revert = unique('revert');
     const result = await cli('revert', second, '--all-attempts', '--watch', '--name', revert);
@@ -110,7 +112,7 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     expect((await stack.getPlan(plan)).status.phase).toBe('Ready');
   });
 
-  it('names a run whose finally stage failed in its confirmation', async () => {
+  it('names a run whose finally stage failed in its confirmation', async ({ expect }) => {
     const [web, plan, close] = [await createDeployment(0), unique('plan'), unique('close')];
     await stack.workflow(plan, { actions: [scale(web, 1)] });
     await stack.workflow(close, { actions: [awaitConfigMap('missing')] });
@@ -137,7 +139,7 @@ describe.concurrent('revert --skip-all [S5.64]', () => {
     return { outer, inner, phases, executed: await run(outer), sites: () => replicasOf(outerWeb, innerWeb) };
   }
 
-  it('makes the plan and its nested plan Ready, and touches no target', async () => {
+  it('makes the plan and its nested plan Ready, and touches no target', async ({ expect }) => {
     const { executed, phases, sites } = await runNested();
     const { name } = executed.metadata;
     expect((await cli('revert', name, '--skip-all')).text).toContain('needs a reason');
@@ -153,7 +155,7 @@ describe.concurrent('revert --skip-all [S5.64]', () => {
     await expect(stack.revert(executed)).rejects.toThrow('already reverted');
   });
 
-  it('needs the verb override, also on the nested plan', async () => {
+  it('needs the verb override, also on the nested plan', async ({ expect }) => {
     const { outer, executed, phases, sites } = await runNested();
     const user = unique('user');
     const allow = (rules: RbacRule[]) =>
@@ -203,7 +205,7 @@ describe.concurrent('a drill beside the real run of another plan [O4.11]', () =>
 
   it.for(['its own', 'another'])(
     'leaves the live site when a failover of %s namespace starts',
-    async (place) => {
+    async (place, { expect }) => {
       const [web, other] = [await createDeployment(0), await createDeployment(0)];
       const where = place === 'another' ? team : stack;
       const plan = await createPlan([scale(web, 1), scale(other, 1)], drilled({ holdFor: '30m' }));
@@ -222,7 +224,9 @@ describe.concurrent('a drill beside the real run of another plan [O4.11]', () =>
     },
   );
 
-  it('skips what a failover has in effect, until a failback that it may overlap has ended that', async () => {
+  it('skips what a failover has in effect, until a failback that it may overlap has ended that', async ({
+    expect,
+  }) => {
     const web = await createDeployment(0);
     const start = { name: 'start', ...patch(web, 1), rollback: patch(web, 0) };
     const [failover, failback] = [await createPlan([start]), await createPlan([scale(web, 0)])];
@@ -237,7 +241,7 @@ describe.concurrent('a drill beside the real run of another plan [O4.11]', () =>
     expect(actionAt(await run(plan, { runMode: 'Drill' }), 0, 0, 0).phase).toBe('Succeeded');
   });
 
-  it('keeps holding while the real run writes something else', async () => {
+  it('keeps holding while the real run writes something else', async ({ expect }) => {
     const [web, other] = [await createDeployment(0), await createDeployment(0)];
     const plan = await createPlan([scale(web, 1)], drilled({ holdFor: '30m' }));
     const drill = await untilWaiting(stack, await stack.execute(plan, { runMode: 'Drill' }), 'Hold');
