@@ -13,6 +13,7 @@ const GROUPS = [
 ];
 
 const ofSystem = (name) => [name, new RegExp(`^test/(console/|fuzz/|systems/|workflows/)?${name}[/.]`)];
+const ofTerraform = (files) => new RegExp(`^test/terraform/(${files})[.-]`);
 const inFolders = (...names) => new RegExp(`^test/(${names.join('|')})[/.-]`);
 
 /** The area of the static checks and of the unit and compatibility tests. */
@@ -27,7 +28,18 @@ const AREAS = [
   ['upgrades', inFolders('release/upgrade')],
   ['real-node', inFolders('release/real-node')],
   ['package', inFolders('release')],
-  ...['placement', 'task-flow', 'migration', 'terraform'].map(ofSystem),
+  ...['placement', 'task-flow', 'migration'].map(ofSystem),
+  [
+    'terraform-engine',
+    ofTerraform('activities|apply|crash|engine|jobs|late|plan|postgres|send|server|state|tasks|torn'),
+  ],
+  [
+    'terraform-sources',
+    ofTerraform(
+      'check-branch|commit|fetch|git|pull-requests|repositories|version-control|whole-configuration',
+    ),
+  ],
+  ['terraform-runs', ofSystem('terraform')[1]],
   ['plans-actions', inFolders('actions', 'clusternet', 'recipes')],
   ['plans-access', inFolders('admission', 'permissions', 'security')],
   ['plans-bridge', inFolders('bridge', 'contract', 'scale', 'triggers')],
