@@ -1518,6 +1518,7 @@ spec:
                           type: string
                         healthChecks:
                           description: Positions of the actions that only read a target. A run that skips one has no recovery time.
+                          maxItems: 2000
                           type: array
                           items:
                             type: string

@@ -56,6 +56,7 @@ export const hangingJob = (id: string) => ({
   type: 'Job',
   job: {
     namespace: 'default',
+    readOnly: true,
     template: {
       metadata: { labels: { id } },
       spec: {

@@ -157,7 +157,7 @@ export function createOperator(generated: Case, id: string, bench: Bench, target
     await targets.look();
     note('continued', { thing: '' }, run);
     return start().catch((error: Error) => {
-      if (/has succeeded, so|undone at least in part/.test(error.message)) return undefined;
+      if (/has succeeded,|undone at least in part/.test(error.message)) return undefined;
       const doubts = listActions(read(run)).filter(({ place }) =>
         error.message.includes(`${place.join('/')} (`),
       );
