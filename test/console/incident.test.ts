@@ -268,3 +268,30 @@ it('checks readiness again, and shows the clock of a proposal [O10.17] [O10.5]',
   await page.getByRole('link', { name: 'Overview' }).click();
   await see(page, /the proposal needs 1 approval[^]*RTO: \d+m.* left/);
 });
+
+it('shows a failover that no longer holds, and what its revert would do [S14.5] [S14.6]', async () => {
+  const name = 'healed';
+  await writeMap(name, { active: 'east' });
+  const actions = [apply('record', name, { active: 'west' }), apply('add', `${name}-new`, { a: 'b' })];
+  await stack.simplePlan(name, actions, { plan: { readiness: {} } });
+  const run = await stack.ended(await stack.execute(name));
+  await poll(
+    () => stack.getPlan(name),
+    ({ status }) => status?.effectsCheck !== undefined,
+  );
+  await writeMap(name, { active: 'east' });
+  await drover('ready', name, '--now', '-n', stack.namespace);
+  const page = await open('/');
+  await see(page, 'the prior value is back in data.active');
+  await saveScreenshots(page, 'not-in-effect');
+
+  await writeMap(name, { active: 'manual' });
+  await page.goto(site.url + pathOf(run));
+  await button(page, 'Revert').click();
+  await see(page, 'another client has changed data.active', 'dialog');
+  expect(await page.locator('dialog tbody tr td:first-child').allInnerTexts()).toEqual([
+    'Conflict',
+    'Delete',
+  ]);
+  await saveScreenshots(page, 'revert-check');
+});
