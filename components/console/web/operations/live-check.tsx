@@ -36,7 +36,7 @@ export function LiveCheck({ id }: { id: string }): ReactNode {
   const table = view.tables?.find((one) => one.id === id);
   if (table === undefined) return undefined;
   return (
-    <div className="comparison">
+    <div className="comparison verbs">
       <Table
         label={t.term(table.title)}
         columns={table.columns.map(t.term)}
