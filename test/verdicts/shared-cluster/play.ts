@@ -271,12 +271,17 @@ async function closeScene({ published, server, neighbors, stack, live, history }
 export async function play(history: History, cluster: Cluster, namespace: string): Promise<Result> {
   const scene = await openScene(history, cluster, namespace);
   const { operator } = scene;
-  const verdict = await playCommands(scene)
-    .finally(() => closeScene(scene))
-    .catch((error: unknown): Verdict => ({
-      applied: [],
-      violations: [{ rule: 'ends', text: String(error).replaceAll(/\s+/g, ' ') }],
-    }));
+  const playAndClose = async (): Promise<Verdict> => {
+    try {
+      return await playCommands(scene);
+    } finally {
+      await closeScene(scene);
+    }
+  };
+  const verdict = await playAndClose().catch((error: unknown): Verdict => ({
+    applied: [],
+    violations: [{ rule: 'ends', text: String(error).replaceAll(/\s+/g, ' ') }],
+  }));
   const trace = [
     ...operator.created.map((one) => describeExecution(operator.read(one) ?? one)),
     ...operator.notices.map((notice) => `admission of ${notice}`),

@@ -6,7 +6,7 @@ import { GROUP } from '../../../api/core/group.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { isRetryable } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
-import { poll } from '../../support/poll.js';
+import { poll, pollFor } from '../../support/poll.js';
 import { hasFault, listChanges } from './histories.js';
 import type { History, Step } from './histories.js';
 import type { Objects } from './oracle.js';
@@ -144,10 +144,10 @@ async function listObjects(kube: KubeClient, id: string, history: History): Prom
     (has('claim') || hasStandby) && CLAIM,
     { apiVersion: 'v1', kind: 'Namespace' },
     has('writer') && { apiVersion: `${id}.example.com/v1`, kind: 'Writer' },
-  ].filter(Boolean);
+  ].filter((type) => type !== false);
   const lists = types.map(async (type) => {
     // While the API server reloads a CRD, it answers 429.
-    const { items } = await poll(() =>
+    const { items } = await pollFor(`a list of kind ${type.kind}`, () =>
       kube.list<WithStatus>(type, { labelSelector: `${HISTORY_LABEL}=${id}` }).catch(ignoreTransient),
     );
     return items.map((item) => ({ ...item, ...type }));
