@@ -3,7 +3,7 @@ import { activityInfo } from '@temporalio/activity';
 import { parseCancelAnnotation } from '../../api/core/cancel.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
-import { hasStarted, isOpenRun } from '../../api/plan/runs/links.js';
+import { hasStarted } from '../../api/plan/runs/links.js';
 import type { DRPolicy } from '../../api/plan/schema/policy.js';
 import type { DRPlan, DRWorkflow } from '../../api/plan/types.js';
 import type { Informer } from '../../kube/informer.js';
@@ -213,8 +213,8 @@ function planWatchHandlers(
 const enqueueOnPlanChange = ({ caches: { plans, graph } }: DrDeps): WatchHandler =>
   enqueueOn(plans, ({ object: { metadata } }) =>
     graph
-      .ofPlan(metadata.namespace, metadata.name)
-      .filter((run) => isOpenRun(run) && !hasStarted(run))
+      .openOfPlan(metadata.namespace, metadata.name)
+      .filter((run) => !hasStarted(run))
       .map(keyOf),
   );
 

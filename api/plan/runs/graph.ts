@@ -1,6 +1,6 @@
 /** An index of executions by their links, so that a question about one does not read all. `relations.ts` has the questions. */
 import type { DRPlanExecution } from '../types.js';
-import { nestingOf, parentLinkOf, type RunLink } from './links.js';
+import { isOpenRun, nestingOf, parentLinkOf, type RunLink } from './links.js';
 
 /** Follows a link. One with a UID does not lead to another execution that has taken its name. */
 export interface RunFinder<Run> {
@@ -10,6 +10,9 @@ export interface RunFinder<Run> {
 /** Also follows links backwards. The execution that they refer to may have been deleted. */
 export interface RunGraph<Run> extends RunFinder<Run> {
   ofPlan(namespace: string | undefined, plan: string): Run[];
+  /** Subsets of `ofPlan` for the questions that every run asks, so that their cost does not grow with the history. */
+  openOfPlan(namespace: string | undefined, plan: string): Run[];
+  unrevertedOfPlan(namespace: string | undefined, plan: string): Run[];
   /** The runs of other plans that are nested in this plan, at any depth. */
   withinPlan(namespace: string | undefined, plan: string): Run[];
   nestedIn(namespace: string | undefined, parent: RunLink): Run[];
@@ -38,6 +41,10 @@ export function createRunGraph<Run extends DRPlanExecution>(
   // The API server also stores an execution without a spec.
   const indexes = {
     plan: createIndex<Run>(({ spec }) => [spec?.planRef]),
+    open: createIndex<Run>((run) => (isOpenRun(run) ? [run.spec?.planRef] : [])),
+    unreverted: createIndex<Run>(({ spec, status }) =>
+      spec?.operationType === 'Execute' && status?.revertedBy === undefined ? [spec.planRef] : [],
+    ),
     outerPlan: createIndex<Run>((run) => nestingOf(run)?.plans ?? []),
     parent: createIndex<Run>((run) => [parentLinkOf(run)?.[identity]]),
     part: createIndex<Run>(({ status }) => status?.continues?.parts.map((part) => part[identity]) ?? []),
@@ -47,6 +54,8 @@ export function createRunGraph<Run extends DRPlanExecution>(
     find: (namespace, link) =>
       matchUid(named.get(keyOf(namespace, link.name)), identity === 'uid' ? link : { name: link.name }),
     ofPlan: indexes.plan.list,
+    openOfPlan: indexes.open.list,
+    unrevertedOfPlan: indexes.unreverted.list,
     withinPlan: indexes.outerPlan.list,
     nestedIn: (namespace, link) => indexes.parent.list(namespace, link[identity]),
     laterPartsOf: (namespace, link) => indexes.part.list(namespace, link[identity]),

@@ -140,6 +140,17 @@ it('links copies from different sites by name', () => {
   expect(followChain(createRunGraph([reused('b')], 'name'), CHAIN[0]).isWhole).toBe(true);
 });
 
+it('lists a run as open until it ends, and as unreverted until its revert', () => {
+  const graph = createRunGraph();
+  const countAfter = (status: object) => {
+    graph.set({ ...run('a'), spec: { planRef: 'p', operationType: 'Execute' }, status });
+    return [graph.openOfPlan('n', 'p').length, graph.unrevertedOfPlan('n', 'p').length];
+  };
+  expect(countAfter({ phase: 'Running' })).toEqual([1, 1]);
+  expect(countAfter({ phase: 'Succeeded' })).toEqual([0, 1]);
+  expect(countAfter({ phase: 'Succeeded', revertedBy: link('back') })).toEqual([0, 0]);
+});
+
 it('tracks additions, updates and deletions', () => {
   const part = run('part', { parent: 'top', after: ['a'] });
   const graph = createRunGraph([part, { metadata: { name: 'without-spec', namespace: 'n' } }]);

@@ -161,14 +161,12 @@ export function checkTargetIsNewest(
   const since = startedAt(target);
   const siblings = findParentReference(revert) && findSiblings(graph, target);
   const present = graph
-    .ofPlan(namespace, target.spec.planRef)
+    .unrevertedOfPlan(namespace, target.spec.planRef)
     .filter(
       (other) =>
         other.metadata.uid !== target.metadata.uid &&
         !(siblings?.isContinued === true && siblings.uids.has(other.metadata.uid)) &&
-        other.spec.operationType === 'Execute' &&
         isTerminalExecution(other.status?.phase) &&
-        other.status?.revertedBy === undefined &&
         (other.stub?.hasEffects ?? false),
     )
     .map((other) => ({ name: other.metadata.name, at: startedAt(other), why: PRESENT }));
