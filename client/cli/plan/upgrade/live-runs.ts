@@ -2,6 +2,9 @@
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import type { RunBuild, Runs } from '../../../../temporal/runs.js';
+import { findPassedUnanswered } from '../../../../api/plan/runs/unanswered-steps.js';
+import { listActionStatuses } from '../../../../api/plan/status-actions.js';
+import { hasContents } from '../../../../api/plan/undo/contents.js';
 
 /** An execution that has not finished. */
 export interface LiveRun {
@@ -17,8 +20,8 @@ export interface LiveRun {
   isSealed: boolean;
   /** Set if it uses fields that release 0.1.0 does not know. */
   revision?: number;
-  /** Whether a retry has repeated an action that had succeeded. */
-  hasRepeated?: true;
+  /** Whether its history has, or may get, steps that release 0.3.0 cannot replay. */
+  hasNewSteps?: true;
   /** The payload encoding of its input in Temporal. */
   inputEncoding?: string;
   /** Why its workflow tasks are failing, if they are. */
@@ -46,10 +49,21 @@ export async function findLiveRuns(
   return found;
 }
 
+/** A repeat, or one of the patches of 0.4.0. The status of a revert does not show whether it deletes a Namespace. */
+const hasNewSteps = ({
+  spec,
+  status: { interventions = [], stageStatuses } = {},
+}: DRPlanExecution): boolean =>
+  spec.operationType === 'Revert' ||
+  interventions.some(({ repeat }) => repeat !== undefined) ||
+  findPassedUnanswered(stageStatuses, spec.runMode) !== undefined ||
+  listActionStatuses(stageStatuses).some(({ outputs }) => outputs?.created?.some(hasContents));
+
 async function inspectRun(
-  { metadata, status }: DRPlanExecution,
+  execution: DRPlanExecution,
   runs: Pick<Runs, 'describe' | 'inputEncoding'>,
 ): Promise<LiveRun> {
+  const { metadata, status } = execution;
   const base = {
     namespace: metadata.namespace ?? '',
     name: metadata.name,
@@ -71,7 +85,7 @@ async function inspectRun(
     ...(run.build !== undefined && { build: run.build }),
     ...(run.memo?.release !== undefined && { release: run.memo.release }),
     ...(run.memo?.revision !== undefined && { revision: run.memo.revision }),
-    ...(status?.interventions?.some(({ repeat }) => repeat !== undefined) === true && { hasRepeated: true }),
+    ...(hasNewSteps(execution) && { hasNewSteps: true }),
     ...(inputEncoding !== undefined && { inputEncoding }),
     ...(run.failing !== undefined && { failing: run.failing.message }),
   };
