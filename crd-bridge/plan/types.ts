@@ -41,6 +41,8 @@ export interface ExecutionStub {
   hasUndoBegun?: true;
   isBehindJournal?: true;
   hasOpenRevertCheck?: true;
+  /** Its own rollback has undone all but the work of Jobs. */
+  hasLeftWork?: true;
   /** Whether it has actions that may have run after its last known status, and no successor. */
   hasUnobserved?: true;
   /** For a restored drill: the UID that marks its objects. */

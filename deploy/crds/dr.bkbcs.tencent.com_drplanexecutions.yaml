@@ -1180,6 +1180,9 @@ spec:
                                           ranNothing:
                                             description: It succeeded, but its actions were left out.
                                             type: boolean
+                                          skippedCheck:
+                                            description: It succeeded, but a user skipped this health check.
+                                            type: string
                                           unanswered:
                                             description: It went past, or failed at, a target that did not answer.
                                             enum:

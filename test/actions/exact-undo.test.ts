@@ -9,6 +9,7 @@ import { resourceAction } from '../support/resource-actions.js';
 import type { ResourceFields } from '../support/resource-actions.js';
 import { condition, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
+import { CHECK_REVERT_ANNOTATION } from '../../api/plan/read-back/names.js';
 
 let stack: Stack;
 let policy: KubeObject;
@@ -271,6 +272,15 @@ describe.concurrent('a Namespace or CRD that the run created [S3.76]', () => {
     const found = await read(object);
     return found !== undefined && found.metadata.deletionTimestamp === undefined;
   };
+  async function foresee(ran: DRPlanExecution, { metadata }: KubeObject): Promise<string | undefined> {
+    await edit(ran, { metadata: { annotations: { [CHECK_REVERT_ANNOTATION]: 'now' } } });
+    const checked = await poll(
+      () => stack.kube.get<DRPlanExecution>(keyOf(ran)),
+      (found) => found?.status?.revertPreview !== undefined,
+    );
+    return checked?.status?.revertPreview?.steps.find(({ object }) => object === `Namespace ${metadata.name}`)
+      ?.undo;
+  }
   const WRITES = ['get', 'create', 'patch', 'delete'];
 
   it('stays if it has a foreign claim, and the rest is undone', async ({ expect }) => {
@@ -299,6 +309,7 @@ describe.concurrent('a Namespace or CRD that the run created [S3.76]', () => {
     const ran = await run([write('Apply', namespace)], await createAccount({ namespaces: WRITES }));
     const other = await run([write('Apply', build('v1', 'ConfigMap', {}, within(namespace)))]);
     if (isReverted) await revert(other);
+    expect(await foresee(ran, namespace)).toBe(isReverted ? 'Delete' : 'Leave');
     const { steps } = await revert(ran);
     expect(steps[0]?.message).toContain(
       isReverted ? "only Drover's records were checked" : `written by execution "${other.metadata.name}"`,
@@ -321,6 +332,7 @@ describe.concurrent('a Namespace or CRD that the run created [S3.76]', () => {
     );
     await poll(() => read(claim), Boolean);
     await edit(claim, { metadata: { finalizers: null } });
+    expect(await foresee(ran, namespace)).toBe('Delete');
     expect((await revert(ran)).full).toMatchObject({ status: 'True' });
     expect(await read(namespace)).toBeUndefined();
   });
@@ -447,6 +459,21 @@ describe.concurrent('a Job without a rollback [S3.78]', () => {
         () => read(build('batch/v1', 'Job', {}, { name })),
         (found) => found === undefined,
       );
+    },
+  );
+
+  it.for(['Rollback', 'Stop'] as const)(
+    'is not undone for a parent with onFailure %s if its nested plan has rolled itself back',
+    async (onFailure, { expect }) => {
+      const [inner, own] = [unique('inner'), build('v1', 'ConfigMap')];
+      await stack.simplePlan(inner, [job(), write('Replace', build('v1', 'ConfigMap'))], {
+        plan: { onFailure: 'Rollback' },
+      });
+      const nested: Action = { name: 'inner', type: 'Plan', plan: { name: inner } };
+      const ended = await stack.ended(await start([write('Create', own), nested], { onFailure }), 60_000);
+      const undo = onFailure === 'Stop' ? (await revert(ended)).full : condition(ended, 'RolledBack');
+      expect(undo).toMatchObject({ ...WORK, message: expect.stringContaining('the work of the Jobs') });
+      expect(await read(own)).toBeUndefined();
     },
   );
 

@@ -227,6 +227,26 @@ describe.concurrent('the RTO', () => {
     });
   });
 
+  it('is not measured after a health check was skipped in a nested plan [O6.1]', async ({ expect }) => {
+    await createPlan('inner', [[switchTraffic('inner'), up({ ...DEPLOYMENT, name: 'new' }, '10m')]], {
+      objectives: undefined,
+    });
+    await createPlan('outer', [[{ name: 'shop', type: 'Plan', plan: { name: 'inner' } }]]);
+    const run = await stack.execute('outer');
+    const started = await stack.until(
+      run,
+      (one) => actionAt(one, 0, 0, 0)?.outputs?.planExecutionRef !== undefined,
+    );
+    const name = String(actionAt(started, 0, 0, 0).outputs.planExecutionRef.name);
+    const nested = await stack.kube.get<DRPlanExecution>(
+      keyOf({ apiVersion: run.apiVersion, kind: run.kind }, name),
+    );
+    await skip(await untilPhase(nested, 0, 1, 'Running'), '0/0/1');
+    const ended = await stack.ended(run);
+    expect(ended.status).toMatchObject({ phase: 'Succeeded', objectives: { rto: { state: 'NotMeasured' } } });
+    expect(condition(ended, 'ObjectiveMet').message).toContain('health check "up" was skipped');
+  });
+
   it('is met after a skipped timer [O6.1]', async ({ expect }) => {
     await createPlan('timer', [
       [switchTraffic('timer'), { name: 'ttl', type: 'Wait', wait: { duration: '10m' } }],

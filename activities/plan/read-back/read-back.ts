@@ -147,6 +147,8 @@ async function readObject({ cluster, writes }: ObjectWrites, context: Context): 
           kube,
           signal,
           ownUids: context.input.runs.map((run) => effectOwnerOf(run).uid),
+          recorded: writes[deletion]?.source.contents,
+          isRemote: cluster.host !== '',
         }),
       );
     return writes.map(({ source: { execution, at, name } }, index) => ({

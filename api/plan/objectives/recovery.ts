@@ -30,36 +30,50 @@ export function findRecovery(
   const showsNothing = !listActionStatuses(needed).some(showsRecovery);
   // If this stage shows nothing, the stages before it must.
   if (showsNothing && earlier.some(({ phase }) => phase === 'Failed')) return { kind: 'incomplete' };
-  const positions = new Set(objectives?.rto?.healthChecks);
-  const checks = flatMapActions(stageStatuses, (action, position, stage): HealthCheck[] =>
-    positions.has(position) && earlier.includes(stage) ? [{ action, isNeeded: needed.includes(stage) }] : [],
-  );
-  const skippedCheck = findSkippedCheck(checks)?.name;
+  const skippedCheck = findSkippedCheck(stageStatuses, objectives?.rto?.healthChecks, { needed, earlier });
   if (skippedCheck !== undefined) return { kind: 'nothingRan', skippedCheck };
   if (showsNothing && listActionStatuses(needed).some(({ reason }) => HIDDEN_FAILURES.has(reason)))
     return { kind: 'nothingRan' };
   return hasDoneWork(earlier) ? { kind: 'recovered', at } : { kind: 'nothingRan' };
 }
 
-interface HealthCheck {
-  action: ActionStatus;
-  /** Whether its stage is one of those that stop the clock. */
-  isNeeded: boolean;
-}
+/** Whether {@link findSkippedCheck} needs the positions of the health checks. */
+export const hasSkips = (stages: readonly StageStatus[]): boolean =>
+  listActionStatuses(stages).some(isSkipped);
 
-/** A later check makes up only for one that is outside those stages, or whose target was down, as the old site is. */
-function findSkippedCheck(checks: readonly HealthCheck[]): ActionStatus | undefined {
-  return checks.find(({ action, isNeeded }, index) => {
-    if (action.reason !== 'SkippedByUser') return false;
+const isSkipped = ({ reason, outputs }: ActionStatus): boolean =>
+  reason === 'SkippedByUser' || outputs?.planExecutionRef?.skippedCheck !== undefined;
+
+/**
+ * Names a health check that a user has skipped, also in a nested plan. A later check makes up only for one that is outside
+ * the stages that stop the clock, or whose target was down, as the old site is.
+ *
+ * @param counted the stages that stop the clock, and all that had ended by then. By default, both are the whole run.
+ */
+export function findSkippedCheck(
+  stages: readonly StageStatus[],
+  positions: readonly string[] = [],
+  counted?: Record<'needed' | 'earlier', readonly StageStatus[]>,
+): string | undefined {
+  const { needed, earlier } = counted ?? { needed: withoutFinally(stages), earlier: withoutFinally(stages) };
+  const wanted = new Set(positions);
+  const checks = flatMapActions(stages, (action, position, stage) =>
+    (wanted.has(position) || action.outputs?.planExecutionRef?.skippedCheck !== undefined) &&
+    earlier.includes(stage)
+      ? [{ action, isNeeded: needed.includes(stage) }]
+      : [],
+  );
+  const skipped = checks.find(({ action, isNeeded }, index) => {
+    if (!isSkipped(action)) return false;
     const isReplaceable = !isNeeded || action.unreachable !== undefined;
-    const passesLater = (other: HealthCheck, otherIndex: number): boolean =>
-      showsRecovery(other.action) &&
+    const passesLater = ({ action: other }: { action: ActionStatus }, otherIndex: number): boolean =>
+      showsRecovery(other) &&
+      !isSkipped(other) &&
       // An action that a continuation skips in advance has no times.
-      (Number.isNaN(endOf(action))
-        ? otherIndex > index
-        : Date.parse(other.action.startTime ?? '') >= endOf(action));
+      (Number.isNaN(endOf(action)) ? otherIndex > index : Date.parse(other.startTime ?? '') >= endOf(action));
     return !isReplaceable || !checks.some(passesLater);
   })?.action;
+  return skipped?.outputs?.planExecutionRef?.skippedCheck ?? skipped?.name;
 }
 
 const showsRecovery = (action: ActionStatus): boolean =>

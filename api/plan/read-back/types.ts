@@ -1,6 +1,7 @@
 /** What is read back from the targets of a run (S14). Workflow code imports this file. */
 import type { WriteEnd } from '../effects/ends.js';
 import type { ActionOutputs, ParamOverride } from '../types.js';
+import type { RecordedContents } from '../undo/contents.js';
 
 /** An action that has written objects. */
 export interface WritingAction extends Pick<ActionOutputs, 'priorRef' | 'created'> {
@@ -20,6 +21,8 @@ export interface WritingAction extends Pick<ActionOutputs, 'priorRef' | 'created
   ranIn?: string | undefined;
   /** Its writes that other runs have ended. */
   ends?: WriteEnd[] | undefined;
+  /** For the forecast of a revert, if it has created a Namespace or CRD. */
+  contents?: RecordedContents | undefined;
 }
 
 export const UNDO_FORECASTS = [

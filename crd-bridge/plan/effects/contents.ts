@@ -17,8 +17,10 @@ import type { BridgeActivities } from '../../../workflows/plan/contract/bridge.j
 import { readLiveExecution } from '../executions.js';
 import type { CallerVerifier } from '../start/caller-verifier.js';
 import type { CachedExecution } from '../types.js';
-import type { EffectDeps } from './load.js';
+import { describeRun, readSnapshot, type EffectDeps } from './load.js';
 import { listPossibleWriters, readWritesInEffect } from './query.js';
+import type { Write } from '../../../api/plan/effects/writes.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 
 /** One object that still exists keeps its Namespace, so a payload need not list them all. */
 const MAX_WRITES = 200;
@@ -42,12 +44,29 @@ export function createContentsActivity(
   };
 }
 
+/** What the undo of each action that has created a Namespace or CRD would be told, by position. */
+export async function mapRecordedContents(
+  deps: EffectDeps,
+  run: DRPlanExecution,
+): Promise<Map<string, RecordedContents>> {
+  const contents = new Map<string, RecordedContents>();
+  let writes: readonly Write[] | undefined;
+  for (const { position, status } of listPlacedActions(run.status?.stageStatuses ?? [])) {
+    const containers = (status.outputs?.created ?? []).filter(hasContents);
+    if (containers.length === 0) continue;
+    writes ??= describeRun(run, await readSnapshot(deps, run)).writes;
+    const cluster = writes.find((write) => write.position === position)?.target.cluster ?? UNKNOWN;
+    contents.set(position, await findRecordedContents(deps, run, containers, cluster));
+  }
+  return contents;
+}
+
 /**
  * @param run the execution that has created the Namespaces and CRDs. The runs of its outer and nested plans are no others.
  * @param cluster as in `WriteTarget`
  * @throws KubeError
  */
-export async function findRecordedContents(
+async function findRecordedContents(
   deps: EffectDeps,
   run: DRPlanExecution,
   containers: readonly ObjectReference[],

@@ -103,7 +103,10 @@ async function followExecution(
   stopOptions: StopOptions,
 ): Promise<NestedState> {
   if (isTerminalExecution(execution.status?.phase))
-    return { kind: 'ended', outcome: nestedExecuteOutcome(execution) };
+    return {
+      kind: 'ended',
+      outcome: nestedExecuteOutcome(execution, await objects.findSkippedCheck(execution)),
+    };
   if (stopOptions.stop) await objects.cancel(run, execution, stopOptions);
   return nestedWaitingState(execution);
 }

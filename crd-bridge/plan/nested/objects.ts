@@ -31,10 +31,13 @@ import type { NestedPermission, NestedPermissionDeps } from './permission.js';
 import { listSuperseded } from '../preemption/family.js';
 import { checkPreempted } from '../start/checks.js';
 import { adaptToDrill, type NestedSpec } from './drill.js';
+import { listHealthChecks } from '../../../api/plan/objectives/health-checks.js';
+import { findSkippedCheck, hasSkips } from '../../../api/plan/objectives/recovery.js';
+import { readSnapshot } from '../effects/load.js';
 
 export type NestedDeps = Pick<
   DrDeps,
-  'writer' | 'runs' | 'log' | 'cluster' | 'sealer' | 'tracing' | 'journal'
+  'writer' | 'runs' | 'log' | 'cluster' | 'sealer' | 'tracing' | 'journal' | 'snapshots'
 > &
   NestedPermissionDeps & { verifier: CallerVerifier; actionRuns: ActionRuns };
 
@@ -68,6 +71,8 @@ export interface NestedObjects {
   /** Whether a run that the parent has preempted, or replaces as an Emergency, made the plan Executed. */
   wasExecutedBySuperseded(parent: DRPlanExecution, plan: string): boolean;
   listUnobserved(parent: DRPlanExecution): string[];
+  /** Names a health check that a user skipped in a successful execution. */
+  findSkippedCheck(execution: DRPlanExecution): Promise<string | undefined>;
   /** The names of the other reverts of this revert's target, newest first. */
   listEarlierReverts(run: RunIdentity): string[];
   /** Returns the UID that the plan's history records for an execution with this name. */
@@ -149,6 +154,12 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
       if (options.stop)
         await runs.signalCancel(workflowId, { ...buildCancelRequest(run, options), via: 'Delete' });
       return true;
+    },
+    async findSkippedCheck(execution) {
+      const { phase, stageStatuses = [] } = execution.status ?? {};
+      if (phase !== 'Succeeded' || !hasSkips(stageStatuses)) return undefined;
+      const snapshot = await readSnapshot(deps, execution);
+      return findSkippedCheck(stageStatuses, snapshot && listHealthChecks(snapshot));
     },
     wasExecutedBySuperseded: (parent, plan) =>
       listSuperseded(caches, parent, plan).includes(

@@ -58,12 +58,13 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
 }
 
 /** Builds the action outcome for a finished Execute. */
-export function nestedExecuteOutcome(execution: DRPlanExecution): NestedOutcome {
+export function nestedExecuteOutcome(execution: DRPlanExecution, skippedCheck?: string): NestedOutcome {
   const { status, metadata, spec } = execution;
   const unanswered = summarizeUnanswered(status?.stageStatuses, spec.runMode);
   const planExecutionRef = {
     ...nestedExecutionRef(execution),
     ...(unanswered && { unanswered }),
+    ...(skippedCheck !== undefined && { skippedCheck }),
     ...(mayHaveLeftCommand(status) && { commandMayRun: true }),
     ...(status?.drillCoverage && { coverage: status.drillCoverage }),
     ...(status?.phase === 'Succeeded' && !hasDoneWork(status.stageStatuses ?? []) && { ranNothing: true }),

@@ -1,9 +1,7 @@
-import { changesNothing } from '../../../api/plan/actions/action-defaults.js';
+import { listHealthChecks } from '../../../api/plan/objectives/health-checks.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
-import { workflowSpecOf } from '../../../api/plan/snapshot/references.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
-import type { Action, DRPlanExecution } from '../../../api/plan/types.js';
-import { positionOf } from '../../../api/plan/undo/undo.js';
+import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { catchesUp } from '../continuation/catch-up.js';
 import { buildAccountContext } from '../start/account-context.js';
@@ -62,18 +60,3 @@ export function findTimeTarget(
     },
   };
 }
-
-/** The status of a skipped action does not show whether it was a check, a write or a timer. */
-const listHealthChecks = (snapshot: Snapshot): string[] =>
-  snapshot.plan.spec.stages.flatMap(({ workflows }, stage) =>
-    workflows.flatMap((reference, workflow) =>
-      (workflowSpecOf(snapshot, reference)?.actions ?? []).flatMap((one, action) =>
-        isHealthCheck(one) ? positionOf({ stage, workflow, action }) : [],
-      ),
-    ),
-  );
-
-const isHealthCheck = (action: Action): boolean =>
-  action.wait?.for !== undefined ||
-  action.job?.readOnly === true ||
-  (['HTTP', 'Exec'].includes(action.type) && changesNothing(action));

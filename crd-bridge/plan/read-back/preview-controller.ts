@@ -16,6 +16,7 @@ import { locateEffects } from '../status/locate-effects.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { readBack, type ReadBackDeps } from './request.js';
 import { listWithNested } from './subjects.js';
+import { mapRecordedContents } from '../effects/contents.js';
 
 type Deps = ReadBackDeps & Pick<DrDeps, 'writer'>;
 
@@ -44,7 +45,12 @@ export function createRevertPreviewController({ gate }: Pick<Services, 'gate'>, 
 }
 
 async function answerCheck(deps: Deps, execution: DRPlanExecution, request: string): Promise<void> {
-  const subjects = await listWithNested(deps, execution);
+  const subjects = await Promise.all(
+    (await listWithNested(deps, execution)).map(async (subject) => ({
+      ...subject,
+      contents: await mapRecordedContents(deps, subject.execution),
+    })),
+  );
   const [readings, ...unread] = await Promise.all([
     readBack(deps, {
       subjects,

@@ -19,6 +19,7 @@ import { findOtherCluster } from '../status/locate-effects.js';
 import { expandStages } from '../status/size-guard.js';
 import type { DrDeps } from '../types.js';
 import type { WriteEnd } from '../../../api/plan/effects/ends.js';
+import type { RecordedContents } from '../../../api/plan/undo/contents.js';
 
 export type ReadBackDeps = Pick<
   DrDeps,
@@ -32,6 +33,8 @@ export interface Subject {
   execution: DRPlanExecution;
   isEarlierAttempt?: true;
   ends?: readonly WriteEnd[];
+  /** By position. */
+  contents?: ReadonlyMap<string, RecordedContents>;
 }
 
 export interface ReadBackRequest extends Pick<ReadBackInput, 'expects' | 'isPreview' | 'limitMs'> {
@@ -69,7 +72,7 @@ export async function readBack(deps: ReadBackDeps, request: ReadBackRequest): Pr
 }
 
 function listActions(
-  { execution, isEarlierAttempt, ends = [] }: Subject,
+  { execution, isEarlierAttempt, ends = [], contents }: Subject,
   cluster: string,
 ): { action: WritingAction; endedAt: number; cause: string | undefined }[] {
   const { metadata, status } = execution;
@@ -83,6 +86,7 @@ function listActions(
           ...action,
           isEarlierAttempt,
           ends: ended.length === 0 ? undefined : ended,
+          contents: contents?.get(action.at),
           ranIn: ranIn === cluster ? undefined : ranIn,
         },
         endedAt: Date.parse(own.completionTime ?? status?.completionTime ?? ''),

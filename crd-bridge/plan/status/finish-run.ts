@@ -2,7 +2,7 @@ import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
-import { withWhatRevertLeaves } from '../effects/revert-result.js';
+import { withWhatUndoLeaves } from '../effects/undo-result.js';
 import { readLiveExecution } from '../executions.js';
 import { recordEndOnPlan, holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from '../lock/plan-state.js';
@@ -30,7 +30,7 @@ export async function finishRun(
   reported: FinishUpdate,
   readBack?: FinishReader,
 ): Promise<void> {
-  const sent = await withWhatRevertLeaves(deps, reported);
+  const sent = await withWhatUndoLeaves(deps, reported);
   const { caches, mutex, writer } = deps;
   const { run } = sent;
   const found = await findExecution(deps, run);

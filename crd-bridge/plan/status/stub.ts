@@ -18,6 +18,7 @@ import type { CachedExecution, RetentionReason } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
 import { hasUndoBegun } from '../../../api/plan/continuation.js';
 import { findOpenRevertCheck } from '../../../api/plan/read-back/names.js';
+import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const KEPT_ANNOTATIONS: ReadonlySet<string> = new Set([
@@ -57,6 +58,9 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
         listUnobservedPositions(status).length > 0 && { hasUnobserved: true as const }),
       ...(origin !== undefined && { origin }),
       ...(findOpenRevertCheck(execution) !== undefined && { hasOpenRevertCheck: true as const }),
+      ...(findCondition(status.conditions, 'RolledBack')?.reason === WORK_NOT_UNDONE && {
+        hasLeftWork: true as const,
+      }),
       ...(isBehindJournal(status) && { isBehindJournal: true as const }),
     },
   };
