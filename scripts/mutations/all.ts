@@ -1,4 +1,5 @@
 import { COMPATIBILITY_MUTATIONS } from './compatibility.js';
+import { EFFECT_MUTATIONS } from './effects.js';
 import { MIGRATION_MUTATIONS } from './migration.js';
 import { PLACEMENT_MUTATIONS } from './placement.js';
 import { PLAN_MUTATIONS } from './plan.js';
@@ -9,6 +10,7 @@ import { CONSOLE_MUTATIONS } from './console.js';
 
 export const MUTATIONS: readonly Mutation[] = [
   ...PLAN_MUTATIONS,
+  ...EFFECT_MUTATIONS,
   ...TERRAFORM_MUTATIONS,
   ...TASK_FLOW_MUTATIONS,
   ...PLACEMENT_MUTATIONS,
