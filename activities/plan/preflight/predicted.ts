@@ -2,7 +2,8 @@
 import { keyOf } from '../../../kube/client.js';
 import { describeKey } from '../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
-import { findCrdSpec, isCrdObject } from '../actions/objects/documents.js';
+import { isCrd } from '../../../api/plan/undo/contents.js';
+import { findCrdSpec } from '../actions/objects/documents.js';
 import type { ObjectTask } from '../objects/object-task.js';
 import { isSameKey } from '../objects/objects.js';
 
@@ -38,7 +39,7 @@ export function listLatestWrites(key: ObjectKey, earlier: readonly PredictedWrit
 
 export const listPredictedCrds = (earlier: readonly PredictedWrite[]): KubeObject[] =>
   earlier
-    .filter(({ operation, object }) => operation !== 'Delete' && isCrdObject(object))
+    .filter(({ operation, object }) => operation !== 'Delete' && isCrd(object))
     .map(({ object }) => object);
 
 /** Explains why the reason for which a dry run failed will not hold in the run. */

@@ -5,7 +5,7 @@ import { isObject } from '../../../../api/core/json.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { isCrdObject } from './documents.js';
+import { isCrd } from '../../../../api/plan/undo/contents.js';
 import type { Attempt } from '../../attempt/handler.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { getObjectIfServed } from '../../objects/objects.js';
@@ -27,7 +27,7 @@ export async function waitForCrdServed(
   effect: ObjectEffect,
   attempt: Attempt,
 ): Promise<ObjectEffect | undefined> {
-  if (effect.kind !== 'done' || effect.stored === null || !isCrdObject(task.object)) return undefined;
+  if (effect.kind !== 'done' || effect.stored === null || !isCrd(task.object)) return undefined;
   const key = keyOf(task.object);
   const started = Date.now();
   const until = Math.min(started + SERVED_MS, attempt.deadline - MARGIN_MS);

@@ -118,8 +118,6 @@ async function resolveWithRefresh(kube: KubeClient, apiVersion: string, kind: st
   }
 }
 
-export const isCrdObject: (object: KubeObject) => boolean = isCrd;
-
 /** Finds the spec of the CRD in `all` that defines the object's kind. */
 export function findCrdSpec(
   object: KubeObject,
@@ -127,7 +125,7 @@ export function findCrdSpec(
 ): Record<string, unknown> | undefined {
   const own = all.find(
     (one) =>
-      isCrdObject(one) &&
+      isCrd(one) &&
       isObject(one.spec) &&
       one.spec.group === object.apiVersion?.split('/')[0] &&
       isObject(one.spec.names) &&

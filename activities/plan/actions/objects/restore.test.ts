@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mergePatch } from '../../../../api/core/documents/json-patch.js';
-import { fieldPath, joinMasks, fieldMaskOf, createMergePatch, planRestore } from './restore.js';
+import { fieldMaskOf, joinMasks } from './field-mask.js';
+import { fieldPath, createMergePatch, planRestore } from './restore.js';
 
 const key = fc.constantFrom('a', 'b', 'c', 'd');
 const scalar = fc.oneof(fc.integer({ min: 0, max: 3 }), fc.constantFrom('x', 'y'), fc.boolean());

@@ -8,8 +8,6 @@ import { ListMask } from './field-mask.js';
 import type { FieldMask } from './field-mask.js';
 import { indexItems, orderRestoredItems } from './list-items.js';
 
-export { fieldMaskOf, joinMasks } from './field-mask.js';
-
 /** A JSON value, or undefined if absent. */
 type Value = unknown;
 

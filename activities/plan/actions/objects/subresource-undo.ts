@@ -7,7 +7,8 @@ import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { getObjectIfServed, toServedKey } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
-import { createMergePatch, fieldMaskOf, planRestore } from './restore.js';
+import { fieldMaskOf } from './field-mask.js';
+import { createMergePatch, planRestore } from './restore.js';
 import { partOf, readSubresourcePart } from './subresource.js';
 import {
   changedSinceEffect,

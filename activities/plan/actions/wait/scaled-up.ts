@@ -1,6 +1,7 @@
 /** Keeps `wait.ready` from passing a workload without replicas that this run has scaled up (S8.15). */
 import { errorMessage } from '../../../../api/core/errors.js';
 import { countOf } from '../../../../api/core/text.js';
+import { abortable } from '../../../../kube/abortable.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { withBoundedSignal } from '../../../core/bounded-signal.js';
 import type { Attempt } from '../../attempt/handler.js';
@@ -25,7 +26,11 @@ export function createScaleUpCheck(attempt: Attempt, kind: string): ScaleUpCheck
     expectsEffects(attempt) ? objects.filter((object) => replicasOf(object) === 0) : [];
   async function readAnswers(objects: readonly KubeObject[], signal: AbortSignal): Promise<void> {
     for (const object of objects) {
-      const answer = await untilAborted(() => readRequest({ ...object, kind }), signal).then(
+      // The stores of records take no signal.
+      const reading = signal.aborted
+        ? Promise.reject(signal.reason as Error)
+        : readRequest({ ...object, kind });
+      const answer = await abortable(reading, signal).then(
         (request) => ({ request }),
         (error: unknown) => ({ error: errorMessage(error) }),
       );
@@ -64,14 +69,3 @@ const expectsEffects = ({ action, task: { run, direction, runPhase } }: Attempt)
   direction === 'forward' &&
   run.operation === 'Execute' &&
   (runPhase === undefined || run.rollsBack !== true);
-
-/** The stores of records take no signal. */
-const untilAborted = <T>(read: () => Promise<T>, signal: AbortSignal): Promise<T> =>
-  new Promise((resolve, reject) => {
-    signal.throwIfAborted();
-    const abort = (): void => reject(signal.reason as Error);
-    signal.addEventListener('abort', abort, { once: true });
-    void read()
-      .then(resolve, reject)
-      .finally(() => signal.removeEventListener('abort', abort));
-  });
