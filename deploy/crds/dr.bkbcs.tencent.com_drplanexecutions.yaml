@@ -1180,6 +1180,9 @@ spec:
                                           ranNothing:
                                             description: It succeeded, but its actions were left out.
                                             type: boolean
+                                          incomplete:
+                                            description: The drill left out actions for a real run.
+                                            type: boolean
                                           skippedCheck:
                                             description: It succeeded, but a user skipped this health check.
                                             type: string

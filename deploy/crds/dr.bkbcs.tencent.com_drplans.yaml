@@ -1289,11 +1289,11 @@ spec:
                       - operationType
                       - phase
                 unrevertedAttempts:
-                  description: The newest 20 failed or cancelled runs that are still in effect, before and after the last successful run. Newest first.
+                  description: The newest 20 failed, cancelled or repeated runs that are still in effect, before and after the last successful run. Newest first.
                   maxItems: 20
                   type: array
                   items:
-                    description: A failed or cancelled run.
+                    description: A failed, cancelled or repeated run.
                     type: object
                     properties:
                       name:
@@ -1424,6 +1424,9 @@ spec:
                           - ran
                           - dryRun
                           - skipped
+                      incomplete:
+                        description: Set if the drill left out actions for a real run.
+                        type: boolean
                       ranNothing:
                         description: Set if the drill left out every action that changes something.
                         type: boolean

@@ -21,6 +21,7 @@ spec:
       when: params.schedule == ""
       resource:
         operation: Create
+        readBack: false # A Restore is only a request, which may be deleted later.
         manifest: |
           apiVersion: velero.io/v1
           kind: Restore
@@ -35,6 +36,7 @@ spec:
       when: params.schedule != ""
       resource:
         operation: Create
+        readBack: false # A Restore is only a request, which may be deleted later.
         manifest: |
           apiVersion: velero.io/v1
           kind: Restore

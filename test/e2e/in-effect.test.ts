@@ -112,6 +112,37 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     expect((await stack.getPlan(plan)).status.phase).toBe('Ready');
   });
 
+  it('includes a successful run that was run again', async ({ expect }) => {
+    const [old, standby] = [await createDeployment(1), await createDeployment(0)];
+    const plan = await createPlan([scale(old, 0), scale(standby, 1)]);
+    const first = (await run(plan)).metadata.name;
+    await stack.kube.patch(
+      { ...DEPLOYMENT, namespace: west, name: standby },
+      { spec: { replicas: 0 } },
+      { kind: 'merge' },
+    );
+    const second = (await run(plan, { rerun: 'Allowed' })).metadata.name;
+    await untilPlan(plan, ({ status }) => status.unrevertedAttempts?.[0].name === first);
+    expect(await cli('revert', second, '--all-attempts', '--watch', '--strict')).toMatchObject({ code: 0 });
+    expect(await replicasOf(old, standby)).toEqual([1, 0]);
+  });
+
+  it('leaves a rollback to the attempt, so that the old site starts only after the new one has stopped [S5.65]', async ({
+    expect,
+  }) => {
+    const [old, standby] = [await createDeployment(1), await createDeployment(0)];
+    const fence = { name: 'fence', ...patch(old, 0), rollback: patch(old, 1) };
+    const plan = await createPlan([fence, scale(standby, 1), awaitConfigMap(unique('missing'))]);
+    const [first, second] = [await run(plan), await run(plan)];
+    const undone = await stack.ended(await stack.revert(second));
+    expect([actionAt(undone, 0, 0, 0).reason, await replicasOf(old, standby)]).toEqual([
+      'LeftToAttempt',
+      [0, 1],
+    ]);
+    expect(condition(await stack.ended(await stack.revert(first)), 'FullyReverted').status).toBe('True');
+    expect(await replicasOf(old, standby)).toEqual([1, 0]);
+  });
+
   it('names a run whose finally stage failed in its confirmation', async ({ expect }) => {
     const [web, plan, close] = [await createDeployment(0), unique('plan'), unique('close')];
     await stack.workflow(plan, { actions: [scale(web, 1)] });
@@ -239,6 +270,27 @@ describe.concurrent('a drill beside the real run of another plan [O4.11]', () =>
     expect(await replicasOf(web)).toEqual([1]);
     await run(failback);
     expect(actionAt(await run(plan, { runMode: 'Drill' }), 0, 0, 0).phase).toBe('Succeeded');
+  });
+
+  it('proves no recovery if it skips an action, but skips none that a failback by hand has undone [O4.12]', async ({
+    expect,
+  }) => {
+    const [web, other] = [await createDeployment(0), await createDeployment(0)];
+    const real = await run(await createPlan([scale(web, 1)]));
+    const plan = await createPlan([scale(web, 1), scale(other, 1)], {
+      ...drilled(),
+      objectives: { rto: '1h' },
+    });
+    const drill = async () => (await run(plan, { runMode: 'Drill' })).status.objectives.rto.state;
+    expect(await drill()).toBe('NotMeasured');
+    expect((await stack.getPlan(plan)).status.drillHistory[0].incomplete).toBe(true);
+    await stack.kube.patch(
+      { ...DEPLOYMENT, namespace: west, name: web },
+      { spec: { replicas: 0 } },
+      { kind: 'merge' },
+    );
+    await stack.ended(await stack.revert(real, { skipActions: ['*'], reason: 'failed back by hand' }));
+    expect(await drill()).toBe('Met');
   });
 
   it('keeps holding while the real run writes something else', async ({ expect }) => {

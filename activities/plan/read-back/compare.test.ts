@@ -42,6 +42,7 @@ const moved = (more?: object) => changed({ site: 'a' }, { site: 'b' }, more);
 const ends = (...field: string[]) => ({
   ends: [{ position: '0/0/0', fields: [field], cause: 'Overwritten' }],
 });
+const withManifest = (manifest: string) => ({ action: { resource: { manifest } } });
 const attempt = { isEarlierAttempt: true };
 const terminating = { deletionTimestamp: '2027-01-01T00:00:00Z' };
 
@@ -90,17 +91,41 @@ describe('the writes of a run against an object [S14.1]', () => {
     ['an object of a hook', [created({}, { action: { hookType: 'pre-install' } })], undefined, 'Ignored'],
     [
       'an object with a TTL',
-      [created({}, { action: { resource: { manifest: 'spec: {ttl: 1h}' } } })],
+      [{ ...created({}, withManifest('spec: {ttl: 1h}')), key: { ...key, apiVersion: 'velero.io/v1' } }],
       undefined,
       'Ignored',
     ],
+    [
+      'a workload beside such an object',
+      [created({}, withManifest('spec: {ttl: 1h}'))],
+      undefined,
+      'Undone!',
+    ],
+    [
+      'a custom resource with the TTL of a DNS name',
+      [
+        {
+          ...created({}, withManifest('dns.example.com/ttl: "30"')),
+          key: { ...key, apiVersion: 'velero.io/v1' },
+        },
+      ],
+      undefined,
+      'Undone!',
+    ],
+    [
+      'a write that is not meant to last',
+      [scaled(3, 0, { action: { resource: { readBack: false } } })],
+      live({ replicas: 3 }),
+      'Ignored',
+    ],
+    ['a workload that was stopped already, and runs', [scaled(0, 0)], live({ replicas: 1 }), 'Undone!'],
     ['a deleted object that is back', [deleted()], live({}, { uid: 'second' }), 'Undone'],
     ['a deleted workload that runs again', [deleted()], live({ replicas: 1 }, { uid: 'second' }), 'Undone!'],
     [
       'a deleted object that its controller replaces',
       [deleted()],
       live({}, { ownerReferences: [{ controller: true }] }),
-      'Ignored',
+      'Changed',
     ],
     ['a write that may not have happened', [moved({ isUnfinished: true })], live({ site: 'a' }), 'Ignored'],
     [
@@ -138,6 +163,17 @@ describe('the writes of a run against an object [S14.1]', () => {
     expect(results.map(({ result, endsRecovery }) => result + (endsRecovery ? '!' : '')).join(' ')).toBe(
       expected,
     );
+  });
+
+  it('ignores a request that Argo CD has answered', () => {
+    const application = { ...key, apiVersion: 'argoproj.io/v1alpha1', kind: 'Application' };
+    const annotations = { 'argocd.argoproj.io/refresh': 'hard' };
+    const requested = { ...web({}, { annotations }), operation: { sync: { prune: true } } };
+    const write = { ...changed({}, {}), key: application };
+    Object.assign(write.prior, { intent: requested });
+    Object.assign(write.after, { object: requested });
+    expect(compareWithWritten([{ ...write, key }], live({}))).toMatchObject([{ result: 'Undone' }]);
+    expect(compareWithWritten([write], live({}))).toEqual([{ result: 'Ignored' }]);
   });
 
   it('names the field and its manager, and no value', () => {

@@ -47,11 +47,11 @@ function hasEnded({ kind, key, source: { ends = [], at } }: RecordedWrite, field
 
 /** Whether the write is not meant to last, or may not have happened. */
 function isTransient({ key, source, action, ...write }: RecordedWrite): boolean {
-  const hasTtl = /\bttl(SecondsAfterFinished)?"?\s*:/.test(action.resource?.manifest ?? '');
   return (
     (source.isUnfinished ?? source.isUndone) === true ||
     action.hookType !== undefined ||
-    (write.kind === 'Created' && (hasTtl || key.kind === 'Job' || key.kind === 'Pod')) ||
+    action.resource?.readBack === false ||
+    (write.kind === 'Created' && (key.kind === 'Job' || key.kind === 'Pod')) ||
     // A controller owns the status.
     (write.kind === 'Changed' && write.prior.part?.subresource === 'status')
   );
@@ -66,20 +66,30 @@ export const hasController = ({ metadata }: KubeObject): boolean =>
 
 function compareDeleted({ prior }: WriteOf<'Deleted'>, live: LiveObject | undefined): Comparison {
   if (live === undefined || isTerminating(live)) return HOLDS;
-  // A plan deletes such an object in order to get a new one.
-  if (hasController(live.object) || findRecreatingController(prior, live.object) !== undefined)
-    return IGNORED;
+  // A plan usually deletes these objects in order to get new ones.
   if (['Pod', 'PersistentVolumeClaim'].includes(prior.key.kind)) return IGNORED;
+  if (hasController(live.object) || findRecreatingController(prior, live.object) !== undefined)
+    return { result: 'Changed', detail: 'it was deleted, and its controller has created it again' };
   const endsRecovery = isPositive(replicasOf(live.object)) || undefined;
   return { result: 'Undone', detail: 'it was deleted, and is back', endsRecovery };
 }
 
+const CUSTOM_GROUP = /^[^/]*\.[^/]*(?<!\.k8s\.io)\//;
+/** A field such as `ttl` or `ttlStrategy`, but not the end of an annotation's name. */
+const TTL_FIELD = /(^|[\s{,"])ttl\w*"?\s*:/;
+
+/** Only a custom resource can expire. A Create records no document, so the manifest's text must do. */
+const mayExpire = ({ key, action }: RecordedWrite): boolean =>
+  CUSTOM_GROUP.test(key.apiVersion) && TTL_FIELD.test(action.resource?.manifest ?? '');
+
 function compareCreated(
-  { uid, intent }: WriteOf<'Created'>,
+  write: WriteOf<'Created'>,
   live: LiveObject | undefined,
   isChangedLater: boolean,
 ): Comparison {
+  const { uid, intent } = write;
   if (live === undefined || isTerminating(live)) {
+    if (mayExpire(write)) return IGNORED;
     const detail = `it was created, and is ${live === undefined ? 'gone' : 'being deleted'}`;
     return { result: 'Undone', detail, endsRecovery: true };
   }
@@ -101,6 +111,11 @@ function setBy({ object }: LiveObject, field: string): string {
   return manager === undefined ? '' : `, set by "${manager}"`;
 }
 
+/** Argo CD removes these requests when it has answered them. */
+const isConsumed = ({ key }: RecordedWrite, field: string): boolean =>
+  key.apiVersion.startsWith('argoproj.io/') &&
+  /^(operation\b|metadata\.annotations\["argocd\.argoproj\.io\/refresh"\])/.test(field);
+
 function compareChanged(
   write: WriteOf<'Changed'>,
   live: LiveObject | undefined,
@@ -112,14 +127,13 @@ function compareChanged(
   const repeated = new Set(later.flatMap((one) => listRequested(one, known)).map(({ field }) => field));
   const counts = ({ field }: { field: string }): boolean =>
     !replaced.has(field) &&
+    !isConsumed(write, field) &&
     ![write, ...later].some((one) => hasEnded(one, field)) &&
     (source.isEarlierAttempt !== true || repeated.has(field));
   // The request counts here, because a mutating webhook can keep the count from being stored.
-  const scaled = listRequested(write, known)
-    .filter((one) => counts(one) && !(isPositive(one.requested) && repeated.has(one.field)))
-    .find(
-      (one) => one.field === REPLICAS && (isPositive(one.requested) || !isSame(one.requested, one.prior)),
-    );
+  const scaled = listRequested(write, known).find(
+    (one) => one.field === REPLICAS && counts(one) && !repeated.has(one.field),
+  );
 
   const isOther = live !== undefined && live.object.metadata.uid !== prior.object.metadata.uid;
   if ((live === undefined || isOther) && (prior.selectedBy !== undefined || prior.key.kind === 'Pod'))
@@ -148,7 +162,11 @@ function compareFields(fields: ReturnType<typeof listChanges>, live: LiveObject)
   if (first === undefined) return fields.length === 0 ? IGNORED : HOLDS;
   const by = setBy(live, first.field);
   return undone.length > 0
-    ? { result: 'Undone', detail: `the prior value is back in ${describeFields(undone)}${by}` }
+    ? {
+        result: 'Undone',
+        detail: `the prior value is back in ${describeFields(undone)}${by}`,
+        isPartial: undone.length < fields.length || undefined,
+      }
     : { result: 'Changed', detail: `another value is in ${describeFields(different)}${by}` };
 }
 

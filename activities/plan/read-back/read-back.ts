@@ -20,6 +20,7 @@ import type { LiveObject, RecordedWrite } from './recorded-write.js';
 import { createClusterOpener, NotReadable } from './targets.js';
 import type { ActionCluster, OpenCluster, TargetDeps } from './targets.js';
 import { forecastContents, forecastUndos } from './undo-forecast.js';
+import { isNamespace } from '../../../api/plan/undo/contents.js';
 
 export interface ReadBackDeps extends TargetDeps {
   snapshots: SnapshotStore;
@@ -61,7 +62,13 @@ export async function readBack(
     );
 
   const readings = listUnread(site);
-  await forEachWithLimit(groupByObject(actions), CONCURRENCY, async (group) => {
+  const deletesNamespace = actions.some(
+    (one) => 'writes' in one && one.writes.some(({ kind, key }) => kind === 'Deleted' && isNamespace(key)),
+  );
+  const groups = groupByObject(actions).filter(
+    (group) => !deletesNamespace || !isDeletedWithNamespace(group, actions),
+  );
+  await forEachWithLimit(groups, CONCURRENCY, async (group) => {
     readings.push(...(await readObject(group, context)));
   });
   const sites = site === undefined ? new Set(actions.flatMap((one) => one.site ?? [])) : [];
@@ -123,6 +130,16 @@ function groupByObject(actions: readonly LoadedAction[]): ObjectWrites[] {
     writes.some(({ source }) => source.isEarlierAttempt !== true),
   );
 }
+
+/** Whether the run itself has deleted the object's Namespace after its last write. */
+const isDeletedWithNamespace = (
+  { cluster, writes }: ObjectWrites,
+  actions: readonly LoadedAction[],
+): boolean =>
+  actions
+    .slice(actions.findIndex(({ source }) => source === writes.at(-1)?.source))
+    .flatMap((action) => ('writes' in action && action.cluster.host === cluster.host ? action.writes : []))
+    .some(({ kind, key }) => kind === 'Deleted' && isNamespace(key) && key.name === writes[0].key.namespace);
 
 async function readObject({ cluster, writes }: ObjectWrites, context: Context): Promise<Reading[]> {
   const [{ key }] = writes;

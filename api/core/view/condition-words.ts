@@ -4,6 +4,7 @@ import type { Condition } from '../schema.js';
 const WORDS = new Map([
   ['Approved=False', 'The proposal was not approved'],
   ['CleanedUp=False', 'The drill left changes behind'],
+  ['DrillIncomplete=True', 'The drill left out actions'],
   ['EffectsHold=False', 'The recovery is not fully in effect'],
   ['EffectsHold=True', 'The recovery is in effect'],
   ['EffectsHold=Unknown', 'The effects were not checked'],

@@ -58,6 +58,10 @@ const resourceActionSchema = z
       .describe(
         'What the automatic undo does with an object that another client has changed since: Fail (default), Overwrite the change, or Skip the object.',
       ),
+    readBack: z
+      .boolean()
+      .optional()
+      .describe('false: the write is not meant to last, so EffectsHold ignores it (default true).'),
     force: z
       .boolean()
       .optional()

@@ -65,6 +65,7 @@ export const plan = {
         coverage: drillCoverageSchema.optional(),
         commandMayRun: z.boolean().optional().describe('One of its commands is not known to have ended.'),
         ranNothing: z.boolean().optional().describe('It succeeded, but its actions were left out.'),
+        incomplete: z.boolean().optional().describe('The drill left out actions for a real run.'),
         skippedCheck: z.string().optional().describe('It succeeded, but a user skipped this health check.'),
         unanswered: z
           .enum(['Passed', 'Failed'])

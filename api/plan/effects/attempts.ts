@@ -1,5 +1,5 @@
 /**
- * Failed or cancelled runs that are still in effect. A run that repeats one records that attempt's values as its prior
+ * Failed, cancelled or repeated runs that are still in effect. A run that repeats one records that attempt's values as its prior
  * state, so its revert alone does not restore the original state.
  */
 import { startedAt } from '../runs/links.js';
@@ -38,20 +38,24 @@ export const formatAttemptsRevert = ([newest, ...older]: readonly string[]): str
 
 /** For a status, once nothing newer is in effect. */
 export const adviseOnAttempts = (names: readonly string[]): string =>
-  `${describeAttempts(names)}; to restore the original state, run: drover ${formatAttemptsRevert(names)}`;
+  `${describeAttempts(names)}; to restore the original state, run: drover ${formatAttemptsRevert(names)}; to keep the changes, add --skip-all --reason TEXT`;
 
 /** Admission's warnings begin with the reason, so that a client which shows its own can leave them out. */
 export const toAdmissionWarning = (text: string): string => `${ATTEMPT_REASON}: ${text}`;
 
 /** For the confirmation of a revert that leaves attempts in effect. */
-export const warnBeforeRevert = (plan: DRPlanStatus | undefined, run: DRPlanExecution): string[] => {
+export function warnBeforeRevert(
+  plan: DRPlanStatus | undefined,
+  run: DRPlanExecution,
+  skipsAll = false,
+): string[] {
   const names = listAttemptsBefore(plan, run);
-  return names.length === 0
-    ? []
-    : [
-        `${describeAttempts(names)} after this revert; to restore the original state, run instead: drover revert ${run.metadata.name} --all-attempts`,
-      ];
-};
+  if (names.length === 0) return [];
+  const advice = skipsAll
+    ? 'to end them too, add --all-attempts'
+    : `to restore the original state, run instead: drover revert ${run.metadata.name} --all-attempts`;
+  return [`${describeAttempts(names)} after this revert; ${advice}`];
+}
 
 /** For the confirmation of a new run. A failed `finally` stage, for example, leaves the plan Ready. */
 export function warnBeforeRun(plan: DRPlanStatus | undefined): string[] {

@@ -26,6 +26,9 @@ const KEYS = {
   unrecorded: (via: WriteRoute, runNamespace = ''): string => `${via} of ${runNamespace}`,
 };
 
+/** All other keys are phrases. */
+export const isObjectKey = (key: string): boolean => !key.includes(' ');
+
 /** `controller` is a Workspace or a placement. `request` is an HTTP request, a Job or a command. */
 export type WriteRoute = 'object' | 'controller' | 'request';
 

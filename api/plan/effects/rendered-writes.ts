@@ -37,6 +37,7 @@ interface Renderer {
 export function renderWrites(action: Action, scope: RenderScope, planNamespace: string): RenderedWrite[] {
   const [descriptor, block] = [findDescriptor(action.type), blockOf(action)];
   if (descriptor === undefined || !isObject(block) || changesNothing(action) || isPassive(action)) return [];
+  if (action.job?.readOnly === true) return [];
   const render = createRenderer(action, scope, planNamespace);
   const { text, target } = render;
   if (action.resource !== undefined) return renderManifestWrites(action, action.resource, render);

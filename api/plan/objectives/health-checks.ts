@@ -9,7 +9,7 @@ export const listHealthChecks = (snapshot: Snapshot): string[] =>
   snapshot.plan.spec.stages.flatMap(({ workflows }, stage) =>
     workflows.flatMap((reference, workflow) =>
       (workflowSpecOf(snapshot, reference)?.actions ?? []).flatMap((one, action) =>
-        isHealthCheck(one) ? positionOf({ stage, workflow, action }) : [],
+        isHealthCheck(one) && !mayCheckOldSite(one, snapshot) ? positionOf({ stage, workflow, action }) : [],
       ),
     ),
   );
@@ -18,3 +18,7 @@ const isHealthCheck = (action: Action): boolean =>
   action.wait?.for !== undefined ||
   action.job?.readOnly === true ||
   (['HTTP', 'Exec'].includes(action.type) && changesNothing(action));
+
+/** Only `ready` shows that a check whose failure the run tolerates is meant for the site that is recovered. */
+const mayCheckOldSite = ({ emergency, wait }: Action, { runMode }: Snapshot): boolean =>
+  runMode === 'Emergency' && emergency?.tolerateFailure === true && wait?.ready !== true;

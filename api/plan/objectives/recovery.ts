@@ -5,6 +5,8 @@ import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.
 import { withoutFinally } from '../progress.js';
 import { isPassive } from '../undo/action-effect.js';
 import { findEffectsHold } from '../read-back/names.js';
+import { isIncompleteDrill } from '../drill/incomplete.js';
+import { TOLERATED } from '../reasons/properties.js';
 
 export type Recovery =
   /** `at` is in Unix milliseconds. */
@@ -26,6 +28,7 @@ export function findRecovery(
   if (!needed.every(hasEndedWithoutFailure) || !Number.isFinite(at)) return { kind: 'incomplete' };
   if (conditions.some(({ type }) => type === 'RolledBack')) return { kind: 'rolledBack' };
   if (findEffectsHold({ conditions })?.reason === 'RecoveryUndone') return { kind: 'undone' };
+  if (isIncompleteDrill({ conditions, stageStatuses })) return { kind: 'nothingRan' };
   const earlier = stages.filter((stage) => endOf(stage) <= at);
   const showsNothing = !listActionStatuses(needed).some(showsRecovery);
   // If this stage shows nothing, the stages before it must.
@@ -41,12 +44,15 @@ export function findRecovery(
 export const hasSkips = (stages: readonly StageStatus[]): boolean =>
   listActionStatuses(stages).some(isSkipped);
 
-const isSkipped = ({ reason, outputs }: ActionStatus): boolean =>
-  reason === 'SkippedByUser' || outputs?.planExecutionRef?.skippedCheck !== undefined;
+/** An Emergency run tolerates the checks of a site that is down. */
+const isSkipped = ({ reason, unreachable, outputs }: ActionStatus): boolean =>
+  reason === 'SkippedByUser' ||
+  (reason === TOLERATED && unreachable === undefined) ||
+  outputs?.planExecutionRef?.skippedCheck !== undefined;
 
 /**
- * Names a health check that a user has skipped, also in a nested plan. A later check makes up only for one that is outside
- * the stages that stop the clock, or whose target was down, as the old site is.
+ * Names a health check that was skipped or tolerated, also in a nested plan. A later check makes up only for one that is
+ * outside the stages that stop the clock, or that may be for the old site: it was tolerated, or its target was down.
  *
  * @param counted the stages that stop the clock, and all that had ended by then. By default, both are the whole run.
  */
@@ -65,7 +71,7 @@ export function findSkippedCheck(
   );
   const skipped = checks.find(({ action, isNeeded }, index) => {
     if (!isSkipped(action)) return false;
-    const isReplaceable = !isNeeded || action.unreachable !== undefined;
+    const isReplaceable = !isNeeded || action.unreachable !== undefined || action.reason === TOLERATED;
     const passesLater = ({ action: other }: { action: ActionStatus }, otherIndex: number): boolean =>
       showsRecovery(other) &&
       !isSkipped(other) &&

@@ -31,3 +31,11 @@ export const notChecked = (
   detail: cause,
   undo: { forecast: 'NotChecked', detail: cause },
 });
+
+/** The positions of the actions that have nothing left on their targets. */
+export function listWhollyUndone({ listed, counts }: Readings): string[] {
+  if (listed.length < Object.values(counts).reduce((sum, count) => sum + count, 0)) return [];
+  const isUndone = ({ result, isPartial }: Reading): boolean => result === 'Undone' && isPartial !== true;
+  const left = new Set(listed.filter((reading) => !isUndone(reading)).map(({ at }) => at));
+  return [...new Set(listed.map(({ at }) => at))].filter((at) => !left.has(at));
+}

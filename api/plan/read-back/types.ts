@@ -45,6 +45,8 @@ export interface Comparison {
   detail?: string | undefined;
   /** A started workload is at zero, a stopped one runs, or a created object is lost. */
   endsRecovery?: true | undefined;
+  /** `Undone` is true of only some of the fields. */
+  isPartial?: true | undefined;
   undo?: { forecast: UndoForecast; detail?: string | undefined; canOverwrite?: true | undefined } | undefined;
 }
 

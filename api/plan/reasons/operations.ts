@@ -62,12 +62,12 @@ export const CONDITIONS = {
     ],
     EffectsUndone: [
       'Another client has put back a value that the run changed, or an object that it deleted.',
-      'Suspend that client or correct its source, then run the plan again.',
+      'Suspend that client or correct its source, then run the plan again. If it is intended, set `resource.readBack: false`.',
     ],
     NothingToCompare: ['The run changed no object, or later runs have written all its fields again.'],
     RecoveryUndone: [
       'A workload that the run started is at zero, one that it stopped runs, or an object that it created is lost.',
-      'Suspend the client that did this, usually GitOps, then run the plan again.',
+      'Suspend the client that did this, usually GitOps, then run the plan again. If it is intended, set `resource.readBack: false`.',
     ],
     RevertWouldConflict: [
       'Fields that the run wrote have other values now, so its revert would stop.',
@@ -85,6 +85,10 @@ export const CONDITIONS = {
     AttemptNotReverted: [
       'A failed or cancelled run of the plan is still in effect, and only its revert restores the original state.',
       'Run the `drover revert` command in the message, or continue that run.',
+    ],
+    InUseByRealRuns: [
+      'A drill has left out actions whose targets a real run has in effect, so it proves no recovery.',
+      'Revert that run, or name its plan in `spec.drill.mayOverlap`.',
     ],
     LeftToParent: ['A nested drill keeps its changes until its parent cleans up.'],
     NoEvidence: [

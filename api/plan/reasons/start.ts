@@ -189,6 +189,10 @@ export const REVERTS = {
       'A Namespace or CRD that the run created was not deleted, because others have objects in it.',
       'If they are not needed, run the `kubectl delete` command in the message.',
     ],
+    LeftToAttempt: [
+      'An earlier attempt has the same rollback, which must wait for the changes of that attempt to be undone.',
+      'Revert that attempt too, or use `--all-attempts`.',
+    ],
     LeftInOtherCluster: [
       'The action was repeated in another cluster, and its earlier objects remain.',
       'Restore them by hand in the cluster that the message names.',

@@ -17,6 +17,10 @@ export interface OwedStep {
 export const isCatchUp = ({ continues }: DRPlanExecutionStatus = {}): boolean =>
   continues?.parts.some(({ phase }) => phase === 'Succeeded') === true;
 
+/** A catch-up that fails leaves its recovery in service. */
+export const hasRecovered = ({ status }: DRPlanExecution): boolean =>
+  status?.phase === 'Succeeded' || isCatchUp(status);
+
 /**
  * Only the last execution of a recovery owes steps, also if it is a catch-up that is running or has failed. A nested
  * execution lists its own.

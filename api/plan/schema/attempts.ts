@@ -11,7 +11,7 @@ const attemptSchema = z
     startTime: time('When it started.'),
     repeatedBy: z.string().optional().describe('The successful execution that came after it.'),
   })
-  .describe('A failed or cancelled run.');
+  .describe('A failed, cancelled or repeated run.');
 export type UnrevertedAttempt = z.infer<typeof attemptSchema>;
 
 export const attemptStatusFields = {
@@ -20,6 +20,6 @@ export const attemptStatusFields = {
     .max(MAX_ATTEMPTS)
     .optional()
     .describe(
-      `The newest ${MAX_ATTEMPTS} failed or cancelled runs that are still in effect, before and after the last successful run. Newest first.`,
+      `The newest ${MAX_ATTEMPTS} failed, cancelled or repeated runs that are still in effect, before and after the last successful run. Newest first.`,
     ),
 };

@@ -85,6 +85,7 @@ export const drillStatusFields = {
 export const drillRecordFields = {
   cleanedUp: z.boolean().optional().describe('Whether the drill undid its changes.'),
   coverage: drillCoverageSchema.optional(),
+  incomplete: z.boolean().optional().describe('Set if the drill left out actions for a real run.'),
   ranNothing: z
     .boolean()
     .optional()

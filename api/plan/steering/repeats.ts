@@ -4,6 +4,7 @@ import type { ActionInput } from '../snapshot/run.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../types.js';
 import { isPassive, mayHaveEffect } from '../undo/action-effect.js';
 import type { SteerArguments } from './request.js';
+import { undoNeedsOutputsOf } from '../undo/needed-outputs.js';
 
 export const isHarmlessInput = (input: ActionInput): boolean => input.harmless === true || isPassive(input);
 
@@ -14,15 +15,6 @@ export function refuseRepeat(input: ActionInput): string | undefined {
     ? undefined
     : 'which has succeeded, and a per-cluster action never runs twice in a cluster; leave it out';
 }
-
-/**
- * Within a workflow, an undo reads the newest outputs of the other actions, and so would lose those that it needs. A
- * secret output is a credential, of which the newest is the right one.
- */
-export const undoNeedsOutputsOf = ({ undoReads }: ActionInput, source: string): boolean =>
-  Object.entries(undoReads?.outputs ?? {}).some(
-    ([name, paths]) => name === source && paths.some((path) => !path.startsWith('secrets.')),
-  );
 
 export interface RetriedWorkflow {
   inputs: readonly ActionInput[];

@@ -3,10 +3,10 @@ import type { UndoStageInput } from '../snapshot/run.js';
 import type { ActionStatus, StageStatus } from '../types.js';
 import { WORK_NOT_UNDONE } from './job-work.js';
 import { LEFT_IN_OTHER_CLUSTER } from './other-cluster.js';
-import { positionOf } from './undo.js';
+import { LEFT_TO_ATTEMPT, positionOf } from './undo.js';
 
 /** Skip reasons which mean that an item needs no undo or has already been undone. */
-const SETTLED = new Set(['AlreadyUndone', 'NotExecuted', 'NoEffect', 'NothingToUndo']);
+const SETTLED = new Set(['AlreadyUndone', 'NotExecuted', 'NoEffect', 'NothingToUndo', LEFT_TO_ATTEMPT]);
 
 const isUndone = (action: ActionStatus): boolean =>
   action.phase === 'Succeeded'
@@ -36,7 +36,7 @@ export const listUndonePositions = (index: number, status: StageStatus): string[
     status,
     ({ phase, reason }) =>
       phase === 'Succeeded' ||
-      ['AlreadyUndone', LEFT_IN_OTHER_CLUSTER, WORK_NOT_UNDONE].includes(reason ?? ''),
+      ['AlreadyUndone', LEFT_IN_OTHER_CLUSTER, LEFT_TO_ATTEMPT, WORK_NOT_UNDONE].includes(reason ?? ''),
   );
 
 /** Positions in a stage whose effect remains. */

@@ -9,6 +9,7 @@ import { JOB_WORK_ADVICE, WORK_NOT_UNDONE } from './job-work.js';
 import { buildUndoRecord } from './trace.js';
 import { withPassedValues } from '../snapshot/passed-values.js';
 import { LEFT_IN_OTHER_CLUSTER, leftInOtherClusters } from './other-cluster.js';
+import { undoNeedsOutputsOf } from './needed-outputs.js';
 
 /** An action's position as `stage/workflow/action`, the format used in `undone` and `unreverted`. */
 export const positionOf = (at: { stage: number; workflow: number; action: number }): string =>
@@ -30,6 +31,8 @@ export interface UndoRequest {
   undone: readonly string[];
   /** Positions whose undo the user has asked to leave out. */
   skip?: readonly string[] | undefined;
+  /** The attempts that have the same custom rollbacks, by position. */
+  leftTo?: ReadonlyMap<string, string> | undefined;
   /** Positions of the rollback hooks that an earlier undo left unfinished. */
   unfinishedHooks?: readonly string[] | undefined;
   /** Whether to undo the actions that may have run unobserved. */
@@ -48,6 +51,7 @@ interface Exempt {
   undoUnknown: boolean;
   undone: ReadonlySet<string>;
   skip: ReadonlySet<string>;
+  leftTo: UndoRequest['leftTo'];
 }
 
 /**
@@ -65,6 +69,7 @@ export function planUndo(request: UndoRequest): UndoStageInput[] {
       const plan = planStage(index, withPassedValues(stage, request.statuses), status, {
         undone: new Set(request.undone),
         skip: new Set(request.skip),
+        leftTo: request.leftTo,
         unfinishedHooks: new Set(request.unfinishedHooks),
         undoUnknown: request.undoUnknown === true,
         hasFixedOrder: request.hasFixedOrder === true,
@@ -77,7 +82,14 @@ export function planUndo(request: UndoRequest): UndoStageInput[] {
 const leavesEffects = (status: StageStatus): boolean =>
   (status.workflowExecutions ?? []).some((workflow) =>
     (workflow.actionStatuses ?? []).some(({ reason = '' }) =>
-      ['NoRollback', 'SkippedByUser', 'MayHaveRun', LEFT_IN_OTHER_CLUSTER, WORK_NOT_UNDONE].includes(reason),
+      [
+        'NoRollback',
+        'SkippedByUser',
+        'MayHaveRun',
+        LEFT_IN_OTHER_CLUSTER,
+        LEFT_TO_ATTEMPT,
+        WORK_NOT_UNDONE,
+      ].includes(reason),
     ),
   );
 
@@ -153,7 +165,10 @@ function planWorkflow(
         isUndone: exempt.undone.has(positionOf(at)),
         undoUnknown: exempt.undoUnknown,
         isLost: exempt.isLost,
-      }) ?? (exempt.skip.has(positionOf(at)) ? SKIPPED_BY_USER : undefined);
+      }) ??
+      (exempt.skip.has(positionOf(at))
+        ? SKIPPED_BY_USER
+        : leaveToAttempt(action, exempt.leftTo?.get(positionOf(at))));
     if (skip !== undefined || action === undefined) return { ...initial, phase: 'Skipped', ...skip };
     const { outputs } = buildUndoViews(action, done, a);
     const step = { at, input: forUndo(action), forward: buildUndoRecord(forward), outputs };
@@ -190,6 +205,20 @@ function planWorkflow(
     hooks,
     isResumed,
   };
+}
+
+export const LEFT_TO_ATTEMPT = 'LeftToAttempt';
+
+/** A rollback that reads outputs undoes something of its own run. */
+function leaveToAttempt(
+  action: ActionInput | undefined,
+  attempt: string | undefined,
+): { reason: string; message: string } | undefined {
+  if (attempt === undefined || action?.rollback === undefined) return undefined;
+  if (Object.keys(action.undoReads?.outputs ?? {}).some((name) => undoNeedsOutputsOf(action, name)))
+    return undefined;
+  const message = `the revert of the earlier attempt "${attempt}" runs this rollback, in its place among that attempt's changes`;
+  return { reason: LEFT_TO_ATTEMPT, message };
 }
 
 const SKIPPED_BY_USER = {

@@ -1,12 +1,12 @@
 /** The rules for continuing a recovery that has succeeded, to do the steps that it has tolerated (S9.9). Pure. */
-import { isCatchUp, isOwed } from '../../../api/plan/runs/owed-steps.js';
+import { hasRecovered, isOwed } from '../../../api/plan/runs/owed-steps.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { rejectStart } from '../start/start-rejected.js';
 import type { ContinuationRequest, OutlinedAction } from './actions.js';
 
-export const catchesUp = ({ predecessor: { status } }: Pick<ContinuationRequest, 'predecessor'>): boolean =>
-  status?.phase === 'Succeeded' || isCatchUp(status);
+export const catchesUp = ({ predecessor }: Pick<ContinuationRequest, 'predecessor'>): boolean =>
+  hasRecovered(predecessor);
 
 export function assertChoosesOwedStep(
   { predecessor }: ContinuationRequest,

@@ -3,7 +3,7 @@ import { hasTruncatedBody } from '../../../api/plan/snapshot/body-excerpt.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import { readsAnyAction } from '../../../api/plan/snapshot/views.js';
 import { usesParameter } from '../../../api/plan/steering/params.js';
-import { undoNeedsOutputsOf } from '../../../api/plan/steering/repeats.js';
+import { undoNeedsOutputsOf } from '../../../api/plan/undo/needed-outputs.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { rejectStart } from '../start/start-rejected.js';
 import { isHarmless, needsUndo } from './treatment.js';

@@ -111,7 +111,9 @@ describe('objects in another cluster [S10.7]', () => {
     const kept = await proceed([ran('e', action)]);
     const next = ran('f', action, kept, IN_NEW);
     expect(kept.carriedOver).toBe('e');
-    expect(compileWork(next.snapshot, next, {}, 'new').input.undo[0].steps[0].forward.ranIn).toBe('old');
+    expect(
+      compileWork(next.snapshot, next, {}, { cluster: 'new' }).input.undo[0].steps[0].forward.ranIn,
+    ).toBe('old');
   });
 
   it('do not include a pod that was only read', async () => {
@@ -127,7 +129,7 @@ describe('objects in another cluster [S10.7]', () => {
   it('keep their cluster after a skip, until Drover moves back', async () => {
     const next = ran('f', WRITE, await proceed([ran('e', WRITE)], SKIP), IN_NEW);
     const undoIn = (cluster: string) =>
-      compileWork(next.snapshot, next, {}, cluster).input.undo[0].steps[0].forward.ranIn;
+      compileWork(next.snapshot, next, {}, { cluster }).input.undo[0].steps[0].forward.ranIn;
     expect(['new', 'third', 'old'].map(undoIn)).toEqual(['old', 'old', undefined]);
   });
 
@@ -140,16 +142,16 @@ describe('objects in another cluster [S10.7]', () => {
       undefined,
     ]);
     const next = ran('f', WRITE, repeated, IN_NEW);
-    expect(buildRevertReport(compileWork(next.snapshot, next, {}, 'new').statuses).unreverted).toEqual([
-      '0/0/0',
-    ]);
+    expect(
+      buildRevertReport(compileWork(next.snapshot, next, {}, { cluster: 'new' }).statuses).unreverted,
+    ).toEqual(['0/0/0']);
   });
 
   it('are named by every revert, which runs the rollback of a repeat only once', () => {
     const first = ran('r', EXEC, { phase: 'Skipped', reason: 'LeftInOtherCluster' }).status.stageStatuses;
     const { undone } = buildRevertReport(first);
     const target = ran('f', EXEC, { ...DONE, leftIn: ['old'] }, { ...IN_NEW, undone });
-    const { input, statuses } = compileWork(target.snapshot, target, {}, 'new');
+    const { input, statuses } = compileWork(target.snapshot, target, {}, { cluster: 'new' });
     expect(input.undo.flatMap(({ steps }) => steps)).toEqual([]);
     expect([buildRevertReport(statuses).unreverted, hasEffects(target.status)]).toEqual([['0/0/0'], true]);
   });

@@ -61,6 +61,7 @@ export async function avoidRealRuns(
   }
   return {
     ...work,
+    leftOut: work.target === undefined ? [...inUse.values()][0] : undefined,
     input: { ...work.input, stages: work.input.stages.map((stage) => withSkips(stage, inUse)) },
   };
 }
@@ -92,7 +93,7 @@ export async function findActionsInUse(
     for (const { position, subject } of await compare(deps, drill, writes, real))
       inUse.set(
         position,
-        `${subject} is in use by execution "${real.metadata.name}", which has not been fully reverted`,
+        `${subject} is in use by execution "${real.metadata.name}", which has not been fully reverted${real.status?.revertedBy === undefined ? '' : '; if its changes are gone, delete it'}`,
       );
   return inUse;
 }

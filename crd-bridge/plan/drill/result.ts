@@ -6,6 +6,7 @@ import type { CleanUpResult, FinishUpdate } from '../../../workflows/plan/contra
 import { findCondition, setCondition } from '../../core/status/conditions.js';
 import { hasDoneWork } from '../../../api/plan/objectives/recovery.js';
 import { listIrreversiblePositions, listUnrevertedPositions } from '../../../api/plan/undo/report.js';
+import { isIncompleteDrill } from '../../../api/plan/drill/incomplete.js';
 
 const CLEANED_UP = 'CleanedUp';
 
@@ -84,11 +85,12 @@ export function withParentCleanUp(
 /** The fields that a finished drill adds to its row in the plan's history. Empty for other executions. */
 export const drillRecordOf = (
   status: DRPlanExecutionStatus | undefined,
-): Pick<DrillRecord, 'cleanedUp' | 'coverage' | 'ranNothing'> =>
+): Pick<DrillRecord, 'cleanedUp' | 'coverage' | 'incomplete' | 'ranNothing'> =>
   status?.drillCoverage === undefined
     ? {}
     : {
         cleanedUp: !hasDrillLeftovers(status),
         coverage: status.drillCoverage,
+        ...(isIncompleteDrill(status) && { incomplete: true }),
         ...(status.phase === 'Succeeded' && !hasDoneWork(status.stageStatuses ?? []) && { ranNothing: true }),
       };

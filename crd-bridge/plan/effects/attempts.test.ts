@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { listAttemptsBefore, warnBeforeRun } from '../../../api/plan/effects/attempts.js';
+import { listAttemptsBefore, warnBeforeRevert, warnBeforeRun } from '../../../api/plan/effects/attempts.js';
 import { createHistory, writeDeployment, type SampleStep } from '../testing/histories.js';
 import { listAttemptsLeftBy, listUnrevertedAttempts, withAttempts } from './attempts.js';
 
@@ -24,6 +24,13 @@ const RUNS: Record<string, [SampleStep[], object?]> = {
   /** Failed, and continued. */
   C: [[scale(1), wait('Failed')], { status: { continuedBy: { name: 'next', uid: 'next' } } }],
   D: [[wait('Succeeded')], { spec: { mode: 'Delete' } }],
+  /** Succeeded in mode Upgrade, or on another object. */
+  U: [[scale(1)], { spec: { mode: 'Upgrade' } }],
+  O: [[writeDeployment('other', { spec: { replicas: 1 } })]],
+  /** Succeeded with a request, which no failback ends. */
+  R: [[scale(1), { type: 'HTTP', http: { method: 'POST', url: 'https://dns.example.com' } }]],
+  /** A catch-up that has failed. */
+  X: [[scale(1), wait('Failed')], { status: { continues: { parts: [{ name: 'y', phase: 'Succeeded' }] } } }],
   /** The failback of another plan. */
   B: [[scale(0)], { plan: 'failback' }],
 };
@@ -48,8 +55,12 @@ it.each([
   ['WS', []],
   ['fS', []],
   ['CS', []],
-  ['FSS', []],
-  ['FSF', []],
+  ['SS', ['S0']],
+  ['FSS', ['S1', 'F0']],
+  ['FOS', []],
+  ['SU', []],
+  ['RBR', []],
+  ['FX', ['F0']],
   ['FDS', []],
   ['FBS', []],
 ])('names the attempts that the revert of the last run of %s leaves [S5.63]', async (letters, expected) => {
@@ -65,6 +76,7 @@ it.each([
   ['Fs', true],
   ['FS', false],
   ['FB', false],
+  ['X', false],
   ['fs', false],
 ])('warns on the plan after %s: %s [S5.63]', async (letters, isNamed) => {
   const stale = withAttempts({ conditions: [] }, [{ name: 'old' }], 'then');
@@ -80,7 +92,22 @@ it('takes an attempt whose snapshot is lost to be in effect', async () => {
   expect(await listUnrevertedAttempts(deps, PLAN)).toMatchObject([{ name: 'F0' }]);
 });
 
-it('reads nothing for a plan whose last two runs have succeeded', async () => {
-  const { deps, reads } = play('FFFSS');
+it('goes on naming a successful run when the run that repeated it is reverted [S5.63]', async () => {
+  const status = { unrevertedAttempts: [{ name: 'S0', uid: 'uid-S0', repeatedBy: 's1' }] };
+  expect(await listUnrevertedAttempts(play('Ss').deps, { ...PLAN, status })).toEqual([
+    { name: 'S0', uid: 'uid-S0', startTime: expect.any(String) },
+  ]);
+});
+
+it('advises no real revert to a user who skips all actions [S5.64]', async () => {
+  const { deps, last } = play('FS');
+  const unrevertedAttempts = await listUnrevertedAttempts(deps, PLAN);
+  expect(warnBeforeRevert({ unrevertedAttempts }, last, true)).toEqual([
+    expect.stringMatching(/"F0".*to end them too, add --all-attempts$/),
+  ]);
+});
+
+it('reads nothing for a plan whose last two runs have succeeded on different objects', async () => {
+  const { deps, reads } = play('FFFOS');
   expect([await listUnrevertedAttempts(deps, PLAN), reads]).toEqual([[], []]);
 });

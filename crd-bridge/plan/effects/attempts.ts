@@ -1,4 +1,4 @@
-/** Finds the failed and cancelled runs of a plan that are still in effect (S5.63). */
+/** Finds the runs of a plan that have failed or have been repeated, and that are still in effect (S5.63). */
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 import {
   ATTEMPT_REASON,
@@ -9,7 +9,10 @@ import {
   warnBeforeRevert,
   warnBeforeRun,
 } from '../../../api/plan/effects/attempts.js';
-import { planKeyOf } from '../../../api/plan/effects/recorded.js';
+import { isObjectKey, planKeyOf, summarizeWrites } from '../../../api/plan/effects/recorded.js';
+import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
+import type { Write } from '../../../api/plan/effects/writes.js';
+import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
 import { listPartLinks, parentLinkOf, startedAt } from '../../../api/plan/runs/links.js';
 import { listFamily } from '../../../api/plan/runs/relations.js';
 import { MAX_ATTEMPTS, type UnrevertedAttempt } from '../../../api/plan/schema/attempts.js';
@@ -20,50 +23,98 @@ import { setCondition } from '../../core/status/conditions.js';
 import type { CachedExecution } from '../types.js';
 import type { EffectDeps } from './load.js';
 import { readWritesInEffect } from './query.js';
+import { findExecutionInEffect } from '../../../crd-bridge/plan/lock/plan-state.js';
 
 /** Those since the last successful run, and those that this run has repeated. Newest first. */
 export async function listUnrevertedAttempts(
   deps: EffectDeps,
-  { metadata }: DRPlan,
+  { metadata, status }: DRPlan,
 ): Promise<UnrevertedAttempt[]> {
-  const [since, before]: [CachedExecution[], CachedExecution[]] = [[], []];
-  let success: string | undefined;
+  const since: CachedExecution[] = [];
+  let success: CachedExecution | undefined;
   for (const run of deps.caches.writes.walk(planKeyOf(metadata.namespace, metadata.name))) {
-    const hasSucceeded = run.status?.phase === 'Succeeded';
-    if ((hasSucceeded && success !== undefined) || since.length + before.length === MAX_ATTEMPTS) break;
-    if (hasSucceeded) success = run.metadata.name;
-    else (success === undefined ? since : before).push(run);
+    // A successful run stays an attempt when the run that repeated it has been reverted.
+    const isAttempt = isNamedIn(status, run) && findExecutionInEffect(status)?.uid !== run.metadata.uid;
+    if (hasRecovered(run) && !isAttempt) success = run;
+    if (success !== undefined || since.push(run) === MAX_ATTEMPTS) break;
   }
-  const describe = ({ metadata: { name, uid }, status }: CachedExecution): UnrevertedAttempt => ({
+  const before = success === undefined ? [] : listRepeatedRuns(deps, success);
+  const describe = ({ metadata: { name, uid }, status: own }: CachedExecution): UnrevertedAttempt => ({
     name,
     uid,
-    startTime: status?.startTime,
+    startTime: own?.startTime,
   });
+  const repeatedBy = success?.metadata.name;
   return [
     ...(await keepInEffect(deps, since)).map(describe),
-    ...(await keepInEffect(deps, before)).map((run) => ({ ...describe(run), repeatedBy: success })),
-  ];
+    ...(await keepInEffect(deps, before)).map((run) => ({ ...describe(run), repeatedBy })),
+  ].slice(0, MAX_ATTEMPTS);
 }
 
 /** The names of the attempts that a revert leaves in effect, newest first. */
 export async function listAttemptsLeftBy(
   deps: EffectDeps,
-  { namespace, plan, target, fence, nesting }: RunIdentity,
+  { namespace, target, fence, nesting }: RunIdentity,
 ): Promise<string[]> {
   const reverted = target && fence === undefined ? deps.caches.graph.find(namespace, target) : undefined;
   if (reverted === undefined) return [];
-  const attempts: CachedExecution[] = [];
-  for (const run of deps.caches.writes.walk(planKeyOf(namespace, plan.name))) {
-    if (startedAt(run) >= startedAt(reverted)) continue;
-    if (run.status?.phase === 'Succeeded' || attempts.length === MAX_ATTEMPTS) break;
-    // The outer run reverts the other rounds of its action, and names its own earlier attempts.
-    if (nesting === undefined || parentLinkOf(run) === undefined) attempts.push(run);
-  }
+  // The outer run reverts the other rounds of its action, and names its own earlier attempts.
+  const attempts = listRepeatedRuns(deps, reverted).filter(
+    (run) => nesting === undefined || parentLinkOf(run) === undefined,
+  );
   return (await keepInEffect(deps, attempts)).map(({ metadata }) => metadata.name);
 }
 
+/**
+ * The unreverted runs whose values a run has found and recorded as its prior state, newest first. A successful one counts
+ * if the run has written one of its objects again. An upgrade builds on earlier runs instead.
+ */
+export function listRepeatedRuns(
+  { caches }: Pick<EffectDeps, 'caches'>,
+  run: CachedExecution,
+): CachedExecution[] {
+  const { namespace } = run.metadata;
+  let own: ReadonlySet<string> | undefined;
+  const isRewritten = (earlier: CachedExecution): boolean =>
+    // The index forgets a run's objects as they are undone.
+    isNamedIn(caches.plans.get(namespace, run.spec.planRef)?.status, earlier) ||
+    listObjectKeys(caches, earlier).some((key) => (own ??= new Set(listObjectKeys(caches, run))).has(key));
+  const repeated: CachedExecution[] = [];
+  for (const earlier of caches.writes.walk(planKeyOf(namespace, run.spec.planRef))) {
+    if (startedAt(earlier) >= startedAt(run)) continue;
+    const isRepeated =
+      !hasRecovered(earlier) ||
+      ([earlier, run].every(runsWholePlan) && parentLinkOf(earlier) === undefined && isRewritten(earlier));
+    if (!isRepeated || repeated.push(earlier) === MAX_ATTEMPTS) break;
+  }
+  return repeated;
+}
+
+export const runsWholePlan = ({ spec: { mode = 'Install' } }: DRPlanExecution): boolean => mode === 'Install';
+
+const isNamedIn = (plan: DRPlanStatus | undefined, { metadata }: DRPlanExecution): boolean =>
+  plan?.unrevertedAttempts?.some(({ uid }) => uid === metadata.uid) === true;
+
+/** A finished run and the runs that are nested in it, as far as they are in effect. */
+export const listUnrevertedFamily = (
+  { graph }: EffectDeps['caches'],
+  run: CachedExecution,
+): CachedExecution[] =>
+  listFamily(graph, run.metadata.namespace, listPartLinks(run), 'chain').filter(
+    ({ stub, status }) => stub?.writes !== undefined && status?.revertedBy === undefined,
+  );
+
+/** Includes the objects of nested runs. */
+export const listObjectKeys = (caches: EffectDeps['caches'], run: CachedExecution): string[] =>
+  [run, ...listUnrevertedFamily(caches, run)]
+    .flatMap((one) => (one.stub === undefined ? summarizeWrites(one) : one.stub.writes)?.keys ?? [])
+    .filter(isObjectKey);
+
 /** Reverts go newest first, so every attempt after the oldest one in effect counts too. */
-async function keepInEffect(deps: EffectDeps, newestFirst: CachedExecution[]): Promise<CachedExecution[]> {
+export async function keepInEffect(
+  deps: EffectDeps,
+  newestFirst: CachedExecution[],
+): Promise<CachedExecution[]> {
   for (const [index, attempt] of [...newestFirst.entries()].reverse())
     if (await isInEffect(deps, attempt)) return newestFirst.slice(0, index + 1);
   return [];
@@ -72,9 +123,10 @@ async function keepInEffect(deps: EffectDeps, newestFirst: CachedExecution[]): P
 /** A later run of the same plan does not end an attempt, because its revert brings the attempt's values back. */
 async function isInEffect(deps: EffectDeps, attempt: CachedExecution): Promise<boolean> {
   const { namespace = '' } = attempt.metadata;
-  const family = listFamily(deps.caches.graph, namespace, listPartLinks(attempt), 'chain').filter(
-    ({ stub, status }) => stub?.writes !== undefined && status?.revertedBy === undefined,
-  );
+  const family = listUnrevertedFamily(deps.caches, attempt);
+  // No failback ends a request, so those of a successful run would keep it in effect for ever.
+  const counts = ({ isUndo, isFinally, via }: Write): boolean =>
+    !isUndo && !isFinally && (via === 'object' || !hasRecovered(attempt));
   const plans = new Set([attempt, ...family].map(({ spec }) => spec.planRef));
   const isOfOtherPlan = ({ metadata, spec }: CachedExecution): boolean =>
     metadata.namespace !== namespace || !plans.has(spec.planRef);
@@ -82,8 +134,7 @@ async function isInEffect(deps: EffectDeps, attempt: CachedExecution): Promise<b
     for (const run of family) {
       const found = await readWritesInEffect(deps, run, namespace, isOfOtherPlan);
       if (found === undefined) continue;
-      if (!found.hasSnapshot || found.writes.some(({ isUndo, isFinally }) => !isUndo && !isFinally))
-        return true;
+      if (!found.hasSnapshot || found.writes.some(counts)) return true;
     }
     return false;
   } catch (error) {
@@ -100,7 +151,8 @@ export function warnAboutAttempts(
   target?: DRPlanExecution,
 ): string[] {
   const { runMode, continueExecutionRef } = spec;
-  if (target !== undefined) return warnBeforeRevert(plan.status, target).map(toAdmissionWarning);
+  if (target !== undefined)
+    return warnBeforeRevert(plan.status, target, isSkipAllRevert(spec)).map(toAdmissionWarning);
   const isNewRealRun =
     continueExecutionRef === undefined &&
     runMode !== 'Preview' &&

@@ -4,6 +4,7 @@ import { enqueueOn, type WatchHandler } from '../../core/controller.js';
 import { keyOf } from '../../core/object-ref.js';
 import { listOpenDrills } from '../drill/give-way.js';
 import type { CachedExecution, DrDeps } from '../types.js';
+import { listRepeatedRuns } from './attempts.js';
 
 /** Collects the status updates of a busy cluster into one comparison. */
 const DRILL_CHECK_DELAY_MS = 200;
@@ -23,7 +24,10 @@ export const watchEffects = ({ caches }: Pick<DrDeps, 'caches'>): WatchHandler[]
     if (!isRealRun(object) || (object.stub?.writes ?? before?.stub?.writes) === undefined) return [];
     // A first success can only end the attempts that a plan already lists.
     const isFirstSuccess =
-      change.kind === 'set' && object.status?.phase === 'Succeeded' && object.status.revertedBy === undefined;
+      change.kind === 'set' &&
+      object.status?.phase === 'Succeeded' &&
+      object.status.revertedBy === undefined &&
+      listRepeatedRuns({ caches }, object).length === 0;
     const listing = caches.plans.list().filter(({ status }) => status?.unrevertedAttempts !== undefined);
     return [...(isFirstSuccess ? [] : [planOf(object)]), ...listing.map(keyOf)];
   }),

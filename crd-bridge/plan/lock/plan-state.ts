@@ -118,7 +118,7 @@ export function displaceHolder(
 /** How an execution ended. */
 export interface ExecutionEnd extends Pick<
   DrillRecord,
-  'cleanedUp' | 'coverage' | 'ranNothing' | 'measured'
+  'cleanedUp' | 'coverage' | 'incomplete' | 'ranNothing' | 'measured'
 > {
   phase: 'Succeeded' | 'Failed' | 'Cancelled';
   startTime?: string;
@@ -197,13 +197,13 @@ function recordDrillEnd(
   end: ExecutionEnd,
 ): DRPlanStatus {
   const next = updateDrillLock(status, (view) => recordEndOnPlan(view, execution, end));
-  const { phase, cleanedUp, coverage, ranNothing } = end;
+  const { phase, cleanedUp, coverage, incomplete, ranNothing } = end;
   const reverted =
     phase === 'Succeeded' ? findHistoryEntry(next.drillHistory, execution.uid)?.revertOf : undefined;
   const drillHistory = (next.drillHistory ?? []).map((row) => {
     if (reverted !== undefined && row.uid === reverted) return { ...row, cleanedUp: true };
     return row.uid === execution.uid && coverage !== undefined
-      ? { cleanedUp, coverage, ...(ranNothing && { ranNothing }), ...row }
+      ? { cleanedUp, coverage, ...(incomplete && { incomplete }), ...(ranNothing && { ranNothing }), ...row }
       : row;
   });
   return { ...next, drillHistory };

@@ -9,6 +9,7 @@ import type { NestedOutcome, NestedRef, NestedState } from '../../../workflows/p
 import { findCondition } from '../../core/status/conditions.js';
 import { hasDoneWork } from '../../../api/plan/objectives/recovery.js';
 import { listRunWaits } from '../../../api/plan/view/waits.js';
+import { isIncompleteDrill } from '../../../api/plan/drill/incomplete.js';
 
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 
@@ -64,6 +65,7 @@ export function nestedExecuteOutcome(execution: DRPlanExecution, skippedCheck?: 
   const planExecutionRef = {
     ...nestedExecutionRef(execution),
     ...(unanswered && { unanswered }),
+    ...(isIncompleteDrill(status) && { incomplete: true }),
     ...(skippedCheck !== undefined && { skippedCheck }),
     ...(mayHaveLeftCommand(status) && { commandMayRun: true }),
     ...(status?.drillCoverage && { coverage: status.drillCoverage }),

@@ -52,7 +52,7 @@ function decideVerdict({ rto, rpo }: ObjectivesStatus, status: DRPlanExecutionSt
       reason: 'NothingRan',
       message:
         skippedCheck === undefined
-          ? 'the actions of the recovery did not run, so it has no recovery time'
+          ? 'actions of the recovery did not run, so it has no recovery time'
           : `the health check "${skippedCheck}" was skipped, so nothing shows when the service recovered`,
     };
   if (kind === 'incomplete' || (rto !== undefined && rto.measured === undefined)) {

@@ -12,25 +12,47 @@ import { readBack } from './request.js';
 import type { ReadBackDeps, ReadBackRequest, Subject } from './request.js';
 import { describeSubjects, listWithNested, withOtherRuns } from './subjects.js';
 import { errorMessage } from '../../../api/core/errors.js';
+import { skipsAll } from '../../../api/plan/effects/skip-all.js';
+import { listWhollyUndone } from '../../../api/plan/read-back/readings.js';
 
 /** The end of the run is recorded that much later at most, if a target has just become silent. */
 const LIMIT_MS = 4000;
 
-/** Undefined if there is nothing to report. */
-export type FinishReader = (
-  execution: DRPlanExecution,
-  update: FinishUpdate,
-) => Promise<ReadBackVerdict | undefined>;
+/** Returns the fields that it adds to the update, or replaces. */
+export type FinishReader = (execution: DRPlanExecution, update: FinishUpdate) => Promise<Finding>;
+
+type Finding = Pick<FinishUpdate, 'readBack' | 'undone'>;
 
 /** No error of the check keeps a run from ending. */
 export const createFinishReader =
   (deps: ReadBackDeps): FinishReader =>
-  (running, update) =>
-    readAtFinish(deps, running, update).catch((error: unknown) => ({
-      status: 'Unknown',
-      reason: 'EffectsNotChecked',
-      message: `not read back: ${errorMessage(error)}`,
-    }));
+  async (running, update) => {
+    try {
+      return skipsAll(update.run.target?.skip)
+        ? await findUndoneByHand(deps, update)
+        : { readBack: await readAtFinish(deps, running, update) };
+    } catch (error) {
+      const message = `not read back: ${errorMessage(error)}`;
+      return { readBack: { status: 'Unknown', reason: 'EffectsNotChecked', message } };
+    }
+  };
+
+/** Drills avoid the writes of a run that `--skip-all` has ended, but not those that a failback by hand has undone. */
+async function findUndoneByHand(
+  deps: ReadBackDeps,
+  { run, runId, undone = [] }: FinishUpdate,
+): Promise<Finding> {
+  const execution = run.target && (await readLiveExecution(deps.kube, run.namespace, run.target.name));
+  if (execution === undefined || execution.metadata.uid !== run.target?.uid) return {};
+  const readings = await readBack(deps, {
+    subjects: [{ execution }],
+    occasion: `${run.uid} ${runId}`,
+    expects: 'written',
+    limitMs: LIMIT_MS,
+    silent: listSilent(execution),
+  });
+  return { undone: [...undone, ...listWhollyUndone(readings)] };
+}
 
 async function readAtFinish(
   deps: ReadBackDeps,

@@ -19,6 +19,7 @@ import type { DrDeps } from '../types.js';
 import { createEffectsMetrics } from './metrics.js';
 import { readBack, type ReadBackDeps } from './request.js';
 import { describeSubjects, listWithNested, withOtherRuns } from './subjects.js';
+import { countOf } from '../../../api/core/text.js';
 
 type Deps = ReadBackDeps & Pick<DrDeps, 'events' | 'writer'>;
 
@@ -136,6 +137,11 @@ async function checkPlan(
   if (execution === undefined) {
     const message = `not checked: execution "${findExecutionInEffect(status)?.name}" has been deleted, and with it the record of its writes`;
     return spec.readiness && { status: 'Unknown', reason: 'EffectsNotChecked', message };
+  }
+  const { undone = [] } = execution.status ?? {};
+  if (undone.length > 0 && spec.readiness !== undefined) {
+    const message = `a revert has undone ${countOf(undone.length, 'action')} and has not finished; to go on, run: drover revert ${execution.metadata.name}`;
+    return { status: 'False', reason: 'EffectsUndone', message };
   }
   const own = await listWithNested(deps, execution);
   const facts = describeSubjects(own);

@@ -12,6 +12,7 @@ import { readLiveExecution } from '../executions.js';
 import type { DrDeps } from '../types.js';
 import type { Subject } from './request.js';
 import { listEndedWrites } from '../effects/query.js';
+import { listRepeatedRuns, listUnrevertedFamily } from '../effects/attempts.js';
 
 type SubjectDeps = Pick<DrDeps, 'caches' | 'kube' | 'snapshots'>;
 
@@ -38,18 +39,10 @@ export async function listWithNested(deps: SubjectDeps, execution: DRPlanExecuti
   return [execution, ...inEffect].map((one) => ({ execution: one }));
 }
 
-/** A run that repeats a failed attempt finds that attempt's values, so only the attempt has recorded a change. */
-async function listEarlierAttempts(
-  deps: SubjectDeps,
-  { metadata, spec }: DRPlanExecution,
-): Promise<Subject[]> {
-  const { plans, graph } = deps.caches;
-  const history = plans.get(metadata.namespace, spec.planRef)?.status?.executionHistory ?? [];
-  const earlier = history.slice(history.findIndex(({ uid }) => uid === metadata.uid) + 1);
-  const attempts = earlier
-    .flatMap((row) => (row.operationType === 'Execute' ? (graph.find(metadata.namespace, row) ?? []) : []))
-    .filter(({ stub, status }) => stub?.hasEffects === true && status?.revertedBy === undefined);
-  return (await readAll(deps, attempts)).map((execution) => ({ execution, isEarlierAttempt: true }));
+/** A run that repeats an attempt finds that attempt's values, so only the attempt has recorded a change. */
+async function listEarlierAttempts(deps: SubjectDeps, execution: DRPlanExecution): Promise<Subject[]> {
+  const attempts = listRepeatedRuns(deps, execution).flatMap((run) => listUnrevertedFamily(deps.caches, run));
+  return (await readAll(deps, attempts)).map((attempt) => ({ execution: attempt, isEarlierAttempt: true }));
 }
 
 /** Adds what decides whether the writes of a recovery should still hold. The first subject is the outermost. */

@@ -64,11 +64,18 @@ const hasRunNothing = ({ ranNothing, coverage }: DrillRecord): boolean =>
   ranNothing === true || coverage?.ran === 0;
 
 const findLastSuccessfulDrill = (plan: DRPlan): DrillRecord | undefined =>
-  listDecidedDrills(plan).find((drill) => drill.phase === 'Succeeded' && !hasRunNothing(drill));
+  listDecidedDrills(plan).find(
+    (drill) => drill.phase === 'Succeeded' && drill.incomplete !== true && !hasRunNothing(drill),
+  );
 
 function checkNewestDrill(drill: DrillRecord | undefined): Result | false {
   if (drill?.phase === 'Failed')
     return ['False', `the newest drill, "${drill.name}", failed; fix the cause and run another`];
+  if (drill?.incomplete === true)
+    return [
+      'Unknown',
+      `the newest drill, "${drill.name}", left out actions whose targets a real run has in effect`,
+    ];
   return (
     drill !== undefined &&
     hasRunNothing(drill) && [

@@ -136,6 +136,24 @@ describe('retention keeps executions that are still needed [S5.29]', () => {
     expect(removableNames(runs, none)).toEqual(['superseded', 'old', 'upgrade', 'reverted']);
   });
 
+  it('counts a run and its catch-up as one', () => {
+    const runs = [
+      unreverted('first', 1, { status: { phase: 'Failed' } }),
+      unreverted('second', 2, { status: { continuedBy: { name: 'catch-up', uid: 'catch-up' } } }),
+      unreverted('catch-up', 3, {
+        spec: { continueExecutionRef: 'second' },
+        status: { continues: { parts: [{ name: 'second', uid: 'second', phase: 'Succeeded' }] } },
+      }),
+    ];
+    expect(removableNames(runs, none)).toEqual([]);
+  });
+
+  it('keeps the oldest of the successful runs that the plan names as attempts', () => {
+    const unrevertedAttempts = ['b', 'a'].map((name) => ({ name, uid: name, repeatedBy: 'c' }));
+    const runs = [unreverted('a', 1), unreverted('b', 2), unreverted('c', 3)];
+    expect(removableNames(runs, { ...none, status: { unrevertedAttempts } })).toEqual(['b']);
+  });
+
   it('keeps every run that the latest one builds on, back to the last full run of the plan', () => {
     const chain = [
       unreverted('before', 1),

@@ -17,6 +17,8 @@ import { findExecutionInEffect } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 import { isFencedDrill } from '../drill/result.js';
+import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
+import { runsWholePlan } from '../effects/attempts.js';
 
 /** The limits that apply if neither the execution nor the plan sets one. An absent limit keeps executions forever. */
 export interface RetentionDefaults {
@@ -187,7 +189,7 @@ const isPartlyUndone = ({ status, stub }: CachedExecution): boolean =>
 /**
  * Returns the UIDs of the executions that are in effect and can be reverted one by one: the newest run that is not
  * reverted and the earlier runs it builds on, back to the last successful run of the whole plan. Before that run, only
- * the failed attempts that it repeated count, because they hold the original state.
+ * the attempts that it repeated count, because they hold the original state. Of successful ones, the oldest does.
  */
 function findExecutionsInEffect(view: RetentionView, planKey: string): Set<string> {
   const found = new Set<string>();
@@ -197,13 +199,22 @@ function findExecutionsInEffect(view: RetentionView, planKey: string): Set<strin
     .sort(byNewestStart);
   let fullRuns = 0;
   for (const run of runs) {
-    const { metadata, spec, status, stub } = run;
-    const hasSucceeded = status?.phase === 'Succeeded';
-    if (!hasSucceeded && stub?.hasEffects !== true && !hasLostSuccessor(run, view)) continue;
+    const { metadata, status, stub } = run;
+    const hasSucceeded = hasRecovered(run);
+    const isInEffect =
+      status?.continuedBy === undefined
+        ? hasSucceeded || stub?.hasEffects === true
+        : hasLostSuccessor(run, view);
+    if (!isInEffect) continue;
     if (!hasSucceeded || fullRuns === 0) found.add(metadata.uid ?? '');
-    if (hasSucceeded && (spec.mode === undefined || spec.mode === 'Install')) fullRuns += 1;
+    if (hasSucceeded && runsWholePlan(run)) fullRuns += 1;
     if (fullRuns === 2) break;
   }
+  const named = new Set(view.plan(planKey)?.status?.unrevertedAttempts?.map(({ uid }) => uid));
+  const attempts = runs.filter(({ metadata }) => named.has(metadata.uid));
+  for (const attempt of attempts)
+    if (!hasRecovered(attempt) || attempt === attempts.findLast(hasRecovered))
+      found.add(attempt.metadata.uid ?? '');
   return found;
 }
 

@@ -114,7 +114,7 @@ export function buildStartedStatus(
   { runId, objectives }: { runId: string; objectives: ObjectivesStatus | undefined },
 ): DRPlanExecutionStatus {
   const workflowId = runWorkflowId(run);
-  const { changeableParams, continuation } = work;
+  const { changeableParams, continuation, leftOut } = work;
   const started = startedStatus(
     {
       ...withInterventions(status ?? {}, continuation && [continuation.audit]),
@@ -137,6 +137,7 @@ export function buildStartedStatus(
         namespace: deps.temporal.namespace,
       },
       message: `run "${workflowId}" was started`,
+      leftOut,
     },
   );
   const plan = deps.caches.plans.get(run.plan.namespace, run.plan.name);

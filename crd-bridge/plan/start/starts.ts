@@ -2,7 +2,7 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { accountUser } from '../../../api/core/service-account.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
-import { isPreview } from '../../../api/plan/runs/links.js';
+import { isPreview, parentLinkOf } from '../../../api/plan/runs/links.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunMemo } from '../../../temporal/runs.js';
@@ -49,6 +49,7 @@ import { stopOverlappingDrills } from '../drill/give-way.js';
 import { preemptDrill } from '../drill/preempt.js';
 import { avoidRealRuns, awaitOuterRealRun } from '../drill/real-runs.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
+import { findRollbacksOfAttempts } from '../effects/left-to-attempts.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
@@ -221,8 +222,13 @@ async function lockAndPrepare(
   if (!located.ok) throw new StartRejectedError(located.refusal);
   const compiled =
     predecessor === undefined
-      ? // Without a journal, a restored cluster replaces the old one.
-        compileWork(snapshot, target, execution.spec, deps.journal && deps.cluster)
+      ? compileWork(snapshot, target, execution.spec, {
+          // Without a journal, a restored cluster replaces the old one.
+          cluster: deps.journal && deps.cluster,
+          leftTo:
+            target &&
+            (await findRollbacksOfAttempts(deps, target, snapshot, parentLinkOf(execution) !== undefined)),
+        })
       : compileContinuation({
           snapshot,
           predecessor,

@@ -12,7 +12,7 @@ import { countActions } from '../../../api/plan/snapshot/parts.js';
 import type { UndoStageInput, UndoStep } from '../../../api/plan/snapshot/run.js';
 import { shareViews } from '../../../api/plan/undo/shared-views.js';
 import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
-import { planUndo } from '../../../api/plan/undo/undo.js';
+import { planUndo, type UndoRequest } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
 import { toRunChain } from '../continuation/chain.js';
 import { nothingToUndo } from './plan-checks.js';
@@ -45,6 +45,8 @@ export interface RunWork {
   revision?: RunIdentity['revision'];
   fence?: RunIdentity['fence'];
   changeableParams?: string[] | undefined;
+  /** Why a fenced drill leaves out actions that it is meant to run. */
+  leftOut?: string | undefined;
   continuation?: { chain: ChainStatus; audit: Intervention };
   /** Size in bytes of a revert's input, if it has already been measured. The input can be large. */
   bytes?: number;
@@ -54,7 +56,7 @@ export interface RunWork {
  * Compiles a snapshot into the input of a run, or of a revert if there is a target.
  *
  * @param request the spec of the revert
- * @param cluster where the revert runs, if that may differ from its target
+ * @param context.cluster where the revert runs, if that may differ from its target
  * @throws StartRejectedError
  */
 export function compileWork(
@@ -64,7 +66,7 @@ export function compileWork(
     DRPlanExecution['spec'],
     'skipActions' | 'overwriteActions' | 'undoUnknown' | 'params' | 'force'
   > = {},
-  cluster?: string,
+  { cluster, leftTo }: { cluster?: string | undefined } & Pick<UndoRequest, 'leftTo'> = {},
 ): RunWork {
   const compiled = compileRun({ snapshot });
   if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));
@@ -99,6 +101,7 @@ export function compileWork(
     unfinishedHooks,
     undoUnknown,
     skip: expandSkips(choices.skip, stages),
+    leftTo,
     hasFixedOrder: continues !== undefined || reason === 'JournalGap',
     isLost: hasUnknownEnd(reason) || continues !== undefined,
   }).map((stage) => withSteps(stage, withLostOutputs));

@@ -41,7 +41,7 @@ export async function finishRun(
   // its run was starting.
   const hasEnded = isTerminalExecution(found?.status?.phase);
   // The run still holds its plan, so no other run of the plan changes the targets meanwhile.
-  const update = { ...sent, readBack: hasEnded ? undefined : found && (await readBack?.(found, sent)) };
+  const update = { ...sent, readBack: undefined, ...(!hasEnded && found && (await readBack?.(found, sent))) };
   const ref = { namespace: run.plan.namespace, name: run.plan.name, uid: run.plan.uid };
   const identity = identityOfRun(run);
   await mutex.run(`DRPlan ${ref.namespace}/${ref.name}`, () =>

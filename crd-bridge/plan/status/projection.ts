@@ -28,6 +28,7 @@ import { withAbandonedActions } from '../preemption/abandoned.js';
 import { withUnreachable } from './unreachable.js';
 import { markUnobserved } from './unobserved.js';
 import { EFFECTS_HOLD } from '../../../api/plan/read-back/names.js';
+import { DRILL_INCOMPLETE } from '../../../api/plan/drill/incomplete.js';
 
 function withConditions(
   status: DRPlanExecutionStatus,
@@ -77,9 +78,11 @@ export function startedStatus(
     run: RunIdentity;
     temporal: NonNullable<DRPlanExecutionStatus['temporal']>;
     message: string;
+    /** Why a drill leaves out actions. */
+    leftOut?: string | undefined;
   },
 ): DRPlanExecutionStatus {
-  const { stages, temporal, startTime, message, run } = input;
+  const { stages, temporal, startTime, message, run, leftOut } = input;
   const next = withConditions(
     {
       ...status,
@@ -98,6 +101,9 @@ export function startedStatus(
       { type: 'Succeeded', status: 'Unknown', reason: 'Running', message },
       { type: 'Finished', status: 'False', reason: 'Running', message },
       { type: 'Progressing', status: 'True', reason: 'Running', message },
+      ...(leftOut === undefined
+        ? []
+        : [{ type: DRILL_INCOMPLETE, status: 'True' as const, reason: 'InUseByRealRuns', message: leftOut }]),
     ],
     startTime,
   );

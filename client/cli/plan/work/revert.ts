@@ -22,10 +22,9 @@ import { warnBeforeRevert } from '../../../../api/plan/effects/attempts.js';
 import { skipsAll } from '../../../../api/plan/effects/skip-all.js';
 import { listRunsToRevert, readPlanOf, revertInTurn } from './revert-attempts.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { formatTruncatedList } from '../../../../api/core/text.js';
-import { listCreatedObjects } from '../../../../api/plan/read-back/revert-preview.js';
 import { showRevertDryRun } from './revert-dry-run.js';
 import { requireFullRevert } from './revert-strict.js';
+import { describeDeletions } from './revert-deletions.js';
 
 /** Options of `drover revert`. */
 export type RevertOptions = RevertRequest &
@@ -76,13 +75,13 @@ export async function runRevertCommand(
       ...attempts.map((attempt) => ['and then', describeRun(attempt)] as const),
       ...(restored === undefined ? [] : [['restored from', `cluster ${restored.cluster}`] as const]),
       ...choices,
-      ...describeDeletions(spec, [target, ...attempts]),
+      ...(await describeDeletions(kube, spec, [target, ...attempts])),
       ['execution', name],
     ],
     warnings: [
       ...(options.allAttempts === true
         ? []
-        : warnBeforeRevert((await readPlanOf(kube, target))?.status, target)),
+        : warnBeforeRevert((await readPlanOf(kube, target))?.status, target, skipsAll(spec.skipActions))),
       ...(restored?.missing === undefined ? [] : [restored.missing]),
     ],
   };
@@ -97,18 +96,6 @@ export async function runRevertCommand(
   return code === EXIT.ok && options.strict === true
     ? requireFullRevert(context, cluster, [target, ...attempts])
     : code;
-}
-
-const MAX_NAMED_DELETIONS = 20;
-
-function describeDeletions(
-  spec: DRPlanExecutionSpec,
-  targets: readonly DRPlanExecution[],
-): (readonly [string, string])[] {
-  const created = (skipsAll(spec.skipActions) ? [] : targets).flatMap(({ status }) =>
-    listCreatedObjects(status, resolveRevertChoices(spec, status?.stageStatuses ?? []).choices.skip),
-  );
-  return created.length === 0 ? [] : [['deletes', formatTruncatedList(created, MAX_NAMED_DELETIONS)]];
 }
 
 function assertSkipAllOptions({

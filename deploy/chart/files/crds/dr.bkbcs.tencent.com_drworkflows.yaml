@@ -919,6 +919,9 @@ spec:
                               - Overwrite
                               - Skip
                             type: string
+                          readBack:
+                            description: "false: the write is not meant to last, so EffectsHold ignores it (default true)."
+                            type: boolean
                           force:
                             description: "Apply only. true (default): take over and report fields owned by other managers; false: fail on a conflict."
                             type: boolean

@@ -73,7 +73,8 @@ export async function findDeletionLosses(object: KubeObject, check: DeletionChec
     }
   }
   const recorded = await listRecordedLosses(object, check);
-  const foreign = (await listForeignObjects(contents, check)).map(({ kind = '', metadata }) =>
+  const listedKinds = listContainedTypes(object).filter(({ kind }) => !unlisted.includes(kind));
+  const foreign = (await listForeignObjects(contents, listedKinds, check)).map(({ kind = '', metadata }) =>
     describeKey({ kind, ...metadata }),
   );
   return {
@@ -84,6 +85,7 @@ export async function findDeletionLosses(object: KubeObject, check: DeletionChec
 
 async function listForeignObjects(
   contents: readonly KubeObject[],
+  listedKinds: readonly ObjectType[],
   check: DeletionCheck,
 ): Promise<KubeObject[]> {
   const listed = new Set(contents.map(({ metadata }) => metadata.uid));
@@ -91,7 +93,7 @@ async function listForeignObjects(
   for (const object of contents.filter((one) => isInUse(one) && !isOwn(one, check))) {
     // An owner that is in the list answers for its dependents.
     if (object.metadata.ownerReferences?.some(({ uid }) => listed.has(uid)) === true) continue;
-    if (await isKeptForOthers(object, check)) foreign.push(object);
+    if (await isKeptForOthers(object, listedKinds, check)) foreign.push(object);
   }
   return foreign;
 }
@@ -113,9 +115,15 @@ function isOwn({ kind, metadata }: KubeObject, { ownUids, recorded }: DeletionCh
 }
 
 /** False for what the garbage collector is about to delete, such as the pods of a workload that the undo has deleted. */
-async function isKeptForOthers({ metadata }: KubeObject, check: DeletionCheck): Promise<boolean> {
+async function isKeptForOthers(
+  { metadata }: KubeObject,
+  listedKinds: readonly ObjectType[],
+  check: DeletionCheck,
+): Promise<boolean> {
   const { namespace, ownerReferences = [] } = metadata;
   for (const { apiVersion, kind, name, uid } of ownerReferences) {
+    // The list lacks this owner, and the account may not be allowed to get it.
+    if (listedKinds.some((type) => type.apiVersion === apiVersion && type.kind === kind)) continue;
     const owner = await readIfAllowed({ apiVersion, kind, name, namespace }, check);
     if (owner === 'forbidden') return true;
     if (owner?.metadata.uid === uid && isInUse(owner) && !isOwn(owner, check)) return true;

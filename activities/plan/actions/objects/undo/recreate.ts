@@ -128,7 +128,19 @@ export function acceptRecreated(
 export function hasRecordedContent({ object }: RecordedObject, current: KubeObject): boolean {
   const { apiVersion: _, metadata, ...rest } = withoutMarks(toRecreatableObject(object));
   const { ownerReferences: _owners, ...kept } = metadata;
-  return isDeepSubset({ ...rest, metadata: kept }, current);
+  const spec =
+    object.kind === 'Service' && isObject(rest.spec) ? { spec: withoutAllocations(rest.spec) } : {};
+  return isDeepSubset({ ...rest, ...spec, metadata: kept }, current);
+}
+
+/** The server gives these to each Service anew. */
+function withoutAllocations(spec: Record<string, unknown>): Record<string, unknown> {
+  const { clusterIP, clusterIPs: _ips, healthCheckNodePort: _port, ports, ...rest } = spec;
+  return {
+    ...rest,
+    ...(clusterIP === 'None' && { clusterIP }),
+    ...(Array.isArray(ports) && { ports: ports.filter(isObject).map(({ nodePort: _, ...port }) => port) }),
+  };
 }
 
 /** Strips an object so that it can be created again. */
