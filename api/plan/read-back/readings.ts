@@ -32,9 +32,13 @@ export const notChecked = (
   undo: { forecast: 'NotChecked', detail: cause },
 });
 
+export const countUnlisted = ({ listed, counts }: Readings): number =>
+  Object.values(counts).reduce((sum, count) => sum + count, 0) - listed.length;
+
 /** The positions of the actions that have nothing left on their targets. */
-export function listWhollyUndone({ listed, counts }: Readings): string[] {
-  if (listed.length < Object.values(counts).reduce((sum, count) => sum + count, 0)) return [];
+export function listWhollyUndone(readings: Readings): string[] {
+  if (countUnlisted(readings) > 0) return [];
+  const { listed } = readings;
   const isUndone = ({ result, isPartial }: Reading): boolean => result === 'Undone' && isPartial !== true;
   const left = new Set(listed.filter((reading) => !isUndone(reading)).map(({ at }) => at));
   return [...new Set(listed.map(({ at }) => at))].filter((at) => !left.has(at));

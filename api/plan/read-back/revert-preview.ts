@@ -7,6 +7,7 @@ import { listPlacedActions } from '../undo/placed-actions.js';
 import { LEFT_TO_ATTEMPT, positionOf } from '../undo/undo.js';
 import { UNDO_FORECASTS, type Readings, type UndoForecast } from './types.js';
 import { writesObjects } from './writing-actions.js';
+import { countUnlisted } from './readings.js';
 
 type Step = RevertStep & { undo: UndoForecast };
 
@@ -49,10 +50,10 @@ export function listUnreadSteps(
 
 export function buildRevertPreview(
   execution: string,
-  { listed, counts }: Readings,
+  readings: Readings,
   unread: readonly Step[],
 ): Pick<RevertPreview, 'steps' | 'omitted'> {
-  const read = listed.flatMap(({ execution: of, at, name, object, undo }): Step[] =>
+  const read = readings.listed.flatMap(({ execution: of, at, name, object, undo }): Step[] =>
     undo === undefined
       ? []
       : [
@@ -70,10 +71,9 @@ export function buildRevertPreview(
   const all = [...read, ...unread]
     .map((step) => ({ ...step, execution: step.execution === execution ? undefined : step.execution }))
     .sort((a, b) => UNDO_FORECASTS.indexOf(a.undo) - UNDO_FORECASTS.indexOf(b.undo));
-  const unlisted = Object.values(counts).reduce((sum, count) => sum + count, 0) - listed.length;
   return {
     steps: all.slice(0, MAX_READINGS),
-    omitted: unlisted + Math.max(0, all.length - MAX_READINGS) || undefined,
+    omitted: countUnlisted(readings) + Math.max(0, all.length - MAX_READINGS) || undefined,
   };
 }
 

@@ -36,7 +36,8 @@ export async function listUnrevertedAttempts(
     // A successful run stays an attempt when the run that repeated it has been reverted.
     const isAttempt = isNamedIn(status, run) && findExecutionInEffect(status)?.uid !== run.metadata.uid;
     if (hasRecovered(run) && !isAttempt) success = run;
-    if (success !== undefined || since.push(run) === MAX_ATTEMPTS) break;
+    else since.push(run);
+    if (success !== undefined || since.length === MAX_ATTEMPTS) break;
   }
   const before = success === undefined ? [] : listRepeatedRuns(deps, success);
   const describe = ({ metadata: { name, uid }, status: own }: CachedExecution): UnrevertedAttempt => ({
@@ -85,7 +86,9 @@ export function listRepeatedRuns(
     const isRepeated =
       !hasRecovered(earlier) ||
       ([earlier, run].every(runsWholePlan) && parentLinkOf(earlier) === undefined && isRewritten(earlier));
-    if (!isRepeated || repeated.push(earlier) === MAX_ATTEMPTS) break;
+    if (!isRepeated) break;
+    repeated.push(earlier);
+    if (repeated.length === MAX_ATTEMPTS) break;
   }
   return repeated;
 }

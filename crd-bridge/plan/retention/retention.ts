@@ -212,9 +212,9 @@ function findExecutionsInEffect(view: RetentionView, planKey: string): Set<strin
   }
   const named = new Set(view.plan(planKey)?.status?.unrevertedAttempts?.map(({ uid }) => uid));
   const attempts = runs.filter(({ metadata }) => named.has(metadata.uid));
+  const oldestSuccess = attempts.findLast(hasRecovered);
   for (const attempt of attempts)
-    if (!hasRecovered(attempt) || attempt === attempts.findLast(hasRecovered))
-      found.add(attempt.metadata.uid ?? '');
+    if (!hasRecovered(attempt) || attempt === oldestSuccess) found.add(attempt.metadata.uid ?? '');
   return found;
 }
 

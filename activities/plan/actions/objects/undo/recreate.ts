@@ -133,7 +133,7 @@ export function hasRecordedContent({ object }: RecordedObject, current: KubeObje
   return isDeepSubset({ ...rest, ...spec, metadata: kept }, current);
 }
 
-/** The server gives these to each Service anew. */
+/** The server allocates these again when a Service is recreated. */
 function withoutAllocations(spec: Record<string, unknown>): Record<string, unknown> {
   const { clusterIP, clusterIPs: _ips, healthCheckNodePort: _port, ports, ...rest } = spec;
   return {
