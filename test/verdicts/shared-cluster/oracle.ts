@@ -242,6 +242,18 @@ export const isUndisturbed = ({ commands, steps }: History): boolean =>
     return command.do !== 'change' && command.do !== 'skipAll';
   });
 
+/** The revert of a run that has repeated another leaves that one in effect, which deserves its warning. */
+function repeatsRun({ commands }: History): boolean {
+  const inEffect: string[] = [];
+  for (const command of commands) {
+    if (command.do === 'run' && inEffect.at(-1) === command.plan) return true;
+    if (command.do === 'run') inEffect.push(command.plan);
+    else if (command.do === 'revert' && command.of === 'shop') inEffect.pop();
+    else if (command.do === 'revertAll') inEffect.length = 0;
+  }
+  return false;
+}
+
 const ALARMS = [
   ...['Succeeded', 'ObjectiveMet', 'EffectsHold', 'FullyReverted', 'CleanedUp'].map(
     (type) => `${type}=False`,
@@ -266,7 +278,7 @@ const checkQuiet: Check = ({ history, executions, plans, events, reports, notice
       ...warnings.map(({ reason, message }) => `Event ${reason}: ${message}`),
       ...problems.map(({ subject, message }) => `a report has the problem ${subject}: ${message}`),
       ...notices.map((notice) => `admission of ${notice}`),
-    ],
+    ].filter((text) => !(repeatsRun(history) && /the earlier attempts? .* not reverted/.test(text))),
   };
 };
 
