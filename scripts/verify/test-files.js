@@ -28,7 +28,9 @@ const AREAS = [
   ['upgrades', inFolders('release/upgrade')],
   ['real-node', inFolders('release/real-node')],
   ['package', inFolders('release')],
-  ...['placement', 'task-flow', 'migration'].map(ofSystem),
+  ['placement-moves', /^test\/placement\/(actions|crowd|drill|evacuation|loss|stuck)[.-]/],
+  ['placement-objects', ofSystem('placement')[1]],
+  ...['task-flow', 'migration'].map(ofSystem),
   [
     'terraform-engine',
     ofTerraform('activities|apply|crash|engine|jobs|late|plan|postgres|send|server|state|tasks|torn'),
@@ -39,6 +41,7 @@ const AREAS = [
       'check-branch|commit|fetch|git|pull-requests|repositories|version-control|whole-configuration',
     ),
   ],
+  ['terraform-review', ofTerraform('action|adoption|adversary|cli|drift|inventory|review|run-details')],
   ['terraform-runs', ofSystem('terraform')[1]],
   ['plans-actions', inFolders('actions', 'clusternet', 'recipes')],
   ['plans-access', inFolders('admission', 'permissions', 'security')],
