@@ -68,4 +68,8 @@ export const isConflict = (error: unknown): error is KubeError =>
 export const isTooLarge = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.reason === 'AnswerTooLarge';
 
+/** An admission policy and a proxy also answer with 403. */
+export const isForbiddenByRbac = ({ code, message }: KubeError): boolean =>
+  code === 403 && /cannot \w+ resource/.test(message);
+
 export const isForbidden = (error: unknown): boolean => error instanceof KubeError && error.code === 403;

@@ -14,6 +14,7 @@ import { cutText, printable } from '../../api/core/text.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
+import { LAST_LOG_LINES } from '../../api/core/quoted-output.js';
 
 export type Pod = KubeObject &
   DiagnosedPod & { spec?: { containers?: unknown[]; terminationGracePeriodSeconds?: number } };
@@ -62,10 +63,10 @@ export async function readPodLog(reader: PodReader, pod: Pod): Promise<Evidence>
   const source = selectPodLog(pod);
   if (source === undefined) return { kind: 'read', text: '' };
   try {
-    let text = await readLogTail(reader, pod, { ...source, tailLines: MAX_LOG_LINES });
+    let text = await readLog(reader, pod, { ...source, tailLines: MAX_LOG_LINES });
     // The byte limit drops the last line, which matters most.
     if (Buffer.byteLength(text) >= MAX_LOG_BYTES)
-      text = await readLogTail(reader, pod, { ...source, tailLines: 1 });
+      text = await readLog(reader, pod, { ...source, tailLines: 1 });
     if (KUBELET_LOG_ERROR.test(text))
       return { kind: 'unread', why: 'the node has removed its log, or cannot read it' };
     return { kind: 'read', text: formatLastLines(text) };
@@ -74,10 +75,14 @@ export async function readPodLog(reader: PodReader, pod: Pod): Promise<Evidence>
   }
 }
 
-const readLogTail = (
+/** @throws KubeError */
+export const readLogStart = (reader: PodReader, pod: Pod, container: string): Promise<string> =>
+  readLog(reader, pod, { container, previous: false });
+
+const readLog = (
   { kube, namespace, signal }: PodReader,
   { metadata }: Pod,
-  query: LogSource & { tailLines: number },
+  query: LogSource & { tailLines?: number },
 ): Promise<string> =>
   kube.text(
     {
@@ -139,7 +144,7 @@ function describeWithEvidence(pod: Pod, label: string, evidence: Evidence): stri
 export const explainPod = async (reader: PodReader, pod: Pod, log?: Evidence): Promise<string> =>
   isBeingCreated(pod)
     ? describeWithEvidence(pod, 'last warning', await readKubeletWarning(reader, pod))
-    : describeWithEvidence(pod, 'last log lines', log ?? (await readPodLog(reader, pod)));
+    : describeWithEvidence(pod, LAST_LOG_LINES, log ?? (await readPodLog(reader, pod)));
 
 /** Explains why one of the pods does not start. Returns undefined if all are running or starting normally. */
 export async function explainUnstartedPods(

@@ -2,6 +2,7 @@
  * Builds the Job for an operation in executionMode `k8s`. The Job is created as the workspace's service account (T7.2).
  */
 import { readFile } from 'node:fs/promises';
+import { EXCLUDED_FROM_BACKUP } from '../../api/core/group.js';
 import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
 import { jobName, parseOperationId } from '../../api/terraform/operation/terms.js';
 import { getRunServiceAccount } from '../../api/terraform/pinned-specs.js';
@@ -62,7 +63,12 @@ export async function buildOperationJob(
   const name = jobName(operation);
   const { annotations, nodeSelector, tolerations } = job;
   const marks = {
-    labels: { 'app.kubernetes.io/managed-by': 'drover', ...job.labels, [JOB_LABEL]: operation },
+    labels: {
+      'app.kubernetes.io/managed-by': 'drover',
+      ...EXCLUDED_FROM_BACKUP,
+      ...job.labels,
+      [JOB_LABEL]: operation,
+    },
     ...(annotations !== undefined && { annotations }),
   };
   return {

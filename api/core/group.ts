@@ -23,6 +23,9 @@ export const POLICY_PLURAL = 'drpolicies';
 /** The namespaced kinds of the group. */
 export type Kind = keyof typeof PLURALS;
 
+/** A restore would create a failed or running Job without its status, and so run it again. */
+export const EXCLUDED_FROM_BACKUP = { 'velero.io/exclude-from-backup': 'true' } as const;
+
 /** Labels that Drover sets. */
 export const LABELS = {
   /** On executions: the plan (S1.16). */

@@ -9,30 +9,64 @@ const MIN_LENGTH = 4;
 /** Shorter base64 fragments occur in ordinary text. */
 const MIN_BASE64_LENGTH = 6;
 
+export interface SecretRedactor {
+  add: (value: string) => void;
+  redact: Redactor;
+  /** Also removes every long part of a value. It has false positives, so it serves only for text that people read. */
+  redactParts: Redactor;
+}
+
 /**
  * Collects the secret values that an attempt has read and redacts them from everything it reports. It matches the plain
  * value and its JSON, HTML, XML, URL, shell and base64 encodings, including base64 of a longer string that contains the value. It
  * also matches the part of a value on either side of an ellipsis, which is what remains in a shortened message.
  */
-export function createSecretRedactor(): { add: (value: string) => void; redact: Redactor } {
+export function createSecretRedactor(): SecretRedactor {
+  const values = new Set<string>();
   const forms = new Set<string>();
   const lines = new Set<string>();
   let sorted: { forms: string[]; lines: string[] } | undefined;
+  const redact: Redactor = (text) => {
+    if (forms.size === 0) return text;
+    sorted ??= { forms: sortLongestFirst(forms), lines: sortLongestFirst(lines) };
+    const unwrapped = redactWrappedBase64(replaceForms(text, sorted.forms), sorted.forms);
+    const whole = replaceForms(unwrapped, sorted.lines);
+    return whole.includes('…') ? redactCutValues(whole, [...forms, ...lines]) : whole;
+  };
   return {
     add(value) {
       if (value.length < MIN_LENGTH) return;
+      values.add(value);
       for (const form of listEncodings(value)) forms.add(form);
       for (const line of listWrappedLines(Buffer.from(value).toString('base64'))) lines.add(line);
       sorted = undefined;
     },
-    redact(text) {
-      if (forms.size === 0) return text;
-      sorted ??= { forms: sortLongestFirst(forms), lines: sortLongestFirst(lines) };
-      const unwrapped = redactWrappedBase64(replaceForms(text, sorted.forms), sorted.forms);
-      const whole = replaceForms(unwrapped, sorted.lines);
-      return whole.includes('…') ? redactCutValues(whole, [...forms, ...lines]) : whole;
-    },
+    redact,
+    redactParts: (text) => (values.size === 0 ? text : redactPartsOf([...values], redact(text))),
   };
+}
+
+/** Shorter parts of a secret occur in ordinary text. */
+const MIN_PART_LENGTH = 8;
+
+/** Programs shorten a line in their own way, and quote the password of a URL alone. */
+function redactPartsOf(values: readonly string[], given: string): string {
+  const passwords = values.flatMap(findUrlPasswords).filter(({ length }) => length >= MIN_LENGTH);
+  const text = replaceForms(given, sortLongestFirst(new Set(passwords)));
+  const partsOf = (whole: string): string[] =>
+    Array.from({ length: whole.length - MIN_PART_LENGTH + 1 }, (_, at) =>
+      whole.slice(at, at + MIN_PART_LENGTH),
+    );
+  const parts = partsOf(text);
+  const harmless = new Set(parts);
+  for (const value of values) for (const part of partsOf(value)) harmless.delete(part);
+  let [clean, done] = ['', 0];
+  for (const [at, part] of parts.entries()) {
+    if (harmless.has(part)) continue;
+    if (at > done || done === 0) clean += text.slice(done, at) + REDACTED;
+    done = at + MIN_PART_LENGTH;
+  }
+  return clean + text.slice(done);
 }
 
 /** Redacting a secret that is contained in another one must not expose the rest of the longer one. */

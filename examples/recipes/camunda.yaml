@@ -7,6 +7,9 @@ spec:
   parameters:
     - { name: gateway, required: true, description: The Service of the Zeebe gateway. }
     - { name: lostRegion, required: true, description: '0 has the even brokers, and 1 the odd ones.' }
+    - name: exporterPrefix
+      default: elasticsearchregion
+      description: The ID of each exporter without the number of its region. Camunda 8.8 uses camundaregion.
   actions:
     # Removing a broker that still runs can split the cluster.
     - name: survivors
@@ -20,12 +23,21 @@ spec:
       outputs:
         brokers: response.json.brokers.map(b, b.nodeId)
         clusterSize: response.json.clusterSize
+    # The removal of the brokers cannot be undone, so a wrong name must stop the run before it.
+    - name: exporter-exists
+      type: HTTP
+      http:
+        service: &management { name: '{{ .params.gateway }}', port: 9600 }
+        path: /actuator/exporters
+        failWhen: >-
+          response.status == 200 &&
+          !response.json.exists(e, e.exporterId == params.exporterPrefix + string(params.lostRegion))
     # Camunda allows only one forced change at a time.
     - name: remove-brokers
       type: HTTP
       retryPolicy: { limit: 0 }
       http:
-        service: &management { name: '{{ .params.gateway }}', port: 9600 }
+        service: *management
         method: POST
         path: /actuator/cluster/brokers?force=true
         headers: { Content-Type: application/json }
@@ -54,14 +66,14 @@ spec:
       http:
         service: *management
         method: POST
-        path: '/actuator/exporters/elasticsearchregion{{ .params.lostRegion }}/disable'
+        path: '/actuator/exporters/{{ .params.exporterPrefix }}{{ .params.lostRegion }}/disable'
       rollback:
         http:
           service: *management
           path: /actuator/exporters
           failWhen: >-
             !response.json.exists(e,
-            e.exporterId == "elasticsearchregion" + string(params.lostRegion) && e.status == "ENABLED")
+            e.exporterId == params.exporterPrefix + string(params.lostRegion) && e.status == "ENABLED")
     - name: exporter-disabled
       type: HTTP
       timeout: 10m
@@ -70,7 +82,7 @@ spec:
         path: /actuator/exporters
         until: >-
           response.json.exists(e,
-          e.exporterId == "elasticsearchregion" + string(params.lostRegion) && e.status == "DISABLED")
+          e.exporterId == params.exporterPrefix + string(params.lostRegion) && e.status == "DISABLED")
     - name: partitions-have-leaders
       type: HTTP
       timeout: 10m

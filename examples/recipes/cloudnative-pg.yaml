@@ -268,14 +268,35 @@ spec:
       timeout: 10s
       wait:
         for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.local }}' }
+        # A standalone replica has "enabled", and one in a distributed topology names its primary.
         condition: >-
-          object.spec.replica.primary !=
+          has(object.spec.replica.enabled) ? object.spec.replica.enabled : object.spec.replica.primary !=
           (has(object.spec.replica.self) ? object.spec.replica.self : object.metadata.name)
       outputs:
+        standalone: has(object.spec.replica.enabled)
         self: 'has(object.spec.replica.self) ? object.spec.replica.self : object.metadata.name'
-        primary: object.spec.replica.primary
+        primary: 'has(object.spec.replica.primary) ? object.spec.replica.primary : ""'
+    - name: promote-standalone
+      type: KubernetesResource
+      when: outputs.replica.values.standalone
+      resource:
+        operation: Apply
+        manifest: |
+          apiVersion: postgresql.cnpg.io/v1
+          kind: Cluster
+          metadata: { name: '{{ .params.local }}' }
+          spec:
+            replica: { enabled: false }
+      # A revert succeeds once you have cloned it as a replica again.
+      rollback:
+        type: Wait
+        timeout: 10s
+        wait:
+          for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.local }}' }
+          condition: object.spec.replica.enabled
     - name: promote
       type: KubernetesResource
+      when: '!outputs.replica.values.standalone'
       resource:
         operation: Apply
         manifest: |

@@ -1,13 +1,14 @@
 # Points an existing Route 53 record at another value, as an IAM role that trusts the plan's ServiceAccount. A revert
 # restores the value that the run read. A DRPolicy must allow the audience sts.amazonaws.com for the URL of STS; see
 # docs/plans/cloud.md. "drover rbac" prints the permissions for this file.
+# The API of Route 53 runs in us-east-1, so this recipe cannot leave that region while it is down.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: route53-role, namespace: storefront }
 spec:
   parameters:
     - { name: api, required: true, description: The base URL of the API. }
-    - { name: sts, required: true, description: The URL of STS. }
+    - { name: sts, required: true, description: The URL of STS in a region that survives. }
     - { name: role, required: true, description: The ARN of the role. }
     - { name: zone, required: true, description: The ID of the hosted zone. }
     - { name: record, required: true, description: The name in lowercase and with the final dot. }
@@ -109,7 +110,7 @@ spec:
   serviceAccountName: route53-role
   globalParams:
     - { name: api, value: 'https://route53.amazonaws.com' }
-    - { name: sts, value: 'https://sts.us-east-1.amazonaws.com' }
+    - { name: sts, value: 'https://sts.us-west-2.amazonaws.com' }
     - { name: role, value: 'arn:aws:iam::111122223333:role/storefront-dr' }
     - { name: zone, value: Z0000000EXAMPLE }
     - { name: record, value: shop.example.com. }

@@ -1,5 +1,6 @@
 # Points an existing Route 53 record at another value, and waits until all of Route 53's name servers have it. A revert
 # restores the value that the run read. The Secret "route53" has the keys accessKeyId and secretAccessKey.
+# The API of Route 53 runs in us-east-1, so this recipe cannot leave that region while it is down.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: route53, namespace: storefront }

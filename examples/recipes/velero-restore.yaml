@@ -7,6 +7,7 @@ spec:
   parameters:
     - { name: backup, required: true, description: The name of the Backup. }
     - { name: schedule, default: '', description: A Schedule whose newest completed Backup is taken instead. }
+    - { name: deployment, required: true, description: A Deployment that the restore must bring back. }
   actions:
     # At a new site, Velero needs a moment to find the backups in the bucket.
     - name: backup-is-complete
@@ -54,16 +55,17 @@ spec:
         failWhen: object.status.phase in ["Failed", "PartiallyFailed", "FailedValidation"]
       outputs:
         warnings: 'has(object.status.warnings) ? object.status.warnings : 0'
-    # A Restore is also Completed if the backup lacks the namespace, or if every object was skipped with a warning.
+    # A Restore is also Completed if the backup lacks the namespace, or if it skipped every object that already existed.
+    # Velero labels the objects that it has written.
     - name: something-was-restored
       type: Wait
       timeout: 10s
+      retryPolicy: { limit: 0 }
       wait:
-        for: { apiVersion: velero.io/v1, kind: Restore, namespace: velero, name: '{{ .executionName }}' }
-        condition: object.status.progress.itemsRestored > 0
-        failWhen: >-
-          !has(object.status.progress) || !has(object.status.progress.itemsRestored) ||
-          object.status.progress.itemsRestored <= (has(object.status.warnings) ? object.status.warnings : 0)
+        for:
+          { apiVersion: apps/v1, kind: Deployment, namespace: storefront, name: '{{ .params.deployment }}' }
+        jsonPath: '{.metadata.labels.velero\.io/restore-name}'
+        value: '{{ .executionName }}'
 ---
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRPlan
@@ -73,6 +75,7 @@ spec:
   serviceAccountName: velero-restore
   globalParams:
     - { name: backup, value: storefront-latest }
+    - { name: deployment, value: storefront }
   stages:
     - name: restore
       workflows:
@@ -89,6 +92,18 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: { name: velero-restore, namespace: velero }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: velero-restore }
+subjects: [{ kind: ServiceAccount, name: velero-restore, namespace: storefront }]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: velero-restore, namespace: storefront }
+rules:
+  - { apiGroups: [apps], resources: [deployments], verbs: [get, list, watch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: velero-restore, namespace: storefront }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: velero-restore }
 subjects: [{ kind: ServiceAccount, name: velero-restore, namespace: storefront }]
 ---

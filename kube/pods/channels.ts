@@ -11,7 +11,7 @@ import { abortable } from '../abortable.js';
 import { runSpdyStreams } from './spdy.js';
 
 export interface ChannelOptions {
-  /** The whole standard input of a command. The connection then uses SPDY. */
+  /** The whole standard input of a command that must see its end. The connection then uses SPDY. */
   input?: Buffer | undefined;
   /** Covers only the handshake. */
   signal: AbortSignal;

@@ -1,5 +1,5 @@
 /**
- * The part of SPDY/3.1 that a command with input needs. Over a WebSocket, only protocol version 5 can end the input,
+ * The part of SPDY/3.1 that a command with `directStdin` needs. Over a WebSocket, only protocol version 5 can end the input,
  * and the API server, which translates that version, reports a lost node as exit code 0. SPDY it passes through.
  */
 import type { Duplex } from 'node:stream';

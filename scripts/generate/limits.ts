@@ -224,7 +224,7 @@ const TEXT = `The admission webhook applies further [input limits](../plans/admi
 
 - **An HTTP call happens at least once.** It takes effect exactly once only if the endpoint honors \`Idempotency-Key\`. An email may arrive
   twice. [Guarantees](../plans/guarantees.md#what-is-not-guaranteed) has the full list.
-- **The \`stdin\` of an Exec needs a shell in the container.** With \`directStdin\` it does not, but a command that closes an output early can then succeed with a part of its input.
+- **The \`stdin\` of an Exec needs a shell in the container.** With \`directStdin\` it does not, but a command can then succeed with a part of its input.
   [Commands](../plans/commands.md#send-input-to-a-command) lists what the container needs.
 - **A revert is not a restore.** It restores the fields that the run changed, and overwrites later edits of them only if you ask it to.
   It deletes the objects that the run created, even if they were edited since, except a Namespace or CRD that others use. An HTTP action is undone

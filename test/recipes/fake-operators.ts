@@ -46,6 +46,7 @@ export const KINDS = {
       externalClusters: { type: 'array', items: object({ name: string }) },
       replica: {
         ...object({
+          enabled: { type: 'boolean' },
           self: string,
           minApplyDelay: string,
           primary: string,

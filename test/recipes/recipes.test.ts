@@ -100,6 +100,17 @@ async function revert({ metadata, spec: { planRef } }: DRPlanExecution): Promise
   expect(condition(done, 'FullyReverted'), JSON.stringify(done.status)).toMatchObject({ status: 'True' });
 }
 
+const endWithoutUndo = async ({ metadata, spec: { planRef } }: DRPlanExecution) =>
+  succeeded(
+    await submit({
+      planRef,
+      operationType: 'Revert',
+      revertExecutionRef: metadata.name,
+      skipActions: ['*'],
+      reason: 'test',
+    }),
+  );
+
 /** Waits for the run to fail, and returns the action that failed. */
 async function failureOf(execution: DRPlanExecution) {
   const { status } = await ended(execution);
@@ -298,6 +309,21 @@ describeRecipe('cloudnative-pg', () => {
     expect(log).toEqual([]);
   });
 
+  it('fails over to a standalone replica', async () => {
+    await create(KINDS.cluster, { name: 'alone' }, { spec: { replica: { enabled: true, source: 'lost' } } });
+    const execution = await start('cloudnative-pg-failover', { local: 'alone' });
+    const key = keyOf(KINDS.cluster, 'alone');
+    await poll(
+      () => stack.kube.get<{ spec: { replica: { enabled: boolean } } }>(key),
+      (cluster) => cluster?.spec.replica.enabled === false,
+    );
+    const status = { currentPrimary: 'alone-1', instancesReportedState: { 'alone-1': { isPrimary: true } } };
+    await stack.kube.patch(key, { status }, { kind: 'merge', subresource: 'status' });
+    await succeeded(execution);
+    expect((await stack.kube.get(key))?.spec).toEqual({ replica: { enabled: false, source: 'lost' } });
+    await endWithoutUndo(execution);
+  });
+
   it('fails over without the primary, and a revert does not pretend to undo that', async () => {
     const log = await startClusters('lost-a', 'lost-b');
     const { metadata, spec } = await run('cloudnative-pg-failover', { local: 'lost-b' });
@@ -317,12 +343,20 @@ describeRecipe('cloudnative-pg', () => {
 });
 
 describeRecipe('velero-restore', () => {
-  beforeAll(() =>
-    create(KINDS.backup, { name: 'nightly', namespace: 'velero' }, { status: { phase: 'Completed' } }),
-  );
+  const deployment = keyOf({ apiVersion: 'apps/v1', kind: 'Deployment' }, 'storefront');
+  beforeAll(async () => {
+    await create(KINDS.backup, { name: 'nightly', namespace: 'velero' }, { status: { phase: 'Completed' } });
+    const labels = { app: 'restored' };
+    const template = { metadata: { labels }, spec: { containers: [{ name: 'app', image: 'app' }] } };
+    await create(
+      deployment,
+      { name: deployment.name },
+      { spec: { replicas: 0, selector: { matchLabels: labels }, template } },
+    );
+  });
 
   /** Starts the recipe, and gives its Restore a final status once the run waits for it. */
-  async function restore(status: object, source = 'backup') {
+  async function restore(status: object, source = 'backup', writesDeployment = true) {
     const execution = await start('velero-restore', { [source]: 'nightly' });
     const key = keyOf(KINDS.restore, execution.metadata.name, 'velero');
     await poll(
@@ -330,6 +364,8 @@ describeRecipe('velero-restore', () => {
       (now) => actionAt(now, 0, 0, 3)?.phase === 'Running' || isTerminalExecution(now.status?.phase),
     );
     await stack.kube.patch(key, { status: { phase: 'InProgress' } }, { kind: 'merge' });
+    const labels = { 'velero.io/restore-name': writesDeployment ? key.name : 'earlier' };
+    await stack.kube.patch(deployment, { metadata: { labels } }, { kind: 'merge' });
     const { spec } = await stack.kube.patch(key, { status }, { kind: 'merge' });
     expect(spec).toMatchObject({ [`${source}Name`]: 'nightly', includedNamespaces: [NAMESPACE] });
     return { execution, key };
@@ -349,16 +385,14 @@ describeRecipe('velero-restore', () => {
     },
   );
 
-  it.each([{}, { progress: {} }, { progress: { itemsRestored: 4 }, warnings: 4 }])(
-    'fails if nothing was restored: %j',
-    async (status) => {
-      const { execution } = await restore({ phase: 'Completed', ...status });
-      expect(await failureOf(execution)).toMatchObject({
-        name: 'something-was-restored',
-        reason: 'FailWhen',
-      });
-    },
-  );
+  it('fails if Velero has skipped the application, although it counts items without a warning', async () => {
+    const { execution } = await restore(
+      { phase: 'Completed', progress: { itemsRestored: 9 } },
+      'backup',
+      false,
+    );
+    expect(await failureOf(execution)).toMatchObject({ name: 'something-was-restored', reason: 'Timeout' });
+  });
 
   it('fails if the restore partially fails', async () => {
     const { execution } = await restore({ phase: 'PartiallyFailed' });

@@ -9,6 +9,7 @@ import { createHelmChartHandler } from './clusternet/helm-chart.js';
 import { createLocalizationHandler } from './clusternet/localization.js';
 import { withPerClusterMode } from './clusternet/subscription-clusters.js';
 import { createSubscriptionHandler } from './clusternet/subscription.js';
+import type { FOLLOW_TIMES } from './exec/at-most-once.js';
 import { createExecHandler } from './exec/exec.js';
 import { createHttpHandler } from './http/http.js';
 import { jobHandler } from './job/job.js';
@@ -22,6 +23,7 @@ export interface HandlerDeps {
   egress: EgressPolicy;
   /** Records requests in their action's trace. By default they are not traced. */
   traceRequest?: TraceRequest;
+  followTimes?: typeof FOLLOW_TIMES;
 }
 
 /** Requires a handler to implement the capabilities that its action type's descriptor declares. */
@@ -54,5 +56,5 @@ export const HANDLERS: Handlers<typeof ACTIONS> = {
   Notify: ({ egress, traceRequest }) => createNotifyHandler(egress, traceRequest),
   Failover: () => createPlacementHandler('Failover', createWatchPool()),
   Relocate: () => createPlacementHandler('Relocate', createWatchPool()),
-  Exec: ({ egress }) => createExecHandler(egress),
+  Exec: ({ egress, followTimes }) => createExecHandler(egress, followTimes),
 };

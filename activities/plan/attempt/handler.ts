@@ -25,6 +25,8 @@ export interface Attempt {
   action: Action;
   /** Whether this is an undo by a custom rollback ({@link Attempt.action}) rather than an automatic undo. */
   custom?: boolean;
+  /** With a custom rollback: the action that it undoes. */
+  undoneAction?: Action | undefined;
   /** Values for placeholders. */
   scope: RenderScope;
   /** For a per-cluster write: the Subscription name given in the action, and the cluster. */

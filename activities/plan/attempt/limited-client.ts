@@ -96,7 +96,7 @@ export function withLimits(kube: KubeClient, limits: ClientLimits): KubeClient {
       const channels = await call(options, (signal) =>
         kube.connect(pod, subresource, { ...options, signal }),
       );
-      return superviseChannels(channels, limits, (own) =>
+      return superviseChannels(channels, { ...limits, until: options.signal }, (own) =>
         call({ signal: own }, (signal) => kube.raw({ method: 'GET', path: '/version', once: true, signal })),
       );
     },
@@ -115,13 +115,14 @@ const PROBE_MS = 2000;
 /** A silent cluster looks like a silent pod, so the API server is probed while channels are open. */
 function superviseChannels(
   channels: Channels,
-  limits: ClientLimits,
+  limits: ClientLimits & { until: AbortSignal },
   probe: (signal: AbortSignal) => Promise<unknown>,
 ): Channels {
   const ended = new AbortController();
   const { signal } = ended;
+  const isWatched = (): boolean => !signal.aborted && !limits.until.aborted;
   const probeLater = (): void => {
-    setTimeout(() => signal.aborted || void probe(signal).then(probeLater, probeLater), PROBE_MS).unref();
+    setTimeout(() => !isWatched() || void probe(signal).then(probeLater, probeLater), PROBE_MS).unref();
   };
   probeLater();
   return {
@@ -131,7 +132,7 @@ function superviseChannels(
       channels.close();
     },
     closed: channels.closed.then((end) => {
-      if (!signal.aborted)
+      if (isWatched())
         limits.begin()(
           end.isClean ? { kind: 'answered' } : { kind: 'failed', cause: 'the connection broke' },
         );

@@ -101,7 +101,7 @@ export async function prepareAttempt(
   inherited: InheritedAttemptState,
   deps: AttemptDeps,
 ): Promise<{ attempt: Attempt } | Final> {
-  const { task, action, scope, custom, manager, bodyBytes, values } = await readAction(
+  const { task, action, scope, custom, undoneAction, manager, bodyBytes, values } = await readAction(
     await deps.verifier.task(given),
     deps,
   );
@@ -143,6 +143,7 @@ export async function prepareAttempt(
     task,
     action,
     custom,
+    undoneAction,
     scope,
     manager,
     // No step reads the response to a rollback.

@@ -1,4 +1,5 @@
 /** Decides when an action's Job or command may outlive the action, and names it in `outputs.stopUnconfirmed`. */
+import { formatTruncatedList } from '../../../api/core/text.js';
 import { traitsOf } from '../../../api/plan/actions/traits.js';
 import { unnamedCommandOf, unnamedJobOf } from '../../../api/plan/outage.js';
 import { MAX_UNCONFIRMED_STOPS } from '../../../api/plan/schema/outage.js';
@@ -54,4 +55,16 @@ export function withRunningCommand(
   return places.size === 0
     ? outputs
     : { ...outputs, stopUnconfirmed: [...places].slice(0, MAX_UNCONFIRMED_STOPS) };
+}
+
+/** An idempotent command starts again although an earlier copy has no result. The output, if any, follows the message. */
+export function withEarlierCopies(
+  message: string,
+  { exec }: CommandSeries,
+  outputs: ActionOutputs | undefined,
+): string {
+  const places = exec?.idempotent === true ? outputs?.stopUnconfirmed : undefined;
+  return places === undefined
+    ? message
+    : `an earlier copy may still be running in ${formatTruncatedList(places, 3)}; ${message}`;
 }

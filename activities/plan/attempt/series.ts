@@ -11,7 +11,7 @@ import type { ActionOutcome, ActionTask, Spent } from '../../../workflows/plan/c
 import type { AbortReason } from '../../core/abort.js';
 import type { AttemptResult, Memo } from './handler.js';
 import type { NoteSender } from './notes.js';
-import { withRunningCommand } from './running-work.js';
+import { withEarlierCopies, withRunningCommand } from './running-work.js';
 
 type Effect = 'Done' | 'None' | 'Unknown';
 type Result<Kind extends AttemptResult['kind']> = Extract<AttemptResult, { kind: Kind }>;
@@ -174,7 +174,9 @@ function conclude(state: State, result: AttemptResult, aborted: AbortReason | un
         phase: 'Succeeded',
         ...(result.reason !== undefined && { reason: result.reason }),
         ...(result.isUnproven && { reason: 'NoEvidence' }),
-        ...(result.message !== undefined && { message: truncateAttemptMessage(result.message) }),
+        ...(result.message !== undefined && {
+          message: truncateAttemptMessage(withEarlierCopies(result.message, state, outputs)),
+        }),
         ...(outputs !== undefined && { outputs }),
         ...counts,
       };
@@ -206,7 +208,9 @@ function failed(
   return {
     phase: 'Failed',
     reason: ending.reason,
-    message: truncateAttemptMessage(ending.message),
+    message: truncateAttemptMessage(
+      retryCount > 0 || lost ? withEarlierCopies(ending.message, state, outputs) : ending.message,
+    ),
     ...(outputs !== undefined && { outputs }),
     effect: effect === 'None' && lost ? 'Unknown' : effect,
     round: progress.round,

@@ -41,8 +41,11 @@ export interface StepRecords {
 }
 
 /** @param subject identifies the record among those of the execution with this UID */
-export const nameStepRecord = (purpose: 'command' | 'outputs', uid: string, subject: string): string =>
-  `drover-${purpose}-${uid}-${subject.replaceAll('/', '-')}`;
+export const nameStepRecord = (
+  purpose: 'command' | 'outputs' | 'streams',
+  uid: string,
+  subject: string,
+): string => `drover-${purpose}-${uid}-${subject.replaceAll('/', '-')}`;
 
 const secretKeyOf = ({ run, name }: StepRecordKey): ObjectKey => ({
   apiVersion: 'v1',

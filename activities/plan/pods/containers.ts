@@ -17,6 +17,18 @@ import type { PodContext } from './pod-access.js';
 
 export type FoundContainer = Pick<PodCommand, 'pod' | 'container'> & { node: string };
 
+export interface FoundContainers {
+  containers: FoundContainer[];
+  /** The selected pods in which no command can start. */
+  unreached: { pod: string; result: KubeFailure }[];
+}
+
+/** The pods to which a rollback returns. Unless they are required, the selector replaces those that are gone. */
+export interface PodPreference {
+  names: readonly string[];
+  isRequired: boolean;
+}
+
 const DEFAULT_CONTAINER = 'kubectl.kubernetes.io/default-container';
 const MAX_LISTED = 8;
 
@@ -41,7 +53,8 @@ const formatPods = (pods: readonly Pod[]): string =>
 export async function findContainers(
   exec: ExecAction,
   context: Attempt & PodContext,
-): Promise<FoundContainer[] | KubeFailure> {
+  preference?: PodPreference,
+): Promise<FoundContainers | KubeFailure> {
   const { scope, task } = context;
   const namespace = renderObjectName(
     exec.pod.namespace || task.run.plan.namespace,
@@ -50,21 +63,31 @@ export async function findContainers(
     scope,
   );
   const wanted = exec.container && renderObjectName(exec.container, 'exec.container', 'label', scope);
-  const pods = checkNamespaceAccess('exec', namespace, context) ?? (await findPods(exec, namespace, context));
+  const pods =
+    checkNamespaceAccess('exec', namespace, context) ??
+    (await findPods(exec, namespace, context, preference));
   if (!Array.isArray(pods)) return pods;
-  const containers: FoundContainer[] = [];
+  const found: FoundContainers = { containers: [], unreached: [] };
   for (const pod of pods) {
-    const found = checkReachablePod('exec', pod, context) ?? findContainer(pod, wanted);
-    if ('kind' in found) return found;
-    containers.push(found);
+    const one = checkReachablePod('exec', pod, context) ?? findContainer(pod, wanted);
+    if ('kind' in one) found.unreached.push({ pod: pod.metadata.name, result: one });
+    else found.containers.push(one);
   }
-  return containers;
+  for (const name of preference?.isRequired === true ? listMissing(preference, pods) : []) {
+    const message = `pod ${namespace}/${name}, in which the action ran, does not exist or has ended, and exec.pod.reselect is false`;
+    found.unreached.push({ pod: name, result: notRunning(message) });
+  }
+  return found;
 }
+
+const listMissing = ({ names }: PodPreference, pods: readonly Pod[]): string[] =>
+  names.filter((name) => !pods.some(({ metadata }) => metadata.name === name));
 
 async function findPods(
   { pod, select = 'Single' }: ExecAction,
   namespace: string,
   { kube, scope, signal }: Attempt,
+  preference: PodPreference | undefined,
 ): Promise<Pod[] | KubeFailure> {
   if (pod.selector === undefined) {
     const name = renderObjectName(pod.name ?? '', 'exec.pod.name', 'subdomain', scope);
@@ -73,11 +96,32 @@ async function findPods(
       ? notRunning(`exec.pod.name: pod ${namespace}/${name} does not exist`)
       : [found];
   }
+  const listLive = async (
+    selection: { labelSelector: string } | { fieldSelector: string },
+  ): Promise<Pod[]> => {
+    const pods: Pod[] = [];
+    for await (const { items } of listPages<Pod>(kube, POD_TYPE, { namespace, ...selection, signal }))
+      pods.push(...items.filter(isLivePod));
+    return pods;
+  };
   const labelSelector = renderSelector(pod.selector, scope);
-  const live: Pod[] = [];
-  for await (const { items } of listPages<Pod>(kube, POD_TYPE, { namespace, labelSelector, signal }))
-    live.push(...items.filter(isLivePod));
+  const live = await listLive({ labelSelector });
   const shown = `exec.pod.selector ${labelSelector} in namespace ${namespace}`;
+  if (preference === undefined) return selectPods(live, select, shown);
+  // Their labels may have changed. A plan with a selector need not be allowed to get a pod.
+  const relabelled = await Promise.all(
+    listMissing(preference, live).map((name) => listLive({ fieldSelector: `metadata.name=${name}` })),
+  );
+  const known = [...live, ...relabelled.flat()];
+  const preferred = preference.names.flatMap(
+    (name) => known.find(({ metadata }) => metadata.name === name) ?? [],
+  );
+  if (preference.isRequired || preferred.length === preference.names.length) return preferred;
+  if (preferred.length === 0) return selectPods(live, select, shown);
+  return select === 'All' ? [...new Set([...preferred, ...live])] : preferred;
+}
+
+function selectPods(live: Pod[], select: ExecAction['select'], shown: string): Pod[] | KubeFailure {
   if (live.length === 0) return notRunning(`${shown} matches no running pod`);
   // A pod that is not ready can still accept writes, so a command for all pods must not leave it out.
   if (select === 'All') return live;

@@ -34,6 +34,8 @@ export interface ActionInScope {
   action: Action;
   scope: RenderScope;
   custom: boolean;
+  /** The action that the custom rollback undoes. */
+  undoneAction?: Action;
 }
 
 /**
@@ -68,7 +70,9 @@ export function resolveActionScope(view: ActionView, body: ActionBody): ActionIn
   };
   const problem = problems.find(({ isAbsent }) => !isExcused(view, body.action, scope, isAbsent));
   if (problem !== undefined) throw new RenderError('UndefinedOutput', problem.message);
-  return { action: rollback ?? body.action, scope, custom: rollback !== undefined };
+  return rollback === undefined
+    ? { action: body.action, scope, custom: false }
+    : { action: rollback, scope, custom: true, undoneAction: body.action };
 }
 
 /** An action that its condition skips needs no values. But `has()` must not take an unusable value for an absent one. */

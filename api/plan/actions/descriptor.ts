@@ -91,6 +91,8 @@ export interface ActionDescriptor<Block = unknown> {
   readonly revision2Fields?: readonly string[];
   /** The same for a worker of release 0.2.0. */
   readonly revision3Fields?: readonly string[];
+  /** The same for a worker of release 0.3.0. */
+  readonly revision4Fields?: readonly string[];
   /** Prior state is captured even though the type has no operations. */
   readonly captures?: true;
   /** Replace deletes and recreates the object. Default: it is overwritten in place. */

@@ -28,13 +28,19 @@ const execActionSchema = z
           .optional()
           .describe('Name of the pod, which need not be ready; not with selector.'),
         selector: labelSelectorSchema.optional().describe('Selects the pod by its labels.'),
+        reselect: z
+          .boolean()
+          .optional()
+          .describe(
+            "For a rollback with its action's selector. False: it runs in the pods that the action reached. True: it selects again, and any pod counts as undone. Default: Any and All return to those pods, and Single selects again.",
+          ),
       })
       .describe('The pod to run the command in. May contain placeholders.'),
     select: z
       .enum(['Single', 'Any', 'All'])
       .optional()
       .describe(
-        'With a selector: the Single ready pod (default), Any ready pod, or All pods in turn, ready or not.',
+        'With a selector: the Single ready pod (default), Any ready pod, or All pods, ready or not. All runs in turn, but concurrently in an Emergency run and in an undo.',
       ),
     container: z
       .string()
@@ -53,9 +59,7 @@ const execActionSchema = z
     directStdin: z
       .boolean()
       .optional()
-      .describe(
-        'The command reads all of stdin before it closes stdout or stderr, so it needs no parent shell (default false).',
-      ),
+      .describe('Streams stdin to the command without a shell, so it may get only a part (default false).'),
     successCodes: z
       .array(z.int().min(0).max(255))
       .min(1)
@@ -83,6 +87,11 @@ export type ExecAction = z.infer<typeof execActionSchema>;
 
 export const EXEC_VARIABLES: readonly string[] = ['stdout', 'stderr', 'json', 'exitCode'];
 
+export const MAX_RECORDED_PODS = 256;
+
+/** A pipe holds this much, so it reaches the container at once. */
+export const MAX_SAFE_DIRECT_STDIN_BYTES = 64 * 1024;
+
 export const isRepeatable = ({ idempotent, readOnly }: ExecAction): boolean =>
   idempotent === true || readOnly === true;
 
@@ -102,9 +111,15 @@ export const exec = {
       })
       .optional()
       .describe('Exec: how the command ended.'),
+    execPods: z
+      .array(z.string())
+      .max(MAX_RECORDED_PODS)
+      .optional()
+      .describe('Exec with a selector: the pods in which the command has run, or may have.'),
   },
   conditions: ['until', 'failWhen'],
   revision3Fields: ['command'],
+  revision4Fields: ['pod.reselect'],
   secretFields: ['stdin'],
   hasSecretOutputs: true,
   resultVariables: () => EXEC_VARIABLES,
@@ -136,6 +151,14 @@ function checkPod({ pod, select, container }: ExecAction, step: StepFields, path
         `${path}.select`,
         'InvalidField',
         `is ${select}, which applies only with pod.selector; remove it`,
+      ),
+    );
+  if (pod.reselect !== undefined && pod.selector === undefined)
+    problems.push(
+      error(
+        `${path}.pod.reselect`,
+        'InvalidField',
+        `is ${pod.reselect}, which applies only with pod.selector; remove it`,
       ),
     );
   if (select === 'All' && (step.outputs ?? step.secretOutputs) !== undefined)
@@ -172,7 +195,13 @@ function checkCommand(block: ExecAction, { secrets }: StepFields, path: string):
         `has the placeholder ${code.placeholder.text}, whose value the shell would run as code; pass it as an argument, as in [sh, -c, 'echo "$1"', sh, VALUE], or in stdin to a command without placeholders`,
       ),
     );
-
+  if (
+    block.directStdin === true &&
+    new TextEncoder().encode(block.stdin).length > MAX_SAFE_DIRECT_STDIN_BYTES
+  ) {
+    const message = 'is true with more than 64 KiB of stdin, which a lost connection can cut; remove it';
+    problems.push({ ...warning(`${path}.directStdin`, 'SuspectField', message), isAdvice: true });
+  }
   return problems;
 }
 

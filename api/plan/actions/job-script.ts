@@ -2,11 +2,41 @@
 import { z } from 'zod';
 import { GROUP } from '../../core/group.js';
 import type { Problem } from '../../core/problem.js';
+import { PRESERVE } from '../../core/schema.js';
+import { jobPodFields } from '../../core/schemas/pod-fields.js';
 import { childPath, error, formatFieldValue } from '../../core/schemas/fields.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import type { RenderScope } from '../template/render-scope.js';
-import { renderString } from '../template/render.js';
+import { renderString, renderValue } from '../template/render.js';
 import { checkName } from '../validate/names.js';
+import { buildScriptCommand } from './script-interpreter.js';
+
+const amounts = (description: string) => z.looseObject({}).optional().meta(PRESERVE).describe(description);
+const id = (description: string) =>
+  z
+    .int()
+    .min(0)
+    .max(2 ** 31 - 1)
+    .optional()
+    .describe(description);
+
+/** A worker of release 0.3.0 would ignore these. Their strings may contain placeholders. */
+export const scriptPodFields = {
+  resources: z
+    .object({ requests: amounts('Resource requests.'), limits: amounts('Resource limits.') })
+    .optional()
+    .describe('Compute resources of the container.'),
+  ...jobPodFields,
+  affinity: z.looseObject({}).optional().meta(PRESERVE).describe('Affinity of the pod.'),
+  priorityClassName: z.string().min(1).max(1024).optional().describe('PriorityClass of the pod.'),
+  imagePullSecrets: z
+    .array(z.object({ name: z.string().min(1).max(1024).describe('Name of the Secret.') }))
+    .max(16)
+    .optional()
+    .describe("Secrets in the Job's namespace with which the image is pulled."),
+  runAsUser: id("User of the script (default 65534, or on OpenShift one from the namespace's range)."),
+  runAsGroup: id('Group of the script (default 65534 with that user).'),
+} as const;
 
 export const jobScriptSchema = z
   .object({
@@ -21,7 +51,9 @@ export const jobScriptSchema = z
       .min(1)
       .max(64)
       .optional()
-      .describe("The interpreter, which gets the script's path as its last argument (default sh -eu)."),
+      .describe(
+        "The interpreter, which gets the script's path as its last argument (default: that of the #! line, or sh; a shell gets -eu).",
+      ),
     env: z
       .record(z.string(), z.string())
       .optional()
@@ -32,13 +64,18 @@ export const jobScriptSchema = z
       .max(1024)
       .optional()
       .describe('ServiceAccount of the pod (default: no token is mounted).'),
+    ...scriptPodFields,
   })
-  .describe('A script to run once, instead of template. Its pod passes Pod Security restricted.');
+  .describe(
+    'A script to run once, instead of template. Unless it runs as root, its pod passes Pod Security restricted.',
+  );
 export type JobScript = z.infer<typeof jobScriptSchema>;
 
 const SOURCE_ANNOTATION = `${GROUP}/script`;
 /** Most images have a passwd entry for this user, without which ssh does not start. */
-const NOBODY = 65_534;
+const NOBODY = { runAsUser: 65_534, runAsGroup: 65_534 };
+
+export type ScriptUser = Pick<JobScript, 'runAsUser' | 'runAsGroup'>;
 
 /** The copy of a script's secrets lasts as long as its Job. */
 const SECRET_TTL_SECONDS = 3600;
@@ -47,15 +84,20 @@ const SECRET_TTL_SECONDS = 3600;
 const withoutExpansion = (text: string): string => text.replaceAll('$', () => '$$');
 
 /**
- * @param secret the Secret that has the variables with secret values, and their names
+ * @param options.secret the Secret that has the variables with secret values, and their names
+ * @param options.user applies if the script names none
  * @throws RenderError
  */
 export function buildScriptTemplate(
   script: JobScript,
   scope: RenderScope,
-  secret?: { name: string; keys: readonly string[] },
+  {
+    secret,
+    user = NOBODY,
+  }: { secret?: { name: string; keys: readonly string[] }; user?: ScriptUser | undefined } = {},
 ): Record<string, unknown> {
-  const { image, source, command = ['sh', '-eu'], serviceAccountName } = script;
+  const { image, source, serviceAccountName, runAsUser, runAsGroup } = script;
+  const { resources, labels, annotations, ...scheduling } = renderPodFields(script, scope);
   const env = Object.entries({ HOME: '/tmp', ...script.env }).map(([name, value]) =>
     secret?.keys.includes(name) === true
       ? { name, valueFrom: { secretKeyRef: { name: secret.name, key: name } } }
@@ -64,8 +106,9 @@ export function buildScriptTemplate(
   const container = {
     name: 'script',
     image: renderString(image, scope),
-    command: [...command.map(withoutExpansion), '/drover/script'],
+    command: buildScriptCommand(script).map(withoutExpansion),
     env,
+    ...(resources !== undefined && { resources }),
     workingDir: '/tmp',
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
     volumeMounts: [
@@ -80,10 +123,11 @@ export function buildScriptTemplate(
       ? { automountServiceAccountToken: false }
       : { serviceAccountName: renderString(serviceAccountName, scope) }),
     enableServiceLinks: false,
+    ...scheduling,
     securityContext: {
-      runAsNonRoot: true,
-      runAsUser: NOBODY,
-      runAsGroup: NOBODY,
+      runAsNonRoot: runAsUser !== 0,
+      ...(runAsUser === undefined ? user : { runAsUser }),
+      ...(runAsGroup !== undefined && { runAsGroup }),
       seccompProfile: { type: 'RuntimeDefault' },
     },
     containers: [container],
@@ -92,13 +136,28 @@ export function buildScriptTemplate(
       { name: 'tmp', emptyDir: {} },
     ],
   };
+  const metadata = {
+    ...(labels && { labels }),
+    annotations: { ...annotations, [SOURCE_ANNOTATION]: source },
+  };
   return {
+    metadata: { ...(labels && { labels }), ...(annotations && { annotations }) },
     spec: {
       backoffLimit: 0,
       ...((secret?.keys.length ?? 0) > 0 && { ttlSecondsAfterFinished: SECRET_TTL_SECONDS }),
-      template: { metadata: { annotations: { [SOURCE_ANNOTATION]: source } }, spec: pod },
+      template: { metadata, spec: pod },
     },
   };
+}
+
+type PodFields = Pick<JobScript, Exclude<keyof typeof scriptPodFields, keyof ScriptUser>>;
+
+function renderPodFields(
+  { runAsUser: _, runAsGroup: __, ...script }: JobScript,
+  scope: RenderScope,
+): PodFields {
+  const given = Object.entries(script).filter(([field]) => Object.hasOwn(scriptPodFields, field));
+  return renderValue(Object.fromEntries(given), scope) as PodFields;
 }
 
 export function checkJobScript(

@@ -5,7 +5,7 @@ export interface ShellCode {
   text: string;
 }
 
-const SHELL = /(^|\/)(ba|da|a|k|z)?sh$/;
+export const SHELL = /(^|\/)(ba|da|a|k|z)?sh$/;
 const SU = /(^|\/)(su|runuser)$/;
 const SSH = /(^|\/)ssh$/;
 const SUDO = /(^|\/)sudo$/;

@@ -169,6 +169,10 @@ export const KUBERNETES_ACTIONS = {
       'The Job was deleted before it finished.',
       'Check what deletes Jobs in the namespace, and what the Job had done.',
     ],
+    ShellMissing: [
+      "The image lacks the shell of the script's `#!` line, so `sh` ran the script, and may have misread it.",
+      'Check what the script did. Use an image with that shell, or change the line.',
+    ],
     JobFailed: ['The Job failed.', 'Read its log. The message has the last lines.'],
     KindNotFound: [
       'The cluster does not serve the kind.',

@@ -99,6 +99,10 @@ export const CONDITIONS = {
       'The actions of the recovery were left out, or a user skipped a health check, so there is no recovery time.',
       'Check why they were skipped. In a drill, set `drill: Run` on them.',
     ],
+    PodQuota: [
+      "A ResourceQuota requires CPU or memory settings that a Job's pod lacks.",
+      'Set `job.script.resources` or those of the template, or add a LimitRange with defaults.',
+    ],
     SecretQuota: [
       'A ResourceQuota has no room for the Secrets in which a run keeps its prior state.',
       'Raise the quota, or delete old executions, which own such Secrets.',

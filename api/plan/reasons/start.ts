@@ -242,6 +242,10 @@ export const REVERTS = {
       "The undo scaled a workload to zero, and its pods did not stop within the timeout of the plan's Wait.",
       'Revert again when they have stopped. If you know that they cannot write, revert with `--skip`.',
     ],
+    OtherPod: [
+      'A rollback has succeeded, but not in every pod that its action changed.',
+      'Check the pods that the message names. Set `exec.pod.reselect` to say which pods the rollback needs.',
+    ],
     WorkNotUndone: [
       'A Job without a rollback was deleted, which does not reverse what it did.',
       'Undo its work yourself. Add a `rollback` to the action, or set `job.readOnly` if the Job changes nothing.',

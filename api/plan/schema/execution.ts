@@ -188,6 +188,11 @@ export const executionStatusSchema = z
       .max(2000)
       .optional()
       .describe('Actions that reverts have undone so far, as stage/workflow/action positions.'),
+    undoneElsewhere: z
+      .array(z.string())
+      .max(2000)
+      .optional()
+      .describe('Those of them whose rollback has missed a pod that the action changed.'),
     unfinishedHooks: z
       .array(z.string())
       .max(2000)

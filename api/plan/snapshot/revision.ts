@@ -12,10 +12,16 @@ import { usesStageOutputs } from './passed-sources.js';
 import type { Snapshot } from './snapshot-types.js';
 import { drillSpecOf } from '../drill/fenced.js';
 
-/** Returns 3 if a snapshot uses a field that release 0.2.0 would ignore, and otherwise 2 if 0.1.0 would. */
-export function findRequiredRevision({ plan, workflows, runMode, assumeDown }: Snapshot): 2 | 3 | undefined {
+/** Returns 4 if a snapshot uses a field that release 0.3.0 would ignore, 3 if 0.2.0 would, and 2 if 0.1.0 would. */
+export function findRequiredRevision({
+  plan,
+  workflows,
+  runMode,
+  assumeDown,
+}: Snapshot): 2 | 3 | 4 | undefined {
   const actions = Object.values(workflows).flatMap(({ spec }) => spec.actions);
   const withRollbacks = [...actions, ...actions.flatMap((action) => rollbackOf(action) ?? [])];
+  if (withRollbacks.some((action) => usesAnyField(action, 'revision4Fields'))) return 4;
   const { stages } = plan.spec;
   const spansStages = usesStageOutputs(stages) || stages.some((stage) => stage.finally === true);
   if (assumeDown !== undefined || spansStages || withRollbacks.some(needsRevision3)) return 3;
@@ -35,7 +41,7 @@ const needsRevision3 = (action: Action): boolean =>
     (text) => text.includes('toJson') && findPlaceholders(text).placeholders.some(({ isJson }) => isJson),
   );
 
-function usesAnyField(action: Action, list: 'revision2Fields' | 'revision3Fields'): boolean {
+function usesAnyField(action: Action, list: `revision${2 | 3 | 4}Fields`): boolean {
   const valueAt = (path: string): unknown =>
     path.split('.').reduce((value, key) => (isObject(value) ? value[key] : undefined), blockOf(action));
   const fields = findDescriptor(action.type)?.[list] ?? [];

@@ -3,14 +3,14 @@ import type { UndoStageInput } from '../snapshot/run.js';
 import type { ActionStatus, StageStatus } from '../types.js';
 import { WORK_NOT_UNDONE } from './job-work.js';
 import { LEFT_IN_OTHER_CLUSTER } from './other-cluster.js';
-import { LEFT_TO_ATTEMPT, positionOf } from './undo.js';
+import { LEFT_TO_ATTEMPT, OTHER_POD, positionOf } from './undo.js';
 
 /** Skip reasons which mean that an item needs no undo or has already been undone. */
 const SETTLED = new Set(['AlreadyUndone', 'NotExecuted', 'NoEffect', 'NothingToUndo', LEFT_TO_ATTEMPT]);
 
 const isUndone = (action: ActionStatus): boolean =>
   action.phase === 'Succeeded'
-    ? action.reason !== WORK_NOT_UNDONE
+    ? action.reason !== WORK_NOT_UNDONE && action.reason !== OTHER_POD
     : action.phase === 'Skipped' && SETTLED.has(action.reason ?? '');
 
 function positions(
@@ -36,7 +36,9 @@ export const listUndonePositions = (index: number, status: StageStatus): string[
     status,
     ({ phase, reason }) =>
       phase === 'Succeeded' ||
-      ['AlreadyUndone', LEFT_IN_OTHER_CLUSTER, LEFT_TO_ATTEMPT, WORK_NOT_UNDONE].includes(reason ?? ''),
+      ['AlreadyUndone', LEFT_IN_OTHER_CLUSTER, LEFT_TO_ATTEMPT, OTHER_POD, WORK_NOT_UNDONE].includes(
+        reason ?? '',
+      ),
   );
 
 /** Positions in a stage whose effect remains. */
@@ -53,20 +55,32 @@ export const listWorkPositions = (index: number, status: StageStatus): string[] 
 
 const STOPPED = new Set(['UndoStopped', 'Cancelled', 'Interrupted', 'MayHaveRun']);
 
-/** Lists the rollback hooks that an undo planned and did not finish, if there are any. */
-export function reportUnfinishedHooks(stages: readonly Pick<UndoStageInput, 'index' | 'status'>[]): {
-  unfinishedHooks?: string[];
-} {
+/** What a later revert must know besides the undone positions. Empty lists are absent. */
+export interface UndoRemainder {
+  /** The rollback hooks that the undo planned and did not finish. */
+  unfinishedHooks?: string[] | undefined;
+  /** The rollbacks that have missed a pod. They do not run again, and never count as complete. */
+  undoneElsewhere?: string[] | undefined;
+}
+
+export function reportUndoRemainder(
+  stages: readonly Pick<UndoStageInput, 'index' | 'status'>[],
+): UndoRemainder {
   const isUnfinished = ({ phase, reason = '' }: ActionStatus): boolean =>
     phase === 'Skipped' ? STOPPED.has(reason) : phase !== 'Succeeded';
   const unfinishedHooks = stages.flatMap(({ index, status }) => positions(index, status, isUnfinished, true));
-  return unfinishedHooks.length === 0 ? {} : { unfinishedHooks };
+  const undoneElsewhere = stages.flatMap(({ index, status }) =>
+    positions(index, status, ({ reason }) => reason === OTHER_POD),
+  );
+  return {
+    ...(unfinishedHooks.length > 0 && { unfinishedHooks }),
+    ...(undoneElsewhere.length > 0 && { undoneElsewhere }),
+  };
 }
 
-export interface RevertReport {
+export interface RevertReport extends UndoRemainder {
   undone: string[];
   unreverted: string[];
-  unfinishedHooks?: string[];
   /** Nothing but the work of Jobs is unreverted. */
   leavesOnlyWork?: true;
 }
@@ -83,7 +97,7 @@ export function buildRevertReport(stages: readonly StageStatus[]): RevertReport 
       )
     : [];
   return {
-    ...reportUnfinishedHooks(stages.map((status, index) => ({ index, status }))),
+    ...reportUndoRemainder(stages.map((status, index) => ({ index, status }))),
     undone: listAll(listUndonePositions).filter((position) => !repeated.includes(position)),
     unreverted,
     ...(work.length > 0 && work.length === unreverted.length && { leavesOnlyWork: true }),

@@ -16,10 +16,13 @@ export function buildUndoRecord(forward: ActionStatus): ActionStatus {
         ({ message: _m, startTime: _s, completionTime: _c, retryCount: _r, ...record }) => record,
       ),
     }),
-    ...(trace !== undefined && { outputs: trace }),
+    ...(trace !== undefined && { outputs: { ...trace, ...pickPods(outputs) } }),
     ...pickOtherClusters(forward),
   };
 }
+
+const pickPods = ({ exec, execPods }: ActionOutputs = {}): ActionOutputs =>
+  execPods === undefined ? { ...(exec && { exec }) } : { execPods };
 
 const pickOtherClusters = ({ ranIn, leftIn }: ActionStatus): Pick<ActionStatus, 'ranIn' | 'leftIn'> => ({
   ...(ranIn !== undefined && { ranIn }),

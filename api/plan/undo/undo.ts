@@ -29,6 +29,8 @@ export interface UndoRequest {
   statuses: readonly StageStatus[];
   /** Positions that earlier reverts have undone. */
   undone: readonly string[];
+  /** Those among them whose rollback has missed a pod. */
+  undoneElsewhere?: readonly string[] | undefined;
   /** Positions whose undo the user has asked to leave out. */
   skip?: readonly string[] | undefined;
   /** The attempts that have the same custom rollbacks, by position. */
@@ -50,6 +52,7 @@ interface Exempt {
   isLost: boolean;
   undoUnknown: boolean;
   undone: ReadonlySet<string>;
+  undoneElsewhere: ReadonlySet<string>;
   skip: ReadonlySet<string>;
   leftTo: UndoRequest['leftTo'];
 }
@@ -68,6 +71,7 @@ export function planUndo(request: UndoRequest): UndoStageInput[] {
       if (stage === undefined || stage.staysInEffect === true) return [];
       const plan = planStage(index, withPassedValues(stage, request.statuses), status, {
         undone: new Set(request.undone),
+        undoneElsewhere: new Set(request.undoneElsewhere),
         skip: new Set(request.skip),
         leftTo: request.leftTo,
         unfinishedHooks: new Set(request.unfinishedHooks),
@@ -88,6 +92,7 @@ const leavesEffects = (status: StageStatus): boolean =>
         'MayHaveRun',
         LEFT_IN_OTHER_CLUSTER,
         LEFT_TO_ATTEMPT,
+        OTHER_POD,
         WORK_NOT_UNDONE,
       ].includes(reason),
     ),
@@ -161,6 +166,7 @@ function planWorkflow(
     const action = input?.actions[a];
     const at = { ...place, action: a };
     const skip =
+      (exempt.undoneElsewhere.has(positionOf(at)) ? RAN_IN_OTHER_POD : undefined) ??
       skipReason(action, forward, {
         isUndone: exempt.undone.has(positionOf(at)),
         undoUnknown: exempt.undoUnknown,
@@ -206,6 +212,13 @@ function planWorkflow(
     isResumed,
   };
 }
+
+/** The reason of a rollback that has succeeded, but not in every pod that its action changed (S11.16). */
+export const OTHER_POD = 'OtherPod';
+const RAN_IN_OTHER_POD = {
+  reason: OTHER_POD,
+  message: 'an earlier undo has run its rollback, but not in every pod that the action changed',
+};
 
 export const LEFT_TO_ATTEMPT = 'LeftToAttempt';
 

@@ -33,7 +33,8 @@ function toStep(item: Item, place: Pick<ViewStep, 'id' | 'parent' | 'level' | 'n
     ...place,
     phase,
     tone:
-      (phase === 'Skipped' && NOTABLE_SKIPS.has(reason)) || reason === 'NoEvidence'
+      (phase === 'Skipped' && NOTABLE_SKIPS.has(reason)) ||
+      ['NoEvidence', 'OtherPod', 'ShellMissing'].includes(reason ?? '')
         ? 'warning'
         : toneOfPhase(phase),
     start: item.startTime,

@@ -14,7 +14,7 @@ import {
 } from './common.js';
 import { inventorySpecSchema, inventoryStatusSchema } from './inventory.js';
 import { engineOptionFields } from './engine-options.js';
-import { jobPodFields } from './job.js';
+import { jobPodFields } from '../../core/schemas/pod-fields.js';
 import { identifier } from './generated.js';
 
 /** The states of a workspace, derived from its latest run (T3.6). */

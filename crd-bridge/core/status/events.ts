@@ -4,6 +4,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import { isAlreadyExists } from '../../../kube/error.js';
 import type { Cacheable } from '../../../kube/informer.js';
 import type { OnWrite } from './writer.js';
+import { withoutQuotedOutput } from '../../../api/core/quoted-output.js';
 
 export interface EventNote {
   type: 'Normal' | 'Warning';
@@ -105,7 +106,7 @@ export function createEventRecorder(options: {
         type: note.type,
         reason: note.reason,
         action: note.action,
-        note: truncateWithEllipsis(note.message, MAX_NOTE_LENGTH),
+        note: truncateWithEllipsis(withoutQuotedOutput(note.message), MAX_NOTE_LENGTH),
         regarding: {
           apiVersion: object.apiVersion,
           kind: object.kind,

@@ -141,6 +141,7 @@ async function copyPriorState(deps: CopyDeps, execution: DRPlanExecution): Promi
     [],
     (action) =>
       action.outputs?.secretOutputsIn !== undefined ||
+      (action.type === 'Exec' && action.phase === 'Failed') ||
       (action.phase !== 'Pending' && !isPassive(action) && !WITHOUT_PRIOR_STATE.has(action.type ?? '')),
   );
   if (writes.length === 0) return;

@@ -83,7 +83,7 @@ async function planUnreadSteps(
     metadata: { name, namespace = 'default' },
     status = {},
   } = execution;
-  const { snapshotRef, undone = [], unfinishedHooks, reason } = status;
+  const { snapshotRef, undone = [], undoneElsewhere, unfinishedHooks, reason } = status;
   if (snapshotRef === undefined) return [];
   try {
     const snapshot = await deps.snapshots.read({ ...snapshotRef, namespace });
@@ -95,7 +95,15 @@ async function planUnreadSteps(
     return listUnreadSteps(
       name,
       status,
-      planUndo({ stages, statuses, undone, unfinishedHooks, leftTo, isLost: hasUnknownEnd(reason) }),
+      planUndo({
+        stages,
+        statuses,
+        undone,
+        undoneElsewhere,
+        unfinishedHooks,
+        leftTo,
+        isLost: hasUnknownEnd(reason),
+      }),
     );
   } catch (error) {
     if (error instanceof KubeError) throw error;

@@ -98,6 +98,7 @@ export function compileWork(
     stages,
     statuses: stageStatuses,
     undone,
+    undoneElsewhere: target.status?.undoneElsewhere,
     unfinishedHooks,
     undoUnknown,
     skip: expandSkips(choices.skip, stages),

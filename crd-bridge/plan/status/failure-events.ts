@@ -11,11 +11,13 @@ export function recordProgressEvents(
   { before, after }: { before: DRPlanExecutionStatus | undefined; after: DRPlanExecutionStatus | undefined },
 ): void {
   for (const { key, stage, workflow, action } of findNewFailures(before, after ?? {})) {
+    const failure = action.phase === 'Failed' ? 'ActionFailed' : 'FailureTolerated';
+    const isWarning = action.phase !== 'Failed' && action.reason !== 'ToleratedInEmergency';
     events.record(execution, {
       type: 'Warning',
-      reason: action.phase === 'Failed' ? 'ActionFailed' : 'FailureTolerated',
+      reason: isWarning ? 'ActionWarning' : failure,
       action: 'Execute',
-      message: `action "${action.name}" of workflow "${workflow}" in stage "${stage}" failed: ${action.reason ?? ''}: ${action.message ?? ''}`,
+      message: `action "${action.name}" of workflow "${workflow}" in stage "${stage}" ${isWarning ? 'has a warning' : 'failed'}: ${action.reason ?? ''}: ${action.message ?? ''}`,
       key,
     });
   }

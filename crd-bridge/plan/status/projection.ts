@@ -297,6 +297,7 @@ export function applyFinish(
       ...(update.cancelRequest !== undefined && { cancelRequest: update.cancelRequest }),
       ...(revert && update.unreverted !== undefined && { unreverted: update.unreverted.slice(0, 256) }),
       ...(!revert && undone.length > 0 && { undone }),
+      ...(!revert && update.undoneElsewhere !== undefined && { undoneElsewhere: update.undoneElsewhere }),
       ...(!revert && update.unfinishedHooks !== undefined && { unfinishedHooks: update.unfinishedHooks }),
       ...(update.undoMayRun === true && { undoMayRun: true }),
     },
@@ -361,9 +362,10 @@ export interface FailedAction {
 }
 
 const hasFailed = (action: ActionStatus | undefined): boolean =>
-  action?.phase === 'Failed' || action?.reason === 'ToleratedInEmergency';
+  action?.phase === 'Failed' ||
+  ['ToleratedInEmergency', 'ShellMissing', 'OtherPod'].includes(action?.reason ?? '');
 
-/** Returns the actions that failed between two versions of a status. */
+/** Returns the actions that failed, or ended with a warning, between two versions of a status. */
 export function findNewFailures(
   before: DRPlanExecutionStatus | undefined,
   after: DRPlanExecutionStatus,

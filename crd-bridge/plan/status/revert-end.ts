@@ -28,7 +28,9 @@ export function buildFullyRevertedCondition(
     update.phase === 'Succeeded' && update.leavesOnlyWork === true && update.readBack?.status !== 'False';
   const message = complete
     ? `everything that the execution did was undone${formatUnconfirmedSuffix(unconfirmed)}`
-    : [update.stillInEffect, notUndone].filter((part) => part !== undefined).join('; ') || update.message;
+    : [update.stillInEffect, notUndone, update.undoneElsewhere && update.message]
+        .filter((part) => part !== undefined)
+        .join('; ') || update.message;
   const result = withReadBack({ complete, message }, update.readBack);
   return {
     type: 'FullyReverted',
@@ -74,6 +76,7 @@ export interface RevertEnd extends Pick<
   | 'completionTime'
   | 'undone'
   | 'unreverted'
+  | 'undoneElsewhere'
   | 'unfinishedHooks'
   | 'leavesOnlyWork'
   | 'readBack'
@@ -100,6 +103,7 @@ export function applyRevertToTarget(
   return {
     ...target,
     ...(undone.length > 0 && { undone }),
+    ...(update.undoneElsewhere !== undefined && { undoneElsewhere: update.undoneElsewhere }),
     ...(update.unfinishedHooks !== undefined && { unfinishedHooks: update.unfinishedHooks }),
     ...(update.phase === 'Succeeded' &&
       !awaitsOtherCluster(revert.stages) && {

@@ -191,7 +191,7 @@ function markPassedOver(action: ActionStatus): void {
 }
 
 type ReplayedUndo = Pick<ConcludedRun, 'undoInDoubt'> &
-  Partial<Pick<FinishUpdate, 'undone' | 'unfinishedHooks' | 'rolledBack' | 'message'>>;
+  Partial<Pick<FinishUpdate, 'undone' | 'undoneElsewhere' | 'unfinishedHooks' | 'rolledBack' | 'message'>>;
 
 /** The part of a rollback within the run, or of a drill's clean-up, that had been done. */
 function replayRollback(
@@ -209,7 +209,7 @@ function replayRollback(
   const replayed = replayRecords(known, { records, forward: statuses, initial: undefined }).map((stage) =>
     closeLostStage(stage, now),
   );
-  const { undone, unfinishedHooks } = buildRevertReport(replayed);
+  const { undone, undoneElsewhere, unfinishedHooks } = buildRevertReport(replayed);
   const doubts = listPlacedActions(replayed).filter(
     ({ status }) => status.phase === 'Failed' && mayHaveEffect(status),
   );
@@ -219,6 +219,7 @@ function replayRollback(
   };
   return {
     undone,
+    undoneElsewhere,
     unfinishedHooks,
     undoInDoubt: doubts,
     ...(doubts.length > 0 && { message: `${message}; undo in doubt: ${formatActions(doubts)}` }),

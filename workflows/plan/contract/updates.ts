@@ -107,6 +107,8 @@ export interface FinishUpdate {
   leavesOnlyWork?: true;
   /** The positions of the rollback hooks that the run's undo did not finish. */
   unfinishedHooks?: string[] | undefined;
+  /** The positions among `undone` whose rollback has missed a pod. */
+  undoneElsewhere?: string[] | undefined;
   undoMayRun?: true | undefined;
   /** Set by the bridge: how the targets compare with the run's writes, or with its undo. */
   readBack?: ReadBackVerdict | undefined;

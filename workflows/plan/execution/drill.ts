@@ -45,15 +45,19 @@ export async function runDrill(
 
 async function cleanUpDrill(
   context: RunContext,
-): Promise<Pick<RunConclusion, 'undone' | 'unfinishedHooks' | 'undoMayRun'> & { cleanUp: CleanUpResult }> {
+): Promise<
+  Pick<RunConclusion, 'undone' | 'unfinishedHooks' | 'undoneElsewhere' | 'undoMayRun'> & {
+    cleanUp: CleanUpResult;
+  }
+> {
   const doubt = findRollbackDoubt(context);
   if (doubt !== undefined) {
     const message = `not cleaned up, because ${doubt}; check its pod, then revert this execution`;
     return { cleanUp: { reason: 'DrillLeftovers', message } };
   }
   const undo = await undoOwnEffects(context, 'cleaning up');
-  const { undone, unfinishedHooks, undoMayRun } = undo;
-  return { cleanUp: describeCleanUp(context, undo), undone, unfinishedHooks, undoMayRun };
+  const { undone, unfinishedHooks, undoneElsewhere, undoMayRun } = undo;
+  return { cleanUp: describeCleanUp(context, undo), undone, unfinishedHooks, undoneElsewhere, undoMayRun };
 }
 
 /** The parent's later actions may need what this drill has made. A worker of release 0.2.0 cleans up at once. */

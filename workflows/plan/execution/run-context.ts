@@ -86,5 +86,6 @@ export interface RunConclusion {
   /** The positions that a rollback undid. A later revert skips them. */
   undone?: string[];
   unfinishedHooks?: string[] | undefined;
+  undoneElsewhere?: string[] | undefined;
   undoMayRun?: true | undefined;
 }

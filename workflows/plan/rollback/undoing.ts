@@ -12,7 +12,7 @@ import {
   listUnrevertedPositions,
   listUndonePositions,
   listWorkPositions,
-  reportUnfinishedHooks,
+  reportUndoRemainder,
 } from '../../../api/plan/undo/report.js';
 import { planUndo, positionOf } from '../../../api/plan/undo/undo.js';
 import { now } from '../../core/outcome.js';
@@ -21,6 +21,8 @@ import { isPatched } from '../../core/patches.js';
 import { rollbackWorkflowId, WORKFLOW_TYPES } from '../contract.js';
 import type { SettledAction } from '../contract/updates.js';
 import type { RunContext, RunConclusion } from '../execution/run-context.js';
+import type { UndoRemainder } from '../../../api/plan/undo/report.js';
+import { OTHER_POD } from '../../../api/plan/undo/undo.js';
 
 /** Undoes stages one at a time, and stops at the first that fails. */
 async function undoStages(
@@ -111,7 +113,7 @@ export async function revert(context: RunContext): Promise<RunConclusion> {
   return {
     phase: 'Succeeded',
     reason: 'Reverted',
-    message: `execution "${input.run.target?.name ?? ''}" was reverted${describeExceptions(stages)}`,
+    message: `execution "${input.run.target?.name ?? ''}" was reverted${describeExceptions(stages)}${describeMissedPods(stages)}`,
   };
 }
 
@@ -129,8 +131,13 @@ function describeExceptions(stages: readonly StageStatus[]): string {
   return reasons.includes(WORK_NOT_UNDONE) ? ', except for the work of Jobs without a rollback' : '';
 }
 
+function describeMissedPods(stages: readonly StageStatus[]): string {
+  const missed = listActionStatuses(stages).find(({ reason }) => reason === OTHER_POD);
+  return missed === undefined ? '' : `; "${missed.name}": ${missed.message ?? ''}`;
+}
+
 /** What an undo within a run has achieved. */
-export interface OwnUndo {
+export interface OwnUndo extends UndoRemainder {
   /** The positions that were undone. */
   undone: string[];
   /** The positions and stages whose effects remain. */
@@ -139,12 +146,13 @@ export interface OwnUndo {
   work: string[];
   /** The positions of actions that have neither an inverse nor a rollback. */
   irreversible: string[];
-  unfinishedHooks?: string[];
   undoMayRun?: true;
   /** The stage whose undo failed. */
   failed: StageStatus | undefined;
   /** Where removed workloads may still be running. */
   unconfirmed: string[];
+  /** Continues a message. Empty if every rollback has reached its pods. */
+  missedPods: string;
 }
 
 /** Undoing only the other stages could lift a fence while that stage's promotion stays (S5.42). */
@@ -198,26 +206,26 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
         [...plan, ...ended].flatMap(({ index, status }) => listIrreversiblePositions(index, status)),
       ),
     ],
-    ...reportUnfinishedHooks([...ended, ...left]),
+    ...reportUndoRemainder([...ended, ...left]),
     ...(failed !== undefined && mayUndoStepRun([failed]) && { undoMayRun: true }),
     failed,
     unconfirmed,
+    missedPods: describeMissedPods(ended.map(({ status }) => status)),
   };
 }
 
 /** Rolls back a failed run (`onFailure: Rollback`). */
 export async function rollBack(
   context: RunContext,
-): Promise<Pick<RunConclusion, 'rolledBack' | 'undone' | 'unfinishedHooks' | 'undoMayRun'>> {
-  const { undone, unfinishedHooks, undoMayRun, missing, work, failed, unconfirmed } = await undoOwnEffects(
-    context,
-    'rolling back',
-  );
+): Promise<Pick<RunConclusion, 'rolledBack' | 'undone' | keyof UndoRemainder | 'undoMayRun'>> {
+  const undo = await undoOwnEffects(context, 'rolling back');
+  const { undone, unfinishedHooks, undoneElsewhere, undoMayRun, missing, work, failed, unconfirmed } = undo;
   const left = [...missing, ...work.map((position) => `the work of the Jobs of ${position}`)];
-  const list = `not undone: ${left.join(', ')}`;
+  const list = `not undone: ${left.join(', ')}${undo.missedPods}`;
   return {
     undone,
     unfinishedHooks,
+    undoneElsewhere,
     undoMayRun,
     rolledBack: {
       complete: failed === undefined && left.length === 0,

@@ -1,31 +1,37 @@
 /**
- * Starts a command at most once, although Temporal repeats lost attempts (S11.5).
+ * Starts a command at most once in each pod, although Temporal repeats lost attempts (S11.5).
  *
- * | The worker is lost | The marker is | The next attempt |
+ * | The earlier attempt | The marker is | The next attempt |
  * |---|---|---|
- * | before it claims the command | absent | runs the command |
- * | after the claim, until the result is stored | `started` | fails with effect Unknown |
- * | after Kubernetes has refused the command | `released` | runs the command |
- * | after the result is stored | `ended` | returns that result |
+ * | was lost before it claimed the command | absent | runs the command |
+ * | was lost with its worker, before it stored the result | `started` | fails with effect Unknown |
+ * | was abandoned by Temporal, and its worker still reads | `started`, and renewed | waits for the result |
+ * | found that Kubernetes refused the command | `released` | runs the command |
+ * | reached only some of the pods | `started`, with `soFar` | runs it in the others |
+ * | stored the result | `ended` | returns that result |
  */
+import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import { MAX_UNCONFIRMED_STOPS } from '../../../../api/plan/schema/outage.js';
-import { formatTruncatedList } from '../../../../api/core/text.js';
-import { positionOf } from '../../../../api/plan/undo/undo.js';
-import type { PermanentFailure } from '../../../core/attempt-failure.js';
+import { startLongTimer } from '../../../../kube/long-timer.js';
+import { sleepUnlessAborted } from '../../../../runtime/poll.js';
+import { mustStopEffect } from '../../../core/abort.js';
 import { withDeclaredOutputs } from '../../attempt/declared-outputs.js';
 import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { nameStepRecord } from '../../objects/step-records.js';
-import { describeContainerPlace } from './command-result.js';
-import type { PreparedCommand } from './command.js';
-import { hasEffect, runCommand } from './command.js';
+import type { CommandResult, PodOutcome } from './command-result.js';
+import { describeContainerPlace, hasEffect, withOutputs } from './command-result.js';
+import type { CommandAttempt, PreparedCommand } from './command.js';
+import { concludeOutcomes, prepareCommand, runCommand } from './command.js';
+import { withFailureOutput } from './failure-output.js';
+import type { Marker, MarkerAccess, StartedMarker, StoredMarker } from './marker.js';
+import { openMarker, reportLostCommand } from './marker.js';
+import { recordPods } from './recorded-pods.js';
 
-type Marker =
-  | { state: 'started'; places: string[] }
-  | { state: 'released' }
-  | { state: 'ended'; result: AttemptResult };
+/** `silenceMs` includes the time that a worker needs to learn that Temporal has abandoned its attempt. */
+export const FOLLOW_TIMES = { renewMs: 3000, pollMs: 1000, silenceMs: 15_000 };
+type FollowTimes = typeof FOLLOW_TIMES;
 
-const RESULT_WRITE_MS = 5000;
+const WRITE_MS = 5000;
 
 const RACE_LOST: AttemptResult = {
   kind: 'retry',
@@ -33,73 +39,192 @@ const RACE_LOST: AttemptResult = {
   message: 'another attempt has just claimed the command',
   round: 'Unclear',
 };
+const LEFT_TO_NEXT_ATTEMPT: AttemptResult = { kind: 'interrupted', effect: 'Unknown' };
+
+const isRunning = (marker: Marker): marker is StartedMarker & { soFar?: undefined } =>
+  marker.state === 'started' && marker.soFar === undefined;
 
 export async function runAtMostOnce(
-  prepare: () => Promise<PreparedCommand | AttemptResult>,
-  attempt: Attempt,
+  exec: ExecAction,
+  attempt: CommandAttempt,
+  times: FollowTimes,
 ): Promise<AttemptResult> {
   const marker = openMarker(attempt);
-  const found = await marker.read();
-  if ('kind' in found) return found;
-  const prepared = await prepare();
-  if ('kind' in prepared) return prepared;
-  const places = prepared.containers.slice(0, MAX_UNCONFIRMED_STOPS).map(describeContainerPlace);
-  const version = await marker.write({ state: 'started', places }, found.version);
-  if (version === undefined) return RACE_LOST;
+  const { value: found, version } = await waitWhileFollowed(marker, attempt, times);
+  if (found.state === 'ended') return found.result;
+  if (isRunning(found)) return isAbandoned(attempt) ? LEFT_TO_NEXT_ATTEMPT : reportLostCommand(found);
+  const soFar = found.state === 'started' ? found : undefined;
+  const prepared = await prepareCommand(exec, attempt);
+  if ('kind' in prepared) return soFar === undefined ? prepared : afterOtherPods(prepared, soFar);
 
-  const ended = await runCommand(prepared, attempt);
-  if (ended.kind === 'interrupted' && hasEffect(ended)) return ended;
-  const result = await withDeclaredOutputs(ended, attempt);
-  const next: Marker = hasEffect(ended) ? { state: 'ended', result } : { state: 'released' };
-  // Without this write a later attempt reports an unknown effect, which is safe.
-  await marker
-    .write(next, version, AbortSignal.timeout(RESULT_WRITE_MS))
-    .catch((error: unknown) => attempt.log.warn({ err: error }, 'failed to record the end of a command'));
-  return result;
+  const earlier = soFar?.soFar?.outcomes ?? [];
+  const claim = buildClaim(prepared, earlier, attempt);
+  const claimed = await marker.write({ value: claim, version });
+  if (claimed === undefined) return RACE_LOST;
+  const update = createUpdater(marker, claimed, attempt);
+  return follow(
+    async (signal) => {
+      const outcomes = await runCommand(prepared, attempt, { earlier, signal });
+      return conclude(outcomes, prepared, { ...attempt, signal });
+    },
+    { claim, update, attempt, times },
+  );
 }
 
-/** If the command has not started, this keeps a late attempt from starting it. */
+/** If the command has not started in a pod, this keeps a late attempt from starting it. */
 export async function settleCommand(attempt: Attempt): Promise<AttemptResult> {
   const marker = openMarker(attempt);
-  const found = await marker.read();
-  if ('kind' in found) return found;
-  const result = refuseAction('Interrupted', 'the command did not start');
-  return (await marker.write({ state: 'ended', result }, found.version)) === undefined ? RACE_LOST : result;
+  const { value: found, version } = await marker.read();
+  if (found.state === 'ended') return found.result;
+  if (isRunning(found)) return reportLostCommand(found);
+  const result =
+    found.state === 'started'
+      ? afterOtherPods(refuseAction('Interrupted', 'the command did not start in the other pods'), found)
+      : refuseAction('Interrupted', 'the command did not start');
+  return (await marker.write({ value: { state: 'ended', result }, version })) === undefined
+    ? RACE_LOST
+    : result;
 }
 
-interface MarkerAccess {
-  /** Returns the action's result if the command must not start. */
-  read: () => Promise<AttemptResult | { version: string | undefined }>;
-  write: (value: Marker, version: string | undefined, signal?: AbortSignal) => Promise<string | undefined>;
-}
+const isAbandoned = ({ signal }: Attempt): boolean => signal.aborted && !mustStopEffect(signal);
 
-function openMarker({ task: { run, at, direction, round }, stores, signal }: Attempt): MarkerAccess {
-  if (stores === undefined) throw new Error('a command cannot run during preflight');
-  // The task's round changes only when a user repeats the action. The attempt's round can go back after a crash.
-  const key = {
-    run,
-    at,
-    name: nameStepRecord('command', run.uid, `${positionOf(at)}/${direction}/${round}`),
-  };
-  return {
-    async read() {
-      const found = await stores.records.read<Marker>(key, signal);
-      if (found.kind === 'untrusted') return resultLost(found.why);
-      if (found.kind === 'absent' || found.value.state === 'released') return { version: found.version };
-      if (found.value.state === 'ended') return found.value.result;
-      const { places } = found.value;
-      return {
-        ...resultLost(`an earlier attempt in ${formatTruncatedList(places, 8)} was lost`),
-        outputs: { stopUnconfirmed: places },
-      };
-    },
-    write: (value, version, own = signal) => stores.records.write(key, { value, version }, own),
-  };
-}
-
-const resultLost = (cause: string): PermanentFailure => ({
-  kind: 'failed',
-  reason: 'CommandResultLost',
-  message: `${cause}, so the command may have run and is not started again; check the pod, then retry or skip the action`,
-  effect: 'Unknown',
+const afterOtherPods = (
+  result: Exclude<CommandResult, { kind: 'succeeded' }>,
+  { soFar, outputs }: StartedMarker,
+): AttemptResult => ({
+  ...result,
+  message: `${result.message}; before that, ${soFar?.message}`,
+  effect: outputs?.stopUnconfirmed === undefined ? 'Done' : 'Unknown',
+  outputs,
 });
+
+/** Compares no clocks: the marker must change within `silenceMs`. */
+async function waitWhileFollowed(
+  marker: MarkerAccess,
+  attempt: Attempt,
+  { pollMs, silenceMs }: FollowTimes,
+): Promise<StoredMarker> {
+  let found = await marker.read();
+  for (let silentMs = 0; isRunning(found.value) && silentMs < silenceMs; silentMs += pollMs) {
+    attempt.reportProgress('waiting for the result of the command, which an earlier attempt has started');
+    await sleepUnlessAborted(pollMs, attempt.signal);
+    const now = await marker.read().catch((error: unknown) => {
+      if (!attempt.signal.aborted) throw error;
+    });
+    if (now === undefined) break;
+    if (now.version !== found.version) silentMs = 0;
+    found = now;
+  }
+  return found;
+}
+
+function buildClaim(
+  prepared: PreparedCommand,
+  earlier: readonly PodOutcome[],
+  attempt: Attempt,
+): StartedMarker {
+  const before = earlier.map(({ pod }) => pod);
+  const containers = prepared.containers.filter(({ pod }) => !before.includes(pod.name));
+  return {
+    state: 'started',
+    places: containers.slice(0, MAX_UNCONFIRMED_STOPS).map(describeContainerPlace),
+    outputs: recordPods(prepared.exec, [...before, ...containers.map(({ pod }) => pod.name)], attempt),
+  };
+}
+
+interface Concluded {
+  result: AttemptResult;
+  next: Marker;
+}
+
+async function conclude(
+  outcomes: readonly PodOutcome[],
+  prepared: PreparedCommand,
+  attempt: Attempt,
+): Promise<Concluded> {
+  const ran = outcomes.filter(({ result }) => hasEffect(result));
+  const pods = recordPods(
+    prepared.exec,
+    ran.map(({ pod }) => pod),
+    attempt,
+  );
+  const combined = withOutputs(concludeOutcomes(outcomes, prepared), pods);
+  const result = await withDeclaredOutputs(await withFailureOutput(combined, outcomes, attempt), attempt);
+  if (ran.length === 0) return { result, next: { state: 'released' } };
+  if (combined.kind === 'succeeded' || combined.kind === 'failed')
+    return { result, next: { state: 'ended', result } };
+  const soFar = { outcomes: ran.map(toStoredOutcome), message: combined.message ?? '' };
+  return { result, next: { state: 'started', places: [], outputs: combined.outputs, soFar } };
+}
+
+/** A cancel leaves a command without a result, and must not pass for one that has not started. */
+function toStoredOutcome({ pod, result }: PodOutcome): PodOutcome {
+  const { outputs, message = 'no result' } = result;
+  if (result.kind === 'succeeded') return { pod, result: { kind: 'succeeded', outputs, message } };
+  return result.kind === 'failed'
+    ? { pod, result }
+    : { pod, result: { kind: 'failed', reason: 'CommandResultLost', effect: 'Unknown', outputs, message } };
+}
+
+/** Only the holder of a claim changes it, so a conflict means that the response to its own write was lost. */
+function createUpdater(
+  marker: MarkerAccess,
+  claimed: string,
+  { log }: Attempt,
+): (value: Marker) => Promise<void> {
+  let version: string | undefined = claimed;
+  return async (value) => {
+    const signal = AbortSignal.timeout(WRITE_MS);
+    try {
+      version &&= await marker.write({ value, version }, signal);
+      version ??= await marker.write({ value, version: (await marker.read(signal)).version }, signal);
+    } catch (error) {
+      // A later attempt then reports an unknown effect, which is safe.
+      log.warn({ err: error }, 'failed to record the state of a command');
+    }
+  };
+}
+
+interface Following {
+  claim: StartedMarker;
+  update: (value: Marker) => Promise<void>;
+  attempt: Attempt;
+  times: FollowTimes;
+}
+
+/**
+ * Only a cancel and the attempt's deadline end the work. If Temporal abandons the attempt, as after an outage, this
+ * returns at once, and the work goes on and leaves its result for the next attempt.
+ */
+async function follow(
+  work: (signal: AbortSignal) => Promise<Concluded>,
+  { claim, update, attempt, times }: Following,
+): Promise<AttemptResult> {
+  const [reading, ended] = [new AbortController(), new AbortController()];
+  const stopTimer = startLongTimer(attempt.deadline - Date.now(), () => reading.abort('timeout'));
+  let renewing = Promise.resolve();
+  const renew = async (): Promise<void> => {
+    for (let renewal = 1; !ended.signal.aborted; renewal += 1) {
+      await update({ ...claim, renewal });
+      await sleepUnlessAborted(times.renewMs, ended.signal);
+    }
+  };
+  const abandoned = new Promise<AttemptResult>((resolve) => {
+    const onAbort = (): void => {
+      if (!isAbandoned(attempt)) return reading.abort(attempt.signal.reason);
+      renewing = renew();
+      resolve(LEFT_TO_NEXT_ATTEMPT);
+    };
+    attempt.signal.addEventListener('abort', onAbort, { once: true, signal: ended.signal });
+  });
+  const finish = async (): Promise<AttemptResult> => {
+    const { result, next } = await work(reading.signal).finally(() => {
+      stopTimer();
+      ended.abort();
+    });
+    await renewing;
+    await update(next);
+    return result;
+  };
+  return Promise.race([finish(), abandoned]);
+}

@@ -3,15 +3,18 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import { parseJsonForCel } from '../../../../api/core/expressions/cel-json.js';
 import { quoteCondition } from '../../../../api/core/expressions/cel.js';
 import type { Redactor } from '../../../../api/core/redact.js';
-import { redactSecretFields, redactUrlPasswords } from '../../../../api/core/redact.js';
-import { printable } from '../../../../api/core/text.js';
-import { EXEC_VARIABLES, isRepeatable } from '../../../../api/plan/actions/exec.js';
+import {
+  EXEC_VARIABLES,
+  isRepeatable,
+  MAX_SAFE_DIRECT_STDIN_BYTES,
+} from '../../../../api/plan/actions/exec.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
-import { SECRET_NAME } from '../../../../api/plan/template/secret-names.js';
+import type { PodStreams } from '../../../../api/plan/actions/failure-streams.js';
+import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { KubeError, isNotFound } from '../../../../kube/error.js';
-import { isParentExitCode } from '../../../../kube/pods/parent-shell.js';
 import type { CommandEnd, CommandExit, CommandOutput } from '../../../../kube/pods/pod-exec.js';
 import { MAX_COMMAND_OUTPUT_BYTES } from '../../../../kube/pods/pod-exec.js';
+import { isShellExitCode } from '../../../../kube/pods/whole-input.js';
 import type { KubeFailure } from '../../../core/kube-errors.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
 import { evaluateResultCondition } from '../../attempt/declared-outputs.js';
@@ -24,8 +27,22 @@ export type CommandResult = Exclude<AttemptResult, { kind: 'skipped' }>;
 export interface CommandContext {
   exec: ExecAction;
   redact: Redactor;
-  hasParentShell: boolean;
+  /** Empty without input. */
+  stdin: string;
 }
+
+export interface PodOutcome {
+  pod: string;
+  result: CommandResult;
+  /** Returns the redacted end of a failure's output. Redacting costs too much to do it in every pass of a poll. */
+  readStreams?: () => PodStreams;
+}
+
+export const hasEffect = (result: CommandResult): boolean =>
+  result.kind === 'succeeded' || (result.effect ?? 'None') !== 'None';
+
+export const withOutputs = (result: CommandResult, more: ActionOutputs): CommandResult =>
+  Object.keys(more).length === 0 ? result : { ...result, outputs: { ...result.outputs, ...more } };
 
 type Started = CommandContext & { container: FoundContainer; shown: string };
 
@@ -56,15 +73,16 @@ export const describeContainerPlace = ({ pod, node }: FoundContainer): string =>
 
 function concludeLoss(
   cause: string,
-  { exec, shown, container }: Started,
+  { exec, shown, container, stdin }: Started,
   { signal }: Attempt,
 ): CommandResult {
   const isTimeout = signal.reason === 'timeout';
   const why = signal.aborted
     ? `had not ended when the action ${isTimeout ? 'timed out' : 'was interrupted'}`
     : `has no result (${cause})`;
+  const mayBeCut = exec.directStdin === true && Buffer.byteLength(stdin) > MAX_SAFE_DIRECT_STDIN_BYTES;
   const known = {
-    message: `${shown} ${why}, and may still be running`,
+    message: `${shown} ${why}, and may still be running${mayBeCut ? ' with only a part of its input' : ''}`,
     ...(exec.readOnly === true
       ? { effect: 'None' as const }
       : { effect: 'Unknown' as const, outputs: { stopUnconfirmed: [describeContainerPlace(container)] } }),
@@ -79,7 +97,7 @@ function concludeLoss(
 
 function concludeExit(
   exit: CommandExit,
-  { exec, shown, container, redact, hasParentShell }: Started,
+  { exec, shown, container, redact, stdin }: Started,
   { action, scope }: Attempt,
 ): CommandResult {
   const { exitCode } = exit;
@@ -87,7 +105,7 @@ function concludeExit(
   const isSensitive = action.secretOutputs !== undefined;
   const source = toCommandSource(exit, redact, isSensitive);
   const outputs = { exec: { pod: container.pod.name, exitCode } };
-  const message = `${shown} exited with ${exitCode}${isSensitive ? '' : quoteOutput(exit, redact)}`;
+  const message = `${shown} exited with ${exitCode}`;
   const failure = (why = '') =>
     ({
       reason: 'CommandFailed',
@@ -106,7 +124,7 @@ function concludeExit(
       : { kind: 'failed', ...failure(why) };
   if (!(goal?.holds ?? successCodes.includes(exitCode)))
     return retryOrFail(goal?.error && ` (${goal.error})`);
-  if (hasParentShell && isParentExitCode(exitCode))
+  if (stdin !== '' && exec.directStdin !== true && isShellExitCode(exitCode))
     return retryOrFail('; with stdin that code is never a success, because the program may not have run');
   if (guard?.error !== undefined)
     return { kind: 'failed', ...failure(`${guardText} cannot be evaluated: ${guard.error}`) };
@@ -114,18 +132,6 @@ function concludeExit(
 }
 
 const TOO_LARGE = `more than ${MAX_COMMAND_OUTPUT_BYTES / 1024 ** 2} MiB`;
-const QUOTED_CHARACTERS = 300;
-
-function quoteOutput({ stdout, stderr }: CommandExit, redact: Redactor): string {
-  const parts = Object.entries({ stdout, stderr }).flatMap(([name, { text, isCut }]) => {
-    if (isCut) return `${name}: ${TOO_LARGE}`;
-    const clean = redactUrlPasswords(redact(printable(redactSecretFields(redact(text), SECRET_NAME))));
-    // Programs report an error last.
-    const tail = clean.length > QUOTED_CHARACTERS ? `…${clean.slice(-QUOTED_CHARACTERS)}` : clean;
-    return tail === '' ? [] : `${name}: ${JSON.stringify(tail)}`;
-  });
-  return parts.length === 0 ? '' : ` (${parts.join(', ')})`;
-}
 
 /** A stream that was cut has no variable, so that no expression is decided by a part of it. */
 function toCommandSource(

@@ -1,126 +1,134 @@
 /** Renders the command of an Exec, and runs it in each of its containers. */
 import { createSecretRedactor } from '../../../../api/core/redact.js';
-import { formatTruncatedList } from '../../../../api/core/text.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
-import { isRepeatable } from '../../../../api/plan/actions/exec.js';
 import { renderString } from '../../../../api/plan/template/render.js';
-import { guardInput } from '../../../../kube/pods/input-guard.js';
+import type { Drain } from '../../../../kube/pods/drain.js';
+import type { CommandEnd, ExecOptions } from '../../../../kube/pods/pod-exec.js';
 import { execInPod } from '../../../../kube/pods/pod-exec.js';
+import { execWithWholeInput } from '../../../../kube/pods/whole-input.js';
 import type { KubeFailure } from '../../../core/kube-errors.js';
 import { A_POD } from '../../../core/secrets.js';
 import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt } from '../../attempt/handler.js';
-import type { FoundContainer } from '../../pods/containers.js';
+import type { FoundContainer, FoundContainers } from '../../pods/containers.js';
 import { findContainers } from '../../pods/containers.js';
 import type { PodContext } from '../../pods/pod-access.js';
 import { readActionSecrets } from '../../secrets/action-secrets.js';
-import type { CommandContext, CommandResult } from './command-result.js';
+import type { CommandContext, CommandResult, PodOutcome } from './command-result.js';
 import { concludeCommand } from './command-result.js';
+import { redactStreams } from './failure-output.js';
+import type { RecordedPods } from './recorded-pods.js';
+import { findRecordedPods, withMissedPods } from './recorded-pods.js';
+import { combineOutcomes } from './several-pods.js';
 
-interface RenderedCommand extends CommandContext {
+export type CommandAttempt = Attempt & PodContext & { drain: Drain };
+
+export interface PreparedCommand extends CommandContext {
   containers: FoundContainer[];
+  /** The pods in which it cannot start. Empty unless `isConcurrent`. */
+  unreached: FoundContainers['unreached'];
+  /** It reaches every running container, whatever happens in the others. */
+  isConcurrent: boolean;
+  recorded: RecordedPods | undefined;
   command: string[];
-  stdin: string | undefined;
-}
-
-interface ContainerCommand {
-  container: FoundContainer;
-  command: readonly string[];
-  shown: string;
-}
-
-export interface PreparedCommand extends RenderedCommand {
-  commands: ContainerCommand[];
+  /** Also removes long parts of a secret, so it serves only for text that people read. */
+  redactParts: (text: string) => string;
 }
 
 const REPORT_AFTER_MS = 2000;
 
-export const hasEffect = (result: CommandResult): boolean =>
-  result.kind === 'succeeded' || (result.effect ?? 'None') !== 'None';
-
 /** @throws RenderError, KubeError */
-export async function renderCommand(
+export async function prepareCommand(
   exec: ExecAction,
-  context: Attempt & PodContext,
-): Promise<RenderedCommand | KubeFailure> {
-  const secrets = createSecretRedactor();
-  const withSecrets = await readActionSecrets(exec.stdin, A_POD, context, secrets);
+  attempt: Attempt & PodContext,
+): Promise<PreparedCommand | KubeFailure> {
+  const { task, scope } = attempt;
+  const { add, redact, redactParts } = createSecretRedactor();
+  const withSecrets = await readActionSecrets(exec.stdin, A_POD, attempt, { add });
   if ('kind' in withSecrets) return withSecrets;
-  const containers = await findContainers(exec, context);
-  if (!Array.isArray(containers)) return containers;
-  const command = exec.command.map((argument) => renderString(argument, context.scope));
+  const recorded = findRecordedPods(exec, attempt);
+  const found = await findContainers(exec, attempt, recorded?.preference);
+  if ('kind' in found) return found;
+  const isConcurrent = task.direction === 'undo' || task.run.runMode === 'Emergency';
+  const [refused] = found.unreached;
+  if (refused !== undefined && !isConcurrent) return refused.result;
+  const { containers, unreached } = found;
+  const command = exec.command.map((argument) => renderString(argument, scope));
   const broken = command.findIndex((argument) => argument.includes('\0'));
   if (broken >= 0)
     return refuseAction(
       'InvalidAction',
       `exec.command[${broken}] has a NUL character, which no argument can have; correct the value`,
     );
-  const stdin = exec.stdin && renderString(exec.stdin, withSecrets);
-  const hasParentShell = Boolean(stdin) && exec.directStdin !== true;
-  return { exec, containers, command, stdin, hasParentShell, redact: secrets.redact };
+  const stdin = renderString(exec.stdin ?? '', withSecrets);
+  return { exec, containers, unreached, isConcurrent, recorded, command, stdin, redact, redactParts };
 }
 
-/**
- * Checks every container first, so that a refusal leaves the command in none of them.
- *
- * @throws RenderError, KubeError
- */
-export async function prepareCommand(
-  exec: ExecAction,
-  attempt: Attempt & PodContext,
-): Promise<PreparedCommand | CommandResult> {
-  const rendered = await renderCommand(exec, attempt);
-  if ('kind' in rendered) return rendered;
-  const { containers, command, hasParentShell } = rendered;
-  const commands: ContainerCommand[] = [];
-  for (const container of containers) {
-    const shown = `${command[0]} in pod ${container.pod.namespace}/${container.pod.name}`;
-    if (!hasParentShell) {
-      commands.push({ container, command, shown });
-      continue;
-    }
-    const search = guardInput(attempt.kube, { ...container, command }, attempt.signal);
-    const guard = await withProgress(search, shown, attempt);
-    if (guard.kind === 'notStarted')
-      return concludeCommand(guard, { ...rendered, container, shown }, attempt);
-    commands.push({ container, command: guard.command, shown });
+export interface RunOptions {
+  /** The outcomes of the pods in which the command does not start again. */
+  earlier?: readonly PodOutcome[];
+  /** Ends the commands that have started. No further one starts once the attempt's own signal has aborted. */
+  signal?: AbortSignal;
+}
+
+/** Unless it is concurrent, it stops at the first container in which the command does not succeed. */
+export async function runCommand(
+  prepared: PreparedCommand,
+  attempt: CommandAttempt,
+  { earlier = [], signal = attempt.signal }: RunOptions = {},
+): Promise<PodOutcome[]> {
+  const isNew = (name: string): boolean => !earlier.some(({ pod }) => pod === name);
+  const containers = prepared.containers.filter(({ pod }) => isNew(pod.name));
+  const run = (container: FoundContainer): Promise<PodOutcome> =>
+    runInContainer(prepared, container, {
+      ...attempt,
+      signal: attempt.signal.aborted ? attempt.signal : signal,
+    });
+  const outcomes = [...earlier];
+  for (const batch of prepared.isConcurrent ? [containers] : containers.map((one) => [one])) {
+    if (batch.length > 0 && !attempt.signal.aborted) attempt.beforeEffect();
+    outcomes.push(...(await Promise.all(batch.map(run))));
+    if (outcomes.at(-1)?.result.kind !== 'succeeded') break;
   }
-  return { ...rendered, commands };
+  return [...outcomes, ...prepared.unreached.filter(({ pod }) => isNew(pod))];
 }
 
-/** Stops at the first container in which the command does not succeed. */
-export async function runCommand(prepared: PreparedCommand, attempt: Attempt): Promise<CommandResult> {
-  const { containers, commands, stdin, exec } = prepared;
-  const done: string[] = [];
-  let outputs: CommandResult['outputs'];
-  for (const { container, command, shown } of commands) {
-    attempt.beforeEffect();
-    const running = execInPod(attempt.kube, { ...container, command, stdin }, attempt.signal);
-    const end = await withProgress(running, shown, attempt);
-    const result = concludeCommand(end, { ...prepared, container, shown }, attempt);
-    // If a pod refuses the command, the outputs still show that it has run in another.
-    outputs = result.outputs ?? outputs;
-    if (result.kind !== 'succeeded' || container === containers.at(-1))
-      return done.length === 0 ? result : afterOtherPods({ ...result, outputs }, done, exec);
-    done.push(container.pod.name);
-  }
-  throw new Error('a command has no container');
-}
+export const concludeOutcomes = (outcomes: readonly PodOutcome[], prepared: PreparedCommand): CommandResult =>
+  withMissedPods(
+    combineOutcomes(outcomes, prepared),
+    outcomes.map(({ pod }) => pod),
+    prepared.recorded,
+  );
 
-async function withProgress<T>(work: Promise<T>, shown: string, attempt: Attempt): Promise<T> {
+async function runInContainer(
+  prepared: PreparedCommand,
+  container: FoundContainer,
+  attempt: CommandAttempt,
+): Promise<PodOutcome> {
+  const { namespace, name: pod } = container.pod;
+  const shown = `${prepared.command[0]} in pod ${namespace}/${pod}`;
   const report = setTimeout(() => attempt.reportProgress(`waiting for ${shown}`), REPORT_AFTER_MS);
-  try {
-    return await work;
-  } finally {
-    clearTimeout(report);
-  }
+  const end = await startCommand(prepared, container, attempt);
+  clearTimeout(report);
+  const result = concludeCommand(end, { ...prepared, container, shown }, attempt);
+  const isHidden = end.kind === 'notStarted' || attempt.action.secretOutputs !== undefined;
+  return isHidden || result.kind === 'succeeded'
+    ? { pod, result }
+    : { pod, result, readStreams: () => redactStreams(pod, end, prepared.redactParts) };
 }
 
-function afterOtherPods(result: CommandResult, done: readonly string[], exec: ExecAction): CommandResult {
-  const message = `it succeeded in ${formatTruncatedList(done, 20)}; then ${result.message}`;
-  if (result.kind === 'succeeded' || exec.readOnly === true) return { ...result, message };
-  const effect = result.effect === 'Unknown' ? 'Unknown' : 'Done';
-  return result.kind === 'retry' && !isRepeatable(exec)
-    ? { kind: 'failed', reason: result.reason, message, effect, outputs: result.outputs }
-    : { ...result, message, effect };
+function startCommand(
+  { command, stdin, exec }: PreparedCommand,
+  container: FoundContainer,
+  { kube, signal, drain, log }: CommandAttempt,
+): Promise<CommandEnd> {
+  const request = { ...container, command };
+  const onGivenUp: ExecOptions['onGivenUp'] = (channels) =>
+    void drain(channels).then((end) =>
+      log.info({ pod: container.pod.name, end }, 'stopped reading a command that was given up'),
+    );
+  if (stdin !== '' && exec.directStdin !== true)
+    return execWithWholeInput(kube, request, stdin, { signal, onGivenUp });
+  const input = stdin === '' ? undefined : { data: Buffer.from(stdin), ends: true };
+  return execInPod(kube, { ...request, input }, { signal, onGivenUp });
 }

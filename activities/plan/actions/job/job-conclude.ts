@@ -7,6 +7,7 @@ import { jobEndOf, keyOfJob } from './job-state.js';
 import type { Job, JobEnd } from './job-state.js';
 import { declaresOutputs } from '../../attempt/handler.js';
 import { readJobResult } from './job-result.js';
+import { checkScriptShell } from './script-shell.js';
 
 /** Minimum time for recording the result before a TTL may delete the Job. */
 const MIN_TTL_SECONDS = 60;
@@ -35,16 +36,26 @@ export async function concludeJob(
     const result = declaresOutputs(attempt) ? await readJobResult(job, attempt) : undefined;
     // The pods must stay until their result has been read.
     if (result?.kind === 'retry') return { ...result, outputs };
+    const { note, ...warning } = await checkScriptShell(job, attempt);
     await setTtl(job, ttlSeconds, attempt);
     if (result?.kind === 'failed') return { ...result, outputs };
     const simulated = attempt.simulatesPods === true ? ' (simulated: no container ran)' : '';
-    return { kind: 'succeeded', outputs, message: `${shown} completed${simulated}`, ...result };
+    return {
+      kind: 'succeeded',
+      outputs,
+      message: `${shown} completed${simulated}${note}`,
+      ...warning,
+      ...result,
+    };
   }
-  const pods = await explainPodFailure(attempt.kube, job, recorded);
+  const [pods, shell] = await Promise.all([
+    explainPodFailure(attempt.kube, job, recorded),
+    checkScriptShell(job, attempt),
+  ]);
   await setTtl(job, ttlSeconds, attempt);
   const failure = {
     reason: 'JobFailed',
-    message: `${shown} failed: ${end.reason}${end.message === '' ? '' : ` (${end.message})`}; ${pods}`,
+    message: `${shown} failed: ${end.reason}${end.message === '' ? '' : ` (${end.message})`}${shell.reason === undefined ? '' : shell.note}; ${pods}`,
     outputs,
     effect: 'Done',
   } as const;

@@ -1,5 +1,6 @@
-import { LABELS } from '../../../../api/core/group.js';
+import { EXCLUDED_FROM_BACKUP, LABELS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
+import type { ScriptUser } from '../../../../api/plan/actions/job-script.js';
 import { buildScriptTemplate } from '../../../../api/plan/actions/job-script.js';
 import { jobName } from '../../../../api/plan/naming.js';
 import { renderString, renderValue } from '../../../../api/plan/template/render.js';
@@ -36,7 +37,7 @@ export interface JobPlan {
  *
  * @throws RenderError for bad placeholders
  */
-export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
+export function planJob(block: JobAction, attempt: Attempt, user?: ScriptUser): JobPlan | Failed {
   const namespace = renderJobNamespace(block, attempt);
   const name = jobName({
     executionName: effectOwnerOf(attempt.task.run).name,
@@ -46,7 +47,10 @@ export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
   const template =
     block.script === undefined
       ? (renderValue(block.template ?? {}, attempt.scope) as Record<string, unknown>)
-      : buildScriptTemplate(block.script, attempt.scope, { name, keys: listSecretVariables(attempt.action) });
+      : buildScriptTemplate(block.script, attempt.scope, {
+          secret: { name, keys: listSecretVariables(attempt.action) },
+          user,
+        });
   if (template.kind !== undefined && template.kind !== 'Job') {
     return invalid(`job.template is a ${text(template.kind)}; give the metadata and spec of a batch/v1 Job`);
   }
@@ -77,7 +81,7 @@ export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
       apiVersion: 'batch/v1',
       kind: 'Job',
       metadata: {
-        ...withHookLabel(metadata, attempt),
+        ...withOwnLabels(metadata, attempt),
         name,
         namespace,
       },
@@ -98,7 +102,7 @@ export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
 function withPodMarks(template: Record<string, unknown>, attempt: Attempt): unknown {
   const { metadata } = withMarks(
     {
-      metadata: withHookLabel(
+      metadata: withOwnLabels(
         isObject(template.metadata) ? template.metadata : {},
         attempt,
       ) as unknown as KubeMeta,
@@ -108,17 +112,18 @@ function withPodMarks(template: Record<string, unknown>, attempt: Attempt): unkn
   return { ...template, metadata };
 }
 
-/** Adds the label that lets a later run of the same hook find this run's leftovers. */
-const withHookLabel = (
+/** The hook's label lets a later run of the same hook find this run's leftovers. */
+const withOwnLabels = (
   metadata: Record<string, unknown>,
   { action, task }: Attempt,
-): Record<string, unknown> =>
-  action.hookCleanup?.beforeCreate === true
-    ? {
-        ...metadata,
-        labels: { ...(isObject(metadata.labels) ? metadata.labels : {}), [LABELS.hook]: hookId(task) },
-      }
-    : metadata;
+): Record<string, unknown> => ({
+  ...metadata,
+  labels: {
+    ...EXCLUDED_FROM_BACKUP,
+    ...(isObject(metadata.labels) ? metadata.labels : {}),
+    ...(action.hookCleanup?.beforeCreate === true && { [LABELS.hook]: hookId(task) }),
+  },
+});
 
 export function renderJobNamespace(block: JobAction, attempt: Pick<Attempt, 'scope'>): string {
   return renderString(block.namespace ?? '', attempt.scope).trim() || DEFAULT_JOB_NAMESPACE;

@@ -32,6 +32,7 @@ import {
   withScriptSecrets,
   withSecretDigest,
 } from './script-secrets.js';
+import { findScriptUser } from './script-user.js';
 
 /** Timeout for the create request. */
 const CREATE_MS = 15_000;
@@ -50,7 +51,7 @@ const NO_BLOCK = { reason: 'InvalidAction', message: 'the action has no "job" bl
 async function writes(attempt: Attempt): Promise<PlannedWrites> {
   const { job: block } = attempt.action;
   if (block === undefined) return { ok: false, ...NO_BLOCK };
-  const plan = planJob(block, attempt);
+  const plan = planJob(block, attempt, await findScriptUser(renderJobNamespace(block, attempt), attempt));
   if ('kind' in plan) return { ok: false, reason: plan.reason, message: plan.message };
   const refused = attempt.policy.refuseObject(plan.job, 'Create');
   if (refused !== undefined) return { ok: false, reason: 'PolicyRefused', message: refused };
@@ -83,7 +84,7 @@ async function run(attempt: Attempt, secrets: SecretVariables): Promise<AttemptR
   if (block === undefined) {
     return { kind: 'failed', ...NO_BLOCK, effect: 'None' };
   }
-  const plan = planJob(block, attempt);
+  const plan = planJob(block, attempt, await findScriptUser(renderJobNamespace(block, attempt), attempt));
   if ('kind' in plan) return plan;
   const refused = attempt.policy.refuseObject(plan.job, 'Create');
   if (refused !== undefined) return refuseAction('PolicyRefused', refused);

@@ -1,7 +1,8 @@
 /** Passes secrets to a script in a Secret that its Job owns, so that no pod spec has them (S11.7). */
-import { ANNOTATIONS, GROUP } from '../../../../api/core/group.js';
-import type { Redactor } from '../../../../api/core/redact.js';
+import { ANNOTATIONS, EXCLUDED_FROM_BACKUP, GROUP } from '../../../../api/core/group.js';
+import type { SecretRedactor } from '../../../../api/core/redact.js';
 import { createSecretRedactor } from '../../../../api/core/redact.js';
+import { redactQuotedOutput } from '../../../../api/core/quoted-output.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import { listSecretVariables } from '../../../../api/plan/template/secret-uses.js';
 import { isAlreadyExists } from '../../../../kube/error.js';
@@ -19,10 +20,10 @@ import type { Job } from './job-state.js';
 /** The variables that have secrets, with their values. Empty for most Jobs. */
 export type SecretVariables = Record<string, string>;
 
+type ScriptSecrets = { variables: SecretVariables } & Omit<SecretRedactor, 'add'>;
+
 /** @throws RenderError, KubeError */
-export async function readSecretVariables(
-  attempt: Attempt,
-): Promise<{ variables: SecretVariables; redact: Redactor } | PermanentFailure> {
+export async function readSecretVariables(attempt: Attempt): Promise<ScriptSecrets | PermanentFailure> {
   const { env = {} } = attempt.action.job?.script ?? {};
   const secrets = createSecretRedactor();
   const scope = await readActionSecrets(env, A_POD, attempt, secrets);
@@ -30,7 +31,7 @@ export async function readSecretVariables(
   const entries = listSecretVariables(attempt.action).map(
     (name) => [name, renderString(env[name] ?? '', scope)] as const,
   );
-  return { variables: Object.fromEntries(entries), redact: secrets.redact };
+  return { variables: Object.fromEntries(entries), ...secrets };
 }
 
 type Work = (attempt: Attempt, variables: SecretVariables) => Promise<AttemptResult>;
@@ -38,11 +39,9 @@ type Work = (attempt: Attempt, variables: SecretVariables) => Promise<AttemptRes
 /** On a Job: a keyed digest of the variables that it was created with. */
 const DIGEST_ANNOTATION = `${GROUP}/script-secrets`;
 
-const HIDDEN = {
-  variables: {},
-  redact: () =>
-    "the details are hidden, because the script's secrets have changed or cannot be read; use kubectl to read its Job",
-};
+const hide = (): string =>
+  "the details are hidden, because the script's secrets have changed or cannot be read; use kubectl to read its Job";
+const HIDDEN: ScriptSecrets = { variables: {}, redact: hide, redactParts: hide };
 
 /** Messages quote the script's log and termination message, so they are redacted. */
 export async function withScriptSecrets(
@@ -89,14 +88,17 @@ export function withSecretDigest(job: Job, variables: SecretVariables, attempt: 
 
 async function runRedacted(
   attempt: Attempt,
-  { variables, redact }: { variables: SecretVariables; redact: Redactor },
+  { variables, redact, redactParts }: ScriptSecrets,
   work: Work,
 ): Promise<AttemptResult> {
   const result = await work(
     { ...attempt, reportProgress: (message) => attempt.reportProgress(redact(message)) },
     variables,
   );
-  const clean = result.message === undefined ? result : { ...result, message: redact(result.message) };
+  const clean =
+    result.message === undefined
+      ? result
+      : { ...result, message: redactQuotedOutput(redact(result.message), redactParts) };
   if (clean.kind !== 'succeeded' || clean.source === undefined) return clean;
   const { source, ...succeeded } = clean;
   return redact === HIDDEN.redact ? succeeded : { ...succeeded, source: { ...source, redact } };
@@ -137,7 +139,7 @@ export async function createScriptSecret(
   const secret = {
     apiVersion: 'v1',
     kind: 'Secret',
-    metadata: { name, namespace, ownerReferences },
+    metadata: { name, namespace, labels: EXCLUDED_FROM_BACKUP, ownerReferences },
     immutable: true,
     stringData: variables,
   };

@@ -6,15 +6,16 @@ import { WebSocketServer } from 'ws';
 import type { WebSocket } from 'ws';
 import { createEndpointClient } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { FIND_PROGRAM } from '../../../../kube/pods/find-program.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { FRAME, encodeFrame, readFrames, streamIdOf } from '../../../../kube/pods/spdy.js';
 import { listen } from '../../actions/http/testing/requests.js';
 
 export interface PodSession {
   url: URL;
+  pod: string;
   user: unknown;
-
+  /** Resolves when the client has closed the connection. */
+  closed: Promise<unknown>;
   send: (channel: number, data: string | Buffer) => void;
   /** Channel 255 stands for the end of the input. */
   onData: (listener: (channel: number, data: Buffer) => void) => void;
@@ -29,7 +30,6 @@ export interface PodApi {
   sessions: PodSession[];
   /** The response to the next upgrades, instead of a session. */
   refusal?: { code: number; message: string };
-  shellSearchRefusal?: PodApi['refusal'];
 }
 
 const KINDS: Record<string, string> = {
@@ -50,16 +50,10 @@ export const runningPod = (name: string, { isReady = true, spec = {}, labels = {
   },
 });
 
-function reportProgram(session: PodSession): void {
-  session.send(1, `stamps\0interpreters\0/bin/${session.url.searchParams.getAll('command').at(-1)}\0`);
-  session.exit(0);
-}
-
-/** A list ignores its selector. `sessions` and `refusal` omit the search for a shell that precedes a command with input. */
+/** A list ignores its selector, except for `role=VALUE`. */
 export async function servePodApi(
   objects: KubeObject[],
   onSession: (session: PodSession) => void,
-  onShellSearch = reportProgram,
 ): Promise<PodApi> {
   const server = createServer((request, response) => {
     void text(request).then((body) => {
@@ -79,7 +73,6 @@ export async function servePodApi(
   const webSockets = new WebSocketServer({ noServer: true });
   server.on('upgrade', (request, socket, head) => {
     const url = new URL(request.url ?? '', endpoint.server);
-    const isShellSearch = url.searchParams.has('command', FIND_PROGRAM);
     const begin = (channels: SessionChannels): void => {
       const exit = (code: number): void => {
         const causes = [{ reason: 'ExitCode', message: String(code) }];
@@ -92,16 +85,17 @@ export async function servePodApi(
       const session = {
         ...channels,
         url,
+        pod: url.pathname.split('/').at(-2) ?? '',
+        closed: new Promise((resolve) => socket.once('close', resolve)),
         user: request.headers['impersonate-user'],
         exit,
         breakConnection: () => socket.end(),
       };
-      if (isShellSearch) return onShellSearch(session);
       api.sessions.push(session);
       onSession(session);
     };
     socket.on('error', () => undefined);
-    const refusal = isShellSearch ? api.shellSearchRefusal : api.refusal;
+    const { refusal } = api;
     if (refusal !== undefined)
       socket.end(`HTTP/1.1 ${refusal.code} Refused\r\nconnection: close\r\n\r\n${JSON.stringify(refusal)}`);
     else if (request.headers.upgrade === 'SPDY/3.1') begin(acceptSpdy(socket));
@@ -151,7 +145,9 @@ function respond(objects: KubeObject[], url: string, written: KubeObject | undef
       },
     ];
   const items = objects.filter(({ kind }) => kind === KINDS[plural]);
-  if (name === undefined) return [200, { metadata: {}, items }];
+  const [, role] = /labelSelector=role%3D(\w+)/.exec(url) ?? [];
+  const selected = items.filter(({ metadata }) => role === undefined || metadata.labels?.role === role);
+  if (name === undefined) return [200, { metadata: {}, items: selected }];
   const found = items.find(({ metadata }) => metadata.name === name);
   if (written === undefined) return found === undefined ? [404, { reason: 'NotFound' }] : [200, found];
   const { resourceVersion } = written.metadata;

@@ -15,12 +15,14 @@ import { createSecretOutputStore } from '../../secrets/secret-outputs.js';
 
 const sealer = createRandomKeySealer();
 const egress = createEgressPolicy({ allowLoopback: true, ownNamespace: 'drover-system' });
+const followTimes = { renewMs: 50, pollMs: 50, silenceMs: 1000 };
 
 export interface StepOptions {
   /** The actions before this one. */
   earlier?: Action[];
   method?: 'act' | 'settle';
   params?: Record<string, string>;
+  run?: Partial<ActionTask['run']>;
   task?: Partial<ActionTask>;
   attempt?: Partial<Attempt>;
 }
@@ -33,7 +35,7 @@ export function runStep(
   const base = createHttpAttempt({}, { params });
   const task: ActionTask = {
     ...base.task,
-    run: { ...base.task.run, namespace: 'plans', name: 'run', uid: 'uid' },
+    run: { ...base.task.run, namespace: 'plans', name: 'run', uid: 'uid', ...changes.run },
     at: { stage: 0, workflow: 0, action: earlier.length },
     round: 0,
     outputs: {},
@@ -54,5 +56,5 @@ export function runStep(
     allowedHosts: new Set<string>(),
     ...changes.attempt,
   };
-  return dispatchToHandler(HANDLERS[action.type as ActivityType]({ egress }), method, attempt);
+  return dispatchToHandler(HANDLERS[action.type as ActivityType]({ egress, followTimes }), method, attempt);
 }

@@ -7,7 +7,7 @@ export function addLogs(program: Command, perform: CommandRunner): void {
     .command('logs')
     .summary('print the timeline of a run')
     .description(
-      'Print the timeline of a run. Entries come from its status and Events, from the Temporal history (attempts, failures, signals) if Temporal is reachable, and from the bridge and worker logs if they are in the data directory.',
+      'Print the timeline of a run. Entries come from its status and Events, from the Temporal history (attempts, failures, signals) if Temporal is reachable, and from the bridge and worker logs if they are in the data directory. If you may get and list Secrets in its namespace, it also has the end of the output of failed commands.',
     )
     .argument('<execution>', 'name of the execution')
     .option('-f, --follow', 'stream entries until the run finishes')

@@ -2,7 +2,7 @@
 export interface LogEntry {
   /** RFC 3339. */
   time: string;
-  source: 'status' | 'event' | 'temporal' | 'bridge' | 'worker';
+  source: 'status' | 'event' | 'temporal' | 'bridge' | 'worker' | 'stdout' | 'stderr';
   level: 'info' | 'warn' | 'error';
   /** A path such as `drain/switch/tm-drain`, or a name. */
   subject: string;

@@ -6,6 +6,7 @@ import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { onInterrupt } from '../../core/interrupt.js';
+import { readCommandOutput } from '../log-sources/command-output.js';
 import { entryKey, type LogEntry, sortEntries } from '../log-sources/entry.js';
 import { readExecutionEvents } from '../log-sources/events.js';
 import { readLogFiles } from '../log-sources/files.js';
@@ -118,6 +119,7 @@ function createSources(context: CommandContext, cluster: ClusterConnection): Sou
       const groups = await Promise.all([
         Promise.resolve(statusEntries(execution)),
         readOrSkip('Events', () => readExecutionEvents(cluster.kube, execution)),
+        readOrSkip('the output of failed commands', () => readCommandOutput(cluster.kube, execution)),
         readOrSkip('Temporal', () => history(execution)),
         readOrSkip('log files', () =>
           cluster.local === undefined ? Promise.resolve([]) : readLogFiles(cluster.local.paths.logs, markers),

@@ -71,9 +71,11 @@ async function runCheckJob(
     ],
     volumes: volumeMounts.map((mount) => ({ name: mount.name, persistentVolumeClaim: { claimName: name } })),
   };
+  // A restore would run an unfinished Job again.
+  const metadata = { labels: { ...labels, 'velero.io/exclude-from-backup': 'true' } };
   const job = await c.ensure(Job, {
-    metadata: { name, labels },
-    spec: { backoffLimit: 0, ttlSecondsAfterFinished: 600, template: { metadata: { labels }, spec: pod } },
+    metadata: { name, ...metadata },
+    spec: { backoffLimit: 0, ttlSecondsAfterFinished: 600, template: { metadata, spec: pod } },
   });
   const end = job.status?.conditions?.find(
     ({ type, status }) => status === 'True' && ['Complete', 'Failed'].includes(type),

@@ -13,6 +13,9 @@ export function testCamunda(): void {
     expect((await drover('run camunda', 'Failed')).failure).toMatch(/^survivors/);
     await runIn(GATEWAY, 'touch lost');
     expect((await drover('run camunda -p lostRegion=0', 'Failed')).failure).toMatch(/^survivors/);
+    expect((await drover('run camunda -p exporterPrefix=other', 'Failed')).failure).toMatch(
+      /^exporter-exists/,
+    );
 
     const { name } = await drover(`run camunda ${EMERGENCY}`);
     expect((await runIn(GATEWAY, 'cat changes')).split('\n')).toEqual([

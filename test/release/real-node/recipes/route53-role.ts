@@ -36,7 +36,7 @@ export function testRoute53Role(): void {
   it('route53-role switches a record and reverts, without a stored key', async ({ expect }) => {
     const namespaces = [RECIPE_NAMESPACE];
     const audiences = [
-      { name: 'sts.amazonaws.com', tokenUrls: [MOTO, 'https://sts.us-east-1.amazonaws.com'] },
+      { name: 'sts.amazonaws.com', tokenUrls: [MOTO, 'https://sts.us-west-2.amazonaws.com'] },
     ];
     await site.admin.kube.create({
       apiVersion: API_VERSION,

@@ -1,3 +1,4 @@
+/** The settings of a pod that Drover builds: that of a Terraform operation, or of a script. */
 import { z } from 'zod';
 
 const MAX_ENTRIES = 100;
@@ -14,7 +15,7 @@ const tolerationSchema = z.object({
   tolerationSeconds: z.int().optional().describe('How long the pod stays on a node with a NoExecute taint.'),
 });
 
-/** The fields of a workspace's `spec.job` that label and schedule its pods. */
+/** The fields that label and schedule the pod. */
 export const jobPodFields = {
   labels: textMap('Labels of the Job and its pod.'),
   annotations: textMap('Annotations of the Job and its pod.'),

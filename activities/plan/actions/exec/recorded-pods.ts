@@ -1,0 +1,70 @@
+/** Records the pods that a command has reached, and leads its rollback back to them (S11.16). */
+import { isDeepStrictEqual } from 'node:util';
+import { formatTruncatedList } from '../../../../api/core/text.js';
+import type { ExecAction } from '../../../../api/plan/actions/exec.js';
+import { MAX_RECORDED_PODS } from '../../../../api/plan/actions/exec.js';
+import { RenderError } from '../../../../api/plan/template/render-scope.js';
+import { renderSelector } from '../../../../api/plan/template/render-selector.js';
+import { renderString } from '../../../../api/plan/template/render.js';
+import type { ActionOutputs } from '../../../../api/plan/types.js';
+import { OTHER_POD } from '../../../../api/plan/undo/undo.js';
+import type { Attempt } from '../../attempt/handler.js';
+import type { PodPreference } from '../../pods/containers.js';
+import type { CommandResult } from './command-result.js';
+
+export interface RecordedPods {
+  names: string[];
+  /** Absent if the rollback selects again. */
+  preference?: PodPreference;
+}
+
+const MAX_NAMED = 8;
+
+export function recordPods(exec: ExecAction, names: Iterable<string>, { task }: Attempt): ActionOutputs {
+  const execPods = [...new Set(names)].sort();
+  const isUseful = exec.pod.selector !== undefined && task.direction === 'forward' && exec.readOnly !== true;
+  return isUseful && execPods.length > 0 && execPods.length <= MAX_RECORDED_PODS ? { execPods } : {};
+}
+
+/** Undefined unless this is a rollback with the target, namespace and selector of its action. */
+export function findRecordedPods(rollback: ExecAction, attempt: Attempt): RecordedPods | undefined {
+  const { task, action, undoneAction } = attempt;
+  const forward = undoneAction?.exec;
+  if (forward === undefined || forward.readOnly === true) return undefined;
+  const reselect = rollback.pod.reselect ?? forward.pod.reselect;
+  if (reselect === true || !isDeepStrictEqual(action.target, undoneAction?.target)) return undefined;
+  const selection = describeSelection(rollback, attempt);
+  if (selection === undefined || selection !== describeSelection(forward, attempt)) return undefined;
+  const { select = 'Single' } = forward;
+  const { execPods, exec } = task.forward?.outputs ?? {};
+  // Release 0.3.0 recorded only the last pod.
+  const names = execPods ?? (exec === undefined || select === 'All' ? undefined : [exec.pod]);
+  if (names === undefined) return undefined;
+  const returns = reselect === false || (select !== 'Single' && select === rollback.select);
+  return { names, ...(returns && { preference: { names, isRequired: reselect === false } }) };
+}
+
+function describeSelection({ pod }: ExecAction, { scope, task }: Attempt): string | undefined {
+  if (pod.selector === undefined) return undefined;
+  try {
+    const namespace = renderString(pod.namespace || task.run.plan.namespace, scope);
+    return `${namespace} ${renderSelector(pod.selector, scope).split(',').sort().join(',')}`;
+  } catch (error) {
+    // The action reads a value that its rollback does not, so their selectors differ.
+    if (error instanceof RenderError) return undefined;
+    throw error;
+  }
+}
+
+/** A rollback that has missed a pod of its action has run, but has not undone the action. */
+export function withMissedPods(
+  result: CommandResult,
+  reached: readonly string[],
+  recorded: RecordedPods | undefined,
+): CommandResult {
+  const missed = recorded?.names.filter((name) => !reached.includes(name)) ?? [];
+  if (result.kind !== 'succeeded' || missed.length === 0) return result;
+  const [changed, others] = [missed, reached].map((names) => formatTruncatedList(names, MAX_NAMED));
+  const message = `the action ran in pod ${changed}, but its rollback only in ${others}; check ${changed}, and set exec.pod.reselect to true if any pod that matches the selector will do`;
+  return { ...result, reason: OTHER_POD, message };
+}

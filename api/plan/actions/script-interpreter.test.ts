@@ -1,0 +1,51 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { buildScriptCommand, findOptionalShell, SHELL_MISSING_NOTICE } from './script-interpreter.js';
+
+function run(source: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'drover-script-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, 'script');
+  writeFileSync(file, source);
+  const [program, ...words] = buildScriptCommand({ source }).map((word) =>
+    word.replace('/drover/script', file),
+  );
+  return spawnSync(program, words, { encoding: 'utf8' });
+}
+
+describe('the interpreter of a script [S11.7]', () => {
+  it.each([
+    ['true', ['sh', '-eu']],
+    [' #!/bin/bash', ['sh', '-eu']],
+    ['#!/bin/sh -', ['sh', '-eu']],
+    ['#!/bin/busybox sh -x\r\n', ['sh', '-x', '-eu']],
+    ['#! /usr/bin/python3', ['/usr/bin/python3']],
+    ['#!/usr/bin/env -S python3 -u\n', ['/usr/bin/env', '-S python3 -u']],
+  ])('of %j is %j', (source, words) => {
+    expect(buildScriptCommand({ source })).toEqual([...words, '/drover/script']);
+    expect(findOptionalShell({ source })).toBeUndefined();
+  });
+
+  it("is the plan's, if that names one", () => {
+    expect(buildScriptCommand({ source: '#!/bin/bash', command: ['sh'] })).toEqual(['sh', '/drover/script']);
+  });
+
+  it.each(['/bin/bash', '/usr/bin/env bash', '/nowhere/bash', '/bin/bash -euo pipefail'])(
+    'is bash with -eu for #!%s',
+    (line) => {
+      const ended = run(`#!${line}\nif [[ 500 -gt 10 ]]; then echo lags; fi\nfalse\necho promoted`);
+      expect(ended).toMatchObject({ status: 1, stdout: 'lags\n', stderr: '' });
+    },
+  );
+
+  it.skipIf(spawnSync('ksh', ['-c', ':']).status === 0)('is sh with a notice if the shell is missing', () => {
+    expect(run('#!/bin/ksh\necho ran\nfalse\necho on')).toMatchObject({
+      status: 1,
+      stdout: 'ran\n',
+      stderr: `${SHELL_MISSING_NOTICE}\n`,
+    });
+  });
+});
