@@ -127,6 +127,8 @@ export function findRevertObstacle(
 /** How a revert differs from the default. */
 export interface RevertRequest {
   force?: boolean | undefined;
+  /** The caller reverts the earlier attempts next. */
+  allAttempts?: boolean | undefined;
   undoUnknown?: boolean | undefined;
   skip?: readonly string[] | undefined;
   skipAll?: boolean | undefined;
@@ -139,6 +141,7 @@ export const buildRevertSpec = (
   target: DRPlanExecution,
   {
     force = false,
+    allAttempts = false,
     undoUnknown = false,
     skip = [],
     skipAll = false,
@@ -150,6 +153,7 @@ export const buildRevertSpec = (
   operationType: 'Revert',
   revertExecutionRef: target.metadata.name,
   ...(force && { force }),
+  ...(allAttempts && { allAttempts }),
   ...(undoUnknown && { undoUnknown }),
   ...((skipAll || skip.length > 0) && { skipActions: skipAll ? [SKIP_ALL, ...skip] : [...skip] }),
   ...(overwrite.length > 0 && { overwriteActions: [...overwrite] }),

@@ -134,13 +134,74 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     const fence = { name: 'fence', ...patch(old, 0), rollback: patch(old, 1) };
     const plan = await createPlan([fence, scale(standby, 1), awaitConfigMap(unique('missing'))]);
     const [first, second] = [await run(plan), await run(plan)];
-    const undone = await stack.ended(await stack.revert(second));
+    const undone = await stack.ended(await stack.revert(second, { allAttempts: true }));
     expect([actionAt(undone, 0, 0, 0).reason, await replicasOf(old, standby)]).toEqual([
       'LeftToAttempt',
       [0, 1],
     ]);
     expect(condition(await stack.ended(await stack.revert(first)), 'FullyReverted').status).toBe('True');
     expect(await replicasOf(old, standby)).toEqual([1, 0]);
+  });
+
+  it('does not bring back the drift that a rerun has repaired [S5.65]', async ({ expect }) => {
+    const [old, standby] = [await createDeployment(1), await createDeployment(0)];
+    const plan = await createPlan([scale(old, 0), scale(standby, 1)]);
+    await run(plan);
+    for (const [name, replicas] of [
+      [old, 1],
+      [standby, 5],
+    ] as const)
+      await stack.kube.patch(
+        { ...DEPLOYMENT, namespace: west, name },
+        { spec: { replicas } },
+        { kind: 'merge' },
+      );
+    const second = (await run(plan, { rerun: 'Allowed' })).metadata.name;
+    await untilPlan(plan, ({ status }) => status.unrevertedAttempts?.[0].repeatedBy === second);
+    const revert = unique('revert');
+    const result = await cli('revert', second, '--all-attempts', '--watch', '--strict', '--name', revert);
+    expect(result, result.text).toMatchObject({ code: 0 });
+    const newer = await stack.get(named(revert));
+    expect([0, 1].map((index) => actionAt(newer, 0, 0, index).reason)).toEqual([
+      'LeftToAttempt',
+      'LeftToAttempt',
+    ]);
+    expect(await replicasOf(old, standby)).toEqual([1, 0]);
+  });
+
+  it('does not lift the fence of a live failover when a rerun fails [S5.65]', async ({ expect }) => {
+    const [old, standby, name] = [await createDeployment(1), await createDeployment(0), unique('open')];
+    const open = { apiVersion: 'v1', kind: 'ConfigMap', namespace: stack.namespace, name };
+    await stack.create({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name, namespace: stack.namespace },
+    });
+    const fence = { name: 'fence', ...patch(old, 0), rollback: patch(old, 1) };
+    const plan = await createPlan([fence, scale(standby, 1), awaitConfigMap(name)], {
+      onFailure: 'Rollback',
+    });
+    const first = (await run(plan)).metadata.name;
+    await stack.kube.delete(open);
+    const { status } = await run(plan, { rerun: 'Allowed' });
+    expect(status.message).toContain(
+      `not rolled back, because its rollbacks would also undo steps of execution "${first}"`,
+    );
+    expect(await replicasOf(old, standby)).toEqual([0, 1]);
+  });
+
+  it('accepts a deleted Deployment that GitOps has created again from the same manifest', async ({
+    expect,
+  }) => {
+    const name = await createDeployment(0);
+    const key = { ...DEPLOYMENT, namespace: west, name };
+    const { spec } = await stack.kube.get(key);
+    const object = { ...DEPLOYMENT, metadata: { name, namespace: west } };
+    const resource = { operation: 'Delete', manifest: JSON.stringify(object) };
+    const done = await run(await createPlan([{ name: 'delete', type: 'KubernetesResource', resource }]));
+    await stack.create({ ...object, spec });
+    const { status } = await stack.ended(await stack.revert(done));
+    expect(status.phase, status.message).toBe('Succeeded');
   });
 
   it('names a run whose finally stage failed in its confirmation', async ({ expect }) => {

@@ -27,6 +27,7 @@ export const PATCHES = {
   'forced-skip': ['0.3.0', 'A forced skip gives up a running action.'],
   'skips-keep-order': ['0.3.0', 'A skipped action releases its dependents only after its dependencies.'],
   'silent-target-holds-undo': ['0.4.0', 'A run that went past a silent target does not roll back.'],
+  'repeated-run-holds-undo': ['0.4.0', 'A run on top of one in effect sends no custom rollback by itself.'],
   'undo-reads-contents': ['0.4.0', 'An undo asks the bridge what other runs have in a Namespace or CRD.'],
 
   // Terraform runs

@@ -198,6 +198,8 @@ export interface RunInput {
   startDeadline: string;
   failurePolicy: 'Stop' | 'Continue';
   onFailure: 'Stop' | 'Pause' | 'Rollback';
+  /** With Rollback: an earlier run of the plan whose objects are in effect. */
+  repeats?: string;
   maxConcurrentStages: number;
   /** Execute: the plan's stages. Revert: empty. */
   stages: StageInput[];

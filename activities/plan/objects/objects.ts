@@ -1,4 +1,5 @@
 /** Helpers shared by all handlers of Kubernetes objects. */
+import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../api/core/json.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import type { KubeClient } from '../../../kube/client.js';
@@ -48,7 +49,7 @@ function pickKey({ apiVersion, kind, name, namespace }: ObjectKey): ObjectKey {
 
 /** Whether `whole` contains everything in `part`. Lists must be equal. */
 export function isDeepSubset(part: unknown, whole: unknown): boolean {
-  if (!isObject(part)) return JSON.stringify(part) === JSON.stringify(whole);
+  if (!isObject(part)) return isDeepStrictEqual(part, whole);
   if (!isObject(whole)) return false;
   return Object.entries(part).every(([key, value]) => isDeepSubset(value, whole[key]));
 }

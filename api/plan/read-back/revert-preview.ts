@@ -4,7 +4,7 @@ import type { UndoStageInput } from '../snapshot/run.js';
 import type { DRPlanExecutionStatus } from '../types.js';
 import { withoutFinally } from '../progress.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
-import { LEFT_TO_ATTEMPT, positionOf } from '../undo/undo.js';
+import { positionOf } from '../undo/undo.js';
 import { UNDO_FORECASTS, type Readings, type UndoForecast } from './types.js';
 import { writesObjects } from './writing-actions.js';
 import { countUnlisted } from './readings.js';
@@ -28,7 +28,7 @@ export function listUnreadSteps(
           undo.find((one) => one.index === stage)?.status.workflowExecutions?.[workflow]?.actionStatuses?.[
             index
           ] ?? {};
-        const isLeft = ['NoRollback', 'MayHaveRun', LEFT_TO_ATTEMPT].includes(reason ?? '');
+        const isLeft = ['NoRollback', 'MayHaveRun'].includes(reason ?? '');
         return isLeft ? [{ ...own, undo: 'Leave', message }] : [];
       }
       if (step.hook === true) return [{ ...own, undo: 'Rollback', message: 'runs as a rollback hook' }];

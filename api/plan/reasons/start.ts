@@ -190,8 +190,8 @@ export const REVERTS = {
       'If they are not needed, run the `kubectl delete` command in the message.',
     ],
     LeftToAttempt: [
-      'An earlier attempt has the same rollback, which must wait for the changes of that attempt to be undone.',
-      'Revert that attempt too, or use `--all-attempts`.',
+      'An earlier attempt has done the same, and its revert undoes it in the right order.',
+      'Revert that attempt next, as `--all-attempts` does.',
     ],
     LeftInOtherCluster: [
       'The action was repeated in another cluster, and its earlier objects remain.',

@@ -97,6 +97,12 @@ export const executionSpecSchema = z
       .describe(
         'Revert: undo the execution even if it is not the newest unreverted one. Continuation: go on although the run may have rolled back, or has run a finally stage.',
       ),
+    allAttempts: z
+      .boolean()
+      .optional()
+      .describe(
+        'Revert: the earlier attempts are reverted next, so this revert leaves to them what they have done too.',
+      ),
     undoUnknown: z
       .boolean()
       .optional()

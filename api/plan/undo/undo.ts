@@ -33,7 +33,7 @@ export interface UndoRequest {
   undoneElsewhere?: readonly string[] | undefined;
   /** Positions whose undo the user has asked to leave out. */
   skip?: readonly string[] | undefined;
-  /** The attempts that have the same custom rollbacks, by position. */
+  /** The earlier attempts that undo the same actions, by position. */
   leftTo?: ReadonlyMap<string, string> | undefined;
   /** Positions of the rollback hooks that an earlier undo left unfinished. */
   unfinishedHooks?: readonly string[] | undefined;
@@ -227,10 +227,10 @@ function leaveToAttempt(
   action: ActionInput | undefined,
   attempt: string | undefined,
 ): { reason: string; message: string } | undefined {
-  if (attempt === undefined || action?.rollback === undefined) return undefined;
+  if (attempt === undefined || action === undefined) return undefined;
   if (Object.keys(action.undoReads?.outputs ?? {}).some((name) => undoNeedsOutputsOf(action, name)))
     return undefined;
-  const message = `the revert of the earlier attempt "${attempt}" runs this rollback, in its place among that attempt's changes`;
+  const message = `the revert of the earlier attempt "${attempt}" undoes this, in its place among that attempt's changes`;
   return { reason: LEFT_TO_ATTEMPT, message };
 }
 

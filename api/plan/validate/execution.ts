@@ -170,7 +170,7 @@ function checkExecute(spec: DRPlanExecutionSpec): Problem[] {
   const isSet = (field: keyof DRPlanExecutionSpec): boolean =>
     spec[field] !== undefined &&
     !(spec.continueExecutionRef !== undefined && ['force', 'skipActions'].includes(field));
-  for (const field of ['force', 'undoUnknown'] as const)
+  for (const field of ['force', 'allAttempts', 'undoUnknown'] as const)
     if (isSet(field)) problems.push(ignored(`spec.${field}`, 'Revert'));
   for (const field of ['skipActions', 'overwriteActions'] as const) {
     // A warning would let the user believe that the run leaves these actions out.

@@ -39,18 +39,20 @@ export function listRevertOperations(
     : hasEffects(status);
   const isReverted = status.revertedBy !== undefined;
   if (!hasChanges || (isReverted && !mayHaveUnobserved(status))) return [];
+  const attempts = isReverted ? [] : listAttemptsBefore(plan, execution);
   const revert = buildRevert(execution, spec.runMode, {
     planRef: spec.planRef,
     operationType: 'Revert',
     revertExecutionRef: metadata.name,
     ...(isReverted && { undoUnknown: true }),
+    ...(attempts.length > 0 && { allAttempts: true }),
   });
   return [
     isReverted
       ? { ...revert, id: 'undo-unknown', label: 'Undo unknown actions', description: FLAGS.undoUnknown }
       : {
           ...revert,
-          description: describeRevert(listAttemptsBefore(plan, execution), metadata.name),
+          description: describeRevert(attempts, metadata.name),
           check: CHECK_REVERT,
         },
     ...(isReverted ? [] : [buildRevertCheck(execution)]),
@@ -60,16 +62,17 @@ export function listRevertOperations(
 const describeRevert = (attempts: readonly string[], name: string): string =>
   attempts.length === 0
     ? 'A new execution undoes the actions of this run, in reverse order.'
-    : `To restore the original state, run "drover revert ${name} --all-attempts", or go on from this revert's page: it undoes only this run, and ${describeAttempts(attempts)}.`;
+    : `To restore the original state, run "drover revert ${name} --all-attempts", or go on from this revert's page: it undoes only what this run alone has done, and ${describeAttempts(attempts)}.`;
 
 /** The plan's last revert offers the next step towards the original state. */
 function listAttemptReverts(revert: DRPlanExecution, plan: DRPlanStatus = {}): ViewOperation[] {
-  const [attempt] = listOpenAttempts(plan.unrevertedAttempts);
+  const [attempt, older] = listOpenAttempts(plan.unrevertedAttempts);
   if (attempt === undefined || plan.executionHistory?.[0]?.uid !== revert.metadata.uid) return [];
   const spec = {
     planRef: revert.spec.planRef,
     operationType: 'Revert',
     revertExecutionRef: attempt,
+    ...(older !== undefined && { allAttempts: true }),
   } as const;
   return [
     {
@@ -132,6 +135,7 @@ function listResumptions(revert: DRPlanExecution, targetRunMode: string | undefi
     approval: isApproved ? undefined : revert.spec.approval,
     params,
     force,
+    allAttempts: revert.spec.allAttempts,
     undoUnknown,
     skipActions,
     overwriteActions,

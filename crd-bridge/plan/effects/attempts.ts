@@ -154,6 +154,7 @@ export function warnAboutAttempts(
   target?: DRPlanExecution,
 ): string[] {
   const { runMode, continueExecutionRef } = spec;
+  if (spec.allAttempts === true && target !== undefined) return [];
   if (target !== undefined)
     return warnBeforeRevert(plan.status, target, isSkipAllRevert(spec)).map(toAdmissionWarning);
   const isNewRealRun =

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import { compileWork } from '../start/work.js';
 import { createHistory, writeDeployment, type SampleStep } from '../testing/histories.js';
-import { findRollbacksOfAttempts } from './left-to-attempts.js';
+import { findActionsOfAttempts, findRunBeneath } from './left-to-attempts.js';
 
 const request = (path: string) => ({
   type: 'HTTP',
@@ -27,11 +27,39 @@ it.each([
   ['did not send it', [fence('unfence', { phase: 'Skipped' }), start], fence(), 'Pending'],
   ['had another rollback', [fence('other'), start], fence(), 'Pending'],
   ['has outputs of its own for it', [ownLease, start], ownLease, 'Pending'],
-])('the rollback of a request, if an earlier attempt %s [S5.65]', async (_, attempt, own, expected) => {
+  ['has written the same', [start], start, 'LeftToAttempt'],
+  ['has written another value', [writeDeployment('web', { spec: { replicas: 3 } })], start, 'Pending'],
+  [
+    'has failed at that write',
+    [{ ...start, status: { phase: 'Failed', effect: 'Unknown' } }],
+    start,
+    'Pending',
+  ],
+])('the undo of an action, if an earlier attempt %s [S5.65]', async (_, attempt, own, expected) => {
   const history = createHistory();
   history.add('first', [...attempt, failed], { plan: 'p' });
   const { run, snapshot } = history.add('second', [own, start], { plan: 'p' });
-  const leftTo = await findRollbacksOfAttempts(history.deps, run, snapshot, false);
-  const [step] = listActionStatuses(compileWork(snapshot, run, {}, { leftTo }).statuses);
-  expect(step?.reason ?? step?.phase).toBe(expected);
+  const planStep = async (allAttempts: boolean) => {
+    const revert = {
+      metadata: { ...run.metadata, name: 'undo', uid: 'undo' },
+      spec: { ...run.spec, allAttempts },
+    };
+    const leftTo = await findActionsOfAttempts(history.deps, revert, run, snapshot);
+    const [step] = listActionStatuses(compileWork(snapshot, run, {}, { leftTo }).statuses);
+    return step?.reason ?? step?.phase;
+  };
+  expect([await planStep(true), await planStep(false)]).toEqual([expected, 'Pending']);
+});
+
+it.each([
+  ['a successful run with objects', [fence(), start], undefined, 'first'],
+  ['a failed attempt with objects', [start, failed], undefined, 'first'],
+  ['a run with only requests', [fence()], undefined, undefined],
+  ['the installation that it upgrades', [start], 'Upgrade', undefined],
+])('the run beneath a new one, after %s [S5.65]', async (_, steps, mode, expected) => {
+  const history = createHistory();
+  const { run } = history.add('first', steps, { plan: 'p' });
+  const next = { metadata: { ...run.metadata, name: 'next', uid: 'next' }, spec: { ...run.spec, mode } };
+  expect(await findRunBeneath(history.deps, next, undefined)).toBe(expected);
+  expect(await findRunBeneath(history.deps, next, run)).toBeUndefined();
 });

@@ -1,48 +1,107 @@
 /**
- * A custom rollback restores the original state, whereas an automatic undo restores what its own run found. After a second
- * attempt, a revert would thus lift a fence while the workload that the first attempt started still runs (S5.65).
+ * What several attempts have done is undone once, by the oldest of them (S5.65). Otherwise a newer attempt's undo would
+ * lift a fence, or start the old site, while the workload that the oldest one started still runs.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Write } from '../../../api/plan/effects/writes.js';
+import { rollbackOf } from '../../../api/plan/actions/action-defaults.js';
+import { listPlannedActions } from '../../../api/plan/effects/planned-actions.js';
+import { planKeyOf } from '../../../api/plan/effects/recorded.js';
+import { listWrites } from '../../../api/plan/effects/writes.js';
 import { isOpenRun } from '../../../api/plan/runs/links.js';
+import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
 import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { RenderError } from '../../../api/plan/template/render-scope.js';
+import { renderValue } from '../../../api/plan/template/render.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { isFencedDrill } from '../drill/result.js';
-import { keepInEffect, listObjectKeys, listRepeatedRuns, listUnrevertedFamily } from './attempts.js';
-import { describeRun, loadRuns, type EffectDeps } from './load.js';
+import { readLiveExecution } from '../executions.js';
+import {
+  keepInEffect,
+  listObjectKeys,
+  listRepeatedRuns,
+  listUnrevertedFamily,
+  runsWholePlan,
+} from './attempts.js';
+import { readSnapshot, toComparedRun, type EffectDeps } from './load.js';
 
 /**
- * Finds the rollbacks of a run that the revert of an earlier attempt sends too, in the right order.
+ * Finds the actions that a revert with `allAttempts` leaves to the revert of an earlier attempt.
  *
- * @param isNested whether the run is reverted as a part of its outer run
  * @returns the name of that attempt, by position
  * @throws KubeError
  */
-export async function findRollbacksOfAttempts(
+export async function findActionsOfAttempts(
   deps: EffectDeps,
+  revert: DRPlanExecution,
   target: DRPlanExecution,
   snapshot: Snapshot,
-  isNested: boolean,
 ): Promise<Map<string, string>> {
-  const { caches } = deps;
-  const root = isNested ? findRoot<DRPlanExecution>(caches.graph, target) : target;
+  const { caches, kube } = deps;
   const left = new Map<string, string>();
+  const request = findRoot<DRPlanExecution>(caches.graph, revert);
+  if (request.spec.allAttempts !== true) return left;
+  const root = request === revert ? target : findRoot<DRPlanExecution>(caches.graph, target);
   if (isOpenRun(root) || isFencedDrill(target.status)) return left;
   const attempts = await keepInEffect(deps, listRepeatedRuns(deps, root));
   if (attempts.every((attempt) => listObjectKeys(caches, attempt).length === 0)) return left;
-  const { writes } = describeRun(target, snapshot);
-  const runs = attempts
-    .flatMap((attempt) => listUnrevertedFamily(caches, attempt))
-    .filter(({ spec }) => spec.planRef === target.spec.planRef);
-  for (const attempt of await loadRuns(deps, runs))
-    for (const { position } of writes.filter(({ isUndo }) => isUndo))
-      if (isDeepStrictEqual(describeRollback(writes, position), describeRollback(attempt.writes, position)))
-        left.set(position, attempt.run.metadata.name);
+  const own = describeUndos(target, snapshot, true);
+  for (const { metadata, spec } of attempts.flatMap((attempt) => listUnrevertedFamily(caches, attempt))) {
+    if (spec.planRef !== target.spec.planRef) continue;
+    const attempt = await readLiveExecution(kube, metadata.namespace, metadata.name);
+    const itsSnapshot = attempt && (await readSnapshot(deps, attempt));
+    for (const [position, undo] of attempt && itsSnapshot ? describeUndos(attempt, itsSnapshot, false) : [])
+      if (isDeepStrictEqual(undo, own.get(position))) left.set(position, metadata.name);
+  }
   return left;
 }
 
-const describeRollback = (writes: readonly Write[], at: string): unknown[] =>
-  writes
-    .filter(({ isUndo, position }) => isUndo && position === at)
-    .map(({ action, target, fields, body }) => ({ action, target, fields, body }));
+/** Describes, by position, the undos that two runs can share: equal rollbacks, and those of equal writes. */
+function describeUndos(run: DRPlanExecution, snapshot: Snapshot, isNewer: boolean): Map<string, unknown> {
+  const compared = toComparedRun(run, snapshot);
+  const writes = listWrites(compared);
+  const statuses = new Map(
+    listPlacedActions(run.status?.stageStatuses ?? []).map((one) => [one.position, one.status]),
+  );
+  const undos = new Map<string, unknown>();
+  for (const { position, action, scope } of listPlannedActions(compared)) {
+    const isCustom = rollbackOf(action) !== undefined;
+    const targets = writes
+      .filter((write) => write.position === position && write.isUndo === isCustom)
+      .map(({ target, fields, body }) => ({ name: action.name, target, fields, body }));
+    const { phase, outputs } = statuses.get(position) ?? {};
+    // Only the run that has created an object deletes it.
+    const isShared = phase === 'Succeeded' && !(isNewer && (outputs?.created ?? []).length > 0);
+    try {
+      if (isCustom && targets.length > 0) undos.set(position, targets);
+      else if (!isCustom && isShared && action.resource !== undefined)
+        undos.set(position, [targets, renderValue(action.resource, scope)]);
+    } catch (error) {
+      // It wrote the outputs of its own run.
+      if (!(error instanceof RenderError)) throw error;
+    }
+  }
+  return undos;
+}
+
+/**
+ * Finds the run whose objects are in effect while a new run of its plan starts. An upgrade builds on it instead.
+ *
+ * @param predecessor the run that the new one continues
+ */
+export async function findRunBeneath(
+  deps: EffectDeps,
+  run: DRPlanExecution,
+  predecessor: DRPlanExecution | undefined,
+): Promise<string | undefined> {
+  const own = [run, predecessor].map((one) => one?.metadata.uid);
+  for (const earlier of deps.caches.writes.walk(planKeyOf(run.metadata.namespace, run.spec.planRef))) {
+    if (own.includes(earlier.metadata.uid)) continue;
+    const hasObjects = listObjectKeys(deps.caches, earlier).length > 0;
+    if (!hasRecovered(earlier) && !hasObjects) continue;
+    if (!hasObjects || ![earlier, run].every(runsWholePlan)) return undefined;
+    return (await keepInEffect(deps, [earlier]))[0]?.metadata.name;
+  }
+  return undefined;
+}

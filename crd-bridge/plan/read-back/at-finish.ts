@@ -3,7 +3,7 @@ import { findRecovery } from '../../../api/plan/objectives/recovery.js';
 import type { ReadBackVerdict } from '../../../api/plan/read-back/types.js';
 import { decideEffectsHold, decideUndoHolds } from '../../../api/plan/read-back/verdicts.js';
 import { writesObjects } from '../../../api/plan/read-back/writing-actions.js';
-import { listActionStatuses } from '../../../api/plan/status-actions.js';
+import { flatMapActions, listActionStatuses } from '../../../api/plan/status-actions.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
 import { readLiveExecution } from '../executions.js';
@@ -14,6 +14,7 @@ import { describeSubjects, listWithNested, withOtherRuns } from './subjects.js';
 import { errorMessage } from '../../../api/core/errors.js';
 import { skipsAll } from '../../../api/plan/effects/skip-all.js';
 import { listWhollyUndone } from '../../../api/plan/read-back/readings.js';
+import { LEFT_TO_ATTEMPT } from '../../../api/plan/undo/undo.js';
 
 /** The end of the run is recorded that much later at most, if a target has just become silent. */
 const LIMIT_MS = 4000;
@@ -115,7 +116,11 @@ async function readRevert(
   if (run.target === undefined || !hasWrites({ execution: revert })) return undefined;
   const target = await readLiveExecution(deps.kube, run.namespace, run.target.name);
   if (target?.metadata.uid !== run.target.uid) return undefined;
-  return readUndone(deps, { ...target, status: { ...target.status, undone } }, options);
+  const left = flatMapActions(revert.status?.stageStatuses ?? [], ({ reason }, at) =>
+    reason === LEFT_TO_ATTEMPT ? at : [],
+  );
+  const own = undone.filter((position) => !left.includes(position));
+  return readUndone(deps, { ...target, status: { ...target.status, undone: own } }, options);
 }
 
 /** The revert of a nested execution reads its own objects. */

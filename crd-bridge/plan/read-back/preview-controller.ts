@@ -17,7 +17,6 @@ import type { CachedExecution, DrDeps } from '../types.js';
 import { readBack, type ReadBackDeps } from './request.js';
 import { listWithNested } from './subjects.js';
 import { mapRecordedContents } from '../effects/contents.js';
-import { findRollbacksOfAttempts } from '../effects/left-to-attempts.js';
 
 type Deps = ReadBackDeps & Pick<DrDeps, 'writer'>;
 
@@ -60,7 +59,7 @@ async function answerCheck(deps: Deps, execution: DRPlanExecution, request: stri
       isPreview: true,
       limitMs: LIMIT_MS,
     }),
-    ...subjects.map((subject) => planUnreadSteps(deps, subject.execution, subject.execution !== execution)),
+    ...subjects.map((subject) => planUnreadSteps(deps, subject.execution)),
   ]);
   const revertPreview = {
     request,
@@ -77,7 +76,6 @@ async function answerCheck(deps: Deps, execution: DRPlanExecution, request: stri
 async function planUnreadSteps(
   deps: Deps,
   execution: DRPlanExecution,
-  isNested: boolean,
 ): Promise<ReturnType<typeof listUnreadSteps>> {
   const {
     metadata: { name, namespace = 'default' },
@@ -91,7 +89,6 @@ async function planUnreadSteps(
     if (!compiled.ok) throw new Error('its snapshot is no longer valid');
     const statuses = locateEffects(execution, snapshot, deps.cluster);
     const { stages } = compiled;
-    const leftTo = await findRollbacksOfAttempts(deps, execution, snapshot, isNested);
     return listUnreadSteps(
       name,
       status,
@@ -101,7 +98,6 @@ async function planUnreadSteps(
         undone,
         undoneElsewhere,
         unfinishedHooks,
-        leftTo,
         isLost: hasUnknownEnd(reason),
       }),
     );

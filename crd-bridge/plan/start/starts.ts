@@ -49,7 +49,7 @@ import { stopOverlappingDrills } from '../drill/give-way.js';
 import { preemptDrill } from '../drill/preempt.js';
 import { avoidRealRuns, awaitOuterRealRun } from '../drill/real-runs.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
-import { findRollbacksOfAttempts } from '../effects/left-to-attempts.js';
+import { findActionsOfAttempts, findRunBeneath } from '../effects/left-to-attempts.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
@@ -225,9 +225,7 @@ async function lockAndPrepare(
       ? compileWork(snapshot, target, execution.spec, {
           // Without a journal, a restored cluster replaces the old one.
           cluster: deps.journal && deps.cluster,
-          leftTo:
-            target &&
-            (await findRollbacksOfAttempts(deps, target, snapshot, parentLinkOf(execution) !== undefined)),
+          leftTo: target && (await findActionsOfAttempts(deps, execution, target, snapshot)),
         })
       : compileContinuation({
           snapshot,
@@ -237,6 +235,10 @@ async function lockAndPrepare(
           cluster: deps.cluster,
           nested: await readNestedRuns(deps, predecessor),
         });
+  const rollsBack =
+    target === undefined && compiled.fence === undefined && compiled.input.onFailure === 'Rollback';
+  const repeats = rollsBack ? await findRunBeneath(deps, execution, predecessor) : undefined;
+  if (repeats !== undefined) compiled.input.repeats = repeats;
   const own = {
     name: (target ?? execution).metadata.name,
     snapshot,

@@ -35,6 +35,7 @@ export interface RunWork {
     | 'undoStatuses'
     | 'failurePolicy'
     | 'onFailure'
+    | 'repeats'
     | 'maxConcurrentStages'
     | 'steering'
     | 'drill'

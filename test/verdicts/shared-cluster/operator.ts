@@ -93,7 +93,12 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
    * Reverts a run, and gets past each conflict. It overwrites what a controller or a release has changed, but not a
    * person's edit of the route. @returns the last revert that was admitted
    */
-  async function revert(plan: Plan, { metadata }: DRPlanExecution, skipped: string[] = []) {
+  async function revert(
+    plan: Plan,
+    { metadata }: DRPlanExecution,
+    skipped: string[] = [],
+    allAttempts = false,
+  ) {
     const choices = { skipActions: [...skipped], overwriteActions: [] as string[] };
     let last: DRPlanExecution | undefined;
     for (let count = 0; count < MAX_REVERTS; count += 1) {
@@ -101,6 +106,7 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
       const spec = {
         operationType: 'Revert',
         revertExecutionRef: metadata.name,
+        ...(allAttempts && { allAttempts }),
         ...Object.fromEntries(made),
       };
       const ended = await start(plan, 'revert', made.length > 0 ? { ...spec, reason: 'checked' } : spec);

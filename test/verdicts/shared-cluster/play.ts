@@ -162,8 +162,9 @@ const listRunsToRevert = ({ runs }: Scene, of?: 'shop' | 'pay') =>
     .toReversed();
 
 async function revertRuns(scene: Scene, runs: Run[], skipped?: string[]) {
-  for (const run of runs) {
-    const revert = await scene.operator.revert(run.plan, run.execution, skipped);
+  for (const [index, run] of runs.entries()) {
+    const allAttempts = runs[index + 1]?.plan === run.plan;
+    const revert = await scene.operator.revert(run.plan, run.execution, skipped, allAttempts);
     if (revert?.status.temporal === undefined) continue;
     run.revert = revert;
     const at = await scene.observe({ run, isRevert: true, isSkipAll: skipped !== undefined });

@@ -43,9 +43,7 @@ export async function runDrill(
   return { phase: 'Failed', reason: 'DrillCleanupFailed', message, ...outcome };
 }
 
-async function cleanUpDrill(
-  context: RunContext,
-): Promise<
+async function cleanUpDrill(context: RunContext): Promise<
   Pick<RunConclusion, 'undone' | 'unfinishedHooks' | 'undoneElsewhere' | 'undoMayRun'> & {
     cleanUp: CleanUpResult;
   }

@@ -1,10 +1,11 @@
 import { mayCommandRun, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
+import { planUndo } from '../../../api/plan/undo/undo.js';
 import { findPassedUnanswered } from '../../../api/plan/runs/unanswered-steps.js';
 import { isPatched } from '../../core/patches.js';
 import type { RunContext } from './run-context.js';
 
 /**
- * Undoing the steps around such an action could lift a fence while a promotion stays (S9.5, S11.5), or stop the only
+ * Undoing the steps around such an action could lift a fence while a promotion stays (S5.65, S9.5, S11.5), or stop the only
  * site that is still alive (O2.12).
  */
 export function findRollbackDoubt({
@@ -14,8 +15,16 @@ export function findRollbackDoubt({
   if (input.run.chain?.lost === true && mayHaveUnobserved({ stageStatuses: stages }))
     return 'an action of the lost run may have taken effect';
   if (mayCommandRun(stages, 'ownRun')) return 'a command may still be running, or would start again';
+  if (input.repeats !== undefined && hasCustomUndo({ input, stages }) && isPatched('repeated-run-holds-undo'))
+    return `its rollbacks would also undo steps of execution "${input.repeats}", which is still in effect`;
   const passed = findPassedUnanswered(stages, input.run.runMode);
   return passed !== undefined && isPatched('silent-target-holds-undo')
     ? `the target of action "${passed.name}" did not answer, so a rollback could return to a site that is down`
     : undefined;
 }
+
+/** An automatic undo restores only what this run found. A nested plan may have rollbacks too. */
+const hasCustomUndo = ({ input, stages }: Pick<RunContext, 'input' | 'stages'>): boolean =>
+  planUndo({ stages: input.stages, statuses: stages, undone: [] }).some(({ steps }) =>
+    steps.some(({ input: action }) => action.rollback !== undefined || action.type === 'Plan'),
+  );

@@ -12,7 +12,7 @@ import { closeServers } from '../http/testing/requests.js';
 
 afterEach(closeServers);
 
-const SHELLS = [['dash'], ['bash', '--posix'], ['busybox', 'sh']].filter(
+const SHELLS = [['dash'], ['bash', '--norc', '--posix'], ['busybox', 'sh']].filter(
   ([program, ...words]) =>
     process.platform === 'linux' && spawnSync(program, [...words, '-c', ':']).status === 0,
 );

@@ -93,7 +93,7 @@ describe('a rollback [S11.16]', () => {
     pods: KubeObject[],
     outputs: ActionOutputs,
   ) {
-    const { kube, sessions } = await servePodApi(pods, succeeds);
+    const { kube, sessions } = await servePodApi([...pods], succeeds);
     const result = await runStep(kube, exec({ ...forward, ...own }), {
       task: { direction: 'undo', forward: { name: 'fence', phase: 'Succeeded', outputs } },
       attempt: { custom: true, undoneAction: exec(forward) },

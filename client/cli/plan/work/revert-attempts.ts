@@ -70,7 +70,8 @@ export async function revertInTurn(
       options.name === undefined
         ? generateExecutionName(attempt.spec.planRef, 'Revert')
         : `${options.name}-${index + 2}`;
-    const wanted = { namespace: cluster.namespace, name, spec: buildRevertSpec(attempt, options) };
+    const spec = buildRevertSpec(attempt, { ...options, allAttempts: index < attempts.length - 1 });
+    const wanted = { namespace: cluster.namespace, name, spec };
     revert = await createExecution(cluster.kube, wanted, {
       onWarning: (text) =>
         context.terminal.note(`  ${context.terminal.noteStyle.warn(`warning: ${printable(text)}`)}`),

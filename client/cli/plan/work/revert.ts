@@ -27,8 +27,7 @@ import { requireFullRevert } from './revert-strict.js';
 import { describeDeletions } from './revert-deletions.js';
 
 /** Options of `drover revert`. */
-export type RevertOptions = RevertRequest &
-  NewExecutionOptions & { allAttempts?: boolean; dryRun?: boolean; strict?: boolean };
+export type RevertOptions = RevertRequest & NewExecutionOptions & { dryRun?: boolean; strict?: boolean };
 
 /** Creates the execution that reverts another execution. */
 export async function runRevertCommand(
@@ -53,7 +52,7 @@ export async function runRevertCommand(
   const targetName = target.metadata.name;
   assertRevertible(target, options, context);
 
-  const spec = buildRevertSpec(target, options);
+  const spec = buildRevertSpec(target, { ...options, allAttempts: attempts.length > 0 });
   const choices = describeChoices(spec, target);
   // No revert starts unless the choices fit all of them.
   for (const attempt of attempts) describeChoices(spec, attempt);

@@ -346,6 +346,9 @@ spec:
                 force:
                   description: "Revert: undo the execution even if it is not the newest unreverted one. Continuation: go on although the run may have rolled back, or has run a finally stage."
                   type: boolean
+                allAttempts:
+                  description: "Revert: the earlier attempts are reverted next, so this revert leaves to them what they have done too."
+                  type: boolean
                 undoUnknown:
                   description: "Revert: also undo the actions that a restored or lost run may have taken."
                   type: boolean
@@ -976,6 +979,12 @@ spec:
                                         required:
                                           - pod
                                           - exitCode
+                                      execPods:
+                                        description: "Exec with a selector: the pods in which the command has run, or may have."
+                                        maxItems: 256
+                                        type: array
+                                        items:
+                                          type: string
                                       created:
                                         description: Objects that did not exist before; a revert deletes only these.
                                         maxItems: 256
@@ -1967,6 +1976,12 @@ spec:
                     - name
                 undone:
                   description: Actions that reverts have undone so far, as stage/workflow/action positions.
+                  maxItems: 2000
+                  type: array
+                  items:
+                    type: string
+                undoneElsewhere:
+                  description: Those of them whose rollback has missed a pod that the action changed.
                   maxItems: 2000
                   type: array
                   items:

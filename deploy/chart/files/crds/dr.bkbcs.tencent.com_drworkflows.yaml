@@ -559,7 +559,7 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                             type: object
                           script:
-                            description: A script to run once, instead of template. Its pod passes Pod Security restricted.
+                            description: A script to run once, instead of template. Unless it runs as root, its pod passes Pod Security restricted.
                             type: object
                             properties:
                               image:
@@ -573,7 +573,7 @@ spec:
                                 maxLength: 65536
                                 type: string
                               command:
-                                description: The interpreter, which gets the script's path as its last argument (default sh -eu).
+                                description: "The interpreter, which gets the script's path as its last argument (default: that of the #! line, or sh; a shell gets -eu)."
                                 minItems: 1
                                 maxItems: 64
                                 type: array
@@ -590,6 +590,100 @@ spec:
                                 minLength: 1
                                 maxLength: 1024
                                 type: string
+                              resources:
+                                description: Compute resources of the container.
+                                type: object
+                                properties:
+                                  requests:
+                                    description: Resource requests.
+                                    x-kubernetes-preserve-unknown-fields: true
+                                    type: object
+                                  limits:
+                                    description: Resource limits.
+                                    x-kubernetes-preserve-unknown-fields: true
+                                    type: object
+                              labels:
+                                description: Labels of the Job and its pod.
+                                type: object
+                                additionalProperties:
+                                  type: string
+                              annotations:
+                                description: Annotations of the Job and its pod.
+                                type: object
+                                additionalProperties:
+                                  type: string
+                              nodeSelector:
+                                description: Labels that the node must have.
+                                type: object
+                                additionalProperties:
+                                  type: string
+                              tolerations:
+                                description: Taints that the pod tolerates.
+                                maxItems: 100
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    key:
+                                      description: Key of the taint. If omitted, operator must be Exists.
+                                      maxLength: 317
+                                      type: string
+                                    operator:
+                                      description: How the value is compared (default Equal).
+                                      enum:
+                                        - Equal
+                                        - Exists
+                                      type: string
+                                    value:
+                                      description: Value of the taint.
+                                      maxLength: 63
+                                      type: string
+                                    effect:
+                                      description: "Effect of the taint (default: every effect)."
+                                      enum:
+                                        - NoSchedule
+                                        - PreferNoSchedule
+                                        - NoExecute
+                                      type: string
+                                    tolerationSeconds:
+                                      description: How long the pod stays on a node with a NoExecute taint.
+                                      type: integer
+                                      format: int64
+                              affinity:
+                                description: Affinity of the pod.
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                              priorityClassName:
+                                description: PriorityClass of the pod.
+                                minLength: 1
+                                maxLength: 1024
+                                type: string
+                              imagePullSecrets:
+                                description: Secrets in the Job's namespace with which the image is pulled.
+                                maxItems: 16
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Name of the Secret.
+                                      minLength: 1
+                                      maxLength: 1024
+                                      type: string
+                                  required:
+                                    - name
+                              runAsUser:
+                                description: User of the script (default 65534, or on OpenShift one from the namespace's range).
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
+                              runAsGroup:
+                                description: Group of the script (default 65534 with that user).
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
                             required:
                               - image
                               - source
@@ -1626,8 +1720,11 @@ spec:
                                       required:
                                         - key
                                         - operator
+                              reselect:
+                                description: "For a rollback with its action's selector. False: it runs in the pods that the action reached. True: it selects again, and any pod counts as undone. Default: Any and All return to those pods, and Single selects again."
+                                type: boolean
                           select:
-                            description: "With a selector: the Single ready pod (default), Any ready pod, or All pods in turn, ready or not."
+                            description: "With a selector: the Single ready pod (default), Any ready pod, or All pods, ready or not. All runs in turn, but concurrently in an Emergency run and in an undo."
                             enum:
                               - Single
                               - Any
@@ -1651,7 +1748,7 @@ spec:
                             maxLength: 262144
                             type: string
                           directStdin:
-                            description: The command reads all of stdin before it closes stdout or stderr, so it needs no parent shell (default false).
+                            description: Streams stdin to the command without a shell, so it may get only a part (default false).
                             type: boolean
                           successCodes:
                             description: Exit codes that count as success (default 0).
