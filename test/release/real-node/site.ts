@@ -108,8 +108,11 @@ const getPlan = (name: string): Promise<DRPlan | undefined> =>
   site.operator.kube.get({ apiVersion: API_VERSION, kind: 'DRPlan', namespace: SHOP, name });
 
 /** Runs a plan as the operator. The execution has the plan's name. */
-export async function startRun(name: string, options: { dryRun?: boolean } = {}): Promise<void> {
-  const spec = { planRef: name, operationType: 'Execute' };
+export async function startRun(
+  name: string,
+  { spec: more, ...options }: { dryRun?: boolean; spec?: object } = {},
+): Promise<void> {
+  const spec = { planRef: name, operationType: 'Execute', ...more };
   await site.operator.kube.create(
     { apiVersion: API_VERSION, kind: 'DRPlanExecution', metadata: { namespace: SHOP, name }, spec },
     options,

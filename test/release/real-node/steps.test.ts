@@ -11,9 +11,11 @@ import { testVault } from './recipes/vault.js';
 import { site } from './site.js';
 import { testBenchmark } from './steps/benchmark.js';
 import { testCanary } from './steps/canary.js';
+import { startPostgres, testOutages, testPostgres, testRollbackPods } from './steps/commands.js';
 import { testBrokenConnections, testWorkerKills } from './steps/faults.js';
 import { testAdmission, testExec, testScripts, testServiceCalls } from './steps/inputs.js';
 import { startStepsSite } from './steps/setup.js';
+import { testShells } from './steps/shells.js';
 
 const skipReason = await findSkipReason();
 
@@ -31,6 +33,13 @@ describe.concurrent.each([
   describe('Exec', () => testExec(place));
   describe('a script', () => testScripts(place));
   describe('a Service call', () => testServiceCalls(place));
+});
+describe.concurrent('stdin', testShells);
+describe.concurrent('a rollback', testRollbackPods);
+describe('beside PostgreSQL', () => {
+  beforeAll(() => (skipReason === undefined ? startPostgres() : undefined), 240_000);
+  describe.concurrent('psql', testPostgres);
+  describe('an outage', testOutages);
 });
 describe('admission', testAdmission);
 describe('a secret', testCanary);

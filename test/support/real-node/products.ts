@@ -16,7 +16,7 @@ const DOCKERFILE = `
 FROM scratch
 ADD debian.tar /
 RUN apt-get update \\
-  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends mariadb-server-core mariadb-client python3 \\
+  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends mariadb-server-core mariadb-client postgresql python3 \\
   && rm -rf /var/lib/apt/lists /var/cache/apt
 COPY opt /opt
 ENV PATH=/usr/sbin:/usr/bin:/sbin:/bin:/opt/valkey-server/bin:/opt/vault/bin PYTHONPATH=/opt/python

@@ -243,10 +243,13 @@ export const isUndisturbed = ({ commands, steps }: History): boolean =>
   });
 
 /** The revert of a run that has repeated another leaves that one in effect, which deserves its warning. */
-function repeatsRun({ commands }: History): boolean {
+function repeatsRun({ commands, steps }: History): boolean {
+  const outlastsFailback = steps.some((step) => !['stop', 'up', 'route'].includes(step));
   const inEffect: string[] = [];
+  const isRepeated = (plan: string) =>
+    inEffect.at(-1) === plan || (plan === 'failover' && outlastsFailback && inEffect.includes(plan));
   for (const command of commands) {
-    if (command.do === 'run' && inEffect.at(-1) === command.plan) return true;
+    if (command.do === 'run' && isRepeated(command.plan)) return true;
     if (command.do === 'run') inEffect.push(command.plan);
     else if (command.do === 'revert' && command.of === 'shop') inEffect.pop();
     else if (command.do === 'revertAll') inEffect.length = 0;

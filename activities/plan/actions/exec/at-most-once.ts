@@ -53,11 +53,13 @@ export async function runAtMostOnce(
   const { value: found, version } = await waitWhileFollowed(marker, attempt, times);
   if (found.state === 'ended') return found.result;
   if (isRunning(found)) return isAbandoned(attempt) ? LEFT_TO_NEXT_ATTEMPT : reportLostCommand(found);
-  const soFar = found.state === 'started' ? found : undefined;
+  const partial = found.state === 'started' ? found : undefined;
   const prepared = await prepareCommand(exec, attempt);
-  if ('kind' in prepared) return soFar === undefined ? prepared : afterOtherPods(prepared, soFar);
+  if ('kind' in prepared) return partial === undefined ? prepared : afterOtherPods(prepared, partial);
+  if (partial === undefined && prepared.containers.length === 0)
+    return concludeOutcomes(prepared.unreached, prepared);
 
-  const earlier = soFar?.soFar?.outcomes ?? [];
+  const earlier = partial?.soFar?.outcomes ?? [];
   const claim = buildClaim(prepared, earlier, attempt);
   const claimed = await marker.write({ value: claim, version });
   if (claimed === undefined) return RACE_LOST;

@@ -82,7 +82,11 @@ describe('a command that is given up [S11.4]', () => {
       let end: () => void;
       const closed = new Promise<{ isClean: boolean }>((resolve) => (end = () => resolve({ isClean: true })));
       if (index === 2) setTimeout(() => end(), 1);
-      return drain({ closed, send: () => undefined, close: () => void (closes.push(index), end()) });
+      const close = () => {
+        closes.push(index);
+        end();
+      };
+      return drain({ closed, send: () => undefined, close });
     });
     expect(closes).toEqual([0]);
     expect(await Promise.all(ends)).toEqual(['closed', 'closed', 'ended']);
@@ -125,7 +129,7 @@ describe('the output of a command [S11.15]', () => {
     expect(withoutQuotedOutput(message)).toBe(
       'cli in pod plans/a exited with 1; its output is in the status',
     );
-    const [{ stderr }] = readRecord(objects)!.pods;
+    const stderr = readRecord(objects)?.pods[0]?.stderr ?? '';
     expect([stderr.length, stderr.slice(-14)]).toEqual([16_384, 'no space left\n']);
   });
 

@@ -19,7 +19,7 @@ const SHELLS = [['dash'], ['bash', '--norc', '--posix'], ['busybox', 'sh']].filt
 
 /** @param options.cutAfter the input ends after this many bytes, as when a connection is lost */
 const runsIn =
-  ([program, ...own]: string[], { env = {}, cutAfter = Infinity } = {}) =>
+  ([program = 'sh', ...own]: string[], { env = {}, cutAfter = Infinity } = {}) =>
   (session: PodSession) => {
     const words = session.url.searchParams.getAll('command').slice(1);
     const child = spawn(program, [...own, ...words], { env: { PATH: '/usr/bin:/bin', ...env } });

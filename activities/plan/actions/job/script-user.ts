@@ -29,7 +29,7 @@ export async function findScriptUser(name: string, attempt: Attempt): Promise<Sc
     // Its admission assigns a user.
     return {};
   } catch (error) {
-    if (isKindNotFound(error)) return undefined;
+    if (isKindNotFound(error) || isForbidden(error)) return undefined;
     throw error;
   }
 }

@@ -46,7 +46,7 @@ async function startCommand(name: string, namespace?: string): Promise<void> {
 }
 
 /** A new pod avoids the kubelet's growing delay between restarts. */
-async function killWorker(pid: number): Promise<void> {
+export async function killWorker(pid: number): Promise<void> {
   await site.admin.shell(`
     kill -KILL ${pid}
     kubectl delete pods -n ${SYSTEM} -l app.kubernetes.io/component=worker --now

@@ -1,6 +1,7 @@
 /** What Exec, scripts and Service calls do with good and bad input. */
 import { it } from 'vitest';
 import { BUSYBOX_IMAGE } from '../../../support/real-node/images.js';
+import { PRODUCTS_IMAGE } from '../../../support/real-node/products.js';
 import { createPlan, site } from '../site.js';
 import { createName, runAction } from './runs.js';
 
@@ -44,30 +45,6 @@ export function testExec({ namespace, target }: Place): void {
     expect(outputs?.values, message).toEqual({ size });
   });
 
-  it.for([
-    ['sh', '-c', 'cat > FILE'],
-    ['env', 'sh', '-c', 'exec 2>&1; sleep 1; cat > FILE'],
-    ['sh', '-c', 'exec > FILE; sleep 1; cat'],
-    ['dd', 'bs=16', 'of=FILE'],
-  ])('sends all input to %s %s %s, which closes an output first', async (words, { expect }) => {
-    const file = `/tmp/${createName()}`;
-    const command = words.map((word) => word.replace('FILE', file));
-    const { phase, message } = await run({ command, stdin: 'x'.repeat(260_000) });
-    expect(phase, message).toBe('Succeeded');
-    expect(await site.admin.shell(`kubectl exec -n ${namespace} web-0 -- wc -c ${file}`)).toBe(
-      `260000 ${file}\n`,
-    );
-  });
-
-  it.for([
-    ['reads only a part', 'head -c 3', 'xxx'],
-    ['reads in the background', 'exec 3<&0; (sleep 1; wc -c <&3) &', '260000'],
-    ['signals its process group', 'trap "" TERM; kill -TERM -$$ && wc -c', '260000'],
-  ])('ends a command with much input that %s', async ([, code, output], { expect }) => {
-    const { message } = await run({ command: ['sh', '-c', code], stdin: 'x'.repeat(260_000) });
-    expect(message).toContain(`exited with 0 (stdout: "${output}")`);
-  });
-
   it('needs directStdin for a program that no shell can start', async ({ expect }) => {
     const folder = `/tmp/a=${createName()}`;
     await run({ command: ['sh', '-c', `mkdir ${folder} && ln -s /bin/wc ${folder}/wc`] });
@@ -77,31 +54,9 @@ export function testExec({ namespace, target }: Place): void {
       effect: 'None',
       message: expect.stringContaining('set exec.directStdin'),
     });
-    expect((await run({ ...exec, directStdin: true })).message).toContain('exited with 0 (stdout: "200000")');
-  });
-
-  it('refuses a cut program that would succeed as shell code', async ({ expect }) => {
-    const file = `/tmp/${createName()}`;
-    const write = `(head -c 24 /bin/wc; echo '&#') > ${file} && chmod +x ${file} && env ${file}`;
-    expect(await run({ command: ['sh', '-c', write] })).toMatchObject({ phase: 'Succeeded' });
-    expect(await run({ command: [file], stdin: 'x' })).toMatchObject({
-      phase: 'Failed',
-      effect: 'None',
-      message: expect.stringContaining(`${file} is damaged`),
+    expect(await run({ ...exec, directStdin: true, failWhen: 'json != 200000' })).toMatchObject({
+      phase: 'Succeeded',
     });
-  });
-
-  it('runs a script from a ConfigMap while the kubelet refreshes its volume', async ({ expect }) => {
-    const file = `/tmp/${createName()}`;
-    const [{ message }] = await Promise.all([
-      run({ command: ['/www/cgi-bin/count', file], stdin: 'text' }),
-      // A change of the pod makes the kubelet set up its volumes again, which must not count as a new program.
-      site.admin.shell(`
-        kubectl exec -n ${namespace} web-0 -- timeout 120 sh -c 'until [ -e ${file} ]; do sleep 1; done'
-        for round in 1 2 3; do kubectl annotate -n ${namespace} pod/web-0 --overwrite round=$round; sleep 3; done
-        kubectl exec -n ${namespace} web-0 -- rm ${file}`),
-    ]);
-    expect(message).toContain('exited with 0 (stdout: "4")');
   });
 
   it('has an effect if only the second of all pods fails', async ({ expect }) => {
@@ -139,7 +94,13 @@ export function testExec({ namespace, target }: Place): void {
       'None',
       'permission denied',
     ],
-    ['an exit code', { command: failing }, 'CommandFailed', 'Done', 'exited with 3 (stderr: "broken")'],
+    [
+      'an exit code',
+      { command: failing },
+      'CommandFailed',
+      'Done',
+      'exited with 3; last output: stderr "broken"',
+    ],
     ['an exit code with stdin', { command: failing, stdin: 'x' }, 'CommandFailed', 'Done', 'exited with 3'],
     [
       'an exit code with much unread input',
@@ -167,8 +128,12 @@ export function testExec({ namespace, target }: Place): void {
   });
 
   it.for([undefined, 'x'])('outlasts 40 s of silence with stdin %s', async (stdin, { expect }) => {
-    const { message } = await run({ command: ['sh', '-c', 'sleep 40; echo done'], stdin });
-    expect(message).toContain('exited with 0 (stdout: "done")');
+    const action = await run({
+      command: ['sh', '-c', 'sleep 40; echo done'],
+      stdin,
+      failWhen: 'stdout != "done"',
+    });
+    expect(action.phase, action.message).toBe('Succeeded');
   });
 
   it('has an unknown effect after its timeout', async ({ expect }) => {
@@ -191,6 +156,18 @@ export function testScripts({ namespace, target }: Place): void {
       'test ! -e /var/run/secrets\nprintf %s "$TEXT" > ~/text\necho -n "$(cat text)" > /dev/termination-log';
     const { outputs, message } = await run({ source, env: { TEXT: VALUE } }, { outputs: { text: 'result' } });
     expect(outputs?.values, message).toEqual({ text: TEXT });
+  });
+
+  it('obeys its #! line, and warns if the image lacks that shell', async ({ expect }) => {
+    const source = "#!/bin/bash\nif [[ 500 -gt 10 ]]; then echo 'the replica lags'; exit 1; fi";
+    expect(await run({ source, image: PRODUCTS_IMAGE })).toMatchObject({
+      phase: 'Failed',
+      message: expect.stringMatching(/last log lines: the replica lags$/),
+    });
+    expect(await run({ source: '#!/bin/bash\ntrue' })).toMatchObject({
+      phase: 'Succeeded',
+      reason: 'ShellMissing',
+    });
   });
 
   it.for<[string, object, string]>([

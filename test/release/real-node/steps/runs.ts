@@ -1,7 +1,7 @@
 /** Runs actions as the operator, and reads their results. */
 import { randomBytes } from 'node:crypto';
 import type { ActionStatus } from '../../../../api/plan/types.js';
-import { createPlan, listActions, site, startRun, SYSTEM, waitForRun } from '../site.js';
+import { createPlan, listActions, SHOP, site, startRun, SYSTEM, waitForRun } from '../site.js';
 
 export const createName = (): string => `run-${randomBytes(4).toString('hex')}`;
 
@@ -28,4 +28,33 @@ export async function findWorkerPid(): Promise<number> {
     cat "/proc/$tini/task/$tini/children"`);
   if (!/^\d+ ?$/.test(pid)) throw new Error(`expected the PID of one worker, but got "${pid}"`);
   return Number(pid);
+}
+
+/** Starts a pod in the namespace "plain", which has no Pod Security level. */
+export async function startPod(
+  name: string,
+  container: object,
+  labels: Record<string, string> = {},
+): Promise<void> {
+  await site.admin.kube.create({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { namespace: 'plain', name, labels },
+    spec: {
+      terminationGracePeriodSeconds: 1,
+      containers: [
+        { name: 'main', command: ['sleep', '1d'], resources: { requests: { cpu: '20m' } }, ...container },
+      ],
+    },
+  });
+  await site.admin.shell(`kubectl wait -n plain pod/${name} --for condition=Ready --timeout 180s`);
+}
+
+/** Creates a Secret with the key `input`, which the plans' account may read. */
+export async function createInputSecret(name: string, input: string): Promise<void> {
+  const metadata = { namespace: SHOP, name };
+  await site.admin.kube.create({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { input } });
+  await site.admin.shell(`
+    kubectl create role ${name} -n ${SHOP} --verb get --resource secrets --resource-name ${name}
+    kubectl create rolebinding ${name} -n ${SHOP} --role ${name} --serviceaccount ${SHOP}:shop-dr`);
 }

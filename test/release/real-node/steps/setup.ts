@@ -12,6 +12,9 @@ export async function startStepsSite(): Promise<void> {
   await site.admin.shell(`
     for namespace in apps remote; do kubectl apply -n $namespace -f fixtures/steps/workloads.yaml; done
     kubectl create rolebinding steps -n apps --role steps --serviceaccount ${SHOP}:shop-dr
+    kubectl create namespace plain
+    kubectl create role exec -n plain --verb get,list,create --resource pods,pods/exec
+    kubectl create rolebinding exec -n plain --role exec --serviceaccount ${SHOP}:shop-dr
     kubectl create role secrets -n ${SHOP} --verb get --resource secrets --resource-name remote --resource-name canary
     kubectl create rolebinding secrets -n ${SHOP} --role secrets --serviceaccount ${SHOP}:shop-dr
     helm install drover deploy/chart -n ${SYSTEM} --create-namespace -f fixtures/steps/values.yaml --wait

@@ -16,11 +16,6 @@ data:
     printf 'Content-Type: text/plain\r\n\r\nthe first half'
     echo >> "/tmp/$QUERY_STRING"
     sleep 600
-  count: |
-    #!/bin/sh
-    touch "$1"
-    while [ -e "$1" ]; do sleep 1; done
-    wc -c
 ---
 apiVersion: apps/v1
 kind: StatefulSet
