@@ -53,6 +53,9 @@ const TAIL_BYTES = 32 * 1024;
 const NO_PROGRAM = /(unable to start|starting) container process.*(exec:|eaccess) /;
 const NO_PROGRAM_IN_CRUN =
   /executable file `.*` not found|the path `.*` (exists but it is not executable|is not a regular file)/;
+/** How a line of runc or crun itself begins. A command that relays such an error puts its own words first. */
+const RUNTIME_LOG =
+  /^(time="[^"]*" level=error msg="|ERRO\[\d+\] |\S+Z: )?(exec failed: |executable file `|the path `)/;
 const NO_CONTAINER =
   /error dialing backend|dial tcp \S+ connect: |container not found|pod does not exist|container is not created or running/;
 
@@ -136,7 +139,8 @@ function readExitStatus(text: string, streams: CommandStreams, program: string):
 /** CRI-O passes on the exit code and stderr of runc or crun as those of the command. Both name the program. */
 function isRuntimeError({ stdout, stderr }: CommandStreams, program: string): boolean {
   const line = stderr.text.trimEnd();
-  if (stdout.text !== '' || line.length > 1024 || line.includes('\n')) return false;
+  if (stdout.text !== '' || line.length > 1024 || line.includes('\n') || !RUNTIME_LOG.test(line))
+    return false;
   return NO_PROGRAM.test(line)
     ? line.replaceAll('\\', '').includes(`"${program}"`) || line.includes(`eaccess ${program}:`)
     : NO_PROGRAM_IN_CRUN.test(line) && line.includes(`\`${program}\``);

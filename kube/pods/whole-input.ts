@@ -2,8 +2,8 @@
  * Starts a command only once all of its input is in the container (S11.1). containerd ends the input, without an error,
  * when the command closes an output or the connection is lost.
  *
- * The input travels as one escaped line, so its newline proves that it is whole. The stream therefore needs no end,
- * which a WebSocket could not send.
+ * The input travels as one escaped line with an end mark. The stream therefore needs no end, which a WebSocket could not
+ * send.
  */
 import { printable, truncateWithEllipsis } from '../../api/core/text.js';
 import type { KubeClient } from '../client.js';
@@ -16,6 +16,9 @@ const REFUSAL = /\ndrover: not started: (.*)\n$/;
 
 /** The shell or `env` exits with such a code if the program could not start, or if the shell was killed. */
 export const isShellExitCode = (code: number): boolean => code >= REFUSED;
+
+/** In escaped input, a digit follows every backslash. */
+const END_MARK = '\\c';
 
 const SIGNALS = 'HUP INT QUIT TERM USR1 USR2';
 
@@ -47,16 +50,19 @@ const READ_THEN_START = [
   // bash takes options from SHELLOPTS, which could trace or export the input.
   'set +aemuvx -f',
   String.raw`refuse() { printf '\ndrover: not started: %s\n' "$1" >&2; exit ${REFUSED}; }`,
-  `IFS= read -r drover_input || refuse 'the input is incomplete'`,
-  '[ "$(command -v printf)" = printf ] && command -v env > /dev/null && command -v tr > /dev/null ||',
-  `  refuse 'stdin needs env, tr and a built-in printf; set exec.directStdin'`,
+  'for drover_tool in head env tr; do',
+  '  command -v $drover_tool > /dev/null || refuse "stdin needs $drover_tool; set exec.directStdin"',
+  'done',
+  'drover_input=$(head -n 1)',
+  `case $drover_input in *'${END_MARK}') ;; *) refuse 'the input is incomplete' ;; esac`,
+  `[ "$(command -v printf)" = printf ] || refuse 'stdin needs a built-in printf; set exec.directStdin'`,
   ...FIND_PROGRAM,
   ...RESTORE_VARIABLES,
   'set -- env -- "$@"',
   // The runtime gives a command its own process group. Without setsid, the traps outlast a signal to that group.
   'command -v setsid > /dev/null && set -- setsid "$@"',
   `trap : ${SIGNALS}`,
-  `(trap '' PIPE ${SIGNALS}; printf %b "$drover_input" || :) 2> /dev/null | (exec "$@")`,
+  `(trap '' PIPE ${SIGNALS}; printf %b "\${drover_input%??}" || :) 2> /dev/null | (exec "$@")`,
 ].join('\n');
 
 /** Only printable ASCII passes every shell unchanged in every locale. `printf %b` reverses this. */
@@ -64,7 +70,7 @@ function toInputLine(stdin: string): Buffer {
   const escaped = Buffer.from(stdin)
     .toString('latin1')
     .replaceAll(/[^ -[\]-~]/g, (byte) => `\\0${byte.charCodeAt(0).toString(8).padStart(3, '0')}`);
-  return Buffer.from(`${escaped}\n`);
+  return Buffer.from(`${escaped}${END_MARK}\n`);
 }
 
 /** Never throws. */

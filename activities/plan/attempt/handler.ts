@@ -71,6 +71,8 @@ export interface Attempt {
   simulatesPods?: boolean;
   /** Whether an earlier attempt or round may already have done part of the work. */
   isRepeated: boolean;
+  /** Whether the retry policy allows another attempt. Absent outside a run. */
+  hasRetriesLeft?: boolean;
   log: Logger;
   /** Only for a plan's notification: the event that it reports. */
   event?: string;

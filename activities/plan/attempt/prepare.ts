@@ -3,6 +3,7 @@ import { errorMessage } from '../../../api/core/errors.js';
 import { managesFields } from '../../../api/plan/actions/action-defaults.js';
 import { resolveActionScope, evaluateActionWhen } from '../../../api/plan/actions/action-scope.js';
 import type { ActionInScope } from '../../../api/plan/actions/action-scope.js';
+import { DEFAULT_RETRY } from '../../../api/plan/actions/default-retry.js';
 import { FIELD_MANAGER } from '../../../api/core/group.js';
 import { withNamedPhases } from '../../../api/plan/snapshot/named-phases.js';
 import { fieldManager, idempotencyKey } from '../../../api/plan/naming.js';
@@ -172,6 +173,7 @@ export async function prepareAttempt(
     allowedHosts: new Set(),
     simulatesPods: deps.simulatesPods === true && action.target === undefined,
     isRepeated: inherited.attempt > 1 || inherited.round > 0,
+    hasRetriesLeft: inherited.failures < (task.retry ?? DEFAULT_RETRY).limit,
     log: deps.log.child({
       execution: `${run.namespace}/${run.name}`,
       plan: run.plan.name,

@@ -23,7 +23,7 @@ export interface FoundContainers {
   unreached: { pod: string; result: KubeFailure }[];
 }
 
-/** The pods to which a rollback returns. Unless they are required, the selector replaces those that are gone. */
+/** The pods to which a rollback returns. Unless they are required, the selector replaces those that do not come back. */
 export interface PodPreference {
   names: readonly string[];
   isRequired: boolean;
@@ -65,7 +65,7 @@ export async function findContainers(
   const wanted = exec.container && renderObjectName(exec.container, 'exec.container', 'label', scope);
   const pods =
     checkNamespaceAccess('exec', namespace, context) ??
-    (await findPods(exec, namespace, context, preference));
+    (await findPods(exec, { namespace, wanted }, context, preference));
   if (!Array.isArray(pods)) return pods;
   const found: FoundContainers = { containers: [], unreached: [] };
   for (const pod of pods) {
@@ -73,8 +73,8 @@ export async function findContainers(
     if ('kind' in one) found.unreached.push({ pod: pod.metadata.name, result: one });
     else found.containers.push(one);
   }
-  for (const name of preference?.isRequired === true ? listMissing(preference, pods) : []) {
-    const message = `pod ${namespace}/${name}, in which the action ran, does not exist or has ended, and exec.pod.reselect is false`;
+  for (const name of preference === undefined ? [] : listAwaited(preference, pods, exec, context)) {
+    const message = `pod ${namespace}/${name}, in which the action ran, does not exist or has ended`;
     found.unreached.push({ pod: name, result: notRunning(message) });
   }
   return found;
@@ -83,12 +83,28 @@ export async function findContainers(
 const listMissing = ({ names }: PodPreference, pods: readonly Pod[]): string[] =>
   names.filter((name) => !pods.some(({ metadata }) => metadata.name === name));
 
+/** A poll has no further attempt. */
+const mayWait = ({ until }: ExecAction, { hasRetriesLeft }: Attempt): boolean =>
+  hasRetriesLeft === true && until === undefined;
+
+/** A pod with an ordinal, as in a StatefulSet, comes back under its name and with its volumes. */
+const listAwaited = (
+  preference: PodPreference,
+  pods: readonly Pod[],
+  exec: ExecAction,
+  attempt: Attempt,
+): string[] =>
+  listMissing(preference, pods).filter(
+    (name) => preference.isRequired || (mayWait(exec, attempt) && /-\d+$/.test(name)),
+  );
+
 async function findPods(
-  { pod, select = 'Single' }: ExecAction,
-  namespace: string,
-  { kube, scope, signal }: Attempt,
+  exec: ExecAction,
+  { namespace, wanted }: { namespace: string; wanted: string | undefined },
+  attempt: Attempt,
   preference: PodPreference | undefined,
 ): Promise<Pod[] | KubeFailure> {
+  const [{ pod, select = 'Single' }, { kube, scope, signal }] = [exec, attempt];
   if (pod.selector === undefined) {
     const name = renderObjectName(pod.name ?? '', 'exec.pod.name', 'subdomain', scope);
     const found = await kube.get<Pod>({ ...POD_TYPE, namespace, name }, { signal });
@@ -116,9 +132,15 @@ async function findPods(
   const preferred = preference.names.flatMap(
     (name) => known.find(({ metadata }) => metadata.name === name) ?? [],
   );
-  if (preference.isRequired || preferred.length === preference.names.length) return preferred;
-  if (preferred.length === 0) return selectPods(live, select, shown);
-  return select === 'All' ? [...new Set([...preferred, ...live])] : preferred;
+  if (preference.isRequired || listAwaited(preference, preferred, exec, attempt).length > 0) return preferred;
+  const isDown =
+    select !== 'All' &&
+    !mayWait(exec, attempt) &&
+    preferred.every((one) => 'kind' in findContainer(one, wanted));
+  if (preferred.length === 0 || isDown) return selectPods(live, select, shown);
+  return select === 'All' && preferred.length < preference.names.length
+    ? [...new Set([...preferred, ...live])]
+    : preferred;
 }
 
 function selectPods(live: Pod[], select: ExecAction['select'], shown: string): Pod[] | KubeFailure {

@@ -14,7 +14,10 @@ const PLACEHOLDER = '{{ .outputs.login.secrets.token }}';
 async function logIn(annotations = {}, more: Partial<Action> = {}) {
   const secret = { kind: 'Secret', metadata: { name: 'db', annotations }, data: { key: btoa(PASSWORD) } };
   const api = await servePodApi([secret, runningPod('a')], (session) =>
-    session.onData((channel, data) => (channel === 255 ? session.exit(1) : session.send(2, data))),
+    session.onData((_, line) => {
+      session.send(2, line);
+      session.exit(1);
+    }),
   );
   const { url, seen } = await serve(({ body }, response) =>
     response.end(JSON.stringify({ issued: TOKEN, body })),
@@ -47,7 +50,7 @@ it('passes a secret through three steps, and reports it in none [S11.10] [S11.11
   const results = [result, await use(), await pipe()];
   expect(JSON.parse(seen[0]?.body ?? '')).toEqual({ a: PASSWORD, b: '{{ .secrets.other }}' });
   expect(seen[1]?.headers['x-token']).toBe(TOKEN);
-  expect(results[2]?.message).toContain('stderr: "[redacted]"');
+  expect(results[2]?.message).toContain('stderr "[redacted]');
   expect(JSON.stringify(results)).not.toContain('canary');
 });
 
@@ -169,7 +172,7 @@ it('redacts what a command prints of the secrets that it does not insert [S11.10
   const printed = [TOKEN, `${TOKEN} ${PASSWORD}`];
   const { kube } = await servePodApi([secret, runningPod('a')], (session) => {
     session.send(1, printed.shift());
-    session.exit(0);
+    session.exit(printed.length === 0 ? 1 : 0);
   });
   const command = { type: 'Exec', exec: { pod: { name: 'a' }, command: ['cli'] } };
   const login = { ...command, name: 'login', secretOutputs: { token: 'stdout' } };
@@ -185,7 +188,7 @@ it('redacts what a command prints of the secrets that it does not insert [S11.10
   });
   const result = await runStep(kube, { ...command, name: 'show', secrets }, { earlier: [login] });
   expect(result).toMatchObject({
-    kind: 'succeeded',
+    kind: 'failed',
     message: expect.stringContaining('"[redacted] [redacted]"'),
   });
 });

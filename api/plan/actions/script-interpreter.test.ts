@@ -33,19 +33,25 @@ describe('the interpreter of a script [S11.7]', () => {
     expect(buildScriptCommand({ source: '#!/bin/bash', command: ['sh'] })).toEqual(['sh', '/drover/script']);
   });
 
-  it.each(['/bin/bash', '/usr/bin/env bash', '/nowhere/bash', '/bin/bash -euo pipefail'])(
-    'is bash with -eu for #!%s',
-    (line) => {
-      const ended = run(`#!${line}\nif [[ 500 -gt 10 ]]; then echo lags; fi\nfalse\necho promoted`);
-      expect(ended).toMatchObject({ status: 1, stdout: 'lags\n', stderr: '' });
+  it.each([
+    '/bin/bash',
+    '/usr/bin/env bash',
+    '/nowhere/bash',
+    '/bin/bash -euo pipefail',
+    '/bin/bash # promote',
+  ])('is bash with -eu for #!%s', (line) => {
+    const ended = run(`#!${line}\nif [[ 500 -gt 10 ]]; then echo lags; fi\nfalse\necho promoted`);
+    expect(ended).toMatchObject({ status: 1, stdout: 'lags\n', stderr: '' });
+  });
+
+  it.skipIf(spawnSync('sh', ['-c', 'command -v ksh']).status === 0)(
+    'is sh with a notice if the shell is missing',
+    () => {
+      expect(run('#!/bin/ksh\necho ran\nfalse\necho on')).toMatchObject({
+        status: 1,
+        stdout: 'ran\n',
+        stderr: `${SHELL_MISSING_NOTICE}\n`,
+      });
     },
   );
-
-  it.skipIf(spawnSync('ksh', ['-c', ':']).status === 0)('is sh with a notice if the shell is missing', () => {
-    expect(run('#!/bin/ksh\necho ran\nfalse\necho on')).toMatchObject({
-      status: 1,
-      stdout: 'ran\n',
-      stderr: `${SHELL_MISSING_NOTICE}\n`,
-    });
-  });
 });

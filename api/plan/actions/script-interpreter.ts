@@ -27,7 +27,7 @@ function findInterpreter({ source, command }: Script): Interpreter {
   if (command !== undefined) return { kind: 'program', words: command };
   const [, program, argument = ''] = /^#![ \t]*(\S+)(.*)/.exec(source) ?? [];
   if (program === undefined) return { kind: 'program', words: ['sh', '-eu'] };
-  const words = [program, ...(argument.match(/\S+/g) ?? [])];
+  const words = [program, ...(argument.replace(/\s#.*/, '').match(/\S+/g) ?? [])];
   const [shell = '', ...options] = words.slice(words.findIndex((word) => !LEADS_TO_SHELL.test(word)));
   // As in Linux, the rest of the line is one argument.
   if (!SHELL.test(shell)) return { kind: 'program', words: [program, argument.trim()].filter(Boolean) };

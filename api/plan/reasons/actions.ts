@@ -169,6 +169,10 @@ export const KUBERNETES_ACTIONS = {
       'The Job was deleted before it finished.',
       'Check what deletes Jobs in the namespace, and what the Job had done.',
     ],
+    PodsUnknown: [
+      'A rollback must run in the pods of its action, and these are not recorded.',
+      'Undo the action by hand, and revert with `--skip`.',
+    ],
     ShellMissing: [
       "The image lacks the shell of the script's `#!` line, so `sh` ran the script, and may have misread it.",
       'Check what the script did. Use an image with that shell, or change the line.',

@@ -105,7 +105,7 @@ it("keeps a script's values from the kubelet's expansion, and its secrets out of
   const template = buildScriptTemplate(
     { image: 'a', source: 'true', env: { PW: OWN, X: '{{ .params.x }}' } },
     scope,
-    { name: 'job', keys: ['PW'] },
+    { secret: { name: 'job', keys: ['PW'] } },
   );
   expect(template).toHaveProperty('spec.template.spec.containers.0.env', [
     { name: 'HOME', value: '/tmp' },

@@ -10,6 +10,8 @@ import type { ScheduleDecision } from '../../core/concurrency.js';
 import { now, markSkipped, writeOutcome } from '../../core/outcome.js';
 import type { Cause, ItemStatus } from '../../core/outcome.js';
 import type { ActionOutcome } from '../contract/tasks.js';
+import type { ActionOutputs } from '../../../api/plan/types.js';
+import { MAX_RECORDED_PODS } from '../../../api/plan/undo/trace.js';
 
 /** Reasons that mean an item was interrupted and did not fail on its own. */
 const INTERRUPTIONS = new Set(['Cancelled', 'FailFast', 'StageFailed']);
@@ -60,7 +62,15 @@ export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void
   if (outcome.phase === 'Failed' && outcome.unreachable !== undefined)
     status.unreachable = outcome.unreachable;
   else if (!isCancelled) delete status.unreachable;
-  if (outcome.phase !== 'Skipped' && outcome.outputs !== undefined) status.outputs = outcome.outputs;
+  if (outcome.phase !== 'Skipped' && outcome.outputs !== undefined)
+    status.outputs = withEarlierPods(outcome.outputs, status.outputs?.execPods);
+}
+
+/** A rollback must also reach the pods of the rounds before a retry or a continuation (S11.16). */
+function withEarlierPods(outputs: ActionOutputs, earlier: readonly string[] | undefined): ActionOutputs {
+  if (earlier === undefined) return outputs;
+  const execPods = [...new Set([...earlier, ...(outputs.execPods ?? [])])].sort();
+  return { ...outputs, execPods: execPods.length > MAX_RECORDED_PODS ? undefined : execPods };
 }
 
 /** An Exec with an unknown effect may have left its command running, even if no worker could report that (S11.5). */

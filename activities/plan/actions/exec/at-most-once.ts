@@ -67,7 +67,7 @@ export async function runAtMostOnce(
   return follow(
     async (signal) => {
       const outcomes = await runCommand(prepared, attempt, { earlier, signal });
-      return conclude(outcomes, prepared, { ...attempt, signal });
+      return conclude({ outcomes, earlier }, prepared, { ...attempt, signal });
     },
     { claim, update, attempt, times },
   );
@@ -140,7 +140,7 @@ interface Concluded {
 }
 
 async function conclude(
-  outcomes: readonly PodOutcome[],
+  { outcomes, earlier }: Record<'outcomes' | 'earlier', readonly PodOutcome[]>,
   prepared: PreparedCommand,
   attempt: Attempt,
 ): Promise<Concluded> {
@@ -155,7 +155,8 @@ async function conclude(
   if (ran.length === 0) return { result, next: { state: 'released' } };
   if (combined.kind === 'succeeded' || combined.kind === 'failed')
     return { result, next: { state: 'ended', result } };
-  const soFar = { outcomes: ran.map(toStoredOutcome), message: combined.message ?? '' };
+  const stored = ran.map((one) => (earlier.includes(one) ? one : toStoredOutcome(one)));
+  const soFar = { outcomes: stored, message: combined.message ?? '' };
   return { result, next: { state: 'started', places: [], outputs: combined.outputs, soFar } };
 }
 
@@ -164,7 +165,7 @@ function toStoredOutcome({ pod, result }: PodOutcome): PodOutcome {
   const { outputs, message = 'no result' } = result;
   if (result.kind === 'succeeded') return { pod, result: { kind: 'succeeded', outputs, message } };
   return result.kind === 'failed'
-    ? { pod, result }
+    ? { pod, result: { ...result, message: `${message} (an earlier attempt; see "drover logs")` } }
     : { pod, result: { kind: 'failed', reason: 'CommandResultLost', effect: 'Unknown', outputs, message } };
 }
 

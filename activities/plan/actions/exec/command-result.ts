@@ -2,7 +2,7 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { parseJsonForCel } from '../../../../api/core/expressions/cel-json.js';
 import { quoteCondition } from '../../../../api/core/expressions/cel.js';
-import type { Redactor } from '../../../../api/core/redact.js';
+import type { SecretRedactor } from '../../../../api/core/redact.js';
 import {
   EXEC_VARIABLES,
   isRepeatable,
@@ -24,9 +24,8 @@ import { withoutBodyValues } from '../http/http-response.js';
 
 export type CommandResult = Exclude<AttemptResult, { kind: 'skipped' }>;
 
-export interface CommandContext {
+export interface CommandContext extends Omit<SecretRedactor, 'add'> {
   exec: ExecAction;
-  redact: Redactor;
   /** Empty without input. */
   stdin: string;
 }
@@ -97,13 +96,13 @@ function concludeLoss(
 
 function concludeExit(
   exit: CommandExit,
-  { exec, shown, container, redact, stdin }: Started,
+  { exec, shown, container, stdin, ...redactors }: Started,
   { action, scope }: Attempt,
 ): CommandResult {
   const { exitCode } = exit;
   const { until, failWhen, successCodes = [0] } = exec;
   const isSensitive = action.secretOutputs !== undefined;
-  const source = toCommandSource(exit, redact, isSensitive);
+  const source = toCommandSource(exit, redactors, isSensitive);
   const outputs = { exec: { pod: container.pod.name, exitCode } };
   const message = `${shown} exited with ${exitCode}`;
   const failure = (why = '') =>
@@ -136,7 +135,7 @@ const TOO_LARGE = `more than ${MAX_COMMAND_OUTPUT_BYTES / 1024 ** 2} MiB`;
 /** A stream that was cut has no variable, so that no expression is decided by a part of it. */
 function toCommandSource(
   { exitCode, stdout, stderr }: CommandExit,
-  redact: Redactor,
+  { redact, redactParts }: Omit<SecretRedactor, 'add'>,
   isSensitive: boolean,
 ): Required<OutputSource> {
   const json = stdout.isCut ? undefined : parseJsonForCel(stdout.text);
@@ -153,7 +152,7 @@ function toCommandSource(
     );
     if (missing === 'json' && !stdout.isCut) return 'stdout is not JSON';
     if (missing !== undefined) return `the command printed ${TOO_LARGE}; print less`;
-    return isSensitive ? withoutBodyValues(error, expression) : redact(error);
+    return isSensitive ? withoutBodyValues(error, expression) : redactParts(error);
   };
   return { variables, redact, explain };
 }

@@ -31,8 +31,6 @@ export interface PreparedCommand extends CommandContext {
   isConcurrent: boolean;
   recorded: RecordedPods | undefined;
   command: string[];
-  /** Also removes long parts of a secret, so it serves only for text that people read. */
-  redactParts: (text: string) => string;
 }
 
 const REPORT_AFTER_MS = 2000;
@@ -47,6 +45,7 @@ export async function prepareCommand(
   const withSecrets = await readActionSecrets(exec.stdin, A_POD, attempt, { add });
   if ('kind' in withSecrets) return withSecrets;
   const recorded = findRecordedPods(exec, attempt);
+  if (recorded !== undefined && 'kind' in recorded) return recorded;
   const found = await findContainers(exec, attempt, recorded?.preference);
   if ('kind' in found) return found;
   const isConcurrent = task.direction === 'undo' || task.run.runMode === 'Emergency';

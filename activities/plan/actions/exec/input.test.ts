@@ -147,6 +147,10 @@ describe('a command that the runtime cannot start', () => {
   );
 
   it('is not confused with one that relays such an error', async () => {
+    const relayed = exitsWith(1, `error: Internal error occurred: OCI runtime exec failed: ${RUNC('sh')}\n`);
+    expect(await run(relayed, ['sh', '-c', 'kubectl exec db -- sh'], poll)).toMatchObject({
+      kind: 'succeeded',
+    });
     expect(await run(onRunc('psql'), ['kubectl', 'exec', 'db', 'psql'], poll)).toMatchObject({
       kind: 'succeeded',
     });

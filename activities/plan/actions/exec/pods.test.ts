@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import type { Action, ActionOutputs } from '../../../../api/plan/types.js';
 import type { KubeObject } from '../../../../kube/object.js';
+import { applyOutcome } from '../../../../workflows/plan/action/outcome.js';
 import type { Memo } from '../../attempt/handler.js';
 import { runningPod, servePodApi } from '../../pods/testing/pod-api.js';
 import type { PodSession } from '../../pods/testing/pod-api.js';
@@ -57,6 +58,26 @@ describe('select: All [S11.2]', () => {
     },
   );
 
+  it.each([{}, { until: 'exitCode == 0' }])(
+    'does not forget that failWhen was true in one pod, with %j',
+    async (poll) => {
+      const api = await servePodApi([pod('a'), pod('b')], (session) =>
+        session.exit(api.sessions.length > 2 ? 0 : session.pod === 'a' ? 3 : 1),
+      );
+      let remembered: Memo | undefined;
+      const attempt = () =>
+        runStep(api.kube, exec({ select: 'All', idempotent: true, failWhen: 'exitCode == 3', ...poll }), {
+          run: emergency,
+          attempt: { remembered, remember: (memo) => (remembered = memo) },
+        });
+      const first = await attempt();
+      expect(first.kind === 'retry' ? await attempt() : first).toMatchObject({
+        kind: 'failed',
+        reason: 'CommandFailed',
+      });
+    },
+  );
+
   it('runs concurrently, and names every pod in which it failed', async () => {
     const api = await servePodApi([pod('a'), pod('b'), pod('c')], () => {
       if (api.sessions.length < 3) return;
@@ -92,11 +113,12 @@ describe('a rollback [S11.16]', () => {
     own: Partial<ExecAction>,
     pods: KubeObject[],
     outputs: ActionOutputs,
+    hasRetriesLeft = false,
   ) {
     const { kube, sessions } = await servePodApi([...pods], succeeds);
     const result = await runStep(kube, exec({ ...forward, ...own }), {
       task: { direction: 'undo', forward: { name: 'fence', phase: 'Succeeded', outputs } },
-      attempt: { custom: true, undoneAction: exec(forward) },
+      attempt: { custom: true, hasRetriesLeft, undoneAction: exec(forward) },
     });
     return {
       ...result,
@@ -131,6 +153,46 @@ describe('a rollback [S11.16]', () => {
   ])('of %j with %j reaches the right pods %#', async (forward, own, pods, recorded, reached, reason) => {
     const result = await rollBack(forward, own, pods, { execPods: recorded.split(' ') });
     expect(result).toMatchObject({ pods: reached, reason });
+  });
+
+  it.each<[ExecAction['select'], KubeObject[], string, object, object]>([
+    [
+      'Any',
+      [pending('db-0'), pod('db-1')],
+      'db-0',
+      { kind: 'retry', pods: '' },
+      { reason: 'OtherPod', pods: 'db-1' },
+    ],
+    [
+      'All',
+      [pod('db-0')],
+      'db-0 db-1',
+      { kind: 'retry', pods: 'db-0' },
+      { kind: 'succeeded', isUnproven: true },
+    ],
+    ['All', [pod('web-a')], 'web-a web-b', { isUnproven: true }, { isUnproven: true, reason: undefined }],
+  ])(
+    'of %s waits for a pod that can return, until its last attempt %#',
+    async (select, pods, names, first, last) => {
+      const attempt = (hasRetriesLeft: boolean) =>
+        rollBack({ select }, {}, pods, { execPods: names.split(' ') }, hasRetriesLeft);
+      expect([await attempt(true), await attempt(false)]).toMatchObject([first, last]);
+    },
+  );
+
+  it('is not complete if the pods are unknown, and does not run if it needs them', async () => {
+    expect(await rollBack({}, {}, swapped, {})).toMatchObject({ pods: 'b', reason: 'OtherPod' });
+    expect(await rollBack({}, reselect(false), swapped, {})).toMatchObject({
+      pods: '',
+      reason: 'PodsUnknown',
+    });
+  });
+
+  it('knows the pods of every round of its action', () => {
+    const status = { name: 'fence', phase: 'Running', outputs: { execPods: ['a', 'b', 'c'] } };
+    const failed = { phase: 'Failed', reason: 'CommandFailed', message: '', effect: 'Done' } as const;
+    applyOutcome(status, { ...failed, outputs: { execPods: ['a'] }, round: 1, retryCount: 0 });
+    expect(status.outputs.execPods).toEqual(['a', 'b', 'c']);
   });
 
   it('names both pods, also from the record of release 0.3.0', async () => {

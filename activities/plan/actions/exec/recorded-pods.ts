@@ -2,17 +2,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
-import { MAX_RECORDED_PODS } from '../../../../api/plan/actions/exec.js';
+import { MAX_RECORDED_PODS } from '../../../../api/plan/undo/trace.js';
 import { RenderError } from '../../../../api/plan/template/render-scope.js';
 import { renderSelector } from '../../../../api/plan/template/render-selector.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { OTHER_POD } from '../../../../api/plan/undo/undo.js';
+import type { PermanentFailure } from '../../../core/attempt-failure.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt } from '../../attempt/handler.js';
 import type { PodPreference } from '../../pods/containers.js';
 import type { CommandResult } from './command-result.js';
 
 export interface RecordedPods {
+  /** Empty if they are unknown. */
   names: string[];
   /** Absent if the rollback selects again. */
   preference?: PodPreference;
@@ -27,7 +30,10 @@ export function recordPods(exec: ExecAction, names: Iterable<string>, { task }: 
 }
 
 /** Undefined unless this is a rollback with the target, namespace and selector of its action. */
-export function findRecordedPods(rollback: ExecAction, attempt: Attempt): RecordedPods | undefined {
+export function findRecordedPods(
+  rollback: ExecAction,
+  attempt: Attempt,
+): RecordedPods | PermanentFailure | undefined {
   const { task, action, undoneAction } = attempt;
   const forward = undoneAction?.exec;
   if (forward === undefined || forward.readOnly === true) return undefined;
@@ -37,9 +43,15 @@ export function findRecordedPods(rollback: ExecAction, attempt: Attempt): Record
   if (selection === undefined || selection !== describeSelection(forward, attempt)) return undefined;
   const { select = 'Single' } = forward;
   const { execPods, exec } = task.forward?.outputs ?? {};
-  // Release 0.3.0 recorded only the last pod.
-  const names = execPods ?? (exec === undefined || select === 'All' ? undefined : [exec.pod]);
-  if (names === undefined) return undefined;
+  // Release 0.3.0 recorded only the last pod, and a command that was given up may have recorded none.
+  const names = execPods ?? (exec === undefined ? [] : [exec.pod]);
+  if (execPods === undefined && (exec === undefined || select === 'All'))
+    return reselect === false
+      ? refuseAction(
+          'PodsUnknown',
+          'exec.pod.reselect is false, but the action has not recorded its pods; undo it by hand, and revert with --skip',
+        )
+      : { names };
   const returns = reselect === false || (select !== 'Single' && select === rollback.select);
   return { names, ...(returns && { preference: { names, isRequired: reselect === false } }) };
 }
@@ -62,9 +74,16 @@ export function withMissedPods(
   reached: readonly string[],
   recorded: RecordedPods | undefined,
 ): CommandResult {
-  const missed = recorded?.names.filter((name) => !reached.includes(name)) ?? [];
-  if (result.kind !== 'succeeded' || missed.length === 0) return result;
-  const [changed, others] = [missed, reached].map((names) => formatTruncatedList(names, MAX_NAMED));
-  const message = `the action ran in pod ${changed}, but its rollback only in ${others}; check ${changed}, and set exec.pod.reselect to true if any pod that matches the selector will do`;
+  if (result.kind !== 'succeeded' || recorded === undefined) return result;
+  const { names, preference } = recorded;
+  const missed = names.filter((name) => !reached.includes(name));
+  if (missed.length === 0 && names.length > 0) return result;
+  const [changed, others] = [missed, reached].map((pods) => formatTruncatedList(pods, MAX_NAMED));
+  if (preference !== undefined && reached.every((name) => names.includes(name))) {
+    const message = `it ran in ${others}; the action also ran in pod ${changed}, which is gone, so check any volume of that pod`;
+    return { ...result, isUnproven: true, message };
+  }
+  const where = names.length === 0 ? 'a pod that is not recorded' : `pod ${changed}`;
+  const message = `the action ran in ${where}, but its rollback only in ${others}; check that pod, and set exec.pod.reselect to true if any pod that matches the selector will do`;
   return { ...result, reason: OTHER_POD, message };
 }

@@ -2,7 +2,7 @@
 import { formatDuration } from '../../../../api/core/duration.js';
 import { quoteCondition } from '../../../../api/core/expressions/cel.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
-import { MAX_RECORDED_PODS } from '../../../../api/plan/actions/exec.js';
+import { MAX_RECORDED_PODS } from '../../../../api/plan/undo/trace.js';
 import { pollIntervalOf } from '../../../../api/plan/actions/poll.js';
 import { KubeError } from '../../../../kube/error.js';
 import { sleepUnlessAborted } from '../../../../runtime/poll.js';
@@ -27,17 +27,31 @@ export async function runRepeatable(exec: ExecAction, attempt: CommandAttempt): 
   return withFailureOutput(withOutputs(result, recordPods(exec, listReached(), attempt)), outcomes, attempt);
 }
 
+const listPods = (outcomes: readonly PodOutcome[], test: (result: CommandResult) => boolean): string[] =>
+  outcomes.filter(({ result }) => test(result)).map(({ pod }) => pod);
+
 /** The memo tells the next attempt which pods were reached, and in which the command need not run again. */
 function createPasses(
   exec: ExecAction,
   attempt: CommandAttempt,
 ): { run: () => Promise<Pass>; listReached: () => string[] } {
   const recall = (field: string): string[] => String(attempt.remembered?.[field] ?? '').match(/\S+/g) ?? [];
-  const [done, reached] = [recall('done'), new Set(recall('reached'))];
+  const reached = new Set(recall('reached'));
+  const earlier = [
+    ...recall('done').map((pod): PodOutcome => ({ pod, result: { kind: 'succeeded' } })),
+    ...recall('failed').map((pod): PodOutcome => {
+      const message = `an earlier attempt has failed in ${pod}`;
+      return { pod, result: { kind: 'failed', reason: 'CommandFailed', message, effect: 'Done' } };
+    }),
+  ];
   let isTooMany = false;
-  const remember = (pods: Iterable<string>, succeeded = done): void => {
+  const remember = (pods: Iterable<string>, ended: readonly PodOutcome[]): void => {
     if (exec.pod.selector === undefined || exec.readOnly === true || isTooMany) return;
-    attempt.remember({ reached: [...new Set(pods)].join(' '), done: succeeded.join(' ') });
+    attempt.remember({
+      reached: [...new Set(pods)].join(' '),
+      done: listPods(ended, ({ kind }) => kind === 'succeeded').join(' '),
+      failed: listPods(ended, (result) => result.kind === 'failed' && hasEffect(result)).join(' '),
+    });
   };
   async function run(): Promise<Pass> {
     const prepared = await prepareCommand(exec, attempt);
@@ -45,15 +59,12 @@ function createPasses(
     const names = prepared.containers.map(({ pod }) => pod.name);
     isTooMany ||= names.length > MAX_RECORDED_PODS;
     // If the worker is lost, the command may have run in any of them.
-    if (names.some((name) => !reached.has(name))) remember([...reached, ...names]);
-    const earlier = done.map((pod): PodOutcome => ({ pod, result: { kind: 'succeeded' } }));
+    if (names.some((name) => !reached.has(name))) remember([...reached, ...names], earlier);
     const outcomes = await runCommand(prepared, attempt, { earlier });
-    const podsWith = (test: (result: CommandResult) => boolean): string[] =>
-      outcomes.filter(({ result }) => test(result)).map(({ pod }) => pod);
-    for (const pod of podsWith(hasEffect)) reached.add(pod);
+    for (const pod of listPods(outcomes, hasEffect)) reached.add(pod);
     const result = concludeOutcomes(outcomes, prepared);
     if (result.kind !== 'succeeded' && exec.until === undefined)
-      remember(reached, prepared.isConcurrent ? podsWith(({ kind }) => kind === 'succeeded') : []);
+      remember(reached, prepared.isConcurrent ? outcomes : []);
     return { result, outcomes };
   }
   return { run, listReached: () => (isTooMany ? [] : [...reached]) };

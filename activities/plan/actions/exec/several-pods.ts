@@ -12,6 +12,8 @@ const MAX_EXPLAINED = 3;
 
 /** The action goes on while any pod may still be reached. */
 const PRECEDENCE: readonly CommandResult['kind'][] = ['interrupted', 'retry', 'failed'];
+/** A poll or a read would run again in a pod where it has failed for good, and could then hide that. */
+const PRECEDENCE_OF_CHECKS: typeof PRECEDENCE = ['failed', 'interrupted', 'retry'];
 
 const formatPods = (outcomes: readonly PodOutcome[]): string =>
   formatTruncatedList(
@@ -28,7 +30,8 @@ export function combineOutcomes(
   if (outcomes.length === 1) return last.result;
   const done = outcomes.filter(({ result }) => result.kind === 'succeeded');
   const open = outcomes.filter((outcome) => !done.includes(outcome));
-  const [main] = PRECEDENCE.flatMap((kind) => open.find(({ result }) => result.kind === kind)?.result ?? []);
+  const precedence = exec.until !== undefined || exec.readOnly === true ? PRECEDENCE_OF_CHECKS : PRECEDENCE;
+  const [main] = precedence.flatMap((kind) => open.find(({ result }) => result.kind === kind)?.result ?? []);
   const outputs = combineOutputs(outcomes);
   if (main === undefined || main.kind === 'succeeded')
     return { kind: 'succeeded', outputs, message: `${exec.command[0]} succeeded in ${formatPods(done)}` };
