@@ -132,3 +132,10 @@ it.each([
   applyOutcome(status, withLostCommand({ name: 'a', ...action }, outcome));
   expect(status.outputs?.stopUnconfirmed).toEqual(places);
 });
+
+it('keeps the pods of every round of a command [S11.16]', () => {
+  const status = { name: 'fence', phase: 'Running', outputs: { execPods: ['a', 'b', 'c'] } };
+  const failed = { phase: 'Failed', reason: 'CommandFailed', message: '', effect: 'Done' } as const;
+  applyOutcome(status, { ...failed, outputs: { execPods: ['a'] }, round: 1, retryCount: 0 });
+  expect(status.outputs.execPods).toEqual(['a', 'b', 'c']);
+});

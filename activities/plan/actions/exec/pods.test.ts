@@ -3,7 +3,6 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import type { Action, ActionOutputs } from '../../../../api/plan/types.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { applyOutcome } from '../../../../workflows/plan/action/outcome.js';
 import type { Memo } from '../../attempt/handler.js';
 import { runningPod, servePodApi } from '../../pods/testing/pod-api.js';
 import type { PodSession } from '../../pods/testing/pod-api.js';
@@ -186,13 +185,6 @@ describe('a rollback [S11.16]', () => {
       pods: '',
       reason: 'PodsUnknown',
     });
-  });
-
-  it('knows the pods of every round of its action', () => {
-    const status = { name: 'fence', phase: 'Running', outputs: { execPods: ['a', 'b', 'c'] } };
-    const failed = { phase: 'Failed', reason: 'CommandFailed', message: '', effect: 'Done' } as const;
-    applyOutcome(status, { ...failed, outputs: { execPods: ['a'] }, round: 1, retryCount: 0 });
-    expect(status.outputs.execPods).toEqual(['a', 'b', 'c']);
   });
 
   it('names both pods, also from the record of release 0.3.0', async () => {
