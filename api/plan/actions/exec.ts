@@ -13,7 +13,7 @@ import { checkSelector, summarizeSelector } from '../validate/selector.js';
 import type { ActionDescriptor } from './descriptor.js';
 import { checkPollInterval } from './poll.js';
 import { listShellCode } from './shell-code.js';
-import { MAX_RECORDED_PODS } from '../undo/trace.js';
+import { MAX_RECORDED_PODS, MAX_SAFE_DIRECT_STDIN_BYTES } from './exec-limits.js';
 
 const condition = (text: string) => z.string().min(1).max(4096).optional().describe(text);
 
@@ -87,9 +87,6 @@ const execActionSchema = z
 export type ExecAction = z.infer<typeof execActionSchema>;
 
 export const EXEC_VARIABLES: readonly string[] = ['stdout', 'stderr', 'json', 'exitCode'];
-
-/** A pipe holds this much, so it reaches the container at once. */
-export const MAX_SAFE_DIRECT_STDIN_BYTES = 64 * 1024;
 
 export const isRepeatable = ({ idempotent, readOnly }: ExecAction): boolean =>
   idempotent === true || readOnly === true;

@@ -1,9 +1,6 @@
 /** The part of an action's record that its undo depends on. It is sent with the undo and is sealed. */
 import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../types.js';
 
-/** An Exec that reaches more pods records none. */
-export const MAX_RECORDED_PODS = 256;
-
 /** Reduces an action's status to what its undo needs. A large run has thousands of these in one input. */
 export function buildUndoRecord(forward: ActionStatus): ActionStatus {
   const { name, phase, effect, round, overrides, outputs, clusterStatuses } = forward;

@@ -11,7 +11,7 @@ import { now, markSkipped, writeOutcome } from '../../core/outcome.js';
 import type { Cause, ItemStatus } from '../../core/outcome.js';
 import type { ActionOutcome } from '../contract/tasks.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
-import { MAX_RECORDED_PODS } from '../../../api/plan/undo/trace.js';
+import { MAX_RECORDED_PODS } from '../../../api/plan/actions/exec-limits.js';
 
 /** Reasons that mean an item was interrupted and did not fail on its own. */
 const INTERRUPTIONS = new Set(['Cancelled', 'FailFast', 'StageFailed']);

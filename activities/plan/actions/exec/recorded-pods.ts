@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
-import { MAX_RECORDED_PODS } from '../../../../api/plan/undo/trace.js';
+import { MAX_RECORDED_PODS } from '../../../../api/plan/actions/exec-limits.js';
 import { RenderError } from '../../../../api/plan/template/render-scope.js';
 import { renderSelector } from '../../../../api/plan/template/render-selector.js';
 import { renderString } from '../../../../api/plan/template/render.js';

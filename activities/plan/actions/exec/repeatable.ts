@@ -2,7 +2,7 @@
 import { formatDuration } from '../../../../api/core/duration.js';
 import { quoteCondition } from '../../../../api/core/expressions/cel.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
-import { MAX_RECORDED_PODS } from '../../../../api/plan/undo/trace.js';
+import { MAX_RECORDED_PODS } from '../../../../api/plan/actions/exec-limits.js';
 import { pollIntervalOf } from '../../../../api/plan/actions/poll.js';
 import { KubeError } from '../../../../kube/error.js';
 import { sleepUnlessAborted } from '../../../../runtime/poll.js';
