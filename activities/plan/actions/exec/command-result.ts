@@ -3,11 +3,8 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import { parseJsonForCel } from '../../../../api/core/expressions/cel-json.js';
 import { quoteCondition } from '../../../../api/core/expressions/cel.js';
 import type { SecretRedactor } from '../../../../api/core/redact.js';
-import {
-  EXEC_VARIABLES,
-  isRepeatable,
-  MAX_SAFE_DIRECT_STDIN_BYTES,
-} from '../../../../api/plan/actions/exec.js';
+import { EXEC_VARIABLES, isRepeatable } from '../../../../api/plan/actions/exec.js';
+import { MAX_SAFE_DIRECT_STDIN_BYTES } from '../../../../api/plan/actions/exec-limits.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import type { PodStreams } from '../../../../api/plan/actions/failure-streams.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
