@@ -7,8 +7,6 @@ import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 import { listLatestWrites } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';
-import { checkPodQuota } from './pod-quota.js';
-import type { Resources } from './pod-quota.js';
 
 interface Reference {
   name?: string | undefined;
@@ -16,7 +14,6 @@ interface Reference {
 }
 
 interface Container {
-  resources?: Resources;
   env?: { valueFrom?: { secretKeyRef?: Reference; configMapKeyRef?: Reference } }[];
   envFrom?: { secretRef?: Reference; configMapRef?: Reference }[];
 }
@@ -69,16 +66,16 @@ export async function checkJobPods(
         ),
       );
   }
-  const { initContainers = [], containers = [] } = podSpecOf(accepted);
-  const quota = await checkPodQuota(accepted.metadata.namespace, [...initContainers, ...containers], attempt);
-  return [...findings, ...quota];
+  return findings;
 }
 
-const podSpecOf = ({ spec }: KubeObject): PodSpec => (spec as { template: { spec: PodSpec } }).template.spec;
-
-function listPodReferences(job: KubeObject): ObjectKey[] {
-  const { namespace } = job.metadata;
-  const { serviceAccountName, initContainers = [], containers = [], volumes = [] } = podSpecOf(job);
+function listPodReferences({ metadata: { namespace }, spec }: KubeObject): ObjectKey[] {
+  const {
+    serviceAccountName,
+    initContainers = [],
+    containers = [],
+    volumes = [],
+  } = (spec as { template: { spec: PodSpec } }).template.spec;
   const values = [...initContainers, ...containers].flatMap(({ env = [] }) =>
     env.map(({ valueFrom }) => valueFrom),
   );

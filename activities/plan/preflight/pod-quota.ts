@@ -1,12 +1,12 @@
 /** Foresees that a ResourceQuota refuses a pod that does not state its CPU or memory. */
-import { isForbidden } from '../../../kube/error.js';
+import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { untriedFinding, warningFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 
 type Amounts = Record<string, unknown>;
-export type Resources = { requests?: Amounts; limits?: Amounts } | undefined;
+type Resources = { requests?: Amounts; limits?: Amounts } | undefined;
 
 type ResourceQuota = KubeObject & { spec?: { hard?: Amounts; scopes?: string[]; scopeSelector?: object } };
 type LimitRange = KubeObject & {
@@ -23,12 +23,14 @@ function isStated(resources: Resources, key: string): boolean {
   );
 }
 
-/** @throws KubeError */
+type PodSpec = Partial<Record<'initContainers' | 'containers', { resources?: Resources }[]>>;
+
 export async function checkPodQuota(
-  namespace: string | undefined,
-  containers: readonly { resources?: Resources }[],
+  { metadata: { namespace }, spec: job }: KubeObject,
   { kube, management, action, identity, signal }: Attempt,
 ): Promise<PreflightFinding[]> {
+  const pod = (job as { template: { spec: PodSpec } }).template.spec;
+  const containers = [pod.initContainers ?? [], pod.containers ?? []].flat();
   // The worker may list the quotas of a namespace with plans.
   const readers = action.target === undefined ? [kube, management] : [kube];
   const list = async <T extends KubeObject>(kind: string): Promise<T[] | undefined> => {
@@ -36,7 +38,7 @@ export async function checkPodQuota(
       try {
         return (await reader.list<T>({ apiVersion: 'v1', kind }, { namespace, signal })).items;
       } catch (error) {
-        if (!isForbidden(error)) throw error;
+        if (!(error instanceof KubeError)) throw error;
       }
     return undefined;
   };
@@ -50,7 +52,7 @@ export async function checkPodQuota(
   if (demands.length === 0) return [];
   const ranges = await list<LimitRange>('LimitRange');
   if (ranges === undefined)
-    return [untriedFinding(`its pod needs the defaults of a LimitRange, which ${identity} may not list`)];
+    return [untriedFinding(`its pod needs the defaults of a LimitRange, which ${identity} cannot list`)];
   const defaults = ranges
     .flatMap(({ spec }) => spec?.limits ?? [])
     .filter(({ type }) => type === 'Container')

@@ -32,6 +32,7 @@ import { preflightWorkspace } from './preflight-workspace.js';
 import { dryRunActionWrites, warnIfNoFieldValidation } from './preflight-writes.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { TriedStep } from './further-checks.js';
+import { checkPodQuota } from './pod-quota.js';
 import { listPredictedCrds } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';
 import { listPlannedSteps } from './steps.js';
@@ -345,6 +346,8 @@ async function tryHandler(
     findings.push({ level: 'warning', reason: 'Warning', message: writes.warning });
   }
   await dryRunActionWrites(writes.tasks, attempt, findings, predicted);
+  for (const { object } of type === 'Job' ? writes.tasks : [])
+    findings.push(...(await checkPodQuota(object, attempt)));
   const unchecked = await warnIfNoFieldValidation(writes.tasks, attempt, servers);
   if (unchecked !== undefined) findings.push(unchecked);
 }
