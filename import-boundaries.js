@@ -156,7 +156,7 @@ const SANDBOX_API = [
   'placement/(awaited-claims|control|names|recorded-plan|requests|situation|steps|token)',
   'migration/(hub-link|messages|names|schema|signed-token|stages|warnings)',
   'plan/(continuation|outage|progress|reasons|status-actions|types)',
-  'plan/actions/(approval-answers|approval-inputs|default-retry|step-input|traits)',
+  'plan/actions/(approval-answers|approval-inputs|default-retry|exec-limits|step-input|traits)',
   'plan/drill/placed-inputs',
   'plan/order/(hooks|nesting)',
   'plan/snapshot/(body-excerpt|parts|passed-values|run|views)',
