@@ -73,7 +73,7 @@ export type JobScript = z.infer<typeof jobScriptSchema>;
 
 const SOURCE_ANNOTATION = `${GROUP}/script`;
 /** Most images have a passwd entry for this user, without which ssh does not start. */
-const NOBODY = { runAsUser: 65_534, runAsGroup: 65_534 };
+const DEFAULT_USER = { runAsUser: 65_534, runAsGroup: 65_534 };
 
 export type ScriptUser = Pick<JobScript, 'runAsUser' | 'runAsGroup'>;
 
@@ -93,7 +93,7 @@ export function buildScriptTemplate(
   scope: RenderScope,
   {
     secret,
-    user = NOBODY,
+    user = DEFAULT_USER,
   }: { secret?: { name: string; keys: readonly string[] }; user?: ScriptUser | undefined } = {},
 ): Record<string, unknown> {
   const { image, source, serviceAccountName, runAsUser, runAsGroup } = script;

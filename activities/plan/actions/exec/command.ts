@@ -49,9 +49,9 @@ export async function prepareCommand(
   const found = await findContainers(exec, attempt, recorded?.preference);
   if ('kind' in found) return found;
   const isConcurrent = task.direction === 'undo' || task.run.runMode === 'Emergency';
-  const [refused] = found.unreached;
-  if (refused !== undefined && !isConcurrent) return refused.result;
   const { containers, unreached } = found;
+  const [refused] = unreached;
+  if (refused !== undefined && !isConcurrent) return refused.result;
   const command = exec.command.map((argument) => renderString(argument, scope));
   const broken = command.findIndex((argument) => argument.includes('\0'));
   if (broken >= 0)
