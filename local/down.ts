@@ -1,8 +1,8 @@
 import { rm } from 'node:fs/promises';
 import { withLock } from '../runtime/file-lock.js';
 import { removeOwnKubeconfig } from './own-kubeconfig.js';
-import { dataPaths } from './data/paths.js';
-import { removeEphemeralClusters, stopSimClusters } from './placement/records.js';
+import { dataPaths, type DataPaths } from './data/paths.js';
+import { removeEphemeralClusters, simClusterDir, stopSimClusters } from './placement/records.js';
 import { stopProcess, type StopOutcome } from './processes/processes.js';
 import type { LocalProgress } from './progress.js';
 import { readState, writeJson, type ProcessName, type LocalState } from './data/state.js';
@@ -10,6 +10,8 @@ import { readState, writeJson, type ProcessName, type LocalState } from './data/
 export interface DownOptions {
   dataDir: string;
   progress: LocalProgress;
+  /** Stops only this cluster of `up --sites`, and keeps its data. */
+  site?: string | undefined;
   /** How long a process may take to exit before it is killed. Defaults to 10000 ms. */
   graceMs?: number;
 }
@@ -51,11 +53,12 @@ export async function down(options: DownOptions): Promise<DownResult> {
   return withLock(paths.lock, { timeoutMs: 10 * 60 * 1000, onWait }, async () => {
     const state = await readState(paths.state);
     if (state === undefined) return { known: false, processes: {} };
-    const stopSite = (records: LocalState['processes'], site: string): Promise<unknown> =>
+    const stopSite = (records: LocalState['processes'], site: string): Promise<DownResult['processes']> =>
       stopInOrder(records, {
         ...options,
         progress: (event) => options.progress({ ...event, subject: `${site}: ${event.subject}` }),
       });
+    if (options.site !== undefined) return stopOneSite(paths, options.site, stopSite);
     await stopSimClusters(paths, stopSite);
     const processes = await stopInOrder(state.processes, options);
     const stopped: LocalState = { ...state, processes: {} };
@@ -70,6 +73,20 @@ export async function down(options: DownOptions): Promise<DownResult> {
     }
     return { known: true, processes };
   });
+}
+
+async function stopOneSite(
+  environment: DataPaths,
+  site: string,
+  stop: (records: LocalState['processes'], site: string) => Promise<DownResult['processes']>,
+): Promise<DownResult> {
+  const file = dataPaths(simClusterDir(environment, site)).state;
+  const state = await readState(file);
+  if (state === undefined)
+    throw new Error(`${environment.root} has no ${site}; "drover up --sites" starts it`);
+  const processes = await stop(state.processes, site);
+  await writeJson(file, { ...state, processes: {} } satisfies LocalState);
+  return { known: true, processes };
 }
 
 /** Stops the given processes, each before its dependencies. */

@@ -39,6 +39,18 @@ export function renderKubeconfig(options: KubeconfigOptions): string {
   return `${JSON.stringify(config, null, 2)}\n`;
 }
 
+/** Adds a context for each of the other outputs of {@link renderKubeconfig}. */
+export function addContexts(text: string, others: readonly { name: string; kubeconfig: string }[]): string {
+  const config = JSON.parse(text) as Record<'contexts' | 'clusters' | 'users', object[]>;
+  for (const { name, kubeconfig } of others) {
+    const { clusters, users } = JSON.parse(kubeconfig) as typeof config;
+    config.contexts.push({ name, context: { cluster: name, user: name } });
+    config.clusters.push({ ...clusters[0], name });
+    config.users.push({ ...users[0], name });
+  }
+  return `${JSON.stringify(config, null, 2)}\n`;
+}
+
 /**
  * Parses the output of {@link renderKubeconfig}.
  * @throws Error for any other kubeconfig

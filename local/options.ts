@@ -60,6 +60,8 @@ export interface UpOptions {
   placement?: PlacementSimOptions;
   /** Adds hubs with agents and simulated clusters. If absent, only existing ones are restarted. */
   hubs?: HubsOptions;
+  /** Adds two workload clusters. If absent, only existing ones are restarted. */
+  sites?: boolean;
   progress: LocalProgress;
   /**
    * Aborts the call. Processes that this call started are stopped, those that were already running are left alone, and
@@ -87,6 +89,8 @@ export interface UpResult {
   sites: SimClusterAddress[];
   /** The kubeconfig files of the hubs, by name. */
   hubs?: Record<string, string>;
+  /** The contexts of the workload clusters in the kubeconfig. */
+  contexts?: readonly string[];
   /** The processes that this call started. Empty if everything was already running. */
   started: string[];
   elapsedSeconds: number;

@@ -37,6 +37,8 @@ import {
 } from './data/state.js';
 import { prepareUndo } from './undo-start.js';
 import { openUserCluster, type UserCluster } from './user-cluster.js';
+import { SITE_NAMES } from './sites/names.js';
+import { startSites } from './sites/sites.js';
 
 export const controlPlanePrograms = [
   'etcd',
@@ -118,6 +120,7 @@ async function startEnvironment(
   const ports = await assignPorts(state);
   await updateConsoleState(state, options);
   state.hubs = chooseHubs(state, options.hubs);
+  state.hasSites = chooseSites(state, options);
   const runner = new ProcessRunner({ state, paths, progress, signal: options.signal });
   await markDataToKeep(paths, mode);
   await runner.save();
@@ -138,6 +141,13 @@ async function startEnvironment(
       'specs' in cluster ? startControlPlane(options, cluster, runner, paths) : Promise.resolve();
     await awaitAllOrThrow([
       planeReady,
+      ...(state.hasSites === true
+        ? [
+            startSites({ paths, state, programs, progress, signal: options.signal }).then(
+              (names) => void startedOnSites.push(...names),
+            ),
+          ]
+        : []),
       ...('specs' in cluster && placementPrograms !== undefined && placement !== undefined
         ? [
             startSimClusters({
@@ -197,8 +207,21 @@ async function startEnvironment(
     hubs:
       state.hubs &&
       Object.fromEntries(state.hubs.names.map((name) => [name, hubPaths(paths, name).kubeconfig])),
+    contexts: state.hasSites === true ? SITE_NAMES : undefined,
     started: [...runner.started, ...startedOnSites],
   };
+}
+
+/** Like hubs, the sites of a running environment stay, and those of one that is down need the flag again. */
+function chooseSites(
+  { hasSites, processes, mode, hubs }: LocalState,
+  { sites }: UpOptions,
+): true | undefined {
+  if (sites !== true && (hasSites !== true || Object.keys(processes).length === 0)) return undefined;
+  if (mode.cluster !== 'embedded') throw new Error('sites can be started only with the local control plane');
+  if (SITE_NAMES.some((name) => hubs?.names.includes(name)))
+    throw new Error(`${SITE_NAMES.join(' and ')} are the names of the sites; give the hubs other names`);
+  return true;
 }
 
 const modeOf = (options: UpOptions, userCluster: UserCluster | undefined): LocalMode => ({

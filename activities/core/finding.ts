@@ -18,6 +18,8 @@ export interface PreflightFinding {
   message: string;
   /** How readiness counts the step. By default, `ok` and `warning` count as passed. */
   verdict?: StepVerdict;
+  /** For the verdict `failed`: the step may still succeed, as when only its undo lacks a permission. */
+  isHarmless?: boolean;
   /** For a problem: a run would retry. */
   isTransient?: true;
   /** For a problem with an object: its kind. */

@@ -72,6 +72,10 @@ export function checkContinuable(
       `was already continued by "${status.continuedBy.name}"; continue that execution instead`,
       'AlreadyContinued',
     );
+  if (status.reversedBy !== undefined)
+    return refuse(
+      `was reversed by "${status.reversedBy.name}", so its remaining steps would work against that run`,
+    );
   if (status.phase === 'Succeeded' && !hasUndoBegun(execution)) {
     const tolerated = listPlacedActions(status.stageStatuses ?? []).filter(
       (action) => action.status.reason === TOLERATED,

@@ -56,6 +56,7 @@ export function buildExecutionView(execution: DRPlanExecution, options: RunViewO
       ...toLinks('Continued by', 'DRPlanExecution', status.continuedBy?.name),
       ...toLinks('Reverts', 'DRPlanExecution', spec.revertExecutionRef),
       ...toLinks('Reverted by', 'DRPlanExecution', status.revertedBy?.name),
+      ...toLinks('Reversed by', 'DRPlanExecution', status.reversedBy?.name),
       ...toLinks('Finished by', 'DRPlanExecution', finishedBy === metadata.name ? undefined : finishedBy),
       ...toLinks('Preempted', 'DRPlanExecution', status.preempted?.name),
       ...toLinks('Preempted by', 'DRPlanExecution', status.preemptedBy?.name),

@@ -47,6 +47,7 @@ import { HELP_CONFIGURATION } from './core/help.js';
 import { SuggestingCommand } from './core/suggestions.js';
 import { addInspectCommands } from './inspect/commands/shared.js';
 import { addVersion } from './inspect/commands/version.js';
+import { addJoin } from './plan/commands/join.js';
 
 /** The CLI's dependencies. */
 export interface CliDependencies {
@@ -73,7 +74,7 @@ const addShellCompletion: AddCommands = (program, perform) =>
 
 /** The commands by task, in the order of `drover --help`. */
 const COMMAND_GROUPS: Record<string, readonly AddCommands[]> = {
-  'Get started:': [addDemo, addInit, addUp, addDown, addStatus, addDoctor],
+  'Get started:': [addDemo, addInit, addJoin, addUp, addDown, addStatus, addDoctor],
   'Inspect:': [addInspection, addLogs, addReport, addConsole],
   'Check a plan:': [addValidate, addRbac, addPreflight, addReady],
   'Run a plan:': [addRun, addDrill, addCancel, addContinue, addRevert],

@@ -59,6 +59,7 @@ import { trimExecution } from './status/stub.js';
 import { createUnfinishedActivity } from './status/unfinished.js';
 import { createTriggerController } from './triggers/controller.js';
 import type { CachedExecution, DrDeps } from './types.js';
+import { watchReversals } from './reversal/reverse.js';
 
 /** At most ten finished executions are deleted per second. */
 const RETENTION_PACE_MS = 100;
@@ -188,6 +189,7 @@ function planWatchHandlers(
 ): WatchHandler[] {
   return [
     ...watchEffects({ caches }),
+    watchReversals({ caches }),
     enqueueOn(caches.workflows, (change) => {
       const { namespace = '', name, generation } = change.object.metadata;
       const isSame = change.kind === 'set' && change.previous?.metadata.generation === generation;

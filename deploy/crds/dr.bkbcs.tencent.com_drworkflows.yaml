@@ -1006,6 +1006,9 @@ spec:
                               - status
                               - scale
                             type: string
+                          onlyIfStopped:
+                            description: "With subresource scale: a workload that has replicas keeps their number (default false)."
+                            type: boolean
                           onConflict:
                             description: "What the automatic undo does with an object that another client has changed since: Fail (default), Overwrite the change, or Skip the object."
                             enum:

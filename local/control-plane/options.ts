@@ -21,4 +21,6 @@ export interface ControlPlaneOptions {
   programs: Record<ControlPlaneProgram, { path: string }>;
   /** Skips fsync. This is faster, but data may be lost if the machine (not just a process) crashes. */
   ephemeral: boolean;
+  /** Controllers to run besides the usual ones. */
+  moreControllers?: readonly string[];
 }

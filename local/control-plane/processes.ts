@@ -136,7 +136,7 @@ function apiServerArguments(
 }
 
 function controllerManagerArguments(
-  { paths }: ControlPlaneOptions,
+  { paths, moreControllers = [] }: ControlPlaneOptions,
   { kubeconfigs, serviceAccounts }: ControlPlaneCredentials,
 ): string[] {
   return [
@@ -144,7 +144,7 @@ function controllerManagerArguments(
     ...['--service-account-private-key-file', serviceAccounts.privateKey],
     ...['--root-ca-file', join(paths.pki, 'ca.crt')],
     ...['--leader-elect=false', '--secure-port', '0', '--profiling=false'],
-    ...['--controllers', controllers.join(',')],
+    ...['--controllers', [...controllers, ...moreControllers].join(',')],
     ...['--node-monitor-period', '2s', '--kube-api-qps', '200', '--kube-api-burst', '400'],
     ...['--concurrent-job-syncs', '10'],
   ];

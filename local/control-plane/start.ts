@@ -29,6 +29,25 @@ export async function startControlPlane(
   runner: ProcessRunner,
   paths: DataPaths,
 ): Promise<void> {
+  const { admin } = plane;
+  await startWorkloadPlane(plane, runner, {
+    signal: options.signal,
+    prepare: () => [
+      applySystemNamespace(admin),
+      options.webhook === false ? removeWebhooks(admin) : Promise.resolve(),
+      applyCustomResources(options, admin).then(() =>
+        runner.ensure(simulatorSpec(paths, plane.kubeconfigs.clusternet, admin)),
+      ),
+    ],
+  });
+}
+
+/** @param options.prepare starts further work as soon as the API server is ready */
+export async function startWorkloadPlane(
+  plane: ControlPlane,
+  runner: ProcessRunner,
+  { signal, prepare }: { signal: AbortSignal | undefined; prepare: () => Promise<unknown>[] },
+): Promise<void> {
   await runner.ensure(plane.specs.etcd);
   await runner.ensure(plane.specs.apiserver);
   const { admin } = plane;
@@ -38,17 +57,10 @@ export async function startControlPlane(
     runner.ensure(plane.specs.controllerManager),
     runner.ensure(plane.specs.scheduler),
     ensureFakeNode(admin),
-    applySystemNamespace(admin),
-    options.webhook === false ? removeWebhooks(admin) : Promise.resolve(),
-    applyCustomResources(options, admin).then(() =>
-      runner.ensure(simulatorSpec(paths, plane.kubeconfigs.clusternet, admin)),
-    ),
+    ...prepare(),
   ]);
   const { controllerManager, kwok } = runner.state.processes;
-  const wait = {
-    signal: options.signal,
-    records: [controllerManager, kwok].filter((one) => one !== undefined),
-  };
+  const wait = { signal, records: [controllerManager, kwok].filter((one) => one !== undefined) };
   await waitForNode(admin, wait);
   await waitForDefaultServiceAccount(admin, wait);
 }

@@ -108,6 +108,8 @@ export interface LocalState {
   /** The environment variables that configure the journal. */
   journal?: Record<string, string | undefined>;
   hubs?: HubsOptions;
+  /** Set if the environment has the workload clusters of `up --sites`. */
+  hasSites?: boolean;
   /** The API groups of the operators that were installed here, whose kinds the console shows. */
   flowGroups?: string[];
   version: 1;

@@ -20,7 +20,7 @@ export function fakeNode(): TypedObject {
 
 /** The node's capacity, which is part of its status. */
 export function fakeNodeStatus(): TypedObject {
-  const size = { cpu: '64', memory: '256Gi', pods: '5000' };
+  const size = { cpu: '64', memory: '256Gi', pods: '5000', 'ephemeral-storage': '10Ti' };
   return {
     apiVersion: 'v1',
     kind: 'Node',

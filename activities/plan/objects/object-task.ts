@@ -32,6 +32,8 @@ export interface ObjectTask {
   fieldValidation?: FieldValidation | undefined;
   /** Apply and Patch only. The subresource to write instead of the object itself. */
   subresource?: Subresource | undefined;
+  /** Subresource `scale` only. An object that has replicas is not written. */
+  onlyIfStopped?: boolean | undefined;
   /** Set if a label selector found the object. */
   selected?: SelectedObject | undefined;
   /** The state recorded before the effect, if there is something to restore. */

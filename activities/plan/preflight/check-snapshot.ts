@@ -14,10 +14,14 @@ import type { SnapshotStore } from '../attempt/snapshots.js';
 import { preflight } from './preflight.js';
 import type { PreflightOptions } from './preflight.js';
 import { predictRun } from './readiness.js';
-import { countVerdicts, summarizePreflight } from './report.js';
+import { countVerdicts, createPlanRedactor, summarizePreflight } from './report.js';
 import { readSecretRoom, SECRET_QUOTA } from './secret-quota.js';
 import { predictOutage } from './survey.js';
 import { createCredentialBroker } from '../cloud/broker.js';
+import { quoteLiveText } from '../../../api/plan/quote-live-value.js';
+import { checkCoverage } from './coverage/check.js';
+import { judgeEmergency, withSurvivingProblems } from './emergency.js';
+import type { OutageForecast } from '../../../api/plan/schema/outage.js';
 
 export interface SnapshotCheckDeps extends PlanAccountDeps {
   snapshots: SnapshotStore;
@@ -27,6 +31,7 @@ export interface SnapshotCheckDeps extends PlanAccountDeps {
 type Purpose = 'run' | 'readiness';
 
 const HEARTBEAT_MS = 2000;
+const MAX_VERDICT_CHARACTERS = 1200;
 
 /**
  * @param run an identity that the caller has verified
@@ -85,27 +90,38 @@ async function checkAsAccount(
     leaveOut: purpose === 'run' ? outage?.leaveOut : undefined,
     signal,
   };
-  const outcome =
-    purpose === 'run'
-      ? summarizePreflight(await preflight(options), snapshot)
-      : await checkReadiness(options, deps);
-  return outage === undefined
-    ? outcome
-    : { ...outcome, report: { ...outcome.report, outage: outage.forecast } };
+  return purpose === 'run'
+    ? withForecast(summarizePreflight(await preflight(options), snapshot), outage?.forecast)
+    : checkReadiness(options, deps, outage);
 }
+
+type Checked = Extract<PreflightOutcome, { kind: 'checked' }>;
+
+const withForecast = (outcome: Checked, outage: OutageForecast | undefined): Checked =>
+  outage === undefined ? outcome : { ...outcome, report: { ...outcome.report, outage } };
 
 async function checkReadiness(
   options: PreflightOptions,
   { kube }: SnapshotCheckDeps,
-): Promise<Extract<PreflightOutcome, { kind: 'checked' }>> {
+  outage: Awaited<ReturnType<typeof predictOutage>> | undefined,
+): Promise<Checked> {
+  const { snapshot } = options;
   const secretRoom = await readSecretRoom(kube, options.namespace, options.signal);
   const actions = await predictRun({ ...options, secretRoom });
   const notChecked = actions
     .flatMap(({ findings }) => findings)
     .find(({ level, reason }) => level === 'untried' && reason === SECRET_QUOTA)?.message;
+  const forecast = outage && withSurvivingProblems(outage.forecast, outage.leaveOut, actions, snapshot);
+  const { status, message } = judgeEmergency(actions, snapshot);
+  const { protects } = snapshot.plan.spec.readiness ?? {};
   return {
-    ...summarizePreflight(actions, options.snapshot),
+    ...withForecast(summarizePreflight(actions, snapshot), forecast),
     steps: countVerdicts(actions),
+    emergency: {
+      status,
+      message: quoteLiveText(createPlanRedactor(actions, snapshot)(message), MAX_VERDICT_CHARACTERS),
+    },
+    ...(protects !== undefined && { coverage: await checkCoverage(protects, actions, options) }),
     ...(notChecked !== undefined && { notChecked }),
   };
 }

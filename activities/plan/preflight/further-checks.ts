@@ -7,7 +7,7 @@ import { untriedFinding, warningFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt, Handler } from '../attempt/handler.js';
 import type { ObjectTask } from '../objects/object-task.js';
-import { checkCertificates } from './certificates.js';
+import { checkCredentials, TOKEN_EXPIRING } from './credentials.js';
 import { checkJobPods } from './job-pods.js';
 import { listActionNeeds } from './needs/action-needs.js';
 import { STAND_IN } from './needs/need.js';
@@ -15,6 +15,7 @@ import { createPermissionCheck, listTaskNeeds } from './permissions.js';
 import type { PermissionCheck } from './permissions.js';
 import { listLatestWrites } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';
+import { createScaleQuotaCheck, type ScaleQuotaCheck } from './scale-quota.js';
 
 export interface TriedStep {
   attempt: Attempt;
@@ -24,11 +25,15 @@ export interface TriedStep {
 }
 
 export function createFurtherChecks(): (step: TriedStep) => Promise<PreflightFinding[]> {
-  const checkPermission = createPermissionCheck();
+  const checks = { checkPermission: createPermissionCheck(), checkQuota: createScaleQuotaCheck() };
+  // Every step on a cluster has the same token, and the list of findings is short.
+  const reported = new Set<string>();
+  const isNew = ({ reason, message }: PreflightFinding): boolean =>
+    reason !== TOKEN_EXPIRING || (!reported.has(message) && Boolean(reported.add(message)));
   return async (step) => {
     const findings: PreflightFinding[] = [];
     try {
-      for await (const found of runChecks(step, checkPermission)) findings.push(...found);
+      for await (const found of runChecks(step, checks)) findings.push(...found.filter(isNew));
     } catch (error) {
       if (step.attempt.signal.aborted) findings.push(untriedFinding('its checks did not end in time'));
       else if (error instanceof KubeError || error instanceof RenderError)
@@ -42,11 +47,11 @@ export function createFurtherChecks(): (step: TriedStep) => Promise<PreflightFin
 
 async function* runChecks(
   { attempt: tried, handler, earlier }: TriedStep,
-  checkPermission: PermissionCheck,
+  { checkPermission, checkQuota }: { checkPermission: PermissionCheck; checkQuota: ScaleQuotaCheck },
 ): AsyncGenerator<PreflightFinding[]> {
   const attempt = { ...tried, scope: { ...tried.scope, outputStandIn: STAND_IN } };
   const { action, scope } = attempt;
-  yield await checkCertificates(attempt);
+  yield await checkCredentials(attempt);
   for (const need of listActionNeeds(action, { scope, namespace: attempt.task.run.namespace }))
     yield await checkPermission(need, attempt);
   const writes = await handler.writes?.(attempt);
@@ -57,6 +62,7 @@ async function* runChecks(
     }
     for (const need of await listTaskNeeds(task, attempt)) yield await checkPermission(need, attempt);
     yield checkSequence(task, attempt, earlier);
+    yield await checkQuota(task, attempt);
   }
 }
 

@@ -7,27 +7,7 @@ import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 import { listLatestWrites } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';
-
-interface Reference {
-  name?: string | undefined;
-  optional?: boolean | undefined;
-}
-
-interface Container {
-  env?: { valueFrom?: { secretKeyRef?: Reference; configMapKeyRef?: Reference } }[];
-  envFrom?: { secretRef?: Reference; configMapRef?: Reference }[];
-}
-
-interface PodSpec {
-  serviceAccountName?: string;
-  initContainers?: Container[];
-  containers?: Container[];
-  volumes?: {
-    secret?: { secretName?: string; optional?: boolean };
-    configMap?: Reference;
-    persistentVolumeClaim?: { claimName?: string };
-  }[];
-}
+import { listPodReferences, podSpecOf } from '../../../api/plan/workloads.js';
 
 export async function checkJobPods(
   job: KubeObject,
@@ -37,13 +17,14 @@ export async function checkJobPods(
   const findings: PreflightFinding[] = [];
   const onWarning = (text: string): void => {
     if (text.includes('PodSecurity'))
-      findings.push(
-        warningFinding(
+      findings.push({
+        isHarmless: true,
+        ...warningFinding(
           'failed',
           'PodSecurity',
           `its pod ${text}; if the namespace enforces this level, the Job gets no pod`,
         ),
-      );
+      });
   };
   let accepted: KubeObject;
   try {
@@ -52,7 +33,8 @@ export async function checkJobPods(
     if (!(error instanceof KubeError)) throw error;
     return [untriedFinding('its pod is not checked, because the Job cannot be created yet')];
   }
-  for (const key of listPodReferences(accepted)) {
+  for (const reference of listPodReferences(podSpecOf(accepted))) {
+    const key = { apiVersion: 'v1', namespace: accepted.metadata.namespace, ...reference };
     // The action creates the Secret of a script itself.
     if (key.kind === 'Secret' && attempt.action.job?.script !== undefined) continue;
     const last = listLatestWrites(key, earlier).at(-1);
@@ -67,39 +49,6 @@ export async function checkJobPods(
       );
   }
   return findings;
-}
-
-function listPodReferences({ metadata: { namespace }, spec }: KubeObject): ObjectKey[] {
-  const {
-    serviceAccountName,
-    initContainers = [],
-    containers = [],
-    volumes = [],
-  } = (spec as { template: { spec: PodSpec } }).template.spec;
-  const values = [...initContainers, ...containers].flatMap(({ env = [] }) =>
-    env.map(({ valueFrom }) => valueFrom),
-  );
-  const sources = [...initContainers, ...containers].flatMap(({ envFrom = [] }) => envFrom);
-  const byKind: Record<string, (Reference | undefined)[]> = {
-    ServiceAccount: [{ name: serviceAccountName }],
-    Secret: [
-      ...values.map((value) => value?.secretKeyRef),
-      ...sources.map(({ secretRef }) => secretRef),
-      ...volumes.map(({ secret }) => ({ ...secret, name: secret?.secretName })),
-    ],
-    ConfigMap: [
-      ...values.map((value) => value?.configMapKeyRef),
-      ...sources.map(({ configMapRef }) => configMapRef),
-      ...volumes.map(({ configMap }) => configMap),
-    ],
-    PersistentVolumeClaim: volumes.map(({ persistentVolumeClaim }) => ({
-      name: persistentVolumeClaim?.claimName,
-    })),
-  };
-  return Object.entries(byKind).flatMap(([kind, references]) => {
-    const names = new Set(references.flatMap((one) => (one?.optional === true ? [] : (one?.name ?? []))));
-    return [...names].map((name) => ({ apiVersion: 'v1', kind, namespace, name }));
-  });
 }
 
 async function checkExists(key: ObjectKey, { kube, identity, signal }: Attempt): Promise<PreflightFinding[]> {

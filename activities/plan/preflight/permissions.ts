@@ -56,11 +56,14 @@ export function createPermissionCheck(): PermissionCheck {
     if (missing.length === 0) return [];
     const resource = `${type.plural}${subresource === undefined ? '' : `/${subresource}`}${namespace === undefined ? '' : ` in namespace ${namespace}`}`;
     return [
-      warningFinding(
-        'failed',
-        'Forbidden',
-        `${isForUndo === true ? 'its undo' : 'the action'} needs ${missing.join(', ')} on ${resource}; grant that to ${attempt.identity}`,
-      ),
+      {
+        ...warningFinding(
+          'failed',
+          'Forbidden',
+          `${isForUndo === true ? 'its undo' : 'the action'} needs ${missing.join(', ')} on ${resource}; grant that to ${attempt.identity}`,
+        ),
+        isHarmless: isForUndo,
+      },
     ];
   };
 }

@@ -43,6 +43,7 @@ import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 import { isTolerated, tolerate, toleratedCheckMs, warnOfToleratedOutputs } from './tolerated.js';
 import type { CloudIdentity } from '../cloud/identity.js';
 import { checkCloudIdentity } from './cloud-identity.js';
+import type { SilenceCheck } from './silent-clusters.js';
 
 export type { PreflightFinding } from '../../core/finding.js';
 export { listOwnEndpoints } from '../../core/own-endpoints.js';
@@ -74,6 +75,8 @@ export interface PreflightOptions {
   leaveOut?: ReadonlySet<string> | undefined;
   /** Adds findings to those of a step's dry run. */
   checkFurther?: (step: TriedStep) => Promise<PreflightFinding[]>;
+  /** Its finding replaces all checks of a step. */
+  checkSilence?: SilenceCheck;
   /** Once it is aborted, every remaining action has the problem `Timeout`. */
   signal: AbortSignal;
 }
@@ -87,6 +90,8 @@ export interface ActionPreflight {
   action: string;
   type: ActionType;
   findings: PreflightFinding[];
+  /** The API server that it acts on, once that is known. */
+  server?: string;
   /** The writes that the action would perform, without marks. */
   writes: { operation: string; object: KubeObject }[];
 }
@@ -267,9 +272,10 @@ async function tryAction(local: Attempt, result: ActionPreflight, pass: Pass): P
       findings.push(problemFinding(attempt));
       return;
     }
-    const unauthenticated = await checkCloudIdentity(attempt);
-    if (unauthenticated !== undefined) {
-      findings.push(unauthenticated);
+    result.server = attempt.kube.server;
+    const obstacle = (await checkCloudIdentity(attempt)) ?? (await pass.checkSilence?.(attempt));
+    if (obstacle !== undefined) {
+      findings.push(obstacle);
       return;
     }
     const predicted = pass.predicted.get(attempt.kube.server) ?? [];

@@ -17,7 +17,8 @@ import { preflight } from './preflight.js';
 import type { ActionPreflight, CheckedStep, PreflightOptions } from './preflight.js';
 import { warnOfSecretQuota } from './secret-quota.js';
 import type { SecretRoom } from './secret-quota.js';
-import { listPlannedSteps } from './steps.js';
+import { createSilenceCheck } from './silent-clusters.js';
+import { isTaken, listPlannedSteps } from './steps.js';
 import type { PlannedStep } from './steps.js';
 
 export type PredictionOptions = PreflightOptions & { secretRoom: SecretRoom };
@@ -45,8 +46,6 @@ export async function predictRun(options: PredictionOptions): Promise<ActionPref
 const fails = ({ findings }: ActionPreflight): boolean =>
   findings.some(({ level, verdict }) => level === 'problem' || verdict === 'failed');
 
-const isTaken = ({ conditions }: PlannedStep): boolean => !Object.values(conditions).includes('false');
-
 const listTaken = (snapshot: Snapshot): Set<string> =>
   new Set([...listPlannedSteps(snapshot)].filter(isTaken).map(({ at }) => positionOf(at)));
 
@@ -69,7 +68,11 @@ const hasTransientProblem = ({ findings }: ActionPreflight): boolean =>
   findings.some(({ isTransient }) => isTransient);
 
 async function checkOnce(options: PredictionOptions): Promise<ActionPreflight[]> {
-  const tried = await preflight({ ...options, checkFurther: createFurtherChecks() });
+  const tried = await preflight({
+    ...options,
+    checkFurther: createFurtherChecks(),
+    checkSilence: createSilenceCheck(),
+  });
   const results = new Map(tried.map((action) => [action.at, action]));
   const earlier: CheckedStep[] = [];
   for (const step of listPlannedSteps(options.snapshot)) {

@@ -86,7 +86,7 @@ const listFindings = (actions: readonly ActionPreflight[], wanted: 'problem' | '
   );
 
 /** An API server or admission webhook may quote the values that it rejects. */
-function createPlanRedactor(actions: readonly ActionPreflight[], snapshot: Snapshot): Redactor {
+export function createPlanRedactor(actions: readonly ActionPreflight[], snapshot: Snapshot): Redactor {
   const secrets = createSecretRedactor();
   const written = actions.flatMap(({ writes }) => writes.flatMap(({ object }) => listSecretData(object)));
   for (const value of [...listSecretParameters(snapshot), ...written]) secrets.add(value);

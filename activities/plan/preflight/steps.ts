@@ -29,6 +29,8 @@ export interface PlannedStep {
   conditions: { stage: Prediction; own: Prediction };
 }
 
+export const isTaken = ({ conditions }: PlannedStep): boolean => !Object.values(conditions).includes('false');
+
 export function* listPlannedSteps(snapshot: Snapshot): Generator<PlannedStep> {
   const { stages } = snapshot.plan.spec;
   for (const stage of topologicalOrder(stages)) {

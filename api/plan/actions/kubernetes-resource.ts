@@ -52,6 +52,10 @@ const resourceActionSchema = z
       .describe(
         "Apply or Patch: writes the manifest's status, or its spec.replicas, through that subresource.",
       ),
+    onlyIfStopped: z
+      .boolean()
+      .optional()
+      .describe('With subresource scale: a workload that has replicas keeps their number (default false).'),
     onConflict: z
       .enum(['Fail', 'Overwrite', 'Skip'])
       .optional()
@@ -102,6 +106,7 @@ export const kubernetesResource = {
   undoesPatchWith: ['selector', 'subresource'],
   revision2Fields: ['selector', 'subresource', 'onConflict'],
   revision3Fields: ['gracePeriodSeconds'],
+  revision4Fields: ['onlyIfStopped'],
   resultVariables: () => ['object', 'objects'],
   summary: summarizeResource,
   creates: true,
@@ -139,6 +144,9 @@ function checkResource(resource: KubernetesResourceAction, step: StepFields, pat
     ...checkDocuments(objects, where),
     ...checkSelection(resource, sample.value, path),
     ...checkSubresource(resource, objects, where),
+    ...(resource.onlyIfStopped === true && resource.subresource !== 'scale'
+      ? [error(`${path}.onlyIfStopped`, 'InvalidField', 'applies only with subresource scale; remove it')]
+      : []),
     ...checkOutputSource(step, objects.filter(isObject), where),
     ...checkNames(manifest, objects, where),
     ...warnAboutUnusableParts(objects, operation, where),
@@ -184,10 +192,16 @@ function checkSubresource(
   });
 }
 
-function summarizeResource({ selector, subresource, onConflict }: KubernetesResourceAction): string {
+function summarizeResource({
+  selector,
+  subresource,
+  onlyIfStopped,
+  onConflict,
+}: KubernetesResourceAction): string {
   return [
     ...(selector === undefined ? [] : [`all with ${summarizeSelector(selector)}`]),
     ...(subresource === undefined ? [] : [`subresource ${subresource}`]),
+    ...(onlyIfStopped === true ? ['only if stopped'] : []),
     ...(onConflict === undefined ? [] : [`on conflict ${onConflict}`]),
   ].join('; ');
 }

@@ -17,7 +17,7 @@ export interface WriteEnd {
   /** The fields that have ended, with everything within them. */
   fields: readonly FieldPath[];
   /** `Left` means that the run has been reverted without undoing this action, as with `--skip-all`. */
-  cause: 'Undone' | 'Left' | 'Deleted' | 'Overwritten';
+  cause: 'Undone' | 'Left' | 'Reversed' | 'Deleted' | 'Overwritten';
   /** The execution that has ended it. Absent if that is unknown or in another namespace. */
   by?: string | undefined;
 }

@@ -6,6 +6,7 @@ import { flatMapActions } from '../status-actions.js';
 import type { ActionStatus, DRPlanExecution } from '../types.js';
 import { classifyEffect, isPassive } from '../undo/action-effect.js';
 import { isExactTarget, UNKNOWN, type WriteTarget } from './targets.js';
+import { isRevertedOrReversed } from '../runs/reversal.js';
 
 /** Whether an execution changes the real targets. A drill without a fence does. */
 export const isRealRun = ({ spec, status }: DRPlanExecution): boolean =>
@@ -36,7 +37,7 @@ export type WriteRoute = 'object' | 'controller' | 'request';
 export const deletionKeyOf = ({ metadata, spec }: DRPlanExecution): string =>
   `deletion of ${metadata.namespace}/${spec.planRef}`;
 
-/** The key of the finished runs of a plan that have not been reverted. */
+/** The key of the finished runs of a plan that have been neither reverted nor reversed. */
 export const planKeyOf = (namespace: string | undefined, plan: string): string =>
   `runs of ${namespace}/${plan}`;
 
@@ -76,7 +77,7 @@ export function summarizeWrites(run: DRPlanExecution): WriteSummary | undefined 
   if (run.spec.mode === 'Delete' && phase === 'Succeeded' && revertedBy === undefined)
     keys.add(deletionKeyOf(run));
   // Even an attempt that has only waited must be reverted before an earlier one can be.
-  if (!isOpenRun(run) && revertedBy === undefined && (keys.size > 0 || phase !== 'Succeeded'))
+  if (!isOpenRun(run) && !isRevertedOrReversed(run) && (keys.size > 0 || phase !== 'Succeeded'))
     keys.add(planKeyOf(run.metadata.namespace, run.spec.planRef));
   if (keys.size === 0) return undefined;
   const actions = BigInt(`0b1${inEffect.join('')}`).toString(36);

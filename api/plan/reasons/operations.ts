@@ -159,7 +159,7 @@ export const CONDITIONS = {
 export const TRIGGERS = {
   title: 'A trigger does not fire',
   intro:
-    'The condition `Active=False` also uses DrillNotFenced, InvalidSpec, NotAdmitted, NotAuthorized, PlanNotFound and RestoredCopy.',
+    'The condition `Active=False` also uses DrillNotFenced, InvalidSpec, NotAdmitted, NotAuthorized, PlanNotFound and RestoredCopy. `PlanRunnable=False` has the reason with which the run would be rejected.',
   reasons: {
     AlarmNotProposed: [
       'A firing alert waits for the open proposal or the cooldown, or was refused.',

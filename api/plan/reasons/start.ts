@@ -88,7 +88,7 @@ export const NOT_STARTED = {
     ],
     PlanExecuted: [
       'The plan has been executed and not reverted.',
-      'Revert that execution, or set `rerun: Allowed` to run the plan again.',
+      'Revert that execution, run a plan that `spec.reversedBy` names, or set `rerun: Allowed` to run the plan again.',
     ],
     PlanInvalid: ['The plan is not valid.', "Correct what the plan's Ready condition reports."],
     PlanNotFound: ['The plan does not exist in this namespace.', 'Create the plan, or correct `planRef`.'],
@@ -169,6 +169,10 @@ export const REVERTS = {
   intro:
     'These reasons appear on a Revert, on its steps, and in the conditions FullyReverted and RolledBack.',
   reasons: {
+    AlreadyReversed: [
+      'A failback has ended the effects of the execution, so its plan needs no revert to run again.',
+      'To restore its prior state anyway, set `spec.force`.',
+    ],
     AlreadyReverted: ['The execution has already been reverted.'],
     AlreadyUndone: ['An earlier revert or rollback has undone the action.'],
     ConflictSkipped: [
@@ -253,6 +257,10 @@ export const REVERTS = {
     Superseded: [
       'Another request has changed the placement since this action.',
       'Check the placement, and move it yourself if needed.',
+    ],
+    TargetGivenUp: [
+      'The run went on without a target that is not known to be back, so its revert can stop the only live site.',
+      'Check that target. If it is still down, cancel the revert.',
     ],
     TargetBeingDeleted: ['The execution to revert is being deleted.', 'Undo its changes yourself.'],
     TargetNotAnExecute: [

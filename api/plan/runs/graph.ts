@@ -1,6 +1,7 @@
 /** An index of executions by their links, so that a question about one does not read all. `relations.ts` has the questions. */
 import type { DRPlanExecution } from '../types.js';
 import { isOpenRun, nestingOf, parentLinkOf, type RunLink } from './links.js';
+import { isRevertedOrReversed } from './reversal.js';
 
 /** Follows a link. One with a UID does not lead to another execution that has taken its name. */
 export interface RunFinder<Run> {
@@ -42,8 +43,8 @@ export function createRunGraph<Run extends DRPlanExecution>(
   const indexes = {
     plan: createIndex<Run>(({ spec }) => [spec?.planRef]),
     open: createIndex<Run>((run) => (isOpenRun(run) ? [run.spec?.planRef] : [])),
-    unreverted: createIndex<Run>(({ spec, status }) =>
-      spec?.operationType === 'Execute' && status?.revertedBy === undefined ? [spec.planRef] : [],
+    unreverted: createIndex<Run>((run) =>
+      run.spec?.operationType === 'Execute' && !isRevertedOrReversed(run) ? [run.spec.planRef] : [],
     ),
     outerPlan: createIndex<Run>((run) => nestingOf(run)?.plans ?? []),
     parent: createIndex<Run>((run) => [parentLinkOf(run)?.[identity]]),

@@ -31,7 +31,7 @@ export function listOwedSteps(execution: DRPlanExecution): OwedStep[] {
   const { spec, status = {} } = execution;
   if (spec.operationType !== 'Execute' || spec.runMode !== 'Emergency') return [];
   if (status.phase !== 'Succeeded' && !isCatchUp(status)) return [];
-  if (status.continuedBy !== undefined || hasUndoBegun(execution)) return [];
+  if ((status.continuedBy ?? status.reversedBy) !== undefined || hasUndoBegun(execution)) return [];
   return listPlacedActions(status.stageStatuses ?? [])
     .filter((action) => isOwed(action.status))
     .map(({ path, position, status: { message, reason, phase } }) => ({

@@ -18,12 +18,12 @@ export const hasFailedUnanswered = (action: ActionStatus): boolean =>
     action.outputs?.planExecutionRef?.unanswered !== undefined ||
     [action, ...(action.clusterStatuses ?? [])].some(({ reason }) => NO_ANSWER.has(reason)));
 
-/** Finds an action that was tolerated or given up in an emergency, or whose nested plan has one. */
-export const findPassedUnanswered = (
+/** Lists the actions that were tolerated or given up in an emergency, or whose nested plan has one. */
+export const listPassedUnanswered = (
   stages: readonly StageStatus[] | undefined,
   runMode: string | undefined,
-): ActionStatus | undefined =>
-  listActionStatuses(stages).find(
+): ActionStatus[] =>
+  listActionStatuses(stages).filter(
     ({ reason, unanswered, unreachable, outputs }) =>
       outputs?.planExecutionRef?.unanswered === 'Passed' ||
       (runMode === 'Emergency' &&
@@ -36,6 +36,6 @@ export function summarizeUnanswered(
   stages: readonly StageStatus[] | undefined,
   runMode: string | undefined,
 ): 'Passed' | 'Failed' | undefined {
-  if (findPassedUnanswered(stages, runMode) !== undefined) return 'Passed';
+  if (listPassedUnanswered(stages, runMode).length > 0) return 'Passed';
   return listActionStatuses(stages).some(hasFailedUnanswered) ? 'Failed' : undefined;
 }

@@ -39,4 +39,8 @@ export const continuationStatusFields = {
     .describe('Set if the run was started with continuous backup.'),
   continues: chainSchema.optional(),
   continuedBy: z.object(executionLink).optional().describe('The execution that continues this one.'),
+  reversedBy: z
+    .object(executionLink)
+    .optional()
+    .describe("The run of a plan in spec.reversedBy that has ended this one's effects."),
 };

@@ -83,6 +83,10 @@ export const drillStatusFields = {
 };
 
 export const drillRecordFields = {
+  actionsDigest: z
+    .string()
+    .optional()
+    .describe("Digest of the plan's stages and actions when the drill started."),
   cleanedUp: z.boolean().optional().describe('Whether the drill undid its changes.'),
   coverage: drillCoverageSchema.optional(),
   incomplete: z.boolean().optional().describe('Set if the drill left out actions for a real run.'),

@@ -110,6 +110,13 @@ export const planSpecSchema = z
       .max(253)
       .optional()
       .describe("ServiceAccount, in the plan's namespace, that the actions act as."),
+    reversedBy: z
+      .array(z.string().min(1).max(253))
+      .max(20)
+      .optional()
+      .describe(
+        'Plans in this namespace that are the way back. When one succeeds, the earlier runs of this plan end without an undo, and it is Ready again.',
+      ),
     readiness: readinessSpecSchema.optional(),
     objectives: objectivesSpecSchema.optional(),
     notifications: notificationsSchema.optional(),
@@ -182,6 +189,12 @@ export const planStatusSchema = z
     executedBy: objectReferenceSchema
       .optional()
       .describe('The latest successful Execute. Reverting it makes the plan Ready again.'),
+    reversalBegunBy: z
+      .string()
+      .optional()
+      .describe(
+        'A failback that has not succeeded, but may have had an effect. An Emergency run then needs no rerun.',
+      ),
     currentExecution: objectReferenceSchema
       .optional()
       .describe('The running execution, which locks the plan.'),

@@ -3,6 +3,7 @@ import { duration, time } from '../../core/schema.js';
 import { parameterSchema } from './common.js';
 import { assumeDownSchema, outageForecastSchema } from './outage.js';
 import { actionFindingSchema } from './preflight.js';
+import { coverageSchema, protectsSchema } from './coverage.js';
 
 /** Maximum number of findings in a plan's status (O5.1). */
 export const MAX_READINESS_FINDINGS = 20;
@@ -21,6 +22,7 @@ export const readinessSpecSchema = z
       .describe(
         'Hosts, kubeconfig Secrets and sites without which an Emergency run must still recover in time.',
       ),
+    protects: protectsSchema.optional(),
     gate: z
       .boolean()
       .optional()
@@ -34,7 +36,7 @@ export const readinessCheckSchema = z
     name: z
       .string()
       .describe(
-        'PlanValid, ActionsAccepted, SurvivesOutage, NestedPlansReady, NewestDrill, DrillRecent, DrillWithinRTO or DataWithinRPO.',
+        'PlanValid, ActionsAccepted, SurvivesOutage, NestedPlansReady, NewestDrill, DrillRecent, DrillCurrent, DrillWithinRTO, DataWithinRPO, WorkloadsCovered or EmergencyReady.',
       ),
     status: z.enum(['True', 'False', 'Unknown']).describe('True, False or Unknown.'),
     required: z.boolean().describe('Whether RecoveryReady is False when this check is.'),
@@ -63,6 +65,7 @@ export const readinessStatusSchema = z
       .optional()
       .describe('The first 20 findings of the preflight: problems, then warnings.'),
     outage: outageForecastSchema.optional(),
+    coverage: coverageSchema.optional(),
     inputDigest: z
       .string()
       .optional()

@@ -21,3 +21,6 @@ export const FIRE_VERB = 'fire';
 
 /** The audience of the sender's token, so that the token is useless at the API server. */
 export const ALARM_AUDIENCE = 'drover-alarms';
+
+/** The condition that says whether the plan would accept the trigger's executions now (O8.5). */
+export const PLAN_RUNNABLE = 'PlanRunnable';

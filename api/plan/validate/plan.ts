@@ -59,6 +59,7 @@ import { checkStageOutputs } from './stage-outputs.js';
 import type { PlanOutline } from '../snapshot/passed-sources.js';
 import type { Snapshot } from '../snapshot/snapshot-types.js';
 import { usesStageOutputs } from '../snapshot/passed-sources.js';
+import { checkReversedBy } from './reversed-by.js';
 
 export type WorkflowLookup = (namespace: string, name: string) => DRWorkflow | undefined;
 
@@ -100,7 +101,10 @@ function checkPlanSpec(
   const namespace = typeof metadata.namespace === 'string' ? metadata.namespace : 'default';
   const name = typeof metadata.name === 'string' ? metadata.name : '';
   const workflowProblems = options.workflowProblems ?? validateWorkflow;
-  const problems = new PlanCheck(spec, { namespace, name }, lookup, workflowProblems).run();
+  const problems = [
+    ...new PlanCheck(spec, { namespace, name }, lookup, workflowProblems).run(),
+    ...checkReversedBy({ namespace, name, spec }, options.plan),
+  ];
   if (options.plan === undefined) return problems;
   const workflow: WorkflowSpecLookup = (ns, used) => {
     const found = lookup(ns, used);

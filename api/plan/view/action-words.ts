@@ -46,8 +46,11 @@ const SENTENCES: Record<ActionType, (action: Action, summary: string) => string>
   Globalization: describeClusternetWrite,
   HelmChart: describeClusternetWrite,
   Subscription: describeClusternetWrite,
-  KubernetesResource: (action, summary) =>
-    joinParts('; ', `${verbOf(action)} ${listObjects(action.resource?.manifest ?? '')}`, summary),
+  KubernetesResource: (action, summary) => {
+    const isScale = action.resource?.subresource === 'scale';
+    const objects = listObjects(action.resource?.manifest ?? '', isScale);
+    return joinParts('; ', `${isScale ? 'Scales' : verbOf(action)} ${objects}`, summary);
+  },
   Wait: (_, summary) => `Waits ${summary}`,
   Notify: (_, summary) => `Sends a notification ${summary}`,
   Approval: ({ approval }, summary) => `Asks “${approval?.message}” and needs ${summary}`,
@@ -76,21 +79,23 @@ function listImages(template: unknown): string {
   return images.join(', ') || 'no container';
 }
 
-function listObjects(manifest: string): string {
+function listObjects(manifest: string, isScale: boolean): string {
   try {
     const objects = renderDocuments(manifest, namingScope([manifest]))
       .flatMap((document) =>
         isObject(document) && Array.isArray(document.items) ? (document.items as unknown[]) : [document],
       )
       .filter(isObject)
-      .map(({ kind, metadata }) => {
+      .map(({ kind, metadata, spec }) => {
         const { namespace, name } = (isObject(metadata) ? metadata : {}) as {
           namespace?: string;
           name?: string;
         };
-        return name === undefined
-          ? joinParts(' in namespace ', `each ${String(kind)}`, namespace)
-          : `${String(kind)} ${joinParts('/', namespace, name)}`;
+        const object =
+          name === undefined
+            ? joinParts(' in namespace ', `each ${String(kind)}`, namespace)
+            : `${String(kind)} ${joinParts('/', namespace, name)}`;
+        return isScale && isObject(spec) ? `${object} to ${String(spec.replicas)}` : object;
       });
     return formatTruncatedList(objects, MAX_NAMED_OBJECTS);
   } catch (error) {

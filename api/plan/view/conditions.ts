@@ -15,6 +15,7 @@ const GOOD_WHEN_TRUE = new Set([
   'EffectsHold',
   'ReportStored',
   'Active',
+  'PlanRunnable',
 ]);
 /** Conditions whose False status only repeats the phase. */
 const IMPLIED_BY_PHASE = new Set(['Succeeded', 'Finished', 'Ready']);

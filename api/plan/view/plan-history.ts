@@ -6,6 +6,7 @@ import { toTables } from '../../core/view/parts.js';
 import type { DrillRecord } from '../schema/plan.js';
 import type { DRPlan, DRPlanStatus, ExecutionRecord } from '../types.js';
 import { toneOfPhase } from './steps.js';
+import { withEmergencyFirst } from '../readiness/names.js';
 
 const linkTo = (name: string): ViewLink => ({ label: name, kind: 'DRPlanExecution', name });
 
@@ -48,7 +49,7 @@ const CHECK_RESULTS = new Map([
 ]);
 
 export function buildChecksTable({ spec, status }: DRPlan): ViewTable {
-  const checks = status?.readiness?.checks ?? [];
+  const checks = withEmergencyFirst(status?.readiness?.checks);
   return {
     id: 'checks',
     title: 'Checks',

@@ -13,6 +13,7 @@ import type { Mode } from '../order/hooks.js';
 import { CHECK_READINESS_ANNOTATION, findRecoveryReady } from '../readiness/names.js';
 import type { DRPlan, DRPlanExecutionSpec } from '../types.js';
 import { describeNewExecution, readParamsInput } from './new-execution.js';
+import { needsRerun } from '../runs/reversal.js';
 
 /** What a start depends on besides the plan itself. It is derived from the plan's workflows. */
 export interface StartForm {
@@ -173,7 +174,7 @@ function toOperation(
   form: StartForm | undefined,
 ): ViewOperation {
   const { fields, isReal, inputs = [], readInputs, ...texts } = start;
-  const isRerun = isReal && status?.phase === 'Executed';
+  const isRerun = isReal && needsRerun(status, fields.runMode);
   const base = { planRef: metadata.name, operationType: 'Execute' } as const;
   const account = spec.serviceAccountName;
   const readValues = (given: ViewInputs): SpecFields => {
@@ -205,7 +206,7 @@ function toOperation(
       // Always an input, because a run that is repeated without its mode runs the actions of all modes.
       { ...MODE, isAdvanced: form?.readsMode !== true },
       fields.preempt === true ? requiredText('reason') : optionalText('reason'),
-      ...(isRerun ? [acknowledgeRerun(status.executedBy?.name ?? status.lastExecutionRef)] : []),
+      ...(isRerun ? [acknowledgeRerun(status?.executedBy?.name ?? status?.lastExecutionRef)] : []),
       ...inputs,
     ],
     ...describeNewExecution({

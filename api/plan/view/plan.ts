@@ -11,6 +11,8 @@ import { listPlanOperations, type StartForm } from './plan-operations.js';
 import { findingProblem } from './problems.js';
 import { listPlanSteps } from './steps.js';
 import { EFFECTS_HOLD, findEffectsHold } from '../read-back/names.js';
+import { EMERGENCY_READY, findEmergencyCheck } from '../readiness/names.js';
+import { toCoverageTables } from './coverage.js';
 
 /** What a caller has read besides the plan. */
 export interface PlanViewOptions {
@@ -41,8 +43,10 @@ export function buildPlanView(plan: DRPlan, { form, recentRuns }: PlanViewOption
   const isLocked = (currentExecution ?? currentDrill) !== undefined;
   // "Ready" alone would be mistaken for the result of the readiness checks.
   const failsChecks = phase === 'Ready' && recovery?.status === 'False';
+  const emergency = findEmergencyCheck(plan);
+  const unready = emergency?.status === 'True' ? 'Ready only for an emergency' : 'Not ready for a recovery';
   return {
-    phase: failsChecks ? 'Not ready for a recovery' : phase,
+    phase: failsChecks ? unready : phase,
     headline: lastRun !== undefined && problems[0] === lastRun.problem ? lastRun.headline : undefined,
     tone: problems[0]?.tone ?? (isLocked ? 'running' : ready === undefined ? 'idle' : 'success'),
     reason: phase === 'Executed' ? 'PlanExecuted' : (failsChecks ? recovery : ready)?.reason,
@@ -53,6 +57,7 @@ export function buildPlanView(plan: DRPlan, { form, recentRuns }: PlanViewOption
     operations: listPlanOperations(plan, form),
     audit: [],
     facts: toFacts({
+      'Emergency run': emergency && EMERGENCY_WORDS[emergency.status],
       Description: spec.description,
       RTO: spec.objectives?.rto,
       RPO: spec.objectives?.rpo,
@@ -66,12 +71,19 @@ export function buildPlanView(plan: DRPlan, { form, recentRuns }: PlanViewOption
       ...toLinks('Running', 'DRPlanExecution', currentExecution?.name),
       ...toLinks('Running drill', 'DRPlanExecution', currentDrill?.name),
       ...toLinks('Executed by', 'DRPlanExecution', executedBy?.name),
+      ...(spec.reversedBy ?? []).flatMap((name) => toLinks('Way back', 'DRPlan', name)),
     ],
-    tables: [buildChecksTable(plan), ...toHistoryTables(status), ...toParameterTables(spec.globalParams)],
+    tables: [
+      buildChecksTable(plan),
+      ...toCoverageTables(readiness?.coverage),
+      ...toHistoryTables(status),
+      ...toParameterTables(spec.globalParams),
+    ],
     durations: readDrillDurations(plan),
   };
 }
 
+const EMERGENCY_WORDS = { True: 'Would work', False: 'Would fail', Unknown: 'Unknown' };
 const READINESS_WORDS = { True: 'Ready', False: 'Not ready', Unknown: 'Unknown' };
 
 /** The problem of the last run already names it. */
@@ -97,7 +109,7 @@ function listPlanProblems({ phase, conditions = [], readiness }: DRPlanStatus): 
   );
   // The checks of an executed plan date from before its run.
   const { checks = [], findings = [] } = phase === 'Executed' ? {} : (readiness ?? {});
-  // The condition repeats the first failed check, and the check of the actions repeats the first finding.
+  // The condition repeats the first failed check, and the checks of the actions repeat the first finding.
   const failed = checks.filter(({ status }) => status === 'False');
   const hasProblem = findings.some(({ level }) => level === 'Problem');
   return failuresFirst([
@@ -109,7 +121,7 @@ function listPlanProblems({ phase, conditions = [], readiness }: DRPlanStatus): 
       ),
     ...findings.map(findingProblem),
     ...failed
-      .filter(({ name }) => name !== 'ActionsAccepted' || !hasProblem)
+      .filter(({ name }) => !['ActionsAccepted', EMERGENCY_READY].includes(name) || !hasProblem)
       .map(({ name, required, message }): ViewProblem => ({
         subject: `Check ${name} failed`,
         tone: required ? 'failure' : 'warning',

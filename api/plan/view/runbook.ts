@@ -11,6 +11,7 @@ import type { Action, DRPlan, DRPlanExecution, DRPlanStatus, DRWorkflow, Stage }
 import { describeAction, describeActionTarget, describeUndo, listActionDefinitions } from './action-words.js';
 import { describeParameter } from './parameters.js';
 import { listPlanSteps } from './steps.js';
+import { fillParameters } from './fill-parameters.js';
 
 /** Returns the workflow, why it could not be read, or undefined if it does not exist. */
 export type WorkflowLookup = (reference: WorkflowReference['workflowRef']) => DRWorkflow | string | undefined;
@@ -54,7 +55,12 @@ export function buildRunbook(
     if (reference === undefined) return describeStage(step, stage);
     // The copies of a forEach shift the positions of later workflows.
     const prefix = stage.workflows.some(({ forEach }) => forEach) ? `${index}/` : `${step.id}/`;
-    return listWorkflow(step, reference, lookup(reference.workflowRef), ({ name }) => ({
+    const found = lookup(reference.workflowRef);
+    const filled =
+      typeof found === 'object'
+        ? { ...found, spec: { ...found.spec, actions: fillParameters(found.spec, plan.spec, reference) } }
+        : found;
+    return listWorkflow(step, reference, filled, ({ name }) => ({
       findings: findings.filter(({ at, action }) => action === name && at.startsWith(prefix)),
       duration: durations.get(toKey(stage.name, reference.workflowRef.name, name)),
     })).map((one) => (stage.finally === true ? withoutUndo(one) : one));

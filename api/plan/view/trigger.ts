@@ -3,6 +3,7 @@ import type { ViewModel, ViewProblem } from '../../core/view/model.js';
 import { formatApprovers } from '../actions/approval-answers.js';
 import type { DRTrigger } from '../schema/trigger.js';
 import { toParameterTables } from './parameters.js';
+import { PLAN_RUNNABLE } from '../triggers/names.js';
 
 /** Builds the view of a trigger: whether it is active, and what it fires on. */
 export function buildTriggerView({ spec, status = {} }: DRTrigger): ViewModel {
@@ -33,6 +34,11 @@ export function buildTriggerView({ spec, status = {} }: DRTrigger): ViewModel {
     });
   }
   const isActive = active?.status === 'True';
+  const runnable = status.conditions?.find(({ type }) => type === PLAN_RUNNABLE);
+  if (isActive && runnable?.status === 'False') {
+    const { reason, message, lastTransitionTime: since } = runnable;
+    problems.push({ subject: 'The plan cannot run', tone: 'warning', reason, message, since });
+  }
   const isBroken = active?.status === 'False' && active.reason !== 'Suspended';
   return {
     phase: active === undefined ? 'Pending' : isActive ? 'Active' : 'Inactive',

@@ -12,6 +12,7 @@ import type { OutputFormat } from '../core/output-format.js';
 import { watchExecution } from './watch-execution.js';
 import { printable } from '../../../api/core/text.js';
 import { confirmAction, type ConfirmationPrompt } from '../core/confirm.js';
+import { TARGET_GIVEN_UP } from '../../../api/plan/runs/given-up-targets.js';
 
 type WantedExecution = { namespace: string; name: string; spec: DRPlanExecutionSpec };
 
@@ -47,9 +48,12 @@ export async function createExecution(
   options: Parameters<typeof submitExecution>[2] = {},
 ): Promise<DRPlanExecution> {
   try {
-    // The confirmation names the earlier attempts itself, because a cluster may have no admission webhook.
+    // The confirmation has these warnings itself, because a cluster may have no admission webhook.
     const onWarning = (text: string): void => {
-      if (!text.startsWith(toAdmissionWarning(''))) options.onWarning?.(text);
+      const isShown = [toAdmissionWarning(''), `${TARGET_GIVEN_UP}: `].some((prefix) =>
+        text.startsWith(prefix),
+      );
+      if (!isShown) options.onWarning?.(text);
     };
     return await submitExecution(kube, wanted, options.onWarning ? { ...options, onWarning } : options);
   } catch (error) {

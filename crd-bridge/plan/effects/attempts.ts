@@ -24,6 +24,7 @@ import type { CachedExecution } from '../types.js';
 import type { EffectDeps } from './load.js';
 import { readWritesInEffect } from './query.js';
 import { findExecutionInEffect } from '../../../crd-bridge/plan/lock/plan-state.js';
+import { isRevertedOrReversed } from '../../../api/plan/runs/reversal.js';
 
 /** Those since the last successful run, and those that this run has repeated. Newest first. */
 export async function listUnrevertedAttempts(
@@ -104,7 +105,7 @@ export const listUnrevertedFamily = (
   run: CachedExecution,
 ): CachedExecution[] =>
   listFamily(graph, run.metadata.namespace, listPartLinks(run), 'chain').filter(
-    ({ stub, status }) => stub?.writes !== undefined && status?.revertedBy === undefined,
+    (one) => one.stub?.writes !== undefined && !isRevertedOrReversed(one),
   );
 
 /** Includes the objects of nested runs. */

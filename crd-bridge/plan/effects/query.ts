@@ -37,7 +37,7 @@ import {
 } from './load.js';
 
 /**
- * Lists the writes of a run that have ended: through an undo, a revert that left them, a later Delete run of its plan,
+ * Lists the writes of a run that have ended: through an undo, a revert that left them, a failback, a later Delete run of its plan,
  * or a later successful real write by any plan, including a later action of its own. `hasFieldEnded` reads the answer.
  * It reads nothing from the API server unless something else has written the run's objects.
  *
@@ -49,11 +49,12 @@ export async function listEndedWrites(
   run: DRPlanExecution,
   snapshot?: Snapshot,
 ): Promise<WriteEnd[]> {
-  const { stageStatuses, undone = [], revertedBy } = run.status ?? {};
+  const { stageStatuses, undone = [], revertedBy, reversedBy } = run.status ?? {};
   const end = (positions: readonly string[], cause: WriteEnd['cause'], by?: string): WriteEnd[] =>
     positions.map((position) => ({ position, fields: [WHOLE_OBJECT], cause, by }));
   const [ended, left] = [end(undone, 'Undone', revertedBy?.name), listEffectPositions(stageStatuses, undone)];
   if (revertedBy !== undefined) return [...ended, ...end(left, 'Left', revertedBy.name)];
+  if (reversedBy !== undefined) return [...ended, ...end(left, 'Reversed', reversedBy.name)];
   const deletion = findLaterDeletion(deps, run);
   if (deletion !== undefined) return [...ended, ...end(left, 'Deleted', deletion.metadata.name)];
   if (!mayBeOverwritten(deps, run)) return ended;
@@ -122,7 +123,7 @@ export function listPossibleWriters(
  * that a revert has left is still listed, because its target still has it.
  *
  * @param counts selects the later runs whose writes can end this one's. By default, all can.
- * @returns undefined if a Delete run has ended all of it, or the execution is gone
+ * @returns undefined if a Delete run or a failback has ended all of it, or the execution is gone
  */
 export async function readWritesInEffect(
   deps: EffectDeps,
@@ -131,7 +132,8 @@ export async function readWritesInEffect(
   counts?: (later: CachedExecution) => boolean,
 ): Promise<LoadedRun | undefined> {
   const isDeletion = cached.spec.mode === 'Delete' && cached.status?.phase === 'Succeeded';
-  if (isDeletion || findLaterDeletion(deps, cached) !== undefined) return undefined;
+  if (isDeletion || cached.status?.reversedBy !== undefined || findLaterDeletion(deps, cached) !== undefined)
+    return undefined;
   const loaded = await loadRun(deps, cached);
   if (loaded === undefined) return undefined;
   const ends = isOpenRun(loaded.run) ? [] : await findLaterWrites(deps, loaded, counts);

@@ -21,6 +21,7 @@ import { listUnrevertedAttempts, withAttempts } from '../effects/attempts.js';
 import { preemptDrill } from '../drill/preempt.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 import { createPreemptionStopper, type PreemptionStopper } from '../preemption/stop.js';
+import { reconcileReversal } from '../reversal/reverse.js';
 
 /** Validates plans and releases stale plan locks. */
 export interface PlanKind extends Omit<PlanChecks, 'check' | 'learnMissing'> {
@@ -60,6 +61,7 @@ export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind 
     async reconcile(plan) {
       if (plan.metadata.deletionTimestamp !== undefined) return undefined;
       await learnMissing(plan);
+      await reconcileReversal(deps, plan);
       const attempts = await listUnrevertedAttempts(deps, plan);
       await writer.status(caches.plans, refOf(plan), (current) => {
         const now = new Date().toISOString();

@@ -44,7 +44,7 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
   const { caches } = deps;
   // A plan's status changes twice in every run. A result stays valid until a spec that it depends on changes.
   const checked = new Map<string, { reads: Read[]; version: string; problems: Problem[] }>();
-  // UIDs of plans that have nested plans. Only these depend on changes to other plans.
+  // UIDs of plans that nest or name other plans. Only these depend on changes to other plans.
   const nesting = new Set<string>();
 
   const usableWorkflow: WorkflowSpecLookup = (namespace, name) => {
@@ -63,7 +63,8 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
         return known.problems;
       const seen = listWorkflowRefs(plan).map(({ namespace, name }): Read => `workflow/${namespace}/${name}`);
       const problems = findPlanProblems(deps, workflows, plan, seen);
-      if (findNestedPlans(plan, usableWorkflow).length > 0) nesting.add(uid);
+      if (plan.spec.reversedBy !== undefined || findNestedPlans(plan, usableWorkflow).length > 0)
+        nesting.add(uid);
       else nesting.delete(uid);
       const reads = [...new Set(seen)];
       checked.set(uid, { reads, version: versionOf(caches, plan, reads), problems });

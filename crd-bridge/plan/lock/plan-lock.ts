@@ -11,6 +11,7 @@ import type { DrDeps } from '../types.js';
 import { updateLockOf } from './drill-lock.js';
 import { decidePreemption } from '../preemption/decide.js';
 import { decideLock, releaseFinishedHolder, type LockDecision, type LockRequest } from './rules.js';
+import { digestActions } from '../drill/actions-digest.js';
 
 /** Acquires and releases plan locks for executions that are about to start. */
 export interface PlanLock {
@@ -78,7 +79,12 @@ async function take(
   identity: ExecutionIdentity,
 ): Promise<boolean> {
   const { caches, writer } = deps;
-  const request: LockRequest = { execution, identity, generation: plan.metadata.generation };
+  const isDrill = identity.isFenced === true && identity.operation === 'Execute';
+  const request: LockRequest = {
+    execution,
+    identity: isDrill ? { ...identity, actionsDigest: digestActions(plan, caches) } : identity,
+    generation: plan.metadata.generation,
+  };
   for (;;) {
     let lock: LockDecision | undefined;
     const result = await writer.status(caches.plans, refOf(plan), (current) => {

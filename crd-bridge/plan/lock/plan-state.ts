@@ -27,6 +27,8 @@ export interface ExecutionIdentity {
   target?: { name: string; uid?: string };
   /** Set when a fenced drill, or the revert of one, acquires its lock. From then on, the plan's status shows it. */
   isFenced?: true;
+  /** For the history entry of a fenced drill. */
+  actionsDigest?: string;
 }
 
 /**
@@ -91,6 +93,7 @@ export function acquirePlanLock(
       operationType: execution.operation,
       ...(execution.mode !== undefined && { mode: execution.mode }),
       ...(execution.runMode !== undefined && { runMode: execution.runMode }),
+      ...(execution.actionsDigest !== undefined && { actionsDigest: execution.actionsDigest }),
       phase: 'Running',
       ...(execution.target?.uid !== undefined && { revertOf: execution.target.uid }),
       startTime: findHistoryEntry(status?.executionHistory, execution.uid)?.startTime ?? now,

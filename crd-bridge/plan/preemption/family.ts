@@ -35,8 +35,9 @@ function waitsFor({ status }: DRPlanExecution, { metadata }: DRPlanExecution): b
 }
 
 /**
- * Lists the runs of a plan that an execution replaces, also as part of an outer run. A preemption replaces all earlier
- * runs of its plan, and any other Emergency run the failed attempts. That includes their nested runs, because a run that
+ * Lists the runs of a plan that an execution replaces, also as part of an outer run. A preemption, and an Emergency run
+ * after an unfinished failback, replace all earlier runs of the plan, and any other Emergency run the failed attempts.
+ * That includes their nested runs, because a run that
  * has ended can have left one open or Executed.
  *
  * @returns their UIDs
@@ -69,9 +70,9 @@ export function listSuperseded(
       const newestFirst = historyOf(spec.planRef);
       const earlier = newestFirst.slice(newestFirst.findIndex(({ uid }) => uid === link.uid) + 1);
       if (spec.preempt === true) return earlier;
-      return spec.operationType === 'Execute' && spec.runMode === 'Emergency'
-        ? earlier.filter(isOtherAttempt)
-        : [];
+      if (spec.operationType !== 'Execute' || spec.runMode !== 'Emergency') return [];
+      const isReversing = plans.get(namespace, spec.planRef)?.status?.reversalBegunBy !== undefined;
+      return isReversing ? earlier : earlier.filter(isOtherAttempt);
     })
     .map(({ uid = '' }) => uid);
   return historyOf(planName).flatMap(({ name, uid = '' }) => {

@@ -13,6 +13,7 @@ import type { DrDeps } from '../types.js';
 import type { Subject } from './request.js';
 import { listEndedWrites } from '../effects/query.js';
 import { listRepeatedRuns, listUnrevertedFamily } from '../effects/attempts.js';
+import { isRevertedOrReversed } from '../../../api/plan/runs/reversal.js';
 
 type SubjectDeps = Pick<DrDeps, 'caches' | 'kube' | 'snapshots'>;
 
@@ -33,8 +34,7 @@ export async function listWithNested(deps: SubjectDeps, execution: DRPlanExecuti
       spec.operationType === 'Execute' && parts.every(({ name }) => name !== metadata.name),
   );
   const inEffect = (await readAll(deps, nested)).filter(
-    (run) =>
-      (hasEffects(run.status) && run.status?.revertedBy === undefined) || listOwedSteps(run).length > 0,
+    (run) => (hasEffects(run.status) && !isRevertedOrReversed(run)) || listOwedSteps(run).length > 0,
   );
   return [execution, ...inEffect].map((one) => ({ execution: one }));
 }

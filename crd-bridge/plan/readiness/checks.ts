@@ -10,6 +10,8 @@ import type { PreflightOutcome } from '../../../workflows/plan/contract/prefligh
 import { describeReplicationLag } from '../objectives/projection.js';
 import type { NestedReadiness } from './nested.js';
 import type { RpoStatus } from '../objectives/replication-lag.js';
+import { EMERGENCY_READY, WORKLOADS_COVERED } from '../../../api/plan/readiness/names.js';
+import { checkCoverage, checkEmergency } from './application-checks.js';
 
 /** What an evaluation has found out. */
 export type ReadinessFacts =
@@ -20,9 +22,11 @@ export type ReadinessFacts =
       outcome: PreflightOutcome;
       rpo: RpoStatus | undefined;
       nested?: readonly NestedReadiness[];
+      /** Of the plan as it is now. */
+      actionsDigest?: string;
     };
 
-type Result = [status: ReadinessCheck['status'], message: string];
+export type Result = [status: ReadinessCheck['status'], message: string];
 
 const MAX_MESSAGE_CHARACTERS = 2000;
 const NOT_CHECKED: Result = ['Unknown', 'not checked, because a run would not start'];
@@ -30,7 +34,7 @@ const NOT_CHECKED: Result = ['Unknown', 'not checked, because a run would not st
 /** @param now Unix milliseconds */
 export function buildReadinessChecks(plan: DRPlan, facts: ReadinessFacts, now: number): ReadinessCheck[] {
   const { readiness, objectives, drill } = plan.spec;
-  const { maxDrillAge, assumeDown } = readiness ?? {};
+  const { maxDrillAge, assumeDown, protects } = readiness ?? {};
   const { rto, rpo } = objectives ?? {};
   const lastDrill = findLastSuccessfulDrill(plan);
   const results: [name: string, required: boolean, result: Result | false][] = [
@@ -40,8 +44,11 @@ export function buildReadinessChecks(plan: DRPlan, facts: ReadinessFacts, now: n
     ['NestedPlansReady', false, facts.kind === 'tried' && checkNestedPlans(facts.nested ?? [])],
     ['NewestDrill', false, checkNewestDrill(findNewestDrill(plan))],
     ['DrillRecent', false, maxDrillAge !== undefined && checkDrillAge(lastDrill, maxDrillAge, now)],
+    ['DrillCurrent', false, facts.kind === 'tried' && checkDrillIsCurrent(lastDrill, facts.actionsDigest)],
     ['DrillWithinRTO', false, rto !== undefined && drill !== undefined && checkDrillTime(lastDrill, rto)],
     ['DataWithinRPO', false, rpo !== undefined && checkLag(facts)],
+    [WORKLOADS_COVERED, false, protects !== undefined && checkCoverage(findCheckedOutcome(facts)?.coverage)],
+    [EMERGENCY_READY, false, checkEmergency(facts)],
   ];
   return results.flatMap(([name, required, result]) =>
     result === false
@@ -49,6 +56,11 @@ export function buildReadinessChecks(plan: DRPlan, facts: ReadinessFacts, now: n
       : [{ name, status: result[0], required, message: cutText(result[1], MAX_MESSAGE_CHARACTERS, '…') }],
   );
 }
+
+export const findCheckedOutcome = (
+  facts: ReadinessFacts,
+): Extract<PreflightOutcome, { kind: 'checked' }> | undefined =>
+  facts.kind === 'tried' && facts.outcome.kind === 'checked' ? facts.outcome : undefined;
 
 /** A cancelled drill says nothing about the plan. */
 const listDecidedDrills = ({ status }: DRPlan): DrillRecord[] =>
@@ -132,6 +144,17 @@ function checkDrillAge(drill: DrillRecord | undefined, maxAge: string, now: numb
   const fact = `drill "${drill.name}" succeeded ${formatDuration(ageMs)} before this check (maxDrillAge ${maxAge})`;
   return ageMs <= (parseDuration(maxAge) ?? 0) ? ['True', fact] : ['False', `${fact}; run another`];
 }
+
+/** The drills of older releases have no digest. */
+const checkDrillIsCurrent = (
+  drill: DrillRecord | undefined,
+  actionsDigest: string | undefined,
+): Result | false =>
+  drill?.actionsDigest !== undefined &&
+  drill.actionsDigest !== actionsDigest && [
+    'False',
+    `the plan's stages or actions have changed since drill "${drill.name}" succeeded; run another`,
+  ];
 
 function checkDrillTime(drill: DrillRecord | undefined, rto: string): Result {
   if (drill === undefined) return ['Unknown', 'no successful fenced drill has measured the recovery time'];

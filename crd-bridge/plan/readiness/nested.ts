@@ -1,13 +1,16 @@
 /** Reads the readiness of the plans that a plan runs. Each has its own account, so each needs its own checks (O5.2). */
 import { findNestedPlans } from '../../../api/plan/order/nested-plans.js';
-import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
+import { findEmergencyCheck, findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { ReadinessCheck } from '../../../api/plan/schema/readiness.js';
 import { workflowSpecSchema } from '../../../api/plan/schema/workflow.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/status/conditions.js';
 import type { DrDeps } from '../types.js';
 
-export type NestedReadiness = Omit<ReadinessCheck, 'required'> & { reason: string };
+export type NestedReadiness = Omit<ReadinessCheck, 'required'> & {
+  reason: string;
+  isEmergencyReady?: boolean;
+};
 
 export function readNestedReadiness(plan: DRPlan, caches: DrDeps['caches']): NestedReadiness[] {
   const uses = findNestedPlans(plan, (namespace, name) => {
@@ -31,5 +34,10 @@ function judge(plan: DRPlan | undefined): Omit<NestedReadiness, 'name'> {
   if (condition === undefined)
     return { status: 'Unknown', reason: 'NotChecked', message: 'it is not checked; set its spec.readiness' };
   const { status, reason, message } = condition;
-  return { status: reason === 'Warnings' ? 'Unknown' : status, reason, message };
+  return {
+    status: reason === 'Warnings' ? 'Unknown' : status,
+    reason,
+    message,
+    isEmergencyReady: valid?.status !== 'False' && findEmergencyCheck(plan)?.status === 'True',
+  };
 }

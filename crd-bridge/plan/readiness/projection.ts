@@ -1,5 +1,11 @@
 /** Projects readiness results onto a plan's status (O5.3). The functions are pure. */
-import { findRecoveryReady, isRoutineFinding, RECOVERY_READY } from '../../../api/plan/readiness/names.js';
+import {
+  EMERGENCY_READY,
+  findRecoveryReady,
+  isRoutineFinding,
+  RECOVERY_READY,
+  WORKLOADS_COVERED,
+} from '../../../api/plan/readiness/names.js';
 import { MAX_READINESS_FINDINGS } from '../../../api/plan/schema/readiness.js';
 import type { ReadinessCheck, ReadinessStatus } from '../../../api/plan/schema/readiness.js';
 import type { DRPlan, DRPlanStatus } from '../../../api/plan/types.js';
@@ -7,7 +13,7 @@ import { setCondition } from '../../core/status/conditions.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
 import type { EventNote } from '../../core/status/events.js';
 import { isPlanExecuted } from '../lock/plan-state.js';
-import { buildReadinessChecks, countSteps, describeStepCounts } from './checks.js';
+import { buildReadinessChecks, countSteps, describeStepCounts, findCheckedOutcome } from './checks.js';
 import type { ReadinessFacts } from './checks.js';
 import { findStaleTime, readRequest } from './schedule.js';
 
@@ -19,7 +25,7 @@ export function buildReadinessStatus(
   { facts, inputDigest }: { facts: ReadinessFacts; inputDigest: string },
   now: number,
 ): ReadinessStatus {
-  const outcome = facts.kind === 'tried' && facts.outcome.kind === 'checked' ? facts.outcome : undefined;
+  const outcome = findCheckedOutcome(facts);
   const report = outcome?.report;
   const request = readRequest(plan);
   return {
@@ -28,6 +34,7 @@ export function buildReadinessStatus(
     ...(outcome !== undefined && { steps: countSteps(outcome) }),
     ...(report?.findings !== undefined && { findings: report.findings.slice(0, MAX_READINESS_FINDINGS) }),
     ...(report?.outage !== undefined && { outage: report.outage }),
+    ...(outcome?.coverage !== undefined && { coverage: outcome.coverage }),
     inputDigest,
     ...(request !== undefined && { request }),
   };
@@ -85,7 +92,7 @@ function judgeResult(readiness: ReadinessStatus): Verdict {
   const failed = listFailedRequired(readiness);
   if (failed.length > 0)
     return { status: 'False', reason: 'ChecksFailed', message: `${describeChecks(failed)}${counts}` };
-  const open = checks.filter(({ status }) => status !== 'True');
+  const open = checks.filter(isOpen);
   if (open.some(({ required }) => required))
     return { status: 'Unknown', reason: 'NotEvaluated', message: describeChecks(open) };
   const warnings = findings
@@ -98,9 +105,16 @@ function judgeResult(readiness: ReadinessStatus): Verdict {
       reason: 'Warnings',
       message: `the required checks passed; ${describeChecks([...open, ...warnings])}${counts}`,
     };
-  const headline = steps?.notChecked === 0 && steps.failed === 0 ? 'all checks passed' : 'no check failed';
+  const headline =
+    steps?.notChecked === 0 && steps.failed === 0 && checks.every(({ status }) => status === 'True')
+      ? 'all checks passed'
+      : 'no check failed';
   return { status: 'True', reason: 'ChecksPassed', message: `${headline}${counts}` };
 }
+
+/** These two are Unknown for a plan that is as it should be, such as one that may not read Secrets. */
+const isOpen = ({ name, status }: ReadinessCheck): boolean =>
+  status === 'False' || (status === 'Unknown' && name !== EMERGENCY_READY && name !== WORKLOADS_COVERED);
 
 const listFailedRequired = (readiness: ReadinessStatus | undefined): ReadinessCheck[] =>
   (readiness?.checks ?? []).filter(({ required, status }) => required && status === 'False');

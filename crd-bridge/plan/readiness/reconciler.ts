@@ -14,6 +14,7 @@ import { readNestedReadiness } from './nested.js';
 import { buildReadinessStatus, findReadinessEvent, projectReadiness } from './projection.js';
 import { digestReadinessInputs, findDueTime, findStaleTime } from './schedule.js';
 import { createEvaluationSlots } from './slots.js';
+import { digestActions } from '../drill/actions-digest.js';
 
 export type ReadinessDeps = EvaluationDeps &
   Pick<DrDeps, 'events' | 'log' | 'policies' | 'writer'> & {
@@ -126,7 +127,11 @@ async function recordResult(
 ): Promise<void> {
   const before = plan.status?.readiness;
   const now = deps.kube.now();
-  const facts = { ...evaluation.facts, nested: readNestedReadiness(plan, deps.caches) };
+  const facts = {
+    ...evaluation.facts,
+    nested: readNestedReadiness(plan, deps.caches),
+    actionsDigest: digestActions(plan, deps.caches),
+  };
   const result: ReadinessStatus = buildReadinessStatus(plan, { ...evaluation, facts }, now);
   const written = await deps.writer.status(deps.caches.plans, refOf(plan), (current) => {
     // Otherwise another replica was faster, or the result describes a plan that has changed.

@@ -19,6 +19,7 @@ import { listLockHolders } from '../lock/drill-lock.js';
 import { isFencedDrill } from '../drill/result.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
 import { runsWholePlan } from '../effects/attempts.js';
+import { isRevertedOrReversed } from '../../../api/plan/runs/reversal.js';
 
 /** The limits that apply if neither the execution nor the plan sets one. An absent limit keeps executions forever. */
 export interface RetentionDefaults {
@@ -164,8 +165,7 @@ function createIsNeeded(
       .flatMap(({ outer }) => (outer ? followChain(view.graph, outer).last : []))
       .some(
         (outer) =>
-          isNeededItself(outer) ||
-          (!hasOwner(outer) && outer.status?.revertedBy === undefined && !isExpired(outer)),
+          isNeededItself(outer) || (!hasOwner(outer) && !isRevertedOrReversed(outer) && !isExpired(outer)),
       );
 
   // Deleting an execution also deletes all of its nested executions.
@@ -183,8 +183,8 @@ function isNeededBySuccessor(execution: CachedExecution, view: RetentionView): b
 }
 
 /** Whether a revert of the execution stopped partway and can be run again. */
-const isPartlyUndone = ({ status, stub }: CachedExecution): boolean =>
-  stub?.isTouched === true && stub.hasEffects && status?.revertedBy === undefined;
+const isPartlyUndone = (run: CachedExecution): boolean =>
+  run.stub?.isTouched === true && run.stub.hasEffects && !isRevertedOrReversed(run);
 
 /**
  * Returns the UIDs of the executions that are in effect and can be reverted one by one: the newest run that is not
@@ -194,7 +194,7 @@ const isPartlyUndone = ({ status, stub }: CachedExecution): boolean =>
 function findExecutionsInEffect(view: RetentionView, planKey: string): Set<string> {
   const found = new Set<string>();
   const runs = listRunsOfPlan(view, planKey)
-    .filter(({ spec, status }) => spec.operationType === 'Execute' && status?.revertedBy === undefined)
+    .filter((run) => run.spec.operationType === 'Execute' && !isRevertedOrReversed(run))
     .filter((execution) => !isPreview(execution) && !isFencedDrill(execution.status))
     .sort(byNewestStart);
   let fullRuns = 0;

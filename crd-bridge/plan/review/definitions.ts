@@ -28,6 +28,7 @@ import {
 } from '../../core/admission/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import { listLockHolders } from '../lock/drill-lock.js';
+import { REVERSING_PLAN_NOT_FOUND } from '../../../api/plan/validate/reversed-by.js';
 
 export interface DefinitionDeps {
   kube: DrDeps['kube'];
@@ -197,6 +198,8 @@ async function checkForeignWorkflows(
 const findAdmissionProblems = (deps: DefinitionDeps, plan: DRPlan): Problem[] =>
   deps.plans
     .problems(plan)
+    // Two plans usually name each other, so the first that is applied cannot find the second.
+    .filter(({ reason }) => reason !== REVERSING_PLAN_NOT_FOUND)
     .map((problem) =>
       WARNING_ONLY_REASONS.has(problem.reason) ? { ...problem, severity: 'warning' } : problem,
     );

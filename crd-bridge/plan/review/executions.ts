@@ -63,6 +63,8 @@ import { decidePreemption } from '../preemption/decide.js';
 import { listForEachWarnings } from '../../../api/plan/snapshot/copies.js';
 import { checkRunInputSize } from '../start/work.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
+import { TARGET_GIVEN_UP, warnAboutGivenUpTargets } from '../../../api/plan/runs/given-up-targets.js';
+import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 
 export interface ExecutionReviewDeps {
   dr: Pick<
@@ -175,6 +177,10 @@ async function reviewStart(
       ? {
           ...checked,
           warnings: [
+            ...(target === undefined || isSkipAllRevert(execution.spec)
+              ? []
+              : warnAboutGivenUpTargets(target)
+            ).map((text) => `${TARGET_GIVEN_UP}: ${text}`),
             ...warnAboutAttempts(execution, plan, target),
             ...warnAboutUnobserved(execution, target, deps.dr.caches.graph),
             ...warnings,

@@ -5,6 +5,7 @@ import { findCondition } from '../../core/status/conditions.js';
 import { findExecutionInEffect, holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
+import { needsRerun } from '../../../api/plan/runs/reversal.js';
 
 export const usesRecordedSnapshot = ({ spec }: DRPlanExecution): boolean =>
   spec.operationType === 'Revert' || spec.continueExecutionRef !== undefined;
@@ -26,7 +27,11 @@ export function checkPlanPhase(
   const { runMode } = execution.spec;
   // These change nothing that the plan's phase describes.
   if (runMode === 'Preview' || drillSpecOf({ plan, runMode }) !== undefined) return undefined;
-  if (phase === 'Executed' && execution.spec.rerun !== 'Allowed' && !actsOnExecutedPlan(execution)) {
+  if (
+    needsRerun(plan.status, runMode) &&
+    execution.spec.rerun !== 'Allowed' &&
+    !actsOnExecutedPlan(execution)
+  ) {
     return {
       reason: 'PlanExecuted',
       message: `plan "${name}" was executed by "${findExecutionInEffect(plan.status)?.name ?? plan.status?.lastExecutionRef ?? 'another execution'}" and has not been reverted; revert that execution first, set spec.mode: Upgrade or Delete, or set spec.rerun: Allowed to execute it again`,

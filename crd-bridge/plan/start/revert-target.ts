@@ -5,11 +5,11 @@ import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import type { RunGraph } from '../../../api/plan/runs/graph.js';
-import { findSiblings, listFamily } from '../../../api/plan/runs/relations.js';
+import { findSiblings, listFamily, listNestingLevels } from '../../../api/plan/runs/relations.js';
 import type { ActionStatus, DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
-import { findParentReference, listPartLinks, startedAt } from '../../../api/plan/runs/links.js';
+import { findParentReference, listPartLinks, nestingOf, startedAt } from '../../../api/plan/runs/links.js';
 import { listUnobservedPositions, mayHaveUnobserved, hasEffects } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
@@ -141,7 +141,7 @@ export function checkTargetIsNewest(
   history: readonly ExecutionRecord[] = [],
 ): PlanRefusal | undefined {
   const { namespace } = target.metadata;
-  const { continuedBy: successor, revertedBy } = target.status ?? {};
+  const { continuedBy: successor, revertedBy, reversedBy } = target.status ?? {};
   // Only a revert with undoUnknown gets this far, and it would undo every skipped action.
   const earlier = revertedBy && graph.find(namespace, revertedBy);
   if (earlier !== undefined && earlier.metadata.uid !== revert.metadata.uid && isSkipAllRevert(earlier.spec))
@@ -158,6 +158,11 @@ export function checkTargetIsNewest(
       message: `execution "${target.metadata.name}" was continued by "${successor.name}"; revert that execution, which undoes both, or if it has been deleted, set spec.force: true`,
     };
   if (revert.spec.force === true || isFencedDrill(target.status)) return undefined;
+  if (reversedBy !== undefined && !isPartOfForcedRevert(revert, target, graph))
+    return {
+      reason: 'AlreadyReversed',
+      message: `execution "${target.metadata.name}" was reversed by "${reversedBy.name}", so a revert would restore values from before both runs; to do that anyway, pass --force (spec.force)`,
+    };
   const since = startedAt(target);
   const siblings = findParentReference(revert) && findSiblings(graph, target);
   const present = graph
@@ -185,6 +190,15 @@ export function checkTargetIsNewest(
   const [newest] = [...present, ...deleted].filter(({ at }) => at > since).sort((a, b) => b.at - a.at);
   return newest && notNewest(newest.name, newest.why);
 }
+
+/** The revert of the outer run has needed `force`, if that run is reversed too. */
+const isPartOfForcedRevert = (
+  revert: DRPlanExecution,
+  target: DRPlanExecution,
+  graph: RunGraph<DRPlanExecution>,
+): boolean =>
+  nestingOf(revert) !== undefined &&
+  listNestingLevels(graph, target, 'chain')[0]?.outer?.status?.reversedBy !== undefined;
 
 const PRESENT = 'ran later and has not been reverted';
 const DELETED = 'ran later and was not reverted, but it has been deleted and can no longer be reverted';

@@ -19,9 +19,10 @@ import { listUnconfirmedLocations } from './stop-unconfirmed.js';
 import { drillRecordOf, isFencedDrill } from '../drill/result.js';
 import { assertNoNewRequests, withUnansweredRequests } from '../steering/records.js';
 import type { FinishReader } from '../read-back/at-finish.js';
+import { reverseAtFinish } from '../reversal/reverse.js';
 
 /**
- * Records the end of a run: first on the plan, then on the target of a revert, then on the execution itself, so that a
+ * Records the end of a run: first on the plan, then on the runs that it reverts or reverses, then on the execution itself, so that a
  * terminal phase implies that everything else is done. After a crash between two steps, the run is still waiting for
  * this activity. Temporal retries it, and each step is idempotent.
  */
@@ -57,6 +58,8 @@ export async function finishRun(
     ),
   );
   if (!hasEnded) await recordRevertOnTarget(deps, update);
+  if (!hasEnded && found !== undefined && update.phase === 'Succeeded')
+    await reverseAtFinish(deps, found, update.completionTime);
   const answered = await withUnansweredRequests(deps, found, update);
   const result = await projectRun(deps, run, (status, metadata) => {
     assertNoNewRequests(found, metadata);

@@ -14,6 +14,7 @@ import type { DrDeps } from '../types.js';
 import type { TriggerDeps } from './deps.js';
 import { reconcileTrigger } from './reconcile.js';
 import { createTriggerReview } from './review.js';
+import { describePlanState } from './plan-runnable.js';
 
 export function createTriggerController({ cache, config, gate }: Services, dr: DrDeps): Controller {
   const triggers = cache<DRTrigger>({ apiVersion: API_VERSION, kind: TRIGGER_KIND_NAME.kind });
@@ -56,8 +57,9 @@ function createWatches({ triggers, caches }: TriggerDeps): WatchHandler[] {
       return previous !== undefined && inputsOf(previous) === inputsOf(object) ? [] : [keyOf(object)];
     }),
     enqueueOn(caches.plans, (change) => {
-      const { name, namespace, generation } = change.object.metadata;
-      if (change.kind === 'set' && change.previous?.metadata.generation === generation) return [];
+      const { name, namespace } = change.object.metadata;
+      const before = change.kind === 'set' ? change.previous : undefined;
+      if (before !== undefined && describePlanState(before) === describePlanState(change.object)) return [];
       return keysIn(namespace, ({ spec }) => spec.planRef === name);
     }),
     // A proposal has been decided, or has ended.

@@ -11,6 +11,7 @@ import { stampEditor, verifyEditor } from './editor.js';
 import { findTriggeredExecution } from './executions.js';
 import { advanceSchedule, formatTime, isScheduleDue } from './fire-schedule.js';
 import { recordFiringEvent } from './firing-events.js';
+import { buildPlanRunnableCondition } from './plan-runnable.js';
 
 const ACTIVE = 'Active';
 /** Permissions and seal keys are not watched, so a trigger that lacks one is checked at this interval. */
@@ -30,10 +31,14 @@ export async function reconcileTrigger(deps: TriggerDeps, cached: DRTrigger): Pr
   const { next, firing } = await advanceSchedule(deps, trigger, activation, now);
   const lastFiring = firing ?? (await observeProposal(deps, trigger));
   const condition = buildActiveCondition(trigger, activation);
+  const runnable = buildPlanRunnableCondition(
+    trigger,
+    deps.caches.plans.get(namespace, trigger.spec.planRef),
+  );
   const result = await deps.writer.status(deps.triggers, refOf(trigger), (current) =>
     // Any other write may have recorded a firing, so this result is dropped.
     current.metadata.resourceVersion === trigger.metadata.resourceVersion
-      ? buildStatus(current, { condition, next, lastFiring }, now)
+      ? buildStatus(current, { conditions: [condition, runnable], next, lastFiring }, now)
       : undefined,
   );
   if (result.kind === 'gone') return undefined;
@@ -85,16 +90,16 @@ function buildActiveCondition({ metadata, spec }: DRTrigger, activation: Activat
 
 function buildStatus(
   { metadata, status }: DRTrigger,
-  found: { condition: ConditionUpdate; next: number | undefined; lastFiring: TriggerFiring | undefined },
+  found: { conditions: ConditionUpdate[]; next: number | undefined; lastFiring: TriggerFiring | undefined },
   now: number,
 ): DRTriggerStatus {
-  const { condition, next, lastFiring } = found;
+  const { conditions, next, lastFiring } = found;
   const { nextTime: _, ...kept } = status ?? {};
   return {
     ...kept,
     ...(next !== undefined && { nextTime: formatTime(next) }),
     ...(lastFiring !== undefined && { lastFiring }),
-    conditions: setCondition(status?.conditions, condition, formatTime(now)),
+    conditions: conditions.reduce((all, one) => setCondition(all, one, formatTime(now)), status?.conditions),
     observedGeneration: metadata.generation ?? 0,
   };
 }

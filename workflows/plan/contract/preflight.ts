@@ -1,5 +1,5 @@
 /** The input and result of the activity that checks a plan without running it (O4.9). Part of the plan contract. */
-import type { PreflightReport, StepCounts } from '../../../api/plan/types.js';
+import type { Coverage, PreflightReport, StepCounts } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../contract.js';
 
 /** The activity reports the actions that it has not reached by then as problems. */
@@ -7,6 +7,12 @@ export const PREFLIGHT_MS = 600_000;
 
 export interface PreflightTask {
   run: RunIdentity;
+}
+
+/** Whether an Emergency run would get through its steps now. */
+export interface EmergencyVerdict {
+  status: 'True' | 'False' | 'Unknown';
+  message: string;
 }
 
 export type PreflightOutcome =
@@ -19,6 +25,10 @@ export type PreflightOutcome =
       steps?: StepCounts;
       /** Readiness only: what could not be checked about the run as a whole, and why. */
       notChecked?: string;
+      /** Readiness only. */
+      emergency?: EmergencyVerdict;
+      /** Readiness only, with `protects`. */
+      coverage?: Coverage;
     }
   /** No action could be checked. A run would fail with the same reason. */
   | { kind: 'failed'; reason: string; message: string };

@@ -1,6 +1,6 @@
 import { mayCommandRun, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
 import { planUndo } from '../../../api/plan/undo/undo.js';
-import { findPassedUnanswered } from '../../../api/plan/runs/unanswered-steps.js';
+import { listPassedUnanswered } from '../../../api/plan/runs/unanswered-steps.js';
 import { isPatched } from '../../core/patches.js';
 import type { RunContext } from './run-context.js';
 
@@ -17,7 +17,7 @@ export function findRollbackDoubt({
   if (mayCommandRun(stages, 'ownRun')) return 'a command may still be running, or would start again';
   if (input.repeats !== undefined && hasCustomUndo({ input, stages }) && isPatched('repeated-run-holds-undo'))
     return `its rollbacks would also undo steps of execution "${input.repeats}", which is still in effect`;
-  const passed = findPassedUnanswered(stages, input.run.runMode);
+  const [passed] = listPassedUnanswered(stages, input.run.runMode);
   return passed !== undefined && isPatched('silent-target-holds-undo')
     ? `the target of action "${passed.name}" did not answer, so a rollback could return to a site that is down`
     : undefined;

@@ -92,6 +92,7 @@ async function render(attempt: Attempt, purpose: 'act' | 'find'): Promise<Render
     patchType,
     fieldValidation,
     subresource,
+    onlyIfStopped: resource.onlyIfStopped,
     gracePeriodSeconds: resource.gracePeriodSeconds,
   }));
   const [template] = tasks;

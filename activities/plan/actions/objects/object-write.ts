@@ -28,7 +28,7 @@ import {
 } from './object-effect.js';
 import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } from './ownership.js';
 import { checkWriteDoesSomething, mayDoNothing, reviewWrite } from './write-review.js';
-import { partOf, writeSubresource } from './subresource.js';
+import { partOf, readIfKeptRunning, writeSubresource } from './subresource.js';
 import type { SubresourceTask } from './subresource.js';
 import { releaseDrillClaim } from './drill-claim.js';
 import { isCreatedByDrill, withDrillMark } from './drill-objects.js';
@@ -60,6 +60,15 @@ export async function executeObjectTask(
 }
 
 async function writePart(task: SubresourceTask, attempt: Attempt): Promise<ObjectEffect> {
+  const running = await readIfKeptRunning(task, attempt);
+  if (running !== undefined)
+    return {
+      ...doneEffect(keyOf(task.object), running, {
+        created: false,
+        notes: ['it runs, and keeps its replicas'],
+      }),
+      part: partOf(running, 'scale'),
+    };
   attempt.beforeEffect();
   const written = await writeSubresource(attempt.kube, task, writeOptions(task, attempt));
   if (written.kind === 'failed') return { ...written, effect: 'None' };

@@ -41,6 +41,17 @@ export async function readSubresourcePart(
   return scale && partOf(scale, subresource);
 }
 
+/** Returns the Scale of an object that `onlyIfStopped` leaves as it is. */
+export async function readIfKeptRunning(
+  { object, onlyIfStopped }: SubresourceTask,
+  { kube, signal }: { kube: KubeClient; signal: AbortSignal },
+): Promise<KubeObject | undefined> {
+  const key = keyOf(object);
+  if (onlyIfStopped !== true || !(await hasSubresource(kube, key, 'scale'))) return undefined;
+  const scale = await kube.get(key, { subresource: 'scale', signal });
+  return isObject(scale?.spec) && Number(scale.spec.replicas ?? 0) > 0 ? scale : undefined;
+}
+
 async function hasSubresource(
   kube: KubeClient,
   { apiVersion, kind }: ObjectKey,

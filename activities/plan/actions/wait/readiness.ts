@@ -76,8 +76,11 @@ function byReplicas({ spec: { replicas: want = 1 }, status }: Reconciled, update
 
 function deployment(object: Reconciled): WaitResult {
   const stuck = object.condition('Progressing', 'False');
-  if (stuck?.reason === 'ProgressDeadlineExceeded') return terminal(describeCondition(stuck));
-  return byReplicas(object, object.spec.replicas ?? 1);
+  const refusal = object.condition('ReplicaFailure', 'True');
+  const cause = refusal === undefined ? '' : `; ${describeCondition(refusal)}`;
+  if (stuck?.reason === 'ProgressDeadlineExceeded') return terminal(describeCondition(stuck) + cause);
+  const counted = byReplicas(object, object.spec.replicas ?? 1);
+  return counted.holds ? counted : waiting(`${counted.why}${cause}`);
 }
 
 function statefulSet(object: Reconciled): WaitResult {

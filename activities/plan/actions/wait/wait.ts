@@ -24,6 +24,9 @@ import type { WatchPool } from '../../objects/watch-pool.js';
 import { createScaleUpCheck } from './scaled-up.js';
 import { createWaitJudge } from './wait-judge.js';
 import type { WaitJudge, WaitVerdict } from './wait-judge.js';
+import { replicasOf } from './requested-replicas.js';
+import { explainRollout, ROLLOUT_KINDS } from './rollout-cause.js';
+import { evaluateReadiness } from './readiness.js';
 
 const REPORT_INTERVAL_MS = 1000;
 const DEADLINE_MARGIN_MS = 200;
@@ -79,9 +82,11 @@ async function inspect(attempt: Attempt, watches: WatchPool): Promise<PreflightF
     const objects = await watched.read(signal);
     const isEmpty = objects.length === 0;
     const now = createWaitJudge(action.wait, attempt.scope, { expectsStatus: false }).judge(objects);
+    // A workload without replicas is ready, which says nothing about its start.
+    const isVacuous = isEmpty || objects.some((object) => replicasOf(object) === 0);
     return {
       ...acceptedFinding(`${watched.shown} can be read${isEmpty ? ', and does not exist now' : ''}`),
-      ...((isEmpty || now.kind !== 'met') && { verdict: 'notChecked' }),
+      ...((isVacuous || now.kind !== 'met') && { verdict: 'notChecked' }),
       ...(isEmpty &&
         now.kind === 'waiting' && {
           absent: { kind: watched.kind, name: watched.name, shown: watched.shown },
@@ -131,7 +136,10 @@ async function watchUntilDecided(
     stopReporting();
   }
   // The watch may have missed the last change.
-  const doubt = verdict.kind === 'waiting' ? await readOnceMore(watched, check) : '';
+  const [doubt, cause] = await Promise.all([
+    verdict.kind === 'waiting' ? readOnceMore(watched, check) : '',
+    verdict.kind === 'met' ? '' : findRolloutCause(watched, objects, attempt),
+  ]);
   await isDecided();
   switch (verdict.kind) {
     case 'met': {
@@ -146,13 +154,26 @@ async function watchUntilDecided(
       };
     }
     case 'failed':
-      return refuseAction(verdict.reason, `${watched.shown} ${verdict.detail}`);
+      return refuseAction(verdict.reason, `${watched.shown} ${verdict.detail}${cause}`);
     case 'waiting':
       return refuseAction(
         'Timeout',
-        `${watched.shown} did not meet the condition within ${formatDuration(task.timeoutMs)}: ${shown}${inParentheses(verdict.why)}${doubt}`,
+        `${watched.shown} did not meet the condition within ${formatDuration(task.timeoutMs)}: ${shown}${inParentheses(verdict.why)}${cause}${doubt}`,
       );
   }
+}
+
+/** @returns the end of a failure's message, which is empty if nothing was found */
+async function findRolloutCause(
+  { apiVersion, kind }: Watched,
+  objects: readonly KubeObject[],
+  { action, kube }: Attempt,
+): Promise<string> {
+  if (action.wait?.ready !== true || !ROLLOUT_KINDS.has(kind)) return '';
+  const options = { ignoreGeneration: true, expectsStatus: false };
+  const stuck = objects.find((object) => !evaluateReadiness({ ...object, apiVersion, kind }, options).holds);
+  const cause = stuck && (await explainRollout(kube, { ...stuck, kind }));
+  return cause === undefined ? '' : `; ${cause}`;
 }
 
 /** A misspelled namespace has no objects either. On a target, the worker has no identity of its own to check that with. */

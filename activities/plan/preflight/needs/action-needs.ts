@@ -10,6 +10,7 @@ import { renderJobNamespace } from '../../actions/job/job-template.js';
 import { renderWaitSubject } from '../../actions/wait/wait.js';
 import { coreObjects, optionalNeed, renderNamespace } from './need.js';
 import type { Need, NeedContext } from './need.js';
+import { ROLLOUT_KINDS } from '../../actions/wait/rollout-cause.js';
 
 /** A WebSocket opens with a GET, and newer API servers also require `create` for it. */
 const WEBSOCKET_VERBS = ['get', 'create'];
@@ -122,9 +123,14 @@ function listWaitNeeds({ wait, target }: Action, context: NeedContext): Need[] {
   // A wait for one object polls if it may not watch.
   const need = { verbs: wait.for.selector === undefined ? ['get'] : ['list', 'watch'], on };
   // Finding no objects proves something only if their namespace exists.
-  return target === undefined
-    ? [need]
-    : [need, optionalNeed(['get'], coreObjects('Namespace', undefined, on.namespace))];
+  const isNamespaced = target !== undefined && on.kind !== 'Namespace';
+  // A failed rollout quotes its pods and Events.
+  const diagnosed = wait.ready === true && ROLLOUT_KINDS.has(on.kind) ? ['Pod', 'Event'] : [];
+  return [
+    need,
+    ...(isNamespaced ? [optionalNeed(['get'], coreObjects('Namespace', undefined, on.namespace))] : []),
+    ...diagnosed.map((kind) => optionalNeed(['list'], coreObjects(kind, on.namespace))),
+  ];
 }
 
 function listPlacementNeeds({ placement }: Action, context: NeedContext): Need[] {

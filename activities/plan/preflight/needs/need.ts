@@ -16,6 +16,8 @@ export interface Need {
   isForUndo?: boolean;
   /** Only some runs or diagnoses use it, so it is granted, but readiness does not warn without it. */
   isOptional?: boolean;
+  /** It allows reading every Secret of a namespace, so it is granted only on request. */
+  listsSecrets?: boolean;
   /** RBAC can limit `create` to a name only if the request's URL has one, as that of a server-side apply does. */
   createsByName?: boolean;
 }

@@ -18,6 +18,9 @@ import type { Need, NeedContext } from './need.js';
 import { listOfflineWrites } from './offline-writes.js';
 import { listWriteNeeds } from './write-needs.js';
 import type { Write } from './write-needs.js';
+import type { Protects } from '../../../../api/plan/schema/coverage.js';
+import { hasReplicas } from '../../../../api/plan/workloads.js';
+import { listCoverageNeeds } from './coverage-needs.js';
 
 type Requirement =
   /** `target` is the name of a kubeconfig Secret. */
@@ -25,19 +28,21 @@ type Requirement =
   /** The bridge reads a value as the plan's ServiceAccount, or the worker requests a token for that account. */
   | { kind: 'lookup' | 'token' }
   | { kind: 'nested'; plan: string; params: Parameter[] }
-  /** A permission that cannot be derived. */
-  | { kind: 'gap'; message: string };
+  /** A permission that cannot be derived. With `isAdvice`, the plan as it is written needs nothing more. */
+  | { kind: 'gap'; message: string; isAdvice?: true };
 
 /** `source` names the part of the plan, for messages. */
 export type RunRequirement = Requirement & { source: string };
 
-type StepContext = NeedContext & { isFenced: boolean; waitsForWorkloads: boolean };
+type StepContext = NeedContext & { isFenced: boolean; waitsForWorkloads: boolean; hasReadiness: boolean };
 
 export function* listRunRequirements(snapshot: Snapshot): Generator<RunRequirement> {
-  const { globalParams = [], objectives, notifications = [], stages } = snapshot.plan.spec;
+  const { globalParams = [], objectives, notifications = [], readiness, stages } = snapshot.plan.spec;
   const context = buildContext(snapshot, mergeStageParameters(snapshot), globalParams);
   yield* listParameterLookups([...globalParams, ...snapshot.params], context);
   yield* attributeTo('objectives.lastSyncFrom', listLookup(objectives?.lastSyncFrom?.manifestRef, context));
+  if (readiness?.protects !== undefined)
+    yield* attributeTo('readiness.protects', listCoverage(readiness.protects, context));
   for (const { name, notify } of notifications)
     yield* attributeTo(`notification "${name}"`, listSecrets({ notify }, context));
   for (const [stage, { workflows }] of stages.entries())
@@ -82,6 +87,7 @@ function* listWorkflow(
         yield {
           source,
           kind: 'gap',
+          isAdvice: true,
           message: `the rules depend on parameter "${name}"; generate them again before a run with another value`,
         };
   }
@@ -126,6 +132,7 @@ function buildContext(
     namespace: plan.namespace,
     isFenced: runMode === 'Drill' && plan.spec.drill !== undefined,
     waitsForWorkloads: findWorkloadWaitMs(snapshot) !== undefined,
+    hasReadiness: plan.spec.readiness !== undefined,
     scope: {
       params: { ...values, ...Object.fromEntries(unknown.map((name) => [name, STAND_IN])) },
       planName: plan.name,
@@ -177,6 +184,16 @@ function* listSecrets(action: Partial<Action>, context: NeedContext): Generator<
   for (const need of listSecretNeeds(action, context)) yield { kind: 'need', need };
 }
 
+function* listCoverage(protects: Protects, context: NeedContext): Generator<Requirement> {
+  for (const side of ['from', 'to'] as const) {
+    const action = { type: 'Wait', target: protects[side] };
+    if (listTokenUses(action).length > 0) yield { kind: 'token' };
+    yield* listSecrets(action, context);
+    const target = action.target && renderString(action.target.kubeconfigSecretRef.name, context.scope);
+    for (const need of listCoverageNeeds(protects, side)) yield { kind: 'need', need, target };
+  }
+}
+
 function* listStep(action: Action, context: StepContext): Generator<Requirement> {
   const render = (text: string): string => renderString(text, context.scope);
   if (listTokenUses(action).length > 0) yield { kind: 'token' };
@@ -188,9 +205,16 @@ function* listStep(action: Action, context: StepContext): Generator<Requirement>
     ...writes.flatMap((write) => listWriteNeeds(write, action)),
   ];
   if (context.waitsForWorkloads && mayScale(action)) needs.push(...writes.flatMap(listScaleNeeds));
+  if (context.hasReadiness) needs.push(...writes.flatMap(listQuotaNeeds));
   if (context.isFenced) needs.push(...listDrillNeeds(action, writes, needs));
   for (const need of needs) yield { kind: 'need', need, target };
   for (const message of listGaps(action, writes, context)) yield { kind: 'gap', message };
+  for (const { on, subresource } of writes.filter((write) => write.subresource !== undefined))
+    yield {
+      kind: 'gap',
+      isAdvice: true,
+      message: `patch is granted only on the ${subresource} of the ${on.kind}, so a revert restores its values, but not their field managers`,
+    };
   if (action.plan === undefined) return;
   const params = (action.plan.params ?? []).map(({ name, value }) => ({
     name,
@@ -203,6 +227,12 @@ function* listStep(action: Action, context: StepContext): Generator<Requirement>
 const listScaleNeeds = ({ on, subresource }: Write): Need[] =>
   subresource === 'scale' || SCALABLE_KINDS.has(on.kind)
     ? [{ ...optionalNeed(['list'], coreObjects('Pod', on.namespace)), isForUndo: true }]
+    : [];
+
+/** Readiness compares a scale-up with the quotas. */
+const listQuotaNeeds = ({ on, operation }: Write): Need[] =>
+  hasReplicas(on) && operation !== 'Delete'
+    ? ['ResourceQuota', 'LimitRange'].map((kind) => optionalNeed(['list'], coreObjects(kind, on.namespace)))
     : [];
 
 function* listDrillNeeds(
@@ -233,11 +263,9 @@ function* listGaps(
     yield "its pod has a ServiceAccount; grant that account what the pod's program needs";
   if (type === 'Subscription')
     yield "the member clusters are unknown; to verify their workloads, grant get on the Secret child-cluster-deployer and list on events in each cluster's namespace";
-  for (const { on, subresource } of writes) {
+  for (const { on } of writes) {
     if (on.apiVersion.startsWith('rbac.authorization.k8s.io/'))
       yield `writing a ${on.kind} also needs the permissions that it grants, or the verb escalate or bind`;
-    if (subresource !== undefined)
-      yield `patch is granted only on the ${subresource} of the ${on.kind}, so a revert restores its values, but not their field managers`;
     if (isFenced && on.kind === 'PersistentVolumeClaim')
       yield "replacing a drill's claim also needs list on pods, and get and delete on the pods that use it and on their owners";
   }

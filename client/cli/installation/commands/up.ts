@@ -12,6 +12,10 @@ export function addUp(program: Command, perform: CommandRunner): void {
     .option('--ephemeral', 'keep Temporal in memory and skip fsync; faster, but "down" deletes the data')
     .option('--foreground', 'stay in the foreground, restart processes that exit, and stop all on Ctrl-C')
     .option('--no-console', 'do not start the web console')
+    .option(
+      '--sites',
+      'also start two workload clusters with the contexts site-a and site-b, to try a failover',
+    )
     .option('--placement', 'also start two managed clusters with simulated agents, to try placements')
     .option('--hubs <names>', 'also start these hubs (comma-separated) with agents, to try migrations')
     .option('--kafka', 'with --hubs, send CloudEvents to the agents over Kafka; requires Java 17 and Maven')

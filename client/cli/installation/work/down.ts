@@ -9,12 +9,12 @@ import { hintAtRunningDemo } from '../../core/running-demo.js';
 /** Stops the processes that `up` started for the data directory. */
 export async function runDownCommand(
   context: CommandContext,
-  format: OutputFormat | undefined,
+  { output: format, site }: { output?: OutputFormat; site?: string },
 ): Promise<number> {
   const { terminal, dataDir } = context;
-  const result = await down({ dataDir, progress: printProgress(terminal) });
+  const result = await down({ dataDir, site, progress: printProgress(terminal) });
   if (format !== undefined) await printValue(terminal, result, format);
-  else terminal.out(result.known ? `${dataDir} is down` : `no environment was started in ${dataDir}`);
+  else terminal.out(result.known ? `${site ?? dataDir} is down` : `no environment was started in ${dataDir}`);
   if (!result.known) for (const hint of hintAtRunningDemo()) terminal.note(hint);
   return EXIT.ok;
 }

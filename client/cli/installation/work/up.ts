@@ -30,6 +30,7 @@ export interface UpFlags {
   ephemeral?: boolean;
   foreground?: boolean;
   console?: boolean;
+  sites?: boolean;
   placement?: boolean;
   hubs?: string;
   kafka?: boolean;
@@ -59,6 +60,7 @@ export async function runUpCommand(context: CommandContext, flags: UpFlags): Pro
     progress: printProgress(terminal),
     env: context.environment.env,
     ...(flags.ephemeral === true && { ephemeral: true }),
+    sites: flags.sites,
     ...(flags.placement === true && { placement: {} }),
     ...(flags.hubs !== undefined && {
       hubs: { names: flags.hubs.split(','), transport: flags.kafka === true ? 'kafka' : 'native' },
@@ -84,6 +86,7 @@ export async function runUpCommand(context: CommandContext, flags: UpFlags): Pro
         kubectl: result.kubectl,
         ...result.endpoints,
         hubs: result.hubs,
+        contexts: result.contexts,
         ...(result.sites.length > 0 && { sites: result.sites }),
       },
       flags.output,
@@ -157,7 +160,9 @@ function componentCommand(root: string, component: Parameters<typeof buildNodeCo
 }
 
 /** Returns the commands to suggest after startup. */
-function firstSteps(flags: UpFlags, { sites }: UpResult): string[] {
+function firstSteps(flags: UpFlags, { sites, contexts }: UpResult): string[] {
+  if (contexts !== undefined)
+    return [`init dr --from-namespace NAMESPACE --primary ${contexts[0]} --standby ${contexts[1]}`];
   if (flags.with === 'oceanbase')
     return [`kubectl apply -f ${shippedArgument('examples/oceanbase')}`, 'flow watch obcluster/east'];
   if (sites.length > 0)
@@ -188,6 +193,7 @@ async function printUpSummary(context: CommandContext, result: UpResult, flags: 
       ['Temporal UI', endpoints.temporalUi ?? undefined],
       ['State server', endpoints.server ?? undefined],
       ['Console', endpoints.console ?? undefined],
+      ['Sites', result.contexts && `the contexts ${result.contexts.join(' and ')} of that kubeconfig`],
       ...Object.entries(result.hubs ?? {}),
       ...sites.flatMap(({ name, kubeconfig: file, knobs }): Field[] => [
         [name, file],

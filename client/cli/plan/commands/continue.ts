@@ -22,6 +22,10 @@ export function addContinue(program: Command, perform: CommandRunner): void {
       'run this action although it has succeeded, was tolerated or may have taken effect, by name or position (repeatable)',
       collectRepeatedOption,
     )
+    .option(
+      '--owed',
+      'repeat every step that a successful Emergency run has tolerated, unless --skip names it',
+    )
     .option('--skip <action>', 'do not run this action (repeatable)', collectRepeatedOption)
     .option(
       '-p, --param <name=value>',
@@ -32,7 +36,7 @@ export function addContinue(program: Command, perform: CommandRunner): void {
     .option('--force', 'continue although a lost run may have rolled back, or a finally stage has run')
     .option(
       '--reason <text>',
-      'why you continue the run; required with --repeat, --skip, -p, --preempt and --force',
+      'why you continue the run; required with --repeat, --owed, --skip, -p, --preempt and --force',
     )
     .action((execution: string, options: ContinueOptions, self: Command) =>
       perform(self, async (context) =>

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { addExamples, collectRepeatedOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { RbacOptions } from '../work/rbac.js';
+import { readSecretsOption } from './shared.js';
 
 export function addRbac(program: Command, perform: CommandRunner): void {
   const command = program
@@ -18,6 +19,7 @@ export function addRbac(program: Command, perform: CommandRunner): void {
     )
     .option('--target-secret <name>', 'print the RBAC for the cluster of this kubeconfig Secret instead')
     .option('--target-user <name>', 'user that the plan authenticates as in that cluster')
+    .addOption(readSecretsOption())
     .action((files: string[], options: RbacOptions, self: Command) =>
       perform(self, async (context) =>
         (await import('../work/rbac.js')).runRbacCommand(context, files, options),

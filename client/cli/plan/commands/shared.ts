@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { outputOption, yesOption } from '../../core/commands/shared.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { addWatchOptions } from '../../core/watch-options.js';
@@ -15,3 +15,9 @@ export function addNewExecutionOptions(command: Command): void {
   command.option('--name <name>', 'name of the new execution (default: the plan name with a random suffix)');
   addWatchOptions(command.addOption(yesOption()).addOption(outputOption()));
 }
+
+export const readSecretsOption = (): Option =>
+  new Option(
+    '--read-secrets',
+    'let readiness list the Secrets of the protected namespace, which allows reading them',
+  );

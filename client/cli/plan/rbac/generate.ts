@@ -18,12 +18,17 @@ interface RbacSettings {
   serviceAccount?: string | undefined;
   /** The subject of the bindings in a target cluster. */
   targetUser?: string | undefined;
+  /** Whether readiness may list the Secrets of a protected namespace. */
+  readsSecrets?: boolean | undefined;
 }
 
 export interface GeneratedRbac {
   management: KubeObject[];
   /** By the name of the kubeconfig Secret. */
   targets: Map<string, KubeObject[]>;
+  targetGrants: Map<string, Grant[]>;
+  /** Those warnings that ask for nothing while the plans stay as they are. */
+  advice: Set<string>;
   /** Each message, with the parts of plans that it applies to. */
   warnings: Map<string, Set<string>>;
 }
@@ -32,11 +37,14 @@ type Account = Extract<Subject, { kind: 'ServiceAccount' }>;
 
 /** @throws CliError if a plan has no ServiceAccount */
 export function generateRbac(files: PlanFiles, settings: RbacSettings): GeneratedRbac {
-  const { management, targets, warnings }: GeneratedRbac = {
+  const rbac: GeneratedRbac = {
     management: [],
     targets: new Map(),
+    targetGrants: new Map(),
+    advice: new Set(),
     warnings: new Map(),
   };
+  const { management, targets, targetGrants, advice, warnings } = rbac;
   const user: Subject | undefined =
     settings.targetUser === undefined ? undefined : { kind: 'User', name: settings.targetUser };
   for (const [plan, requirements] of listRequirementsByPlan(files, settings.params)) {
@@ -48,17 +56,25 @@ export function generateRbac(files: PlanFiles, settings: RbacSettings): Generate
         message,
         (warnings.get(message) ?? new Set<string>()).add(`${source} of plan "${plan.metadata.name}"`),
       );
-    for (const [target, grants] of collectGrants(requirements, files, warn)) {
-      if (target === undefined) management.push(...buildRoles(name, grants, account));
-      else
-        targets.set(target, [
-          ...(targets.get(target) ?? []),
-          ...buildRoles(`${name}:target:${target}`, grants, user),
-        ]);
+    for (const found of requirements)
+      if (found.kind === 'gap' && found.isAdvice === true) advice.add(found.message);
+    const granted = requirements.filter(
+      (found) => found.kind !== 'need' || found.need.listsSecrets !== true || settings.readsSecrets === true,
+    );
+    for (const [target, grants] of collectGrants(granted, files, warn)) {
+      if (target === undefined) {
+        management.push(...buildRoles(name, grants, account));
+        continue;
+      }
+      targets.set(target, [
+        ...(targets.get(target) ?? []),
+        ...buildRoles(`${name}:target:${target}`, grants, user),
+      ]);
+      targetGrants.set(target, [...(targetGrants.get(target) ?? []), ...grants]);
     }
     management.push(...buildComponentRoles(name, account, requirements, settings));
   }
-  return { management, targets, warnings };
+  return rbac;
 }
 
 function findAccount({ metadata, spec }: DRPlan, { serviceAccount }: RbacSettings): Account {

@@ -37,8 +37,12 @@ const CLUSTER_SCOPED = new Map<string, readonly string[]>(
   }),
 );
 
-/** Other kinds that handlers read, with whether they are namespaced. */
+/** Other kinds that handlers read or generated plans write, with whether they are namespaced. */
 const OTHER_KINDS = new Map([
+  ['Application.argoproj.io', true],
+  ['HelmRelease.helm.toolkit.fluxcd.io', true],
+  ['Kustomization.kustomize.toolkit.fluxcd.io', true],
+  ['ScaledObject.keda.sh', true],
   ['ManagedCluster.clusters.clusternet.io', true],
   ['ManagedCluster.cluster.open-cluster-management.io', false],
 ]);

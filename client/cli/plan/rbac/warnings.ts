@@ -5,13 +5,15 @@ import type { GeneratedRbac } from './generate.js';
 
 const MAX_SOURCES = 3;
 
-export const describeGaps = ({ warnings }: GeneratedRbac): string[] =>
-  [...warnings].map(([message, sources]) => `${formatTruncatedList([...sources], MAX_SOURCES)}: ${message}`);
+export const describeGaps = ({ warnings, advice }: GeneratedRbac, { withAdvice = true } = {}): string[] =>
+  [...warnings]
+    .filter(([message]) => withAdvice || !advice.has(message))
+    .map(([message, sources]) => `${formatTruncatedList([...sources], MAX_SOURCES)}: ${message}`);
 
 export const describeTargets = ({ targets }: GeneratedRbac): string[] =>
   [...targets.keys()].map(
     (secret) =>
-      `the cluster of Secret ${secret} needs RBAC of its own; "rbac" prints it with --target-secret ${secret} --target-user USER`,
+      `the cluster of Secret ${secret} needs RBAC of its own; "join" creates it, and "rbac" prints it with --target-secret ${secret} --target-user USER`,
   );
 
 export function printWarnings({ terminal }: CommandContext, messages: readonly string[]): void {

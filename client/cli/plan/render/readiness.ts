@@ -1,4 +1,9 @@
-import { findRecoveryReady } from '../../../../api/plan/readiness/names.js';
+import { isCoverageGap } from '../../../../api/plan/schema/coverage.js';
+import {
+  findEmergencyCheck,
+  findRecoveryReady,
+  withEmergencyFirst,
+} from '../../../../api/plan/readiness/names.js';
 import type { DRPlan } from '../../../../api/plan/types.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
 import type { Style } from '../../core/render/style.js';
@@ -20,12 +25,14 @@ export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; 
     message = '',
     observedGeneration,
   } = findRecoveryReady(plan) ?? {};
-  const { evaluatedAt, checks = [], findings = [], outage } = plan.status?.readiness ?? {};
+  const { evaluatedAt, checks = [], findings = [], outage, coverage } = plan.status?.readiness ?? {};
   const isOutdated = evaluatedAt !== undefined && observedGeneration !== plan.metadata.generation;
   const effects = findEffectsHold(plan.status);
   const checked = timeWithAge(evaluatedAt, age(evaluatedAt, now));
+  const emergency = findEmergencyCheck(plan)?.status;
   const lines = fieldLines(
     [
+      ['Emergency ready', emergency && toneOf(style, emergency)(emergency)],
       ['Recovery ready', toneOf(style, status)(oneLine(`${status} (${reason})`))],
       // Otherwise the checks below explain the status.
       ['Message', status === 'Unknown' ? oneLine(message) : undefined],
@@ -44,7 +51,7 @@ export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; 
     ...lines,
     ...table(
       ['CHECK', 'REQUIRED', 'STATUS', 'MESSAGE'],
-      checks.map((check) => [
+      withEmergencyFirst(checks).map((check) => [
         oneLine(check.name),
         check.required ? 'yes' : 'no',
         toneOf(style, check.status, check.required)(check.status),
@@ -54,6 +61,14 @@ export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; 
     ...table(
       ['AT', 'ACTION', 'LEVEL', 'REASON', 'MESSAGE'],
       findings.map((one) => [one.at, one.action, one.level, one.reason, one.message].map(oneLine)),
+    ),
+    ...table(
+      ['WORKLOAD', coverage?.from ?? '', coverage?.to ?? '', 'RESULT', 'MESSAGE'].map((cell) =>
+        oneLine(cell).toUpperCase(),
+      ),
+      (coverage?.workloads ?? [])
+        .filter(isCoverageGap)
+        .map((row) => [row.workload, row.from, row.to, row.result, row.message ?? ''].map(oneLine)),
     ),
     ...describeForecast(outage).map((line) => line && `  ${line}`),
   ];

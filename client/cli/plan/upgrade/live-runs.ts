@@ -2,7 +2,7 @@
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import type { RunBuild, Runs } from '../../../../temporal/runs.js';
-import { findPassedUnanswered } from '../../../../api/plan/runs/unanswered-steps.js';
+import { listPassedUnanswered } from '../../../../api/plan/runs/unanswered-steps.js';
 import { listActionStatuses } from '../../../../api/plan/status-actions.js';
 import { hasContents } from '../../../../api/plan/undo/contents.js';
 
@@ -56,7 +56,7 @@ const hasNewSteps = ({
 }: DRPlanExecution): boolean =>
   spec.operationType === 'Revert' ||
   interventions.some(({ repeat }) => repeat !== undefined) ||
-  findPassedUnanswered(stageStatuses, spec.runMode) !== undefined ||
+  listPassedUnanswered(stageStatuses, spec.runMode).length > 0 ||
   listActionStatuses(stageStatuses).some(({ outputs }) => outputs?.created?.some(hasContents));
 
 async function inspectRun(

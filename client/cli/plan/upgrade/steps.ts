@@ -70,7 +70,7 @@ export const BREAKING_CHANGES: readonly BreakingChange[] = [
     id: 'effects',
     since: '0.4.0',
     concerns: ({ revision = 0, hasNewSteps = false }) => revision >= 4 || hasNewSteps,
-    harm: 'an older build rejects a run that is sealed as revision 4, such as one with pod.reselect or the pod settings of a script, with NotSealed, and stalls one that has repeated a successful action in a retry, has held back its rollback after a silent target, or has begun to undo a Namespace or CRD',
+    harm: 'an older build rejects a run that is sealed as revision 4, such as one with pod.reselect, resource.onlyIfStopped or the pod settings of a script, with NotSealed, and stalls one that has repeated a successful action in a retry, has held back its rollback after a silent target, or has begun to undo a Namespace or CRD',
   },
 ];
 

@@ -13,10 +13,12 @@ import { parseExecutionArgument } from '../name-argument.js';
 import { parseParams } from '../params.js';
 import { getObject } from '../resources.js';
 import { createExecution, reportCreatedExecution } from '../start-execution.js';
+import { listOwedSteps, type OwedStep } from '../../../../api/plan/runs/owed-steps.js';
 
 /** Options of `drover continue`. */
 export interface ContinueOptions extends ContinueRequest, NewExecutionOptions {
   param?: string[];
+  owed?: boolean;
 }
 
 /** Creates the execution that continues another execution. */
@@ -30,12 +32,16 @@ export async function runContinueCommand(
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const predecessor = await getObject(kube, 'DRPlanExecution', namespace, earlier, context.formatCommand);
-  const spec = buildContinueSpec(predecessor, options, params);
+  const spec = buildContinueSpec(
+    predecessor,
+    { ...options, repeat: listRepeated(predecessor, options) },
+    params,
+  );
   const obstacle = checkContinuable(predecessor, spec);
   if (obstacle !== undefined) throw new CliError(obstacle.message);
   if (needsOverride(spec) && (spec.reason ?? '').trim() === '')
     throw usageError(
-      '--repeat, --skip, -p, --preempt and --force need a reason for the audit trail',
+      '--repeat, --owed, --skip, -p, --preempt and --force need a reason for the audit trail',
       'add --reason',
     );
   const wanted = { namespace, name: options.name ?? generateExecutionName(spec.planRef, 'Execute'), spec };
@@ -61,6 +67,24 @@ export async function runContinueCommand(
     options.yes === true,
   );
   return reportCreatedExecution(context, cluster, await createExecution(kube, wanted), options);
+}
+
+function listRepeated(
+  predecessor: DRPlanExecution,
+  { repeat, skip = [], owed }: ContinueOptions,
+): ContinueRequest['repeat'] {
+  if (owed !== true) return repeat;
+  const steps = listOwedSteps(predecessor);
+  if (steps.length === 0)
+    throw new CliError(
+      checkContinuable(predecessor)?.message ??
+        `execution "${predecessor.metadata.name}" has not succeeded, so it owes no steps; omit --owed`,
+    );
+  const isNamed = ({ path, position }: OwedStep): boolean =>
+    [...skip, ...(repeat ?? [])].some(
+      (name) => name === position || name === path || path.endsWith(`/${name}`),
+    );
+  return [...(repeat ?? []), ...steps.filter((step) => !isNamed(step)).map(({ position }) => position)];
 }
 
 type Outline = Pick<ConfirmationPrompt, 'facts' | 'warnings'>;

@@ -16,6 +16,7 @@ export interface RbacOptions {
   systemNamespace?: string;
   targetSecret?: string;
   targetUser?: string;
+  readSecrets?: boolean;
 }
 
 /** Prints the RBAC of one cluster, so that the output can always be applied as a whole. */
@@ -31,6 +32,7 @@ export async function runRbacCommand(
   const rbac = generateRbac(files, {
     ...options,
     params,
+    readsSecrets: options.readSecrets,
     systemNamespace: options.systemNamespace ?? defaultSystemNamespace(context.environment.env),
   });
   const { targetSecret } = options;

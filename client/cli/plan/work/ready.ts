@@ -43,10 +43,18 @@ export async function showReadiness(
     for (const line of describeReadiness(plan, { style: terminal.outStyle, now: context.now() }))
       terminal.out(line);
   } else {
-    const { evaluatedAt, checks = [], findings = [] } = plan.status?.readiness ?? {};
+    const { evaluatedAt, checks = [], findings = [], coverage } = plan.status?.readiness ?? {};
     await printValue(
       terminal,
-      { plan: name, condition, evaluatedAt, checks, findings, effects: findEffectsHold(plan.status) },
+      {
+        plan: name,
+        condition,
+        evaluatedAt,
+        checks,
+        findings,
+        coverage,
+        effects: findEffectsHold(plan.status),
+      },
       options.output,
     );
   }

@@ -20,6 +20,7 @@ import { oneLine } from '../../core/render/text.js';
 import { keyFor } from '../resources.js';
 import { warnBeforeRevert } from '../../../../api/plan/effects/attempts.js';
 import { readPlanOf } from './revert-attempts.js';
+import { warnAboutGivenUpTargets } from '../../../../api/plan/runs/given-up-targets.js';
 
 const MAX_WAIT_MS = 60_000;
 
@@ -52,7 +53,8 @@ export async function showRevertDryRun(
     terminal.note(
       `a revert would stop at ${countOf(conflicts.length, 'conflict')}; pass --overwrite ACTION or --skip ACTION`,
     );
-  for (const warning of warnBeforeRevert((await readPlanOf(cluster.kube, target))?.status, target))
+  const plan = await readPlanOf(cluster.kube, target);
+  for (const warning of [...warnAboutGivenUpTargets(target), ...warnBeforeRevert(plan?.status, target)])
     terminal.note(`warning: ${warning}`);
   terminal.note('nothing was changed');
   return conflicts.length === 0 ? EXIT.ok : EXIT.invalid;

@@ -25,6 +25,7 @@ import { EXIT } from '../../core/exit-codes.js';
 import { showRevertDryRun } from './revert-dry-run.js';
 import { requireFullRevert } from './revert-strict.js';
 import { describeDeletions } from './revert-deletions.js';
+import { warnAboutGivenUpTargets } from '../../../../api/plan/runs/given-up-targets.js';
 
 /** Options of `drover revert`. */
 export type RevertOptions = RevertRequest & NewExecutionOptions & { dryRun?: boolean; strict?: boolean };
@@ -78,6 +79,7 @@ export async function runRevertCommand(
       ['execution', name],
     ],
     warnings: [
+      ...(skipsAll(spec.skipActions) ? [] : [target, ...attempts].flatMap(warnAboutGivenUpTargets)),
       ...(options.allAttempts === true
         ? []
         : warnBeforeRevert((await readPlanOf(kube, target))?.status, target, skipsAll(spec.skipActions))),

@@ -24,6 +24,7 @@ import { parsePlanArgument } from '../name-argument.js';
 import { warnBeforeRun } from '../../../../api/plan/effects/attempts.js';
 import { drillSpecOf } from '../../../../api/plan/drill/fenced.js';
 import { listWorkflowReferences } from '../../../../api/plan/workflow-references.js';
+import { needsRerun } from '../../../../api/plan/runs/reversal.js';
 
 /** Options of `drover run`. */
 export interface RunOptions extends ProposalOptions, NewExecutionOptions {
@@ -198,8 +199,8 @@ function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandC
     );
   }
   const modeAllowsExecuted = isFenced || (options.mode !== undefined && options.mode !== 'Install');
-  if (status?.phase === 'Executed' && options.rerun !== true && !modeAllowsExecuted) {
-    const last = status.executedBy?.name ?? status.lastExecutionRef;
+  if (needsRerun(status, options.runMode) && options.rerun !== true && !modeAllowsExecuted) {
+    const last = status?.executedBy?.name ?? status?.lastExecutionRef;
     const rerunArgs = [
       'run',
       metadata.name,
@@ -212,6 +213,9 @@ function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandC
       `plan "${metadata.name}" has already been executed${last === undefined ? '' : ` ("${last}")`}`,
       {
         hints: [
+          ...(plan.spec.reversedBy ?? []).map(
+            (back) => `to move back first: ${context.formatCommand(`run ${back}`)}`,
+          ),
           ...(last === undefined
             ? []
             : [`revert that run first: ${context.formatCommand(`revert ${last}`)}`]),

@@ -40,7 +40,7 @@ function toRow(run: DRPlanExecution): [string, RunSummary] {
       progress: progressCell(status),
       cause: hasEnded && cause !== undefined ? shorten(withoutConflictAdvice(cause)) : undefined,
       hasEffects: hasRemainingEffects(run),
-      isHandled: (status.revertedBy ?? status.continuedBy) !== undefined,
+      isHandled: (status.revertedBy ?? status.reversedBy ?? status.continuedBy) !== undefined,
       ended: status.completionTime,
     },
   ];

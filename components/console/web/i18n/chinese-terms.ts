@@ -41,6 +41,12 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   NotMeasured: '未测量',
   'Waiting alerts': '等待中的告警',
   'Not ready for a recovery': '尚不具备恢复条件',
+  'Ready only for an emergency': '仅可紧急执行',
+  'Would work': '可以执行',
+  Coverage: '覆盖范围',
+  Workload: '工作负载',
+  'Way back': '回切预案',
+  'Reversed by': '回切执行',
 
   Abort: '中止',
   Approve: '批准',

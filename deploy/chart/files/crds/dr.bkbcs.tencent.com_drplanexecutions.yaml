@@ -2126,6 +2126,19 @@ spec:
                   required:
                     - name
                     - uid
+                reversedBy:
+                  description: The run of a plan in spec.reversedBy that has ended this one's effects.
+                  type: object
+                  properties:
+                    name:
+                      description: Name of the execution.
+                      type: string
+                    uid:
+                      description: Its UID.
+                      type: string
+                  required:
+                    - name
+                    - uid
                 waitingFor:
                   description: "What the run waits for: Proposal, Failure, Approval, Pause, Hold or Nested."
                   type: string

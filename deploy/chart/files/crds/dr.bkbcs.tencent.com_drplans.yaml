@@ -628,6 +628,14 @@ spec:
                   description: ServiceAccount, in the plan's namespace, that the actions act as.
                   maxLength: 253
                   type: string
+                reversedBy:
+                  description: Plans in this namespace that are the way back. When one succeeds, the earlier runs of this plan end without an undo, and it is Ready again.
+                  maxItems: 20
+                  type: array
+                  items:
+                    minLength: 1
+                    maxLength: 253
+                    type: string
                 readiness:
                   description: Checks regularly whether the plan would work now. An empty object enables the checks.
                   type: object
@@ -757,6 +765,280 @@ spec:
                         minLength: 1
                         maxLength: 300
                         type: string
+                    protects:
+                      description: The application that the plan moves. Readiness compares its workloads on both clusters with the steps.
+                      type: object
+                      properties:
+                        namespace:
+                          description: Namespace of the application, on both clusters.
+                          minLength: 1
+                          maxLength: 63
+                          type: string
+                        selector:
+                          description: Limits the workloads by label (default all).
+                          type: object
+                          properties:
+                            matchLabels:
+                              description: Labels that must all match. Values may contain placeholders.
+                              type: object
+                              additionalProperties:
+                                type: string
+                            matchExpressions:
+                              description: Requirements that must all be met.
+                              maxItems: 64
+                              type: array
+                              items:
+                                description: A requirement on one label.
+                                type: object
+                                properties:
+                                  key:
+                                    description: The label key.
+                                    minLength: 1
+                                    maxLength: 317
+                                    type: string
+                                  operator:
+                                    description: In, NotIn, Exists or DoesNotExist.
+                                    enum:
+                                      - In
+                                      - NotIn
+                                      - Exists
+                                      - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: Values for In and NotIn. May contain placeholders.
+                                    maxItems: 256
+                                    type: array
+                                    items:
+                                      type: string
+                                required:
+                                  - key
+                                  - operator
+                        from:
+                          description: The cluster that the plan leaves (default Drover's own).
+                          type: object
+                          properties:
+                            kubeconfigSecretRef:
+                              description: "Kubeconfig of the cluster, with inline data only: certificate-authority-data, and a token or a client certificate unless auth is set."
+                              type: object
+                              properties:
+                                name:
+                                  description: Name of the Secret, in the plan's namespace. May be a placeholder.
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                                key:
+                                  description: Key in the Secret (default "kubeconfig").
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                              required:
+                                - name
+                            auth:
+                              description: Authenticates with the cloud identity of the plan's ServiceAccount. Set exactly one field.
+                              type: object
+                              properties:
+                                eks:
+                                  description: An IAM role, for Amazon EKS.
+                                  type: object
+                                  properties:
+                                    region:
+                                      description: Region to sign for, such as us-east-1.
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                    roleArn:
+                                      description: IAM role to assume with a token of the plan's ServiceAccount.
+                                      minLength: 1
+                                      maxLength: 2048
+                                      type: string
+                                    stsUrl:
+                                      description: STS endpoint for roleArn (default https://sts.REGION.amazonaws.com).
+                                      minLength: 1
+                                      maxLength: 8192
+                                      type: string
+                                    clusterName:
+                                      description: Name of the cluster in EKS.
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                  required:
+                                    - region
+                                    - roleArn
+                                    - clusterName
+                                oauth2:
+                                  description: "An access token: set tokenExchange for GKE, or clientAssertion for AKS."
+                                  type: object
+                                  properties:
+                                    tokenUrl:
+                                      description: URL of the token endpoint.
+                                      minLength: 1
+                                      maxLength: 8192
+                                      type: string
+                                    scopes:
+                                      description: Scopes to request.
+                                      maxItems: 64
+                                      type: array
+                                      items:
+                                        minLength: 1
+                                        maxLength: 1024
+                                        type: string
+                                    audience:
+                                      description: The audience parameter of the token request.
+                                      minLength: 1
+                                      maxLength: 1024
+                                      type: string
+                                    params:
+                                      description: Further parameters of the token request, such as resource. Not for secrets.
+                                      type: object
+                                      additionalProperties:
+                                        type: string
+                                    clientAssertion:
+                                      description: Authenticates the client with a token of the plan's ServiceAccount, as for Microsoft Entra.
+                                      type: object
+                                      properties:
+                                        clientId:
+                                          description: ID of the client.
+                                          minLength: 1
+                                          maxLength: 1024
+                                          type: string
+                                        tokenAudience:
+                                          description: Audience of the ServiceAccount token (default api://AzureADTokenExchange).
+                                          minLength: 1
+                                          maxLength: 1024
+                                          type: string
+                                      required:
+                                        - clientId
+                                    tokenExchange:
+                                      description: Exchanges a token of the plan's ServiceAccount (RFC 8693), as for Google Cloud.
+                                      type: object
+                                      properties:
+                                        tokenAudience:
+                                          description: "Audience of the ServiceAccount token (default: the value of audience)."
+                                          minLength: 1
+                                          maxLength: 1024
+                                          type: string
+                                  required:
+                                    - tokenUrl
+                          required:
+                            - kubeconfigSecretRef
+                        to:
+                          description: The cluster that the plan moves to (default Drover's own).
+                          type: object
+                          properties:
+                            kubeconfigSecretRef:
+                              description: "Kubeconfig of the cluster, with inline data only: certificate-authority-data, and a token or a client certificate unless auth is set."
+                              type: object
+                              properties:
+                                name:
+                                  description: Name of the Secret, in the plan's namespace. May be a placeholder.
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                                key:
+                                  description: Key in the Secret (default "kubeconfig").
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                              required:
+                                - name
+                            auth:
+                              description: Authenticates with the cloud identity of the plan's ServiceAccount. Set exactly one field.
+                              type: object
+                              properties:
+                                eks:
+                                  description: An IAM role, for Amazon EKS.
+                                  type: object
+                                  properties:
+                                    region:
+                                      description: Region to sign for, such as us-east-1.
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                    roleArn:
+                                      description: IAM role to assume with a token of the plan's ServiceAccount.
+                                      minLength: 1
+                                      maxLength: 2048
+                                      type: string
+                                    stsUrl:
+                                      description: STS endpoint for roleArn (default https://sts.REGION.amazonaws.com).
+                                      minLength: 1
+                                      maxLength: 8192
+                                      type: string
+                                    clusterName:
+                                      description: Name of the cluster in EKS.
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                  required:
+                                    - region
+                                    - roleArn
+                                    - clusterName
+                                oauth2:
+                                  description: "An access token: set tokenExchange for GKE, or clientAssertion for AKS."
+                                  type: object
+                                  properties:
+                                    tokenUrl:
+                                      description: URL of the token endpoint.
+                                      minLength: 1
+                                      maxLength: 8192
+                                      type: string
+                                    scopes:
+                                      description: Scopes to request.
+                                      maxItems: 64
+                                      type: array
+                                      items:
+                                        minLength: 1
+                                        maxLength: 1024
+                                        type: string
+                                    audience:
+                                      description: The audience parameter of the token request.
+                                      minLength: 1
+                                      maxLength: 1024
+                                      type: string
+                                    params:
+                                      description: Further parameters of the token request, such as resource. Not for secrets.
+                                      type: object
+                                      additionalProperties:
+                                        type: string
+                                    clientAssertion:
+                                      description: Authenticates the client with a token of the plan's ServiceAccount, as for Microsoft Entra.
+                                      type: object
+                                      properties:
+                                        clientId:
+                                          description: ID of the client.
+                                          minLength: 1
+                                          maxLength: 1024
+                                          type: string
+                                        tokenAudience:
+                                          description: Audience of the ServiceAccount token (default api://AzureADTokenExchange).
+                                          minLength: 1
+                                          maxLength: 1024
+                                          type: string
+                                      required:
+                                        - clientId
+                                    tokenExchange:
+                                      description: Exchanges a token of the plan's ServiceAccount (RFC 8693), as for Google Cloud.
+                                      type: object
+                                      properties:
+                                        tokenAudience:
+                                          description: "Audience of the ServiceAccount token (default: the value of audience)."
+                                          minLength: 1
+                                          maxLength: 1024
+                                          type: string
+                                  required:
+                                    - tokenUrl
+                          required:
+                            - kubeconfigSecretRef
+                        exclude:
+                          description: Workloads that the plan need not move, as KIND/NAME, such as Deployment/debug.
+                          maxItems: 1000
+                          type: array
+                          items:
+                            minLength: 1
+                            maxLength: 300
+                            type: string
+                      required:
+                        - namespace
                     gate:
                       description: Whether a Planned Execute is rejected while RecoveryReady is False (default false).
                       type: boolean
@@ -1191,6 +1473,9 @@ spec:
                       type: string
                   required:
                     - name
+                reversalBegunBy:
+                  description: A failback that has not succeeded, but may have had an effect. An Emergency run then needs no rerun.
+                  type: string
                 currentExecution:
                   description: The running execution, which locks the plan.
                   type: object
@@ -1401,6 +1686,9 @@ spec:
                         required:
                           - name
                           - uid
+                      actionsDigest:
+                        description: Digest of the plan's stages and actions when the drill started.
+                        type: string
                       cleanedUp:
                         description: Whether the drill undid its changes.
                         type: boolean
@@ -1455,7 +1743,7 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: PlanValid, ActionsAccepted, SurvivesOutage, NestedPlansReady, NewestDrill, DrillRecent, DrillWithinRTO or DataWithinRPO.
+                            description: PlanValid, ActionsAccepted, SurvivesOutage, NestedPlansReady, NewestDrill, DrillRecent, DrillCurrent, DrillWithinRTO, DataWithinRPO, WorkloadsCovered or EmergencyReady.
                             type: string
                           status:
                             description: True, False or Unknown.
@@ -1605,6 +1893,65 @@ spec:
                         - assumeDown
                         - verdict
                         - message
+                    coverage:
+                      description: The workloads of spec.readiness.protects on both clusters.
+                      type: object
+                      properties:
+                        from:
+                          description: Name of the cluster that the plan leaves.
+                          type: string
+                        to:
+                          description: Name of the cluster that the plan moves to.
+                          type: string
+                        workloads:
+                          description: Up to 250 workloads, those with a gap first.
+                          maxItems: 250
+                          type: array
+                          items:
+                            description: A workload on both clusters.
+                            type: object
+                            properties:
+                              workload:
+                                description: KIND/NAME.
+                                type: string
+                              from:
+                                description: Its state in the cluster of protects.from, such as "2 replicas", "suspended" or "missing".
+                                type: string
+                              to:
+                                description: Its state in the cluster of protects.to, such as "2 replicas", "suspended" or "missing".
+                                type: string
+                              result:
+                                description: TwinMissing, DependencyMissing, NotStarted, OtherImage, NotChecked, Covered, Idle, Owned or Excluded.
+                                type: string
+                              message:
+                                description: Human-readable details.
+                                type: string
+                            required:
+                              - workload
+                              - from
+                              - to
+                              - result
+                        omitted:
+                          description: Number of further workloads.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                        gaps:
+                          description: Number of workloads with a gap.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                        notChecked:
+                          description: What could not be read, and why.
+                          maxItems: 20
+                          type: array
+                          items:
+                            type: string
+                      required:
+                        - from
+                        - to
+                        - workloads
+                        - gaps
                     inputDigest:
                       description: Digest of the plan, workflows, policies and drills that were checked.
                       type: string

@@ -1,4 +1,4 @@
-/** Warns about the certificates of a step that have expired, or soon will. */
+/** Warns about the certificates and tokens of a step that have expired, or soon will. */
 import { X509Certificate } from 'node:crypto';
 import { renderString } from '../../../api/plan/template/render.js';
 import { warningFinding } from '../../core/finding.js';
@@ -7,12 +7,13 @@ import { readSecretKey } from '../../core/secrets.js';
 import type { Attempt } from '../attempt/handler.js';
 import { DEFAULT_KUBECONFIG_KEY } from '../attempt/target.js';
 import { readTargetKubeconfig } from '../attempt/target-kubeconfig.js';
+import { isObject } from '../../../api/core/json.js';
 
 const NOTICE_MS = 14 * 24 * 3_600_000;
 /** A short-lived certificate is always close to its end, so the notice is at most this part of its life. */
 const NOTICE_SHARE = 0.1;
 
-export async function checkCertificates({
+export async function checkCredentials({
   action,
   scope,
   management: kube,
@@ -38,7 +39,11 @@ export async function checkCertificates({
     const name = renderString(target.kubeconfigSecretRef.name, scope);
     const text = await read(name, target.kubeconfigSecretRef.key ?? DEFAULT_KUBECONFIG_KEY);
     const config = readTargetKubeconfig(text ?? '', target);
-    if (config.ok) findings.push(...judgeCertificates(config.cluster.tls, name, kube.now()));
+    if (config.ok)
+      findings.push(
+        ...judgeCertificates(config.cluster.tls, name, kube.now()),
+        ...judgeToken(config.cluster.token, name, kube.now()),
+      );
   }
   return findings;
 }
@@ -60,6 +65,27 @@ function judgeCertificates(
       ? warningFinding('failed', 'CertificateExpired', `${what} expired at ${when}; renew it`)
       : warningFinding('passed', 'CertificateExpiring', `${what} expires at ${when}; renew it`);
   });
+}
+
+export const TOKEN_EXPIRING = 'TokenExpiring';
+
+/** Unlike a certificate, a token in a Secret is rarely renewed by a controller, so a short life is the usual mistake. */
+function judgeToken(token: string | undefined, secret: string, now: number): PreflightFinding[] {
+  const expiry = readExpiry(token);
+  if (expiry === undefined || expiry - now > NOTICE_MS) return [];
+  const when = `${expiry <= now ? 'expired' : 'expires'} at ${new Date(expiry).toISOString()}`;
+  const message = `the token in Secret ${secret} ${when}; "drover join" stores one that lasts`;
+  return [warningFinding('passed', TOKEN_EXPIRING, message)];
+}
+
+/** @returns undefined unless the token is a JWT with an end */
+function readExpiry(token = ''): number | undefined {
+  try {
+    const claims: unknown = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
+    return isObject(claims) && typeof claims.exp === 'number' ? claims.exp * 1000 : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 const readValidity = (bundle = ''): { from: number; to: number }[] =>

@@ -1,0 +1,138 @@
+/** Compares the workloads of two clusters with each other, and with what a plan writes (O5.10). The functions are pure. */
+import { countOf, formatTruncatedList } from '../../../../api/core/text.js';
+import { COVERAGE_GAPS, type CoveredWorkload } from '../../../../api/plan/schema/coverage.js';
+import {
+  hasReplicas,
+  isRunning,
+  listContainers,
+  listPodReferences,
+  nameOwner,
+  nameWorkload,
+  podSpecOf,
+  type Workload,
+} from '../../../../api/plan/workloads.js';
+
+export interface CoverageFacts {
+  /** The name of the destination, for messages. */
+  destination: string;
+  from: readonly Workload[];
+  to: readonly Workload[];
+  /** The names of the objects at the destination, by kind. A kind that could not be read is absent. */
+  present: ReadonlyMap<string, ReadonlySet<string>>;
+  /** What the plan writes into the namespace at the destination, in order and without deletions. */
+  writes: readonly Workload[];
+  /** A step that may write there, but that cannot be rendered before a run. */
+  unknownStep: string | undefined;
+  exclude: readonly string[];
+}
+
+type Finding = Pick<CoveredWorkload, 'result' | 'message'>;
+
+const MAX_NAMED = 5;
+
+export function compareWorkloads(facts: CoverageFacts): CoveredWorkload[] {
+  const byName = (all: readonly Workload[]): Map<string, Workload> =>
+    new Map(all.map((one) => [nameWorkload(one), one]));
+  const [from, to] = [byName(facts.from), byName(facts.to)];
+  return [...new Set([...from.keys(), ...to.keys()])].sort().map((workload) => {
+    const pair = { name: workload, source: from.get(workload), twin: to.get(workload) };
+    return {
+      workload,
+      from: describeState(pair.source),
+      to: describeState(pair.twin),
+      ...judge(pair, facts),
+    };
+  });
+}
+
+function describeState(workload: Workload | undefined): string {
+  if (workload === undefined) return 'missing';
+  if (hasReplicas(workload)) return countOf(workload.spec?.replicas ?? 1, 'replica');
+  return isRunning(workload) ? 'active' : 'suspended';
+}
+
+interface Pair {
+  name: string;
+  source: Workload | undefined;
+  twin: Workload | undefined;
+}
+
+function judge(pair: Pair, facts: CoverageFacts): Finding {
+  const { name, source, twin } = pair;
+  if (facts.exclude.includes(name)) return { result: 'Excluded' };
+  const owner = [source, twin].map((one) => one && nameOwner(one.metadata)).find(Boolean);
+  if (owner !== undefined) return { result: 'Owned', message: `it is left to ${owner}` };
+  const writes = facts.writes.filter((one) => nameWorkload(one) === name);
+  const isStarted = writes.some((write) => starts(write, twin));
+  const running = [source, twin].filter((one) => one !== undefined && isRunning(one));
+  if (!isStarted && running.length === 0) return { result: 'Idle', message: 'it runs on neither cluster' };
+  const findings = [
+    ...checkTwin(pair, writes, facts),
+    ...(isStarted || running.length === 2 ? [] : [notStarted(facts)]),
+  ];
+  const result = [...COVERAGE_GAPS, 'NotChecked'].find((worst) =>
+    findings.some((one) => one.result === worst),
+  );
+  return {
+    result: result ?? 'Covered',
+    message: findings.map(({ message }) => message).join('; ') || undefined,
+  };
+}
+
+const hasPods = (write: Workload): boolean => listContainers(podSpecOf(write)).length > 0;
+
+/** A write that does not name the field leaves a twin as it is, and gives a new object the default. */
+function starts(write: Workload, twin: Workload | undefined): boolean {
+  const field = hasReplicas(write) ? write.spec?.replicas : write.spec?.suspend;
+  return (field !== undefined || (twin === undefined && hasPods(write))) && isRunning(write);
+}
+
+const notStarted = ({ destination, unknownStep }: CoverageFacts): Finding =>
+  unknownStep === undefined
+    ? { result: 'NotStarted', message: `no step starts it in ${destination}` }
+    : { result: 'NotChecked', message: `only a run shows whether action "${unknownStep}" starts it` };
+
+function checkTwin({ source, twin }: Pair, writes: readonly Workload[], facts: CoverageFacts): Finding[] {
+  const planned = writes.findLast(hasPods);
+  const effective = twin ?? planned;
+  if (effective === undefined)
+    return facts.unknownStep === undefined
+      ? [{ result: 'TwinMissing', message: `it does not exist in ${facts.destination}` }]
+      : [];
+  return [
+    ...checkDependencies(effective, facts),
+    ...(source === undefined || planned !== undefined ? [] : checkImages(source, effective, facts)),
+  ];
+}
+
+function checkDependencies(twin: Workload, { present, writes, destination }: CoverageFacts): Finding[] {
+  const missing = listPodReferences(podSpecOf(twin))
+    .filter(({ kind, name }) => present.get(kind)?.has(name) === false)
+    .filter(({ kind, name }) => !writes.some((write) => write.kind === kind && write.metadata.name === name))
+    .map(({ kind, name }) => `${kind} ${name}`);
+  if (missing.length === 0) return [];
+  return [
+    {
+      result: 'DependencyMissing',
+      message: `${destination} lacks its ${formatTruncatedList(missing, MAX_NAMED)}`,
+    },
+  ];
+}
+
+/** Sites often pull from registries of their own, so only the last part of the name and the tag or digest count. */
+const withoutRegistry = (image = 'no image'): string => image.slice(image.lastIndexOf('/') + 1);
+
+function checkImages(source: Workload, twin: Workload, { destination }: CoverageFacts): Finding[] {
+  const theirs = new Map(listContainers(podSpecOf(twin)).map(({ name, image }) => [name, image]));
+  return listContainers(podSpecOf(source))
+    .map(({ name, image }) => ({
+      name,
+      wanted: withoutRegistry(image),
+      found: withoutRegistry(theirs.get(name)),
+    }))
+    .filter(({ wanted, found }) => wanted !== found)
+    .map(({ name, wanted, found }) => ({
+      result: 'OtherImage',
+      message: `container ${name} has ${found} in ${destination}, not ${wanted}`,
+    }));
+}

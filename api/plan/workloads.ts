@@ -1,0 +1,111 @@
+/** The kinds that make up an application, as `drover init` and the coverage check read them. */
+import type { ObjectMeta } from '../core/schema.js';
+
+export const WORKLOAD_TYPES = [
+  { apiVersion: 'apps/v1', kind: 'StatefulSet' },
+  { apiVersion: 'apps/v1', kind: 'Deployment' },
+  { apiVersion: 'apps/v1', kind: 'DaemonSet' },
+  { apiVersion: 'batch/v1', kind: 'CronJob' },
+] as const;
+
+export interface Reference {
+  name?: string | undefined;
+  optional?: boolean | undefined;
+}
+
+export interface Container {
+  name?: string;
+  image?: string;
+  restartPolicy?: string;
+  resources?: { requests?: Record<string, string>; limits?: Record<string, string> };
+  env?: { valueFrom?: { secretKeyRef?: Reference; configMapKeyRef?: Reference } }[];
+  envFrom?: { secretRef?: Reference; configMapRef?: Reference }[];
+}
+
+export interface PodSpec {
+  serviceAccountName?: string;
+  initContainers?: Container[];
+  containers?: Container[];
+  volumes?: {
+    secret?: { secretName?: string; optional?: boolean };
+    configMap?: Reference;
+    persistentVolumeClaim?: { claimName?: string };
+    projected?: { sources?: { secret?: Reference; configMap?: Reference }[] };
+  }[];
+}
+
+interface WithTemplate {
+  template?: { spec?: PodSpec };
+}
+
+export interface Workload {
+  apiVersion?: string;
+  kind?: string;
+  metadata: ObjectMeta;
+  spec?: WithTemplate & {
+    replicas?: number;
+    suspend?: boolean;
+    selector?: { matchLabels?: Record<string, string> };
+    jobTemplate?: { spec?: WithTemplate };
+    volumeClaimTemplates?: { metadata?: { name?: string } }[];
+  };
+}
+
+export const nameWorkload = ({ kind, metadata }: Pick<Workload, 'kind' | 'metadata'>): string =>
+  `${kind}/${metadata.name}`;
+
+export const hasReplicas = ({ kind }: Pick<Workload, 'kind'>): boolean =>
+  kind === 'Deployment' || kind === 'StatefulSet';
+
+export const isRunning = (workload: Workload): boolean =>
+  hasReplicas(workload) ? (workload.spec?.replicas ?? 1) > 0 : workload.spec?.suspend !== true;
+
+export const podSpecOf = ({ spec }: Workload): PodSpec =>
+  (spec?.jobTemplate?.spec ?? spec)?.template?.spec ?? {};
+
+export const listContainers = ({ initContainers = [], containers = [] }: PodSpec): Container[] => [
+  ...initContainers,
+  ...containers,
+];
+
+/** An operator would put back whatever a plan changes in such an object. Some do not mark themselves as its controller. */
+export function nameOwner({ ownerReferences = [] }: ObjectMeta): string | undefined {
+  const owner = ownerReferences.find(({ controller }) => controller) ?? ownerReferences[0];
+  return owner && `${owner.kind}/${owner.name}`;
+}
+
+/** The objects of the core API without which a pod does not start. */
+export function listPodReferences(pod: PodSpec): { kind: string; name: string }[] {
+  const { serviceAccountName, volumes = [] } = pod;
+  const values = listContainers(pod).flatMap(({ env = [] }) => env.map(({ valueFrom }) => valueFrom));
+  const sources = listContainers(pod).flatMap(({ envFrom = [] }) => envFrom);
+  const projected = volumes.flatMap((volume) => volume.projected?.sources ?? []);
+  const byKind: Record<string, (Reference | undefined)[]> = {
+    ServiceAccount: [{ name: serviceAccountName }],
+    Secret: [
+      ...values.map((value) => value?.secretKeyRef),
+      ...sources.map(({ secretRef }) => secretRef),
+      ...volumes.map(({ secret }) => ({ ...secret, name: secret?.secretName })),
+      ...projected.map(({ secret }) => secret),
+    ],
+    ConfigMap: [
+      ...values.map((value) => value?.configMapKeyRef),
+      ...sources.map(({ configMapRef }) => configMapRef),
+      ...[...volumes, ...projected].map(({ configMap }) => configMap),
+    ],
+    PersistentVolumeClaim: volumes.map(({ persistentVolumeClaim }) => ({
+      name: persistentVolumeClaim?.claimName,
+    })),
+  };
+  return Object.entries(byKind).flatMap(([kind, references]) => {
+    const names = new Set(references.flatMap((one) => (one?.optional === true ? [] : (one?.name ?? []))));
+    return [...names].map((name) => ({ kind, name }));
+  });
+}
+
+export const POD_REFERENCE_KINDS = [
+  'ServiceAccount',
+  'Secret',
+  'ConfigMap',
+  'PersistentVolumeClaim',
+] as const;

@@ -1,0 +1,38 @@
+/** One of the two moves of an application, with what the generators of its files share. */
+import { shortenDnsLabel } from '../../../../api/plan/naming.js';
+import { nameWorkload } from '../../../../api/plan/workloads.js';
+import { chooseReplicas, type Application } from './application.js';
+import { isSafeToResume, type Syncer } from './gitops.js';
+import type { Site } from './site.js';
+
+export interface Direction {
+  app: Application;
+  from: Site;
+  to: Site;
+}
+
+export type Side = 'from' | 'to';
+
+const MAX_NAME_LENGTH = 63;
+
+export const nameAfter = (...parts: string[]): string => shortenDnsLabel(parts.join('-'), MAX_NAME_LENGTH);
+
+export const namePlan = ({ namespace }: Application, to: Site): string => nameAfter(namespace, 'to', to.name);
+
+/** A workflow gets the name of a kubeconfig Secret as a parameter, so that both plans can use it. */
+export const buildTarget = (direction: Direction, side: Side): object | undefined =>
+  direction[side].isOwn ? undefined : { kubeconfigSecretRef: { name: `{{ .params.${side} }}` } };
+
+/** Those that apply something that the plan changes. */
+export function listSyncers({ stopped, cronJobs }: Application, { gitOps }: Site): Syncer[] {
+  const changed = new Set([...stopped, ...cronJobs].map(nameWorkload));
+  return gitOps.syncers.filter(({ workloads }) => workloads.some((one) => changed.has(nameWorkload(one))));
+}
+
+export function listResumedSyncers(app: Application, to: Site): Syncer[] {
+  const started = new Map<string, number | boolean>([
+    ...app.started.map((one) => [nameWorkload(one), chooseReplicas(one, to)] as const),
+    ...app.cronJobs.map((one) => [nameWorkload(one), false] as const),
+  ]);
+  return listSyncers(app, to).filter((syncer) => isSafeToResume(syncer, started));
+}

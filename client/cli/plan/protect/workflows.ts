@@ -1,0 +1,237 @@
+/** The actions that move the workloads of an application in one direction (O12.15). */
+import { nameWorkload } from '../../../../api/plan/workloads.js';
+import type { ObjectKey } from '../../../../kube/object.js';
+import { chooseReplicas, KEDA_PAUSE, KEDA_PAUSE_AT } from './application.js';
+import { COMMENT, formatObjectList } from './commented-yaml.js';
+import {
+  buildTarget,
+  listResumedSyncers,
+  listSyncers,
+  nameAfter,
+  type Direction,
+  type Side,
+} from './direction.js';
+import { buildSyncSpec, type Syncer } from './gitops.js';
+import { SCALED_OBJECT, type LiveWorkload } from './site.js';
+
+export type GeneratedAction = { name: string } & Record<string, unknown>;
+
+/** Few enough that one action writes them within its emergency limit. */
+const GROUP_SIZE = 25;
+const TOLERATED = { timeout: '10s', retryLimit: 0, tolerateFailure: true };
+/** Longer than a pod's default grace period. */
+const TOLERATED_POD_WAIT = { ...TOLERATED, timeout: '40s' };
+
+const OWNER = 'object.metadata.ownerReferences[0].name';
+/** How to find the pods of named workloads, whatever labels they share with others. */
+const POD_RULES: Record<string, { label: string; ownerName: string }> = {
+  Deployment: {
+    label: 'pod-template-hash',
+    ownerName: 'name + "-" + object.metadata.labels["pod-template-hash"]',
+  },
+  StatefulSet: { label: 'statefulset.kubernetes.io/pod-name', ownerName: 'name' },
+};
+
+const toManifest = (
+  { apiVersion, kind, namespace, name }: Partial<ObjectKey>,
+  more: object,
+  metadata?: object,
+): object => ({
+  apiVersion,
+  kind,
+  metadata: { namespace, name, ...metadata },
+  ...more,
+});
+
+const toKey = ({ apiVersion, kind, metadata: { namespace, name } }: LiveWorkload): Partial<ObjectKey> => ({
+  apiVersion,
+  kind,
+  namespace,
+  name,
+});
+
+/** Splits items into the groups of one action each, and numbers the further ones. */
+function splitInGroups<T>(name: string, items: readonly T[]): { name: string; items: T[] }[] {
+  return Array.from({ length: Math.ceil(items.length / GROUP_SIZE) }, (_, index) => ({
+    name: index === 0 ? name : `${name}-${index + 1}`,
+    items: items.slice(index * GROUP_SIZE, (index + 1) * GROUP_SIZE),
+  }));
+}
+
+const groupByKind = (
+  workloads: readonly LiveWorkload[],
+): { name: string; kind: string; items: LiveWorkload[] }[] =>
+  ['StatefulSet', 'Deployment'].flatMap((kind) =>
+    splitInGroups(
+      `${kind.toLowerCase()}s`,
+      workloads.filter((one) => one.kind === kind),
+    ).map((group) => ({ ...group, kind })),
+  );
+
+/** Every step at the old site has a short limit in an Emergency run, which goes on without it. */
+const buildStep = (direction: Direction, side: Side, name: string, type: string): GeneratedAction => ({
+  name,
+  type,
+  target: buildTarget(direction, side),
+  emergency: side === 'from' ? TOLERATED : undefined,
+});
+
+const buildPatch = (
+  direction: Direction,
+  side: Side,
+  name: string,
+  objects: object[],
+  fields?: object,
+): GeneratedAction => ({
+  ...buildStep(direction, side, name, 'KubernetesResource'),
+  resource: { operation: 'Patch', ...fields, manifest: formatObjectList(objects) },
+});
+
+const buildPatches = (direction: Direction, side: Side, name: string, objects: object[]): GeneratedAction[] =>
+  splitInGroups(name, objects).map((group) => buildPatch(direction, side, group.name, group.items));
+
+const withComment = (comment: string, [first, ...others]: GeneratedAction[]): GeneratedAction[] =>
+  first === undefined ? [] : [{ [COMMENT]: comment, ...first }, ...others];
+
+const listSyncPatches = (syncers: readonly Syncer[], isActive: boolean): object[] =>
+  syncers.map(({ key }) => toManifest(key, { spec: buildSyncSpec(key, isActive) }));
+
+const listCronPatches = ({ app }: Direction, suspend: boolean): object[] =>
+  app.cronJobs.map((one) => toManifest(toKey(one), { spec: { suspend } }));
+
+const listKedaPatches = ({ app }: Direction, annotations: object): object[] =>
+  app.scaledObjects.map(({ metadata: { namespace, name } }) =>
+    toManifest({ ...SCALED_OBJECT, namespace, name }, {}, { annotations }),
+  );
+
+const after = (earlier: readonly GeneratedAction[], actions: GeneratedAction[]): GeneratedAction[] =>
+  earlier.length === 0
+    ? actions
+    : actions.map((action) => ({ ...action, dependsOn: earlier.map(({ name }) => name) }));
+
+/** Ends a workflow that writes at the new site. */
+const buildRevertGuard = (direction: Direction): GeneratedAction => ({
+  [COMMENT]:
+    'Only a revert runs this. If the old site does not answer, it stops before it touches the new one.',
+  name: 'old-site-answers',
+  type: 'Wait',
+  hookType: 'pre-rollback',
+  target: buildTarget(direction, 'from'),
+  timeout: '10s',
+  retryPolicy: { limit: 0 },
+  wait: {
+    for: { apiVersion: 'v1', kind: 'Namespace', name: direction.app.namespace },
+    condition: 'object != null',
+  },
+});
+
+export function buildSuspendActions(direction: Direction): GeneratedAction[] {
+  const { app, from, to } = direction;
+  const atOld = buildPatches(
+    direction,
+    'from',
+    'suspend-old-gitops',
+    listSyncPatches(listSyncers(app, from), false),
+  );
+  const atNew = buildPatches(
+    direction,
+    'to',
+    'suspend-new-gitops',
+    listSyncPatches(listSyncers(app, to), false),
+  );
+  const cronJobs = buildPatches(direction, 'from', 'suspend-cronjobs', listCronPatches(direction, true));
+  const keda = buildPatches(
+    direction,
+    'from',
+    'pause-keda',
+    listKedaPatches(direction, { [KEDA_PAUSE]: 'true' }),
+  );
+  const jobs = app.cronJobs.map((one) => ({
+    ...buildStep(direction, 'from', nameAfter('jobs-of', one.metadata.name), 'Wait'),
+    timeout: '15m',
+    wait: { for: toKey(one), condition: '!has(object.status.active)' },
+  }));
+  return [
+    ...withComment('GitOps would put back the replica counts on both sites.', [...atOld, ...atNew]),
+    ...after(atOld, [...cronJobs, ...keda]),
+    ...withComment('Suspending a CronJob does not end the Jobs that it has started.', after(cronJobs, jobs)),
+    ...(atNew.length === 0 ? [] : [buildRevertGuard(direction)]),
+  ];
+}
+
+export function buildStopActions(direction: Direction): GeneratedAction[] {
+  const { stopped, namespace } = direction.app;
+  return groupByKind(stopped).flatMap(({ name, kind, items }, index) => {
+    const objects = items.map((one) => toManifest(toKey(one), { spec: { replicas: 0 } }));
+    const stop = buildPatch(direction, 'from', `stop-${name}`, objects, { subresource: 'scale' });
+    const { label, ownerName } = POD_RULES[kind] ?? {};
+    const names = items.map(({ metadata }) => JSON.stringify(metadata.name)).join(', ');
+    const wait = {
+      ...buildStep(direction, 'from', `pods-of-${name}`, 'Wait'),
+      emergency: TOLERATED_POD_WAIT,
+      dependsOn: [stop.name],
+      timeout: '10m',
+      wait: {
+        for: {
+          apiVersion: 'v1',
+          kind: 'Pod',
+          namespace,
+          selector: { matchExpressions: [{ key: label, operator: 'Exists' }] },
+        },
+        allowEmpty: true,
+        condition: [
+          'object.status.phase in ["Succeeded", "Failed"] || !has(object.metadata.ownerReferences) ||',
+          `![${names}].exists(name, ${OWNER} == ${ownerName})`,
+        ].join('\n'),
+      },
+    };
+    if (index > 0) return [stop, wait];
+    return [
+      ...withComment('A HorizontalPodAutoscaler leaves a workload at zero replicas alone.', [stop]),
+      ...withComment('A terminating pod can still write.', [wait]),
+    ];
+  });
+}
+
+export function buildStartActions(direction: Direction): GeneratedAction[] {
+  const { app, to } = direction;
+  const fields = { subresource: 'scale', onlyIfStopped: true, onConflict: 'Overwrite' };
+  const starts = groupByKind(app.started).map(({ name, items }) => {
+    const objects = items.map((one) =>
+      toManifest(toKey(one), { spec: { replicas: chooseReplicas(one, to) } }),
+    );
+    return buildPatch(direction, 'to', `start-${name}`, objects, fields);
+  });
+  return [
+    ...buildPatches(
+      direction,
+      'to',
+      'resume-keda',
+      listKedaPatches(direction, { [KEDA_PAUSE]: null, [KEDA_PAUSE_AT]: null }),
+    ),
+    ...withComment(
+      'A workload that already runs keeps its replicas. A revert stops the others, also if they have been scaled since.',
+      starts,
+    ),
+    buildRevertGuard(direction),
+  ];
+}
+
+export const buildWaitActions = (direction: Direction): GeneratedAction[] =>
+  direction.app.started.map((one) => ({
+    ...buildStep(direction, 'to', nameAfter(nameWorkload(one).replace('/', '-').toLowerCase()), 'Wait'),
+    timeout: '10m',
+    wait: { for: toKey(one), ready: true },
+  }));
+
+export function buildResumeActions(direction: Direction): GeneratedAction[] {
+  const syncers = listResumedSyncers(direction.app, direction.to);
+  const actions = [
+    ...buildPatches(direction, 'to', 'resume-cronjobs', listCronPatches(direction, false)),
+    ...withComment(
+      'Only those whose manifests cannot reset the replica counts.',
+      buildPatches(direction, 'to', 'resume-gitops', listSyncPatches(syncers, true)),
+    ),
+  ];
+  return actions.length === 0 ? [] : [...actions, buildRevertGuard(direction)];
+}

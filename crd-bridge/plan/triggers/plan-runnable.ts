@@ -1,0 +1,47 @@
+/** The condition that says whether a trigger's plan would accept its executions now (O8.5). */
+import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
+import type { DRTrigger } from '../../../api/plan/schema/trigger.js';
+import { buildTriggeredSpec } from '../../../api/plan/triggers/execution-spec.js';
+import { PLAN_RUNNABLE } from '../../../api/plan/triggers/names.js';
+import { triggerPlanNotFound } from '../../../api/plan/triggers/validate.js';
+import type { DRPlan } from '../../../api/plan/types.js';
+import type { ConditionUpdate } from '../../core/status/conditions.js';
+import { checkReadinessGate } from '../readiness/gate.js';
+import { executionIdentityOf } from '../start/identity.js';
+import { checkPlanPhase } from '../start/plan-checks.js';
+
+/** A run that holds the plan is left out, because it ends by itself. */
+export function buildPlanRunnableCondition(
+  { metadata, spec }: DRTrigger,
+  plan: DRPlan | undefined,
+): ConditionUpdate {
+  const execution = { metadata, spec: buildTriggeredSpec(spec) };
+  const refusal =
+    plan === undefined
+      ? triggerPlanNotFound(spec)
+      : (checkPlanPhase(execution, plan, executionIdentityOf(execution)) ??
+        checkReadinessGate(execution, plan));
+  const base = { type: PLAN_RUNNABLE, observedGeneration: metadata.generation ?? 0 };
+  if (refusal === undefined)
+    return {
+      ...base,
+      status: 'True',
+      reason: 'Runnable',
+      message: `plan "${spec.planRef}" accepts its runs`,
+    };
+  // A trigger cannot set the fields that the refusal suggests.
+  const message =
+    refusal.reason === 'PlanExecuted'
+      ? `plan "${spec.planRef}" is Executed, so the runs of this trigger are rejected; revert it, or run a plan that its spec.reversedBy names`
+      : refusal.message;
+  return { ...base, status: 'False', reason: refusal.reason, message };
+}
+
+/** Everything of a plan that a trigger's conditions depend on. */
+export const describePlanState = (plan: DRPlan): string =>
+  [
+    plan.metadata.generation,
+    plan.status?.phase,
+    plan.status?.reversalBegunBy,
+    findRecoveryReady(plan)?.status,
+  ].join();
