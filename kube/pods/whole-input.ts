@@ -12,12 +12,13 @@ import type { CommandEnd, ExecOptions, PodCommand } from './pod-exec.js';
 import { commandNotStarted, execInPod } from './pod-exec.js';
 
 const REFUSED = 126;
+const KILLED = 137;
 const REFUSAL = /\ndrover: not started: (.*)\n$/;
 
 /** The shell or `env` exits with such a code if the program could not start, or if the shell was killed. */
 export const isShellExitCode = (code: number): boolean => code >= REFUSED;
 
-/** In escaped input, a digit follows every backslash. */
+/** In escaped input, a digit follows every backslash. `printf %b` stops at this one, which saves a copy of the input. */
 const END_MARK = '\\c';
 
 const SIGNALS = 'HUP INT QUIT TERM USR1 USR2';
@@ -62,7 +63,12 @@ const READ_THEN_START = [
   // The runtime gives a command its own process group. Without setsid, the traps outlast a signal to that group.
   'command -v setsid > /dev/null && set -- setsid "$@"',
   `trap : ${SIGNALS}`,
-  `(trap '' PIPE ${SIGNALS}; printf %b "\${drover_input%??}" || :) 2> /dev/null | (exec "$@")`,
+  // A writer that is killed, as when memory runs out, ends the input early without the command noticing.
+  "drover_whole=; trap 'drover_whole=true' ALRM",
+  `(trap '' PIPE ${SIGNALS}; printf %b "$drover_input"; kill -s ALRM $$) 2> /dev/null | (exec "$@")`,
+  'drover_code=$?',
+  '[ -n "$drover_whole" ] && exit $drover_code',
+  `echo 'drover: the input was cut off, perhaps for lack of memory' >&2; exit ${KILLED}`,
 ].join('\n');
 
 /** Only printable ASCII passes every shell unchanged in every locale. `printf %b` reverses this. */

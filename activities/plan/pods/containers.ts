@@ -88,6 +88,8 @@ const mayWait = ({ until }: ExecAction, { hasRetriesLeft }: Attempt): boolean =>
   hasRetriesLeft === true && until === undefined;
 
 /** A pod with an ordinal, as in a StatefulSet, comes back under its name and with its volumes. */
+export const canReturn = (name: string): boolean => /-\d+$/.test(name);
+
 const listAwaited = (
   preference: PodPreference,
   pods: readonly Pod[],
@@ -95,7 +97,7 @@ const listAwaited = (
   attempt: Attempt,
 ): string[] =>
   listMissing(preference, pods).filter(
-    (name) => preference.isRequired || (mayWait(exec, attempt) && /-\d+$/.test(name)),
+    (name) => preference.isRequired || (mayWait(exec, attempt) && canReturn(name)),
   );
 
 async function findPods(

@@ -103,7 +103,7 @@ export const kubernetesResource = {
   title: 'The objects (type KubernetesResource).',
   preflight: 'writes',
   operations: OPERATIONS,
-  undoesPatchWith: ['selector', 'subresource'],
+  undoesPatchWith: ['selector', 'subresource', 'onConflict'],
   revision2Fields: ['selector', 'subresource', 'onConflict'],
   revision3Fields: ['gracePeriodSeconds'],
   revision4Fields: ['onlyIfStopped'],

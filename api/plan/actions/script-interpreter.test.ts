@@ -20,6 +20,7 @@ describe('the interpreter of a script [S11.7]', () => {
   it.each([
     ['true', ['sh', '-eu']],
     [' #!/bin/bash', ['sh', '-eu']],
+    ['\n#!/usr/bin/python3', ['/usr/bin/python3']],
     ['#!/bin/sh -', ['sh', '-eu']],
     ['#!/bin/busybox sh -x\r\n', ['sh', '-x', '-eu']],
     ['#! /usr/bin/python3', ['/usr/bin/python3']],

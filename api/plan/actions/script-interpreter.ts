@@ -25,7 +25,7 @@ type Interpreter = { kind: 'shell' | 'program'; words: string[] };
 
 function findInterpreter({ source, command }: Script): Interpreter {
   if (command !== undefined) return { kind: 'program', words: command };
-  const [, program, argument = ''] = /^#![ \t]*(\S+)(.*)/.exec(source) ?? [];
+  const [, program, argument = ''] = /^\n*#![ \t]*(\S+)(.*)/.exec(source) ?? [];
   if (program === undefined) return { kind: 'program', words: ['sh', '-eu'] };
   const words = [program, ...(argument.replace(/\s#.*/, '').match(/\S+/g) ?? [])];
   const [shell = '', ...options] = words.slice(words.findIndex((word) => !LEADS_TO_SHELL.test(word)));

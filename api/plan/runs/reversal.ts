@@ -1,4 +1,4 @@
-/** When a run of another plan is the way back from a plan's runs (S5.64). */
+/** When a run of another plan is the way back from a plan's runs (S5.66). */
 import type { DRPlanExecution, DRPlanStatus } from '../types.js';
 
 /** Whether a run's effects no longer count as its own, after a revert or a failback. */

@@ -5,7 +5,7 @@ import type { PlanLookup } from './nesting.js';
 
 export const REVERSING_PLAN_NOT_FOUND = 'ReversingPlanNotFound';
 
-/** A wrong name only warns, because it must not make a failover Invalid (S5.64). */
+/** A wrong name only warns, because it must not make a failover Invalid (S5.66). */
 export function checkReversedBy(
   { namespace, name: own, spec }: { namespace: string; name: string; spec: DRPlanSpec },
   lookup: PlanLookup | undefined,

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import { compileWork } from '../start/work.js';
 import { createHistory, writeDeployment, type SampleStep } from '../testing/histories.js';
-import { findActionsOfAttempts, findRunBeneath } from './left-to-attempts.js';
+import { findActionsOfAttempts, findRunBeneath, withPodsLeftByNewerRuns } from './left-to-attempts.js';
 
 const request = (path: string) => ({
   type: 'HTTP',
@@ -62,4 +62,20 @@ it.each([
   const next = { metadata: { ...run.metadata, name: 'next', uid: 'next' }, spec: { ...run.spec, mode } };
   expect(await findRunBeneath(history.deps, next, undefined)).toBe(expected);
   expect(await findRunBeneath(history.deps, next, run)).toBeUndefined();
+});
+
+it.each([
+  ['LeftToAttempt', ['db-0', 'db-1']],
+  ['SkippedByUser', ['db-0']],
+])('the rollback of an attempt, if the newer revert has skipped its own with %s [S11.16]', async (reason, pods) => {
+  const history = createHistory();
+  const command = (status) => ({ type: 'Exec', exec: { command: ['fence'] }, status });
+  const { run } = history.add('first', [command({ outputs: { execPods: ['db-0'] } }), failed], { plan: 'p' });
+  history.add('second', [command({ outputs: { execPods: ['db-0', 'db-1'] } })], {
+    plan: 'p',
+    status: { revertedBy: { name: 'undo' } },
+  });
+  history.add('undo', [command({ phase: 'Skipped', reason })], { plan: 'p', spec: { operationType: 'Revert' } });
+  const { status } = await withPodsLeftByNewerRuns(history.deps, run);
+  expect(listActionStatuses(status?.stageStatuses)[0]?.outputs?.execPods).toEqual(pods);
 });

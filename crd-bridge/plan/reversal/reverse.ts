@@ -1,5 +1,5 @@
 /**
- * Records on runs and plans that a failback has reversed them (S5.64). The end of the failback does so at once. The plan's
+ * Records on runs and plans that a failback has reversed them (S5.66). The end of the failback does so at once. The plan's
  * reconciler derives the same from the runs, which covers a crash, a restore, and a `reversedBy` that is added later.
  */
 import type { DRPlan } from '../../../api/plan/types.js';

@@ -1,4 +1,4 @@
-/** Decides which runs a failback reverses (S5.64). The functions are pure. */
+/** Decides which runs a failback reverses (S5.66). The functions are pure. */
 import { isRealRun } from '../../../api/plan/effects/recorded.js';
 import type { RunGraph } from '../../../api/plan/runs/graph.js';
 import {

@@ -49,7 +49,7 @@ import { stopOverlappingDrills } from '../drill/give-way.js';
 import { preemptDrill } from '../drill/preempt.js';
 import { avoidRealRuns, awaitOuterRealRun } from '../drill/real-runs.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
-import { findActionsOfAttempts, findRunBeneath } from '../effects/left-to-attempts.js';
+import { findActionsOfAttempts, findRunBeneath, withPodsLeftByNewerRuns } from '../effects/left-to-attempts.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
@@ -222,7 +222,7 @@ async function lockAndPrepare(
   if (!located.ok) throw new StartRejectedError(located.refusal);
   const compiled =
     predecessor === undefined
-      ? compileWork(snapshot, target, execution.spec, {
+      ? compileWork(snapshot, target && (await withPodsLeftByNewerRuns(deps, target)), execution.spec, {
           // Without a journal, a restored cluster replaces the old one.
           cluster: deps.journal && deps.cluster,
           leftTo: target && (await findActionsOfAttempts(deps, execution, target, snapshot)),

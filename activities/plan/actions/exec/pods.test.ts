@@ -167,7 +167,7 @@ describe('a rollback [S11.16]', () => {
       [pod('db-0')],
       'db-0 db-1',
       { kind: 'retry', pods: 'db-0' },
-      { kind: 'succeeded', isUnproven: true },
+      { kind: 'succeeded', reason: 'OtherPod' },
     ],
     ['All', [pod('web-a')], 'web-a web-b', { isUnproven: true }, { isUnproven: true, reason: undefined }],
   ])(

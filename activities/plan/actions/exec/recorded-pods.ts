@@ -11,7 +11,7 @@ import { OTHER_POD } from '../../../../api/plan/undo/undo.js';
 import type { PermanentFailure } from '../../../core/attempt-failure.js';
 import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt } from '../../attempt/handler.js';
-import type { PodPreference } from '../../pods/containers.js';
+import { canReturn, type PodPreference } from '../../pods/containers.js';
 import type { CommandResult } from './command-result.js';
 
 export interface RecordedPods {
@@ -81,7 +81,7 @@ export function withMissedPods(
   const [changed, others] = [missed, reached].map((pods) => formatTruncatedList(pods, MAX_NAMED));
   if (preference !== undefined && reached.every((name) => names.includes(name))) {
     const message = `it ran in ${others}; the action also ran in pod ${changed}, which is gone, so check any volume of that pod`;
-    return { ...result, isUnproven: true, message };
+    return { ...result, message, ...(missed.some(canReturn) ? { reason: OTHER_POD } : { isUnproven: true }) };
   }
   const where = names.length === 0 ? 'a pod that is not recorded' : `pod ${changed}`;
   const message = `the action ran in ${where}, but its rollback only in ${others}; check that pod, and set exec.pod.reselect to true if any pod that matches the selector will do`;

@@ -81,7 +81,7 @@ const buildPatch = (
   side: Side,
   name: string,
   objects: object[],
-  fields?: object,
+  fields: object = { onConflict: 'Fail' },
 ): GeneratedAction => ({
   ...buildStep(direction, side, name, 'KubernetesResource'),
   resource: { operation: 'Patch', ...fields, manifest: formatObjectList(objects) },
