@@ -42,7 +42,7 @@ export interface StepRecords {
 
 /** @param subject identifies the record among those of the execution with this UID */
 export const nameStepRecord = (
-  purpose: 'command' | 'outputs' | 'streams',
+  purpose: 'command' | 'outputs' | 'streams' | 'undone',
   uid: string,
   subject: string,
 ): string => `drover-${purpose}-${uid}-${subject.replaceAll('/', '-')}`;

@@ -57,7 +57,7 @@ export async function runAtMostOnce(
   const prepared = await prepareCommand(exec, attempt);
   if ('kind' in prepared) return partial === undefined ? prepared : afterOtherPods(prepared, partial);
   if (partial === undefined && prepared.containers.length === 0)
-    return concludeOutcomes(prepared.unreached, prepared);
+    return concludeOutcomes([...prepared.undone, ...prepared.unreached], prepared);
 
   const earlier = partial?.soFar?.outcomes ?? [];
   const claim = buildClaim(prepared, earlier, attempt);

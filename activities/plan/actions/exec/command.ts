@@ -1,4 +1,5 @@
 /** Renders the command of an Exec, and runs it in each of its containers. */
+import { setMaxListeners } from 'node:events';
 import { createSecretRedactor } from '../../../../api/core/redact.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import { renderString } from '../../../../api/plan/template/render.js';
@@ -20,6 +21,7 @@ import { redactStreams } from './failure-output.js';
 import type { RecordedPods } from './recorded-pods.js';
 import { findRecordedPods, withMissedPods } from './recorded-pods.js';
 import { combineOutcomes } from './several-pods.js';
+import { readUndonePods, storeUndonePods } from './undone-pods.js';
 
 export type CommandAttempt = Attempt & PodContext & { drain: Drain };
 
@@ -27,6 +29,8 @@ export interface PreparedCommand extends CommandContext {
   containers: FoundContainer[];
   /** The pods in which it cannot start. Empty unless `isConcurrent`. */
   unreached: FoundContainers['unreached'];
+  /** The pods in which an earlier revert has run this rollback. */
+  undone: PodOutcome[];
   /** It reaches every running container, whatever happens in the others. */
   isConcurrent: boolean;
   recorded: RecordedPods | undefined;
@@ -49,7 +53,10 @@ export async function prepareCommand(
   const found = await findContainers(exec, attempt, recorded?.preference);
   if ('kind' in found) return found;
   const isConcurrent = task.direction === 'undo' || task.run.runMode === 'Emergency';
-  const { containers, unreached } = found;
+  const finished = await readUndonePods(exec, attempt);
+  const undone = finished.map((pod): PodOutcome => ({ pod, result: { kind: 'succeeded' } }));
+  const containers = found.containers.filter(({ pod }) => !finished.includes(pod.name));
+  const unreached = found.unreached.filter(({ pod }) => !finished.includes(pod));
   const [refused] = unreached;
   if (refused !== undefined && !isConcurrent) return refused.result;
   const command = exec.command.map((argument) => renderString(argument, scope));
@@ -60,7 +67,7 @@ export async function prepareCommand(
       `exec.command[${broken}] has a NUL character, which no argument can have; correct the value`,
     );
   const stdin = renderString(exec.stdin ?? '', withSecrets);
-  return { exec, containers, unreached, isConcurrent, recorded, command, stdin, redact, redactParts };
+  return { exec, containers, unreached, undone, isConcurrent, recorded, command, stdin, redact, redactParts };
 }
 
 export interface RunOptions {
@@ -83,13 +90,17 @@ export async function runCommand(
       ...attempt,
       signal: attempt.signal.aborted ? attempt.signal : signal,
     });
-  const outcomes = [...earlier];
+  // Each concurrent command listens to it.
+  setMaxListeners(0, signal);
+  const outcomes = [...earlier, ...prepared.undone.filter(({ pod }) => isNew(pod))];
   for (const batch of prepared.isConcurrent ? [containers] : containers.map((one) => [one])) {
     if (batch.length > 0 && !attempt.signal.aborted) attempt.beforeEffect();
     outcomes.push(...(await Promise.all(batch.map(run))));
     if (outcomes.at(-1)?.result.kind !== 'succeeded') break;
   }
-  return [...outcomes, ...prepared.unreached.filter(({ pod }) => isNew(pod))];
+  outcomes.push(...prepared.unreached.filter(({ pod }) => isNew(pod)));
+  await storeUndonePods(prepared.exec, outcomes, attempt);
+  return outcomes;
 }
 
 export const concludeOutcomes = (outcomes: readonly PodOutcome[], prepared: PreparedCommand): CommandResult =>

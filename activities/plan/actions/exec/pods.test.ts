@@ -179,6 +179,35 @@ describe('a rollback [S11.16]', () => {
     },
   );
 
+  it.each([false, true])('runs only in the open pods in the next revert (idempotent: %s)', async (idempotent) => {
+    const api = await servePodApi([pod('a'), pod('b')], (session) =>
+      session.exit(session.pod === 'b' && api.sessions.length <= 2 ? 1 : 0),
+    );
+    const action = exec({ select: 'All', idempotent });
+    const forward = { name: 'fence', phase: 'Succeeded', outputs: { execPods: ['a', 'b'] } };
+    const revert = (uid: string) =>
+      runStep(api.kube, action, {
+        run: { uid, target: { name: 'run', uid: 'forward' } },
+        task: { direction: 'undo', forward },
+        attempt: { custom: true, undoneAction: action },
+      });
+    expect((await revert('first')).kind).not.toBe('succeeded');
+    expect(await revert('second')).toMatchObject({ kind: 'succeeded', message: 'cli succeeded in a, b' });
+    expect(podsOf(api.sessions)).toEqual(['a', 'b', 'b']);
+  });
+
+  it('spares a pod that refused the command before a retry of Any found the right one', async () => {
+    const api = await servePodApi([pod('a')], (session) => session.exit(session.pod === 'a' ? 1 : 0));
+    let remembered: Memo | undefined;
+    const attempt = () =>
+      runStep(api.kube, exec({ select: 'Any', idempotent: true }), {
+        attempt: { remembered, remember: (memo) => (remembered = memo) },
+      });
+    expect(await attempt()).toMatchObject({ kind: 'retry', outputs: { execPods: ['a'] } });
+    api.objects[0] = pod('b');
+    expect(await attempt()).toMatchObject({ kind: 'succeeded', outputs: { execPods: ['b'] } });
+  });
+
   it('is not complete if the pods are unknown, and does not run if it needs them', async () => {
     expect(await rollBack({}, {}, swapped, {})).toMatchObject({ pods: 'b', reason: 'OtherPod' });
     expect(await rollBack({}, reselect(false), swapped, {})).toMatchObject({

@@ -24,7 +24,7 @@ export async function runRepeatable(exec: ExecAction, attempt: CommandAttempt): 
   const { run, listReached } = createPasses(exec, attempt);
   const { until } = exec;
   const { result, outcomes } = await (until === undefined ? run() : poll(run, { ...exec, until }, attempt));
-  return withFailureOutput(withOutputs(result, recordPods(exec, listReached(), attempt)), outcomes, attempt);
+  return withFailureOutput(withOutputs(result, recordPods(exec, listReached(result), attempt)), outcomes, attempt);
 }
 
 const listPods = (outcomes: readonly PodOutcome[], test: (result: CommandResult) => boolean): string[] =>
@@ -34,9 +34,13 @@ const listPods = (outcomes: readonly PodOutcome[], test: (result: CommandResult)
 function createPasses(
   exec: ExecAction,
   attempt: CommandAttempt,
-): { run: () => Promise<Pass>; listReached: () => string[] } {
+): { run: () => Promise<Pass>; listReached: (result: CommandResult) => string[] } {
   const recall = (field: string): string[] => String(attempt.remembered?.[field] ?? '').match(/\S+/g) ?? [];
   const reached = new Set(recall('reached'));
+  // With one pod at a time, a retry looks for the pod that accepts the command, such as the leader.
+  const refused = new Set(recall('refused'));
+  const isRefusal = (result: CommandResult): boolean =>
+    exec.select !== 'All' && result.kind === 'retry' && (result.outputs?.exec?.exitCode ?? 0) !== 0;
   const earlier = [
     ...recall('done').map((pod): PodOutcome => ({ pod, result: { kind: 'succeeded' } })),
     ...recall('failed').map((pod): PodOutcome => {
@@ -49,6 +53,7 @@ function createPasses(
     if (exec.pod.selector === undefined || exec.readOnly === true || isTooMany) return;
     attempt.remember({
       reached: [...new Set(pods)].join(' '),
+      refused: [...refused].join(' '),
       done: listPods(ended, ({ kind }) => kind === 'succeeded').join(' '),
       failed: listPods(ended, (result) => result.kind === 'failed' && hasEffect(result)).join(' '),
     });
@@ -61,13 +66,13 @@ function createPasses(
     // If the worker is lost, the command may have run in any of them.
     if (names.some((name) => !reached.has(name))) remember([...reached, ...names], earlier);
     const outcomes = await runCommand(prepared, attempt, { earlier });
-    for (const pod of listPods(outcomes, hasEffect)) reached.add(pod);
+    for (const { pod, result } of outcomes) if (hasEffect(result)) (isRefusal(result) ? refused : reached).add(pod);
     const result = concludeOutcomes(outcomes, prepared);
     if (result.kind !== 'succeeded' && exec.until === undefined)
       remember(reached, prepared.isConcurrent ? outcomes : []);
     return { result, outcomes };
   }
-  return { run, listReached: () => (isTooMany ? [] : [...reached]) };
+  return { run, listReached: ({ kind }) => (isTooMany ? [] : [...reached, ...(kind === 'succeeded' ? [] : refused)]) };
 }
 
 /** The timeout covers all attempts. An attempt that starts after it still runs the command once. */

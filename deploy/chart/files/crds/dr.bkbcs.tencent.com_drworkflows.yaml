@@ -228,7 +228,7 @@ spec:
                         message: "helmChart.operation Patch needs a rollback in the action: add one that undoes the patch"
                       - rule: "!has(self.subscription) || !has(self.subscription.operation) || self.subscription.operation != 'Patch' || has(self.rollback)"
                         message: "subscription.operation Patch needs a rollback in the action: add one that undoes the patch"
-                      - rule: "!has(self.resource) || !has(self.resource.operation) || self.resource.operation != 'Patch' || has(self.rollback) || has(self.resource.selector) || has(self.resource.subresource)"
+                      - rule: "!has(self.resource) || !has(self.resource.operation) || self.resource.operation != 'Patch' || has(self.rollback) || has(self.resource.selector) || has(self.resource.subresource) || has(self.resource.onConflict)"
                         message: "resource.operation Patch needs a rollback in the action: add one that undoes the patch"
                     type: object
                     properties:
