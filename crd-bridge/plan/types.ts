@@ -39,6 +39,8 @@ export interface ExecutionStub {
   isTouched?: true;
   /** Also set if no undo has finished. */
   hasUndoBegun?: true;
+  /** A Wait hook has stopped this revert before it changed anything. */
+  wasHeldBack?: true;
   isBehindJournal?: true;
   hasOpenRevertCheck?: true;
   /** Its own rollback has undone all but the work of Jobs. */

@@ -8,6 +8,8 @@ export interface ShellBlock {
   text: string;
   /** Why no test runs the block, from a `<!-- no-run: REASON -->` comment directly before it. */
   reason?: string;
+  /** What the page shows as its output, in a `text` block directly after it. */
+  output?: string;
 }
 
 /** How to run one shell block. Steps are in the same order as the page's blocks. */
@@ -45,11 +47,13 @@ export function findShellBlocks(page: string, text: string): ShellBlock[] {
     const [, indent = '', body = ''] = match;
     const before = text.slice(0, match.index);
     const reason = /<!-- no-run: ((?:(?!-->)[^])*?) -->\s*$/.exec(before)?.[1]?.replaceAll(/\s+/g, ' ');
+    const output = /^\s*```text\n([^]*?)^ *```/m.exec(text.slice(match.index + match[0].length));
     return {
       page,
       line: before.split('\n').length + 1,
       text: body.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
       ...(reason !== undefined && { reason }),
+      ...(output?.index === 0 && { output: output[1] }),
     };
   });
 }

@@ -217,7 +217,7 @@ describe.concurrent('an Executed plan', () => {
     const ended = await run(name, { runMode: 'Emergency' });
     expect(holdOf(ended)).toMatchObject({ status: 'False', reason: 'StepsOwed' });
     const plan = await untilPlanHas(name, 'StepsOwed');
-    expect(holdOf(plan).message).toContain(`drover continue ${ended.metadata.name} --repeat 0/0/0`);
+    expect(holdOf(plan).message).toContain(`drover continue ${ended.metadata.name} --owed`);
   });
 });
 

@@ -1,5 +1,5 @@
 /** Turns readings into conditions (S14.3, S14.4). */
-import { countOf } from '../../core/text.js';
+import { countOf, formatTruncatedList } from '../../core/text.js';
 import type { Reason } from '../reasons.js';
 import type { OwedStep } from '../runs/owed-steps.js';
 import type { ReadBackVerdict, Reading, Readings } from './types.js';
@@ -56,11 +56,9 @@ export function decideEffectsHold({ readings, unreadable, owed }: HoldFacts): Re
 }
 
 function describeOwed(owed: HoldFacts['owed']): string {
-  const commands = owed
-    .slice(0, MAX_NAMED)
-    .map(({ execution, path, position }) => `${path} ("drover continue ${execution} --repeat ${position}")`);
-  const more = owed.length > MAX_NAMED ? ` and ${owed.length - MAX_NAMED} more` : '';
-  return `tolerated and still owed: ${commands.join(', ')}${more}`;
+  const paths = owed.map(({ path }) => path);
+  const commands = [...new Set(owed.map(({ execution }) => `"drover continue ${execution} --owed"`))];
+  return `tolerated and still owed: ${formatTruncatedList(paths, MAX_NAMED)} (${formatTruncatedList(commands, MAX_NAMED)})`;
 }
 
 /** After an undo, a write that holds contradicts it. */

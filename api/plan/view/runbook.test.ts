@@ -91,6 +91,26 @@ describe('the runbook of a plan', () => {
     expect(JSON.stringify(stepOf(action))).not.toContain('canary');
   });
 
+  it("shows the plan's values, and no secret one [O10.15]", () => {
+    const params = { site: 'west', name: 'web', apiToken: 'canary' };
+    const plan = planOf({ globalParams: Object.entries(params).map(([name, value]) => ({ name, value })) });
+    const manifest =
+      '{ kind: Deployment, metadata: { name: "{{ .params.name }}", labels: { a: "{{ .params.apiToken }}" } }, spec: { replicas: 2 } }';
+    const action = {
+      name: 'start',
+      type: 'KubernetesResource',
+      target: { kubeconfigSecretRef: { name: '{{ .params.site }}' } },
+      resource: { operation: 'Patch', subresource: 'scale', manifest },
+    };
+    const parameters = Object.keys(params).map((name) => ({ name }));
+    const step = buildRunbook(plan, lookupOf({ parameters, actions: [action] }), [])[2];
+    expect([step.message, factsOf(step).Target]).toEqual([
+      expect.stringMatching(/^Scales Deployment web to 2/),
+      'the cluster of Secret west',
+    ]);
+    expect(JSON.stringify(step)).not.toContain('canary');
+  });
+
   it('has the findings of an action, and its newest duration that is known [O10.15]', () => {
     const findings = [
       {

@@ -50,8 +50,8 @@ function checkIsNewest(
   const { name, namespace, uid } = predecessor.metadata;
   const history = plan.status?.executionHistory ?? [];
   const place = history.findIndex((entry) => entry.uid === uid);
-  const present = graph
-    .ofPlan(namespace, plan.metadata.name)
+  const runs = graph.ofPlan(namespace, plan.metadata.name);
+  const present = runs
     .filter(({ spec, status }) => spec.runMode !== 'Preview' && !isFencedDrill(status))
     .map(({ metadata, spec, status }) => ({
       ...metadata,
@@ -72,7 +72,9 @@ function checkIsNewest(
   const siblings = findSiblings(graph, predecessor).uids;
   // The clock of another site can make an earlier part look later.
   const own = [execution.metadata, ...(predecessor.status?.continues?.parts ?? [])].map((one) => one.uid);
-  const newest = later.find((entry) => !own.includes(entry.uid) && !siblings.has(entry.uid));
+  const heldBack = runs.filter(({ stub }) => stub?.wasHeldBack === true).map(({ metadata }) => metadata.uid);
+  const ignored = new Set([...own, ...siblings, ...heldBack]);
+  const newest = later.find((entry) => !ignored.has(entry.uid));
   if (newest === undefined) return undefined;
   const isRevert = newest.operationType === 'Revert';
   const remedy = isRevert ? 'it is a Revert, so finish reverting' : `go on with "${newest.name}"`;

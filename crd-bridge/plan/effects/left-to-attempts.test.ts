@@ -67,15 +67,23 @@ it.each([
 it.each([
   ['LeftToAttempt', ['db-0', 'db-1']],
   ['SkippedByUser', ['db-0']],
-])('the rollback of an attempt, if the newer revert has skipped its own with %s [S11.16]', async (reason, pods) => {
-  const history = createHistory();
-  const command = (status) => ({ type: 'Exec', exec: { command: ['fence'] }, status });
-  const { run } = history.add('first', [command({ outputs: { execPods: ['db-0'] } }), failed], { plan: 'p' });
-  history.add('second', [command({ outputs: { execPods: ['db-0', 'db-1'] } })], {
-    plan: 'p',
-    status: { revertedBy: { name: 'undo' } },
-  });
-  history.add('undo', [command({ phase: 'Skipped', reason })], { plan: 'p', spec: { operationType: 'Revert' } });
-  const { status } = await withPodsLeftByNewerRuns(history.deps, run);
-  expect(listActionStatuses(status?.stageStatuses)[0]?.outputs?.execPods).toEqual(pods);
-});
+])(
+  'the rollback of an attempt, if the newer revert has skipped its own with %s [S11.16]',
+  async (reason, pods) => {
+    const history = createHistory();
+    const command = (status) => ({ type: 'Exec', exec: { command: ['fence'] }, status });
+    const { run } = history.add('first', [command({ outputs: { execPods: ['db-0'] } }), failed], {
+      plan: 'p',
+    });
+    history.add('second', [command({ outputs: { execPods: ['db-0', 'db-1'] } })], {
+      plan: 'p',
+      status: { revertedBy: { name: 'undo' } },
+    });
+    history.add('undo', [command({ phase: 'Skipped', reason })], {
+      plan: 'p',
+      spec: { operationType: 'Revert' },
+    });
+    const { status } = await withPodsLeftByNewerRuns(history.deps, run);
+    expect(listActionStatuses(status?.stageStatuses)[0]?.outputs?.execPods).toEqual(pods);
+  },
+);

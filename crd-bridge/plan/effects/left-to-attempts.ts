@@ -99,7 +99,8 @@ export async function withPodsLeftByNewerRuns(
 ): Promise<DRPlanExecution> {
   const { metadata, spec, status } = target;
   const { stageStatuses = [] } = status ?? {};
-  if (listActionStatuses(stageStatuses).every(({ outputs }) => outputs?.execPods === undefined)) return target;
+  if (listActionStatuses(stageStatuses).every(({ outputs }) => outputs?.execPods === undefined))
+    return target;
   const newer = caches.graph
     .ofPlan(metadata.namespace, spec.planRef)
     .filter((run) => run.status?.revertedBy !== undefined && startedAt(run) > startedAt(target))
@@ -109,10 +110,14 @@ export async function withPodsLeftByNewerRuns(
   for (const run of newer) {
     const [forward = [], undo = []] = await Promise.all(
       [run.metadata.name, run.status?.revertedBy?.name ?? ''].map(async (name) =>
-        listPlacedActions((await readLiveExecution(kube, metadata.namespace, name))?.status?.stageStatuses ?? []),
+        listPlacedActions(
+          (await readLiveExecution(kube, metadata.namespace, name))?.status?.stageStatuses ?? [],
+        ),
       ),
     );
-    const left = new Set(undo.filter((one) => one.status.reason === LEFT_TO_ATTEMPT).map(({ position }) => position));
+    const left = new Set(
+      undo.filter((one) => one.status.reason === LEFT_TO_ATTEMPT).map(({ position }) => position),
+    );
     for (const { position, status: own } of forward.filter((one) => left.has(one.position)))
       added.set(position, [...(added.get(position) ?? []), ...(own.outputs?.execPods ?? [])]);
   }

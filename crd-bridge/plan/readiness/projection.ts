@@ -79,7 +79,10 @@ function decideVerdict(plan: DRPlan, now: number): Verdict {
       ? 'the checks need Temporal and a worker, and wait while runs are queued'
       : `the checks wait until execution "${currentExecution.name}" has ended`;
   if (isPlanExecuted(plan.status))
-    return unknown('PlanExecuted', 'the plan is executed; the checks continue once it is reverted');
+    return unknown(
+      'PlanExecuted',
+      'the plan is executed; the checks continue once it is reverted or reversed',
+    );
   if (readiness === undefined) return unknown('NotEvaluated', `no result yet; ${cause}`);
   if (now >= findStaleTime(plan))
     return unknown('Stale', `no result since ${readiness.evaluatedAt}; ${cause}`);

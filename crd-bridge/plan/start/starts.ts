@@ -49,7 +49,11 @@ import { stopOverlappingDrills } from '../drill/give-way.js';
 import { preemptDrill } from '../drill/preempt.js';
 import { avoidRealRuns, awaitOuterRealRun } from '../drill/real-runs.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
-import { findActionsOfAttempts, findRunBeneath, withPodsLeftByNewerRuns } from '../effects/left-to-attempts.js';
+import {
+  findActionsOfAttempts,
+  findRunBeneath,
+  withPodsLeftByNewerRuns,
+} from '../effects/left-to-attempts.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {

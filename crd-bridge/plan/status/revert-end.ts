@@ -86,9 +86,20 @@ export interface RevertEnd extends Pick<
   stillInEffect?: string;
 }
 
+/** Whether a Wait hook has failed the revert before any other step started. */
+export function wasHeldBack(stages: readonly StageStatus[] = []): boolean {
+  const steps = listPlacedActions(stages)
+    .map(({ status }) => status)
+    .filter(({ phase, startTime }) => phase !== 'Skipped' || startTime !== undefined);
+  return (
+    steps.some(({ phase }) => phase === 'Failed') &&
+    steps.every(({ type, hookType }) => type === 'Wait' && hookType === 'pre-rollback')
+  );
+}
+
 /** Applies the result of a revert to its target's status. Idempotent. */
 export function applyRevertToTarget(
-  { unfinishedHooks: _, ...target }: DRPlanExecutionStatus,
+  status: DRPlanExecutionStatus,
   update: RevertEnd,
   revert: {
     apiVersion: string;
@@ -97,6 +108,9 @@ export function applyRevertToTarget(
     stages?: DRPlanExecutionStatus['stageStatuses'];
   },
 ): DRPlanExecutionStatus {
+  // The run must stay continuable, so that its user can still fence the site that the Wait was for.
+  if (update.phase === 'Failed' && wasHeldBack(revert.stages)) return status;
+  const { unfinishedHooks: _, ...target } = status;
   const undone = [...new Set([...(target.undone ?? []), ...(update.undone ?? [])])];
   const { observedGeneration } = target;
   const { apiVersion, kind, unconfirmed = [] } = revert;

@@ -19,6 +19,7 @@ import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
 import { hasUndoBegun } from '../../../api/plan/continuation.js';
 import { findOpenRevertCheck } from '../../../api/plan/read-back/names.js';
 import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
+import { wasHeldBack } from './revert-end.js';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const KEPT_ANNOTATIONS: ReadonlySet<string> = new Set([
@@ -52,6 +53,8 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
       hasEffects: isInEffect,
       ...(writes !== undefined && { writes }),
       ...((status.undone?.length ?? 0) > 0 && { isTouched: true as const }),
+      ...(spec?.operationType === 'Revert' &&
+        wasHeldBack(status.stageStatuses) && { wasHeldBack: true as const }),
       ...(hasUndoBegun(execution) && { hasUndoBegun: true as const }),
       ...(kept !== undefined && { kept }),
       ...(status.continuedBy === undefined &&

@@ -111,17 +111,17 @@ export function openFolder(path: string, walk: Walkthrough, machine: Machine): F
 }
 
 /** Pairs a page's runnable blocks with their steps. */
-export const stepsOf = (walk: Walkthrough): { text: string; step: WalkthroughStep }[] =>
+export const stepsOf = (walk: Walkthrough): { text: string; output?: string; step: WalkthroughStep }[] =>
   findShellBlocks(walk.page, readFileSync(walk.page, 'utf8'))
     .filter(({ reason }) => reason === undefined)
-    .map(({ text }, at) => ({ text, step: walk.steps[at] ?? { begins: '' } }));
+    .map(({ text, output }, at) => ({ text, output, step: walk.steps[at] ?? { begins: '' } }));
 
 /** Wrapper scripts for the commands that pages call. They confirm prompts and otherwise behave like the real tools. */
 function buildWrappers({ kubectl, temporal, helm }: Machine): Record<string, string> {
   const real = (name: string): string =>
     `PATH=$(printf %s "$PATH" | tr ${delimiter} '\\n' | grep -v /.programs$ | paste -sd ${delimiter} -) exec ${name} "$@"`;
   return {
-    drover: `case "$1" in up|run|drill|clean-up|revert|cancel|approve|check|uninstall) set -- "$@" --yes ;; esac
+    drover: `case "$1" in up|run|drill|clean-up|revert|cancel|approve|continue|join|check|uninstall) set -- "$@" --yes ;; esac
 exec '${process.execPath}' '${resolve('bin/drover.js')}' "$@"`,
     npx: `if [ "$1" = drover ]; then shift; exec drover "$@"; fi\n${real('npx')}`,
     // node_modules is already linked, so `npm ci` is skipped.

@@ -26,6 +26,13 @@ const AREAS = {
 const areaOf = ({ page }: Walkthrough) =>
   Object.entries(AREAS).find(([, pattern]) => pattern.test(page))?.[0];
 
+/** Durations and the widths of columns differ between runs. */
+const blur = (text: string): string =>
+  text
+    .replaceAll(/\b(\d[\d.]*(ms|m|s))+\b/g, 'TIME')
+    .replaceAll(/\s+/g, ' ')
+    .trim();
+
 /** Defines a test for each page of an area. */
 export function followPages(area: keyof typeof AREAS): void {
   const walks = WALKS.filter(
@@ -37,11 +44,12 @@ export function followPages(area: keyof typeof AREAS): void {
       { timeout: MAX_PAGE_MS },
       async () => {
         const folder = await prepareFolder(walk);
-        for (const { text, step } of stepsOf(walk)) {
+        for (const { text, output: printed, step } of stepsOf(walk)) {
           if (step.by !== undefined) continue;
           expect(text.startsWith(step.begins), `${walk.page}: ${step.begins}`).toBe(true);
           const output = await folder.run(text, step);
           for (const shown of step.shows ?? []) expect(output).toMatch(shown);
+          for (const part of printed?.split('…') ?? []) expect(blur(output)).toContain(blur(part));
         }
       },
     );

@@ -176,6 +176,13 @@ drover cancel second`,
   ENCRYPTED_BACKUP,
   FIRST_HOUR,
   {
+    page: 'docs/start/protect.md',
+    files: { 'shop.yaml': 0 },
+    steps: ['up --sites', 'init', 'join', 'down --site', 'up', 'run'].map((words) => ({
+      begins: `drover ${words}`,
+    })),
+  },
+  {
     page: 'docs/operator-kit/oceanbase.md',
     steps: [{ ...UP, shows: [/Succeeded/, /switchover to primary +done/] }],
   },

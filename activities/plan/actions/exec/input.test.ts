@@ -88,9 +88,14 @@ describe.each(SHELLS.map((shell) => ({ shell, name: shell[0] })))(
     });
 
     it('fails a command whose input ends early because its writer is killed', async () => {
-      const killWriter = 'for one in $(cat /proc/$PPID/task/*/children); do [ $one = $$ ] || kill -9 $one; done';
+      const killWriter =
+        'for one in $(cat /proc/$PPID/task/*/children); do [ $one = $$ ] || kill -9 $one; done';
       const result = await run(here, ['sh', '-c', `${killWriter}; wc -c`], { stdin: 'x'.repeat(260_000) });
-      expect(result).toMatchObject({ kind: 'failed', reason: 'CommandFailed', outputs: { exec: { exitCode: 137 } } });
+      expect(result).toMatchObject({
+        kind: 'failed',
+        reason: 'CommandFailed',
+        outputs: { exec: { exitCode: 137 } },
+      });
     });
 
     it('keeps the arguments', async () => {

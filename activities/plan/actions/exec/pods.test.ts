@@ -179,22 +179,25 @@ describe('a rollback [S11.16]', () => {
     },
   );
 
-  it.each([false, true])('runs only in the open pods in the next revert (idempotent: %s)', async (idempotent) => {
-    const api = await servePodApi([pod('a'), pod('b')], (session) =>
-      session.exit(session.pod === 'b' && api.sessions.length <= 2 ? 1 : 0),
-    );
-    const action = exec({ select: 'All', idempotent });
-    const forward = { name: 'fence', phase: 'Succeeded', outputs: { execPods: ['a', 'b'] } };
-    const revert = (uid: string) =>
-      runStep(api.kube, action, {
-        run: { uid, target: { name: 'run', uid: 'forward' } },
-        task: { direction: 'undo', forward },
-        attempt: { custom: true, undoneAction: action },
-      });
-    expect((await revert('first')).kind).not.toBe('succeeded');
-    expect(await revert('second')).toMatchObject({ kind: 'succeeded', message: 'cli succeeded in a, b' });
-    expect(podsOf(api.sessions)).toEqual(['a', 'b', 'b']);
-  });
+  it.each([false, true])(
+    'runs only in the open pods in the next revert (idempotent: %s)',
+    async (idempotent) => {
+      const api = await servePodApi([pod('a'), pod('b')], (session) =>
+        session.exit(session.pod === 'b' && api.sessions.length <= 2 ? 1 : 0),
+      );
+      const action = exec({ select: 'All', idempotent });
+      const forward = { name: 'fence', phase: 'Succeeded', outputs: { execPods: ['a', 'b'] } };
+      const revert = (uid: string) =>
+        runStep(api.kube, action, {
+          run: { uid, target: { name: 'run', uid: 'forward' } },
+          task: { direction: 'undo', forward },
+          attempt: { custom: true, undoneAction: action },
+        });
+      expect((await revert('first')).kind).not.toBe('succeeded');
+      expect(await revert('second')).toMatchObject({ kind: 'succeeded', message: 'cli succeeded in a, b' });
+      expect(podsOf(api.sessions)).toEqual(['a', 'b', 'b']);
+    },
+  );
 
   it('spares a pod that refused the command before a retry of Any found the right one', async () => {
     const api = await servePodApi([pod('a')], (session) => session.exit(session.pod === 'a' ? 1 : 0));

@@ -24,7 +24,11 @@ export async function runRepeatable(exec: ExecAction, attempt: CommandAttempt): 
   const { run, listReached } = createPasses(exec, attempt);
   const { until } = exec;
   const { result, outcomes } = await (until === undefined ? run() : poll(run, { ...exec, until }, attempt));
-  return withFailureOutput(withOutputs(result, recordPods(exec, listReached(result), attempt)), outcomes, attempt);
+  return withFailureOutput(
+    withOutputs(result, recordPods(exec, listReached(result), attempt)),
+    outcomes,
+    attempt,
+  );
 }
 
 const listPods = (outcomes: readonly PodOutcome[], test: (result: CommandResult) => boolean): string[] =>
@@ -66,13 +70,17 @@ function createPasses(
     // If the worker is lost, the command may have run in any of them.
     if (names.some((name) => !reached.has(name))) remember([...reached, ...names], earlier);
     const outcomes = await runCommand(prepared, attempt, { earlier });
-    for (const { pod, result } of outcomes) if (hasEffect(result)) (isRefusal(result) ? refused : reached).add(pod);
+    for (const { pod, result } of outcomes)
+      if (hasEffect(result)) (isRefusal(result) ? refused : reached).add(pod);
     const result = concludeOutcomes(outcomes, prepared);
     if (result.kind !== 'succeeded' && exec.until === undefined)
       remember(reached, prepared.isConcurrent ? outcomes : []);
     return { result, outcomes };
   }
-  return { run, listReached: ({ kind }) => (isTooMany ? [] : [...reached, ...(kind === 'succeeded' ? [] : refused)]) };
+  return {
+    run,
+    listReached: ({ kind }) => (isTooMany ? [] : [...reached, ...(kind === 'succeeded' ? [] : refused)]),
+  };
 }
 
 /** The timeout covers all attempts. An attempt that starts after it still runs the command once. */

@@ -29,7 +29,9 @@ export function explainRollout(
     const cause =
       (await explainUnstartedPods(reader, pods)) ??
       // A Deployment has the condition ReplicaFailure for this.
-      (kind === 'Deployment' ? undefined : await explainFailedCreate(reader, { name: metadata.name, uid: metadata.uid }, pods));
+      (kind === 'Deployment'
+        ? undefined
+        : await explainFailedCreate(reader, { name: metadata.name, uid: metadata.uid }, pods));
     return cause && quoteLiveText(cause, MAX_CHARACTERS);
   }).catch(() => undefined);
 }

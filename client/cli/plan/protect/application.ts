@@ -24,7 +24,7 @@ export interface Application {
   scaledObjects: Autoscaler[];
   /** For `protects.exclude`. */
   excluded: string[];
-  /** Claims and databases, and the recipes for them. */
+  /** Claims, databases and StatefulSets, and the recipes for them. */
   data: { names: string[]; recipes: string[] };
   entryPoints: string[];
 }
@@ -150,7 +150,9 @@ function findData({ workloads, claims, pods }: Site): Application['data'] {
     const found = DATABASES.find(([pattern]) =>
       images.some((image) => pattern.test(image) && !image.includes('exporter')),
     );
-    return found === undefined ? [] : { name: nameWorkload(workload), recipe: found[1] };
+    // Many teams build their own image of a database.
+    const hasState = found !== undefined || workload.kind === 'StatefulSet';
+    return hasState ? { name: nameWorkload(workload), recipe: found?.[1] } : [];
   });
   const clusters = new Set(pods.flatMap(({ metadata }) => metadata.labels?.[CLOUDNATIVE_PG_LABEL] ?? []));
   const all = [

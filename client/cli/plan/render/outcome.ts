@@ -50,10 +50,9 @@ export function outcomeLines(
   if (phase !== 'Succeeded') next.push(`timeline: ${formatCommand(`logs ${metadata.name}`)}`);
   if (checkContinuable(execution) === undefined)
     next.push(`to continue after fixing the cause: ${formatCommand(`continue ${metadata.name}`)}`);
-  const [owed] = listOwedSteps(execution);
-  if (owed !== undefined && phase === 'Succeeded')
+  if (listOwedSteps(execution).length > 0 && phase === 'Succeeded')
     next.push(
-      `to do a tolerated step once its target is back: ${formatCommand(`continue ${metadata.name} --repeat ${owed.position} --reason TEXT`)}`,
+      `to do the tolerated steps once their target is back: ${formatCommand(`continue ${metadata.name} --owed --reason TEXT`)}`,
     );
   if (canBeReverted) next.push(`to revert: ${formatCommand(`revert ${metadata.name}`)}`);
   const mayBeIncomplete =

@@ -1,0 +1,374 @@
+/** `init --from-namespace` and `join` on real clusters, and the runs of what they generate. */
+import { existsSync } from 'node:fs';
+import { appendFile, readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { loadKubeConfig } from '../../kube/config.js';
+import { createKubeClient } from '../../kube/kubeconfig-client.js';
+import { createAccount } from '../support/accounts.js';
+import { condition, openStack, poll, unique, type Stack } from '../support/stack.js';
+import { issueToken } from '../triggers/support.js';
+import { approveToEnd, checkNow, cronJob, readState, startSites, workload, type Sites } from './support.js';
+
+let sites: Sites;
+const stacks: Stack[] = [];
+beforeAll(async () => {
+  sites = await startSites();
+});
+afterAll(() => Promise.all([sites.close(), ...stacks.map((stack) => stack.close())]));
+
+const PASSWORD = 'do-not-show-this-value';
+const RUNNING = { web: 3, db: 1, report: true };
+const STOPPED = { web: 0, db: 0, report: false };
+
+function listShop(namespace: string, isLive: boolean): object[] {
+  const state = isLive ? RUNNING : STOPPED;
+  const db = workload('StatefulSet', namespace, 'db', state.db);
+  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+  const container = {
+    name: 'main',
+    image: 'web:1',
+    envFrom: [{ secretRef: { name: 'db' } }],
+    resources: { requests: { 'ephemeral-storage': '1Gi' } },
+  };
+  return [
+    {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { namespace, name: 'db' },
+      stringData: { password: PASSWORD },
+    },
+    workload('Deployment', namespace, 'web', state.web, { containers: [container] }),
+    { ...db, spec: { ...db.spec, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }] } },
+    cronJob(namespace, 'report', !state.report),
+    {
+      apiVersion: 'autoscaling/v2',
+      kind: 'HorizontalPodAutoscaler',
+      metadata: { namespace, name: 'web' },
+      spec: {
+        scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' },
+        minReplicas: 2,
+        maxReplicas: 5,
+      },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { namespace, name: 'web' },
+      spec: { type: 'LoadBalancer', ports: [{ port: 80 }] },
+    },
+  ];
+}
+const listWeb = (namespace: string, isLive: boolean) => [
+  workload('Deployment', namespace, 'web', isLive ? 2 : 0),
+];
+
+async function succeed(...args: string[]): Promise<string> {
+  const { code, out, err } = await sites.cli(...args);
+  expect(code, `${args.join(' ')}: ${out}${err}`).toBe(0);
+  return out + err;
+}
+
+/** The plans' namespace has only the permissions that the generated files grant. */
+async function deploy(list = listWeb, standby = 'site-b') {
+  const stack = await openStack('plans', { rbac: 'none' });
+  stacks.push(stack);
+  const app = unique('shop');
+  const clusters = [sites.a, standby === 'drover' ? stack.kube : sites.b];
+  for (const kube of clusters) {
+    await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: app } });
+    for (const object of list(app, kube === sites.a)) await kube.create(object);
+  }
+  const dir = join(sites.folder, app);
+  const init = [
+    'init',
+    dir,
+    '--from-namespace',
+    app,
+    '--primary',
+    'site-a',
+    '--standby',
+    standby,
+    '-n',
+    stack.namespace,
+  ];
+  const joinSite = (site: string) => ['join', site, '--from-context', site, '-f', dir, '--yes'];
+  return {
+    stack,
+    app,
+    dir,
+    init,
+    joinSite,
+    away: `${app}-to-${standby}`,
+    home: `${app}-to-site-a`,
+    readStates: () => Promise.all(clusters.map((kube) => readState(kube, app))),
+    async protect(...flags: string[]) {
+      const shown = [await succeed(...init, ...flags)];
+      for (const site of ['site-a', standby].filter((name) => name !== 'drover'))
+        shown.push(await succeed(...joinSite(site), ...flags));
+      await succeed('kubectl', 'apply', '--validate=strict', '-f', dir);
+      return shown.join('');
+    },
+    async run(plan: string, spec = {}, name?: string) {
+      const ended = await approveToEnd(stack, await stack.execute(plan, spec, name));
+      expect(ended.status.phase, ended.status.message).toBe('Succeeded');
+      return ended;
+    },
+  };
+}
+
+const readAll = async (dir: string) =>
+  (await Promise.all((await readdir(dir)).map((file) => readFile(join(dir, file), 'utf8')))).join('');
+
+it(
+  'fails over without the primary, fences it, fails back and fails over again [O12.15] [O12.16] [S5.66] [S9.1]',
+  { timeout: 600_000 },
+  async () => {
+    const { stack, app, dir, away, home, protect, run, readStates } = await deploy(listShop);
+    await poll(
+      async () =>
+        (await sites.a.list({ apiVersion: 'v1', kind: 'PersistentVolumeClaim' }, { namespace: app })).items
+          .length,
+    );
+    const shown = await protect('--read-secrets');
+    expect(shown).toMatch(
+      /asks to move data: +StatefulSet\/db, PersistentVolumeClaim\/data-db-0\n +asks to switch: +Service\/web/,
+    );
+    expect(shown + (await readAll(dir))).not.toMatch(new RegExp(`${PASSWORD}|${btoa(PASSWORD)}|eyJ`));
+    expect(await checkNow(stack, away)).toMatchObject({
+      ready: { reason: 'ChecksPassed' },
+      checks: { WorkloadsCovered: 'True: no gap in 3 workloads' },
+    });
+
+    await sites.stop('site-a');
+    try {
+      const failover = await run(away, { runMode: 'Emergency' }, 'failover');
+      expect((await stack.ended(await stack.revert(failover))).status.message).toContain('old-site-answers');
+      expect(await readState(sites.b, app)).toEqual(RUNNING);
+    } finally {
+      await sites.restart();
+    }
+    await succeed(
+      'continue',
+      'failover',
+      '--owed',
+      '--reason',
+      'back',
+      '--yes',
+      '--watch',
+      '-n',
+      stack.namespace,
+    );
+    expect(await readStates()).toEqual([STOPPED, RUNNING]);
+
+    await run(home);
+    expect(await readStates()).toEqual([RUNNING, STOPPED]);
+    expect((await checkNow(stack, away)).ready.reason).toBe('ChecksPassed');
+    const again = await run(away);
+    expect(await readStates()).toEqual([STOPPED, RUNNING]);
+    expect(condition(await stack.ended(await stack.revert(again)), 'FullyReverted').status).toBe('True');
+    expect(await readStates()).toEqual([RUNNING, STOPPED]);
+  },
+);
+
+describe.concurrent('generated plans', () => {
+  it("work if the standby is Drover's own cluster, and stop nothing at the live site [O12.15]", async ({
+    expect,
+  }) => {
+    const { stack, app, away, home, protect, run, readStates } = await deploy(listWeb, 'drover');
+    await protect();
+    expect((await checkNow(stack, away)).ready.reason).toBe('ChecksPassed');
+    const web = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'web' };
+    await sites.a.patch(web, { spec: { replicas: 5 } }, { kind: 'merge' });
+    await run(home);
+    expect(await readStates()).toEqual([{ web: 5 }, { web: 0 }]);
+    await run(away);
+    expect(await readStates()).toEqual([{ web: 0 }, { web: 2 }]);
+    await run(home);
+    expect(await readStates()).toEqual([{ web: 2 }, { web: 0 }]);
+  });
+
+  it('show a later workload as not covered, until init has run again [O5.10] [O12.15]', async ({
+    expect,
+  }) => {
+    const { stack, app, dir, init, away, protect } = await deploy();
+    await protect();
+    expect(await succeed(...init)).toContain('match the clusters');
+    await sites.a.create(workload('Deployment', app, 'billing', 1));
+    await sites.b.create(workload('Deployment', app, 'billing', 0));
+    expect(await checkNow(stack, away)).toMatchObject({
+      ready: { reason: 'Warnings' },
+      results: { 'Deployment/billing': 'NotStarted' },
+    });
+
+    const file = join(dir, '10-workflows.yaml');
+    const generated = await readFile(file, 'utf8');
+    await appendFile(file, '# my edit\n');
+    expect(await sites.cli(...init)).toMatchObject({
+      code: 1,
+      out: expect.stringMatching(/^\+.*name: billing/m),
+    });
+    expect(await readFile(file, 'utf8')).toBe(`${generated}# my edit\n`);
+
+    await writeFile(file, generated);
+    expect(await protect()).toContain('adds rules to');
+    expect((await checkNow(stack, away)).ready.reason).toBe('ChecksPassed');
+  });
+
+  it('suspend Flux on both sites, and leave it so where Git has zero replicas [O12.15]', async ({
+    expect,
+  }) => {
+    const group = 'kustomize.toolkit.fluxcd.io';
+    const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+    const { app, away, home, protect, run } = await deploy(() => []);
+    const flux = { apiVersion: `${group}/v1`, kind: 'Kustomization', namespace: app, name: 'shop' };
+    for (const kube of [sites.a, sites.b]) {
+      await kube.create({
+        apiVersion: 'apiextensions.k8s.io/v1',
+        kind: 'CustomResourceDefinition',
+        metadata: { name: `kustomizations.${group}` },
+        spec: {
+          group,
+          scope: 'Namespaced',
+          names: { kind: flux.kind, plural: 'kustomizations' },
+          versions: [{ name: 'v1', served: true, storage: true, schema }],
+        },
+      });
+      await poll(() =>
+        kube
+          .create({
+            apiVersion: flux.apiVersion,
+            kind: flux.kind,
+            metadata: { namespace: app, name: 'shop' },
+            spec: {},
+          })
+          .catch(() => undefined),
+      );
+      const [web] = listWeb(app, kube === sites.a);
+      Object.assign(web.metadata.labels, { [`${group}/name`]: 'shop', [`${group}/namespace`]: app });
+      await kube.patch({ apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'web' }, web, {
+        kind: 'apply',
+        fieldManager: 'kustomize-controller',
+      });
+    }
+    const readSuspended = () =>
+      Promise.all([sites.a, sites.b].map(async (kube) => (await kube.get(flux)).spec.suspend));
+    expect(await protect()).toMatch(/leaves Kustomization \S+ suspended on site-b/);
+    await run(away);
+    expect(await readSuspended()).toEqual([true, true]);
+    await run(home);
+    expect(await readSuspended()).toEqual([false, true]);
+  });
+});
+
+describe.concurrent('join', () => {
+  it('stores an account with only the derived rules, and revokes a token only on request [O12.16]', async ({
+    expect,
+  }) => {
+    const { stack, app, init, joinSite } = await deploy();
+    const key = { apiVersion: 'v1', kind: 'Secret', namespace: stack.namespace, name: 'site-b' };
+    const openStored = async () => {
+      const file = join(sites.folder, unique('stored'));
+      await writeFile(file, atob((await stack.kube.get(key)).data.kubeconfig));
+      expect(await readFile(file, 'utf8')).not.toContain('client-key');
+      return createKubeClient(loadKubeConfig({ file }));
+    };
+    const listWith = (kube, kind = 'Pod') =>
+      kube.list({ apiVersion: 'v1', kind }, { namespace: app }).then(
+        () => 200,
+        ({ code }) => code,
+      );
+    await succeed(...init);
+    expect(await succeed(...joinSite('site-b'), '--dry-run')).toContain('kind: RoleBinding');
+    expect(await stack.kube.get(key)).toBeUndefined();
+
+    await succeed(...joinSite('site-b'));
+    const first = await openStored();
+    expect([await listWith(first), await listWith(first, 'Secret')]).toEqual([200, 403]);
+    expect(await succeed(...joinSite('site-b'))).toContain('nothing to change');
+
+    expect(await succeed(...joinSite('site-b'), '--rotate')).toContain('1 earlier token');
+    expect(await listWith(first)).toBe(200);
+    await succeed(...joinSite('site-b'), '--revoke');
+    await poll(async () => (await listWith(first)) === 401);
+    expect(await listWith(await openStored())).toBe(200);
+  });
+
+  it('refuses a foreign Secret, a second name and an unknown name, and leaves nothing behind [O12.16]', async ({
+    expect,
+  }) => {
+    const { stack, app, dir, init, joinSite } = await deploy();
+    const countRoles = async (kube) =>
+      (await kube.list({ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role' }, { namespace: app }))
+        .items.length;
+    const refuse = async (name, context) => {
+      const { code, err } = await sites.cli('join', name, '--from-context', context, '-f', dir, '--yes');
+      expect(code).not.toBe(0);
+      return err;
+    };
+    await succeed(...init);
+    await succeed(...joinSite('site-a'));
+    expect(await refuse('site-b', 'site-a')).toContain('already joined as "site-a"');
+    expect(await refuse('site-b', 'drover')).toContain("Drover's own cluster");
+    expect(await refuse('site-c', 'site-b')).toContain('the plans have these: site-a, site-b');
+    await stack.apply('{ apiVersion: v1, kind: Secret, metadata: { name: site-b } }');
+    expect(await refuse('site-b', 'site-b')).toContain('has not created it');
+    expect([await countRoles(sites.a), await countRoles(sites.b)]).toEqual([1, 0]);
+  });
+});
+
+it('names bad input, and writes nothing [O12.15]', async () => {
+  const { app, dir, init } = await deploy(() => []);
+  const refuse = async (...more: string[]) => {
+    const { code, err } = await sites.cli(...init, ...more);
+    expect([code === 0, existsSync(dir)]).toEqual([false, false]);
+    return err;
+  };
+  expect(await refuse()).toContain('has no Deployment or StatefulSet');
+  for (const kube of [sites.a, sites.b]) await kube.create(workload('Deployment', app, 'web', 0));
+  expect(await refuse()).toContain('runs on neither cluster');
+  for (const kube of [sites.a, sites.b]) await kube.create(workload('Deployment', app, 'api', 1));
+  expect(await refuse()).toContain('runs on both clusters; context "site-b" runs Deployment/api');
+  expect(await refuse('--standby', 'site-a')).toContain('are the same cluster');
+  expect(await refuse('--standby', 'site-c')).toContain('site-c');
+
+  await createAccount(sites.b, { namespace: app, name: 'viewer' }, [
+    { apiGroups: ['', 'apps'], resources: ['*'], verbs: ['get', 'list'] },
+  ]);
+  const config = JSON.parse(await readFile(sites.kubeconfig, 'utf8'));
+  config.users.push({
+    name: 'viewer',
+    user: { token: await issueToken({ kube: sites.b, namespace: app }, 'viewer', []) },
+  });
+  config.contexts.push({ name: 'viewer', context: { cluster: 'site-b', user: 'viewer' } });
+  await writeFile(sites.kubeconfig, JSON.stringify(config));
+  expect(await refuse('--standby', 'viewer')).toMatch(
+    /may not read CronJob in namespace \S+, HorizontalPodAutoscaler/,
+  );
+});
+
+it('generates and checks 200 workloads [O12.15] [O5.10]', { timeout: 600_000 }, async () => {
+  // Pods that no scheduler takes cost little.
+  const { stack, away, protect } = await deploy((namespace, isLive) =>
+    Array.from({ length: 200 }, (_, n) =>
+      workload('Deployment', namespace, `a-service-with-a-long-name-${n}`, Number(isLive), {
+        schedulerName: 'none',
+      }),
+    ),
+  );
+  await protect();
+  expect(await checkNow(stack, away)).toMatchObject({
+    ready: { reason: 'ChecksPassed' },
+    checks: { WorkloadsCovered: expect.stringContaining('no gap in 200 workloads') },
+  });
+});
+
+it('names a context that does not answer [O12.15] [O12.16]', async () => {
+  const { init, joinSite } = await deploy();
+  await succeed(...init);
+  await sites.stop('site-b');
+  expect((await sites.cli(...init)).err).toContain('--standby is "site-b", but that cluster cannot be used');
+  expect((await sites.cli(...joinSite('site-b'))).err).toContain(
+    '--from-context is "site-b", but that cluster cannot be used',
+  );
+});
