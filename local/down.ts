@@ -6,6 +6,7 @@ import { removeEphemeralClusters, simClusterDir, stopSimClusters } from './place
 import { stopProcess, type StopOutcome } from './processes/processes.js';
 import type { LocalProgress } from './progress.js';
 import { readState, writeJson, type ProcessName, type LocalState } from './data/state.js';
+import { SITE_NAMES } from './sites/names.js';
 
 export interface DownOptions {
   dataDir: string;
@@ -83,7 +84,9 @@ async function stopOneSite(
   const file = dataPaths(simClusterDir(environment, site)).state;
   const state = await readState(file);
   if (state === undefined)
-    throw new Error(`${environment.root} has no ${site}; "drover up --sites" starts it`);
+    throw new Error(
+      `${environment.root} has no site "${site}"; "drover up --sites" starts ${SITE_NAMES.join(' and ')}`,
+    );
   const processes = await stop(state.processes, site);
   await writeJson(file, { ...state, processes: {} } satisfies LocalState);
   return { known: true, processes };

@@ -9,6 +9,7 @@ import { createAccount } from '../support/accounts.js';
 import { condition, openStack, poll, unique, type Stack } from '../support/stack.js';
 import { issueToken } from '../triggers/support.js';
 import { approveToEnd, checkNow, cronJob, readState, startSites, workload, type Sites } from './support.js';
+import type { KubeClient } from '../../kube/client.js';
 
 let sites: Sites;
 const stacks: Stack[] = [];
@@ -102,14 +103,14 @@ async function deploy(list = listWeb, standby = 'site-b') {
     away: `${app}-to-${standby}`,
     home: `${app}-to-site-a`,
     readStates: () => Promise.all(clusters.map((kube) => readState(kube, app))),
-    async protect(...flags: string[]) {
+    protect: async (...flags: string[]) => {
       const shown = [await succeed(...init, ...flags)];
       for (const site of ['site-a', standby].filter((name) => name !== 'drover'))
         shown.push(await succeed(...joinSite(site), ...flags));
       await succeed('kubectl', 'apply', '--validate=strict', '-f', dir);
       return shown.join('');
     },
-    async run(plan: string, spec = {}, name?: string) {
+    run: async (plan: string, spec = {}, name?: string) => {
       const ended = await approveToEnd(stack, await stack.execute(plan, spec, name));
       expect(ended.status.phase, ended.status.message).toBe('Succeeded');
       return ended;
@@ -252,7 +253,11 @@ describe.concurrent('generated plans', () => {
       });
     }
     const readSuspended = () =>
-      Promise.all([sites.a, sites.b].map(async (kube) => (await kube.get(flux)).spec.suspend));
+      Promise.all(
+        [sites.a, sites.b].map(
+          async (kube) => (await kube.get<{ spec: { suspend: boolean } }>(flux)).spec.suspend,
+        ),
+      );
     expect(await protect()).toMatch(/leaves Kustomization \S+ suspended on site-b/);
     await run(away);
     expect(await readSuspended()).toEqual([true, true]);
@@ -269,14 +274,17 @@ describe.concurrent('join', () => {
     const key = { apiVersion: 'v1', kind: 'Secret', namespace: stack.namespace, name: 'site-b' };
     const openStored = async () => {
       const file = join(sites.folder, unique('stored'));
-      await writeFile(file, atob((await stack.kube.get(key)).data.kubeconfig));
+      await writeFile(
+        file,
+        atob((await stack.kube.get<{ data: { kubeconfig: string } }>(key)).data.kubeconfig),
+      );
       expect(await readFile(file, 'utf8')).not.toContain('client-key');
       return createKubeClient(loadKubeConfig({ file }));
     };
-    const listWith = (kube, kind = 'Pod') =>
+    const listWith = (kube: KubeClient, kind = 'Pod') =>
       kube.list({ apiVersion: 'v1', kind }, { namespace: app }).then(
         () => 200,
-        ({ code }) => code,
+        ({ code }: { code: number }) => code,
       );
     await succeed(...init);
     expect(await succeed(...joinSite('site-b'), '--dry-run')).toContain('kind: RoleBinding');
@@ -298,10 +306,10 @@ describe.concurrent('join', () => {
     expect,
   }) => {
     const { stack, app, dir, init, joinSite } = await deploy();
-    const countRoles = async (kube) =>
+    const countRoles = async (kube: KubeClient) =>
       (await kube.list({ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role' }, { namespace: app }))
         .items.length;
-    const refuse = async (name, context) => {
+    const refuse = async (name: string, context: string) => {
       const { code, err } = await sites.cli('join', name, '--from-context', context, '-f', dir, '--yes');
       expect(code).not.toBe(0);
       return err;
@@ -335,7 +343,7 @@ it('names bad input, and writes nothing [O12.15]', async () => {
   await createAccount(sites.b, { namespace: app, name: 'viewer' }, [
     { apiGroups: ['', 'apps'], resources: ['*'], verbs: ['get', 'list'] },
   ]);
-  const config = JSON.parse(await readFile(sites.kubeconfig, 'utf8'));
+  const config = JSON.parse(await readFile(sites.kubeconfig, 'utf8')) as Record<string, object[]>;
   config.users.push({
     name: 'viewer',
     user: { token: await issueToken({ kube: sites.b, namespace: app }, 'viewer', []) },

@@ -1,5 +1,5 @@
 /** Plans that a user has written by hand, with Drover on the standby and a second cluster as the primary. */
-import { afterAll, beforeAll, describe, it } from 'vitest';
+import { afterAll, beforeAll, describe, it, type TestContext } from 'vitest';
 import { parseKubeconfig } from '../../local/kubeconfig.js';
 import { startRelay } from '../../local/network/relay.js';
 import { drover } from '../support/drover.js';
@@ -31,7 +31,11 @@ const storeKubeconfig = (stack: Stack, kubeconfig: string) =>
     }),
   );
 
-async function deploy(onTestFinished, actions: object[] = MOVE, protects = {}) {
+async function deploy(
+  onTestFinished: TestContext['onTestFinished'],
+  actions: object[] = MOVE,
+  protects = {},
+) {
   const stack = await openStack('trip');
   const { namespace } = stack;
   const relay = await startRelay(parseKubeconfig(second.kubeconfig));
@@ -113,7 +117,7 @@ describe.concurrent('readiness', () => {
     await poll(
       async () =>
         (await stack.kube.get({ apiVersion: 'v1', kind: 'ResourceQuota', namespace, name: 'small' })).status
-          ?.used,
+          ?.used !== undefined,
     );
     expect(await check()).toMatchObject({
       code: 0,
@@ -142,7 +146,7 @@ describe.concurrent('readiness', () => {
       subjects: [{ kind: 'ServiceAccount', namespace, name: 'dr' }],
     });
     const token = await issueToken({ kube: second.kube, namespace }, 'dr', []);
-    const config = JSON.parse(second.kubeconfig);
+    const config = JSON.parse(second.kubeconfig) as { users: object[] };
     await storeKubeconfig(
       stack,
       JSON.stringify({ ...config, users: [{ ...config.users[0], user: { token } }] }),
@@ -179,7 +183,7 @@ describe.concurrent('after a failover without the primary', () => {
     onTestFinished,
   }) => {
     const { stack, namespace, relay } = await deploy(onTestFinished);
-    const cli = (...args) => drover(...args, '-n', namespace);
+    const cli = (...args: string[]) => drover(...args, '-n', namespace);
     relay.fail('refused');
     await stack.ended(await stack.execute('move', { runMode: 'Emergency' }, 'first'));
     const RISK = /went on without cluster .*\(Secret primary\), which is not known to be back/;

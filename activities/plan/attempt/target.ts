@@ -20,8 +20,8 @@ import type { AttemptResult } from './handler.js';
 import { KUBECONFIG_USER } from '../../core/kube-errors.js';
 import { readSecretKey } from '../../core/secrets.js';
 import type { SecretReader } from '../../core/secrets.js';
-import { readTargetKubeconfig } from './target-kubeconfig.js';
-import type { TargetCluster } from './target-kubeconfig.js';
+import { DEFAULT_KUBECONFIG_KEY, readTargetKubeconfig } from '../../../kube/target-kubeconfig.js';
+import type { TargetCluster } from '../../../kube/target-kubeconfig.js';
 import { openTargetLogin } from './target-auth.js';
 import type { TargetLogin } from './target-auth.js';
 import type { CloudAccess } from '../cloud/identity.js';
@@ -65,7 +65,6 @@ interface Opened {
 
 /** Size of the LRU cache of cluster connections. */
 const MAX_CLUSTERS = 64;
-export const DEFAULT_KUBECONFIG_KEY = 'kubeconfig';
 
 /** @param traceRequest records requests to target clusters in their action's trace; by default they are not traced */
 export function createTargetConnector(egress: EgressPolicy, traceRequest?: TraceRequest): TargetConnector {

@@ -5,8 +5,7 @@ import { warningFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import { readSecretKey } from '../../core/secrets.js';
 import type { Attempt } from '../attempt/handler.js';
-import { DEFAULT_KUBECONFIG_KEY } from '../attempt/target.js';
-import { readTargetKubeconfig } from '../attempt/target-kubeconfig.js';
+import { DEFAULT_KUBECONFIG_KEY, readTargetKubeconfig } from '../../../kube/target-kubeconfig.js';
 import { isObject } from '../../../api/core/json.js';
 
 const NOTICE_MS = 14 * 24 * 3_600_000;

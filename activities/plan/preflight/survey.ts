@@ -20,8 +20,7 @@ import { hostOf, portOf } from '../../core/addresses.js';
 import { readSecretKey } from '../../core/secrets.js';
 import type { SecretKey } from '../../core/secrets.js';
 import { mailPortOf } from '../../core/messaging/mail.js';
-import { DEFAULT_KUBECONFIG_KEY } from '../attempt/target.js';
-import { readTargetKubeconfig } from '../attempt/target-kubeconfig.js';
+import { DEFAULT_KUBECONFIG_KEY, readTargetKubeconfig } from '../../../kube/target-kubeconfig.js';
 import { predictStageCondition } from './steps.js';
 import { listTokenUses } from '../../../api/plan/cloud/token-uses.js';
 

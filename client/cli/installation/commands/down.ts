@@ -1,5 +1,4 @@
-import { type Command, Option } from 'commander';
-import { SITE_NAMES } from '../../../../local/sites/names.js';
+import type { Command } from 'commander';
 import type { OutputFormat } from '../../core/output-format.js';
 import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 
@@ -10,11 +9,7 @@ export function addDown(program: Command, perform: CommandRunner): void {
     .description(
       'Stop the processes that "up" started for a data directory, and no others. The data is kept, and the next "up" resumes every run. The data of an --ephemeral environment is deleted.',
     )
-    .addOption(
-      new Option('--site <name>', 'stop only this cluster of "up --sites", until the next "up"').choices(
-        SITE_NAMES,
-      ),
-    )
+    .option('--site <name>', 'stop only site-a or site-b of "up --sites", until the next "up"')
     .addOption(outputOption())
     .action((options: { output?: OutputFormat; site?: string }, self: Command) =>
       perform(self, async (context) => (await import('../work/down.js')).runDownCommand(context, options)),

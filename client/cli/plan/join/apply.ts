@@ -1,5 +1,5 @@
 /** Makes the changes of `drover join`, or takes them back if one fails. */
-import { DEFAULT_KUBECONFIG_KEY } from '../../../../activities/plan/attempt/target.js';
+import { DEFAULT_KUBECONFIG_KEY } from '../../../../kube/target-kubeconfig.js';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { keyOf, type KubeClient } from '../../../../kube/client.js';

@@ -1,7 +1,6 @@
 /** The kubeconfig that `drover join` stores. Of the user's context, it takes only the address and the CA. */
 import { readFileSync } from 'node:fs';
-import { DEFAULT_KUBECONFIG_KEY } from '../../../../activities/plan/attempt/target.js';
-import { readTargetKubeconfig } from '../../../../activities/plan/attempt/target-kubeconfig.js';
+import { DEFAULT_KUBECONFIG_KEY, readTargetKubeconfig } from '../../../../kube/target-kubeconfig.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { NamedContext } from '../../core/named-context.js';
 

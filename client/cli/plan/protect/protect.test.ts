@@ -6,6 +6,10 @@ import { findGitOps } from './gitops.js';
 import { generateFiles } from './manifests.js';
 import { nameSites } from './open-sites.js';
 import { describeApplication, listWarnings } from './summary.js';
+import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
+import type { LiveWorkload, Site } from './site.js';
+
+type Written = { metadata: { name: string; annotations?: object }; spec: Record<string, unknown> };
 
 const deployment = (name, replicas, metadata = {}, image = 'web:1') => ({
   apiVersion: 'apps/v1',
@@ -19,8 +23,15 @@ const scaler = (kind, spec, metadata = {}) => ({
   spec: { scaleTargetRef: { name: 'web' }, ...spec },
 });
 
-async function site(name, workloads, { applications = [], ...more } = {}) {
-  const gitOps = await findGitOps({ get: async () => undefined, list: async () => applications }, workloads);
+async function site(
+  name: string,
+  workloads: LiveWorkload[],
+  { applications = [], ...more } = {},
+): Promise<Site> {
+  const gitOps = await findGitOps(
+    { get: () => Promise.resolve(undefined), list: () => Promise.resolve(applications) },
+    workloads,
+  );
   const lists = {
     pods: [],
     replicaSets: [],
@@ -33,7 +44,7 @@ async function site(name, workloads, { applications = [], ...more } = {}) {
 }
 
 /** Returns the actions of the plan that moves from east to west, by name. */
-async function generate(east, west, exclude = []) {
+async function generate(east: Promise<Site>, west: Promise<Site>, exclude: string[] = []) {
   const sites = await Promise.all([east, west]);
   const app = deriveApplication('shop', sites, exclude);
   const settings = {
@@ -43,7 +54,7 @@ async function generate(east, west, exclude = []) {
     readsSecrets: false,
   };
   const objects = generateFiles(app, sites, settings).flatMap(({ content }) =>
-    parseAllDocuments(content).map((one) => one.toJSON()),
+    parseAllDocuments(content).map((one) => one.toJSON() as DRPlan & DRWorkflow),
   );
   const specOf = (name) => objects.find(({ metadata }) => metadata.name === name).spec;
   const plan = specOf('shop-to-west');
@@ -52,7 +63,7 @@ async function generate(east, west, exclude = []) {
   return {
     plan,
     actions: byName,
-    written: (name) => parse(byName[name].resource.manifest).items,
+    written: (name: string) => (parse(byName[name].resource.manifest) as { items: Written[] }).items,
     summary: Object.fromEntries(describeApplication(app)),
     warnings: listWarnings(app, sites),
   };

@@ -1,5 +1,7 @@
 import { parse } from 'yaml';
-import { isObject } from '../../../api/core/json.js';
+import { isObject } from '../api/core/json.js';
+
+export const DEFAULT_KUBECONFIG_KEY = 'kubeconfig';
 
 /** A cluster and its credentials from a kubeconfig. PEM data and tokens are decoded plaintext. */
 export interface TargetCluster {
