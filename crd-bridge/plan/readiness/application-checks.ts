@@ -1,7 +1,7 @@
 /** The checks of whether the application would run after the plan: `EmergencyReady` and `WorkloadsCovered` (O5.10, O5.11). */
 import { countOf } from '../../../api/core/text.js';
 import { isCoverageGap, type Coverage, type CoveredWorkload } from '../../../api/plan/schema/coverage.js';
-import type { ReadinessFacts, Result } from './checks.js';
+import type { ReadinessFacts, Result } from './facts.js';
 
 const MAX_NAMED = 3;
 

@@ -1,6 +1,5 @@
 /** Turns the facts of an evaluation into the checks of `status.readiness` (O5.2). */
 import { formatDuration, parseDuration } from '../../../api/core/duration.js';
-import type { Refusal } from '../../../api/core/refusal.js';
 import { cutText, countOf } from '../../../api/core/text.js';
 import { isWithinTarget } from '../../../api/plan/objectives/measured.js';
 import type { DrillRecord } from '../../../api/plan/schema/plan.js';
@@ -9,24 +8,9 @@ import type { DRPlan } from '../../../api/plan/types.js';
 import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
 import { describeReplicationLag } from '../objectives/projection.js';
 import type { NestedReadiness } from './nested.js';
-import type { RpoStatus } from '../objectives/replication-lag.js';
 import { EMERGENCY_READY, WORKLOADS_COVERED } from '../../../api/plan/readiness/names.js';
 import { checkCoverage, checkEmergency } from './application-checks.js';
-
-/** What an evaluation has found out. */
-export type ReadinessFacts =
-  /** A run would not start. */
-  | { kind: 'invalid'; refusal: Refusal }
-  | {
-      kind: 'tried';
-      outcome: PreflightOutcome;
-      rpo: RpoStatus | undefined;
-      nested?: readonly NestedReadiness[];
-      /** Of the plan as it is now. */
-      actionsDigest?: string;
-    };
-
-export type Result = [status: ReadinessCheck['status'], message: string];
+import type { ReadinessFacts, Result } from './facts.js';
 
 const MAX_MESSAGE_CHARACTERS = 2000;
 const NOT_CHECKED: Result = ['Unknown', 'not checked, because a run would not start'];

@@ -24,7 +24,7 @@ import { StartRejectedError, throwIfRejected } from '../start/start-rejected.js'
 import { findWorkSource } from '../start/work-source.js';
 import { checkRunInputSize, compileWork } from '../start/work.js';
 import type { DrDeps } from '../types.js';
-import type { ReadinessFacts } from './checks.js';
+import type { ReadinessFacts } from './facts.js';
 
 export type EvaluationDeps = Pick<
   DrDeps,

@@ -14,7 +14,7 @@ import type { ConditionUpdate } from '../../core/status/conditions.js';
 import type { EventNote } from '../../core/status/events.js';
 import { isPlanExecuted } from '../lock/plan-state.js';
 import { buildReadinessChecks, countSteps, describeStepCounts, findCheckedOutcome } from './checks.js';
-import type { ReadinessFacts } from './checks.js';
+import type { ReadinessFacts } from './facts.js';
 import { findStaleTime, readRequest } from './schedule.js';
 
 type Verdict = Pick<ConditionUpdate, 'status' | 'reason' | 'message'>;

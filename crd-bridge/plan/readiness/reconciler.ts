@@ -7,7 +7,7 @@ import { getCachedObject } from '../../core/controller.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
 import { isPlanExecuted } from '../lock/plan-state.js';
 import type { DrDeps } from '../types.js';
-import type { ReadinessFacts } from './checks.js';
+import type { ReadinessFacts } from './facts.js';
 import { pollEvaluation, startEvaluation } from './evaluation.js';
 import type { EvaluationDeps, RunningEvaluation } from './evaluation.js';
 import { readNestedReadiness } from './nested.js';

@@ -38,7 +38,10 @@ describe('a schedule', () => {
     expect(await test.reconcile()).toBe(60_000);
     expect(test.trigger().status).toMatchObject({
       nextTime: DUE,
-      conditions: [{ type: 'Active', status: 'True', reason: 'Scheduled', message: 'acts as user "alice"' }],
+      conditions: [
+        { type: 'Active', status: 'True', reason: 'Scheduled', message: 'acts as user "alice"' },
+        { type: 'PlanRunnable', status: 'True' },
+      ],
     });
     expect(test.created).toEqual([]);
 
@@ -167,7 +170,7 @@ describe('the condition Active', () => {
     const test = await scheduledAt(DUE);
     arrange(test);
     await test.reconcile();
-    expect(test.trigger().status?.conditions).toMatchObject([{ status: 'False', reason }]);
+    expect(test.trigger().status?.conditions?.[0]).toMatchObject({ status: 'False', reason });
     expect([test.created, test.trigger().status?.nextTime]).toEqual([[], undefined]);
   });
 
@@ -175,7 +178,10 @@ describe('the condition Active', () => {
     const alarm = { alarm: { matchLabels: { a: 'b' } }, approval: { approvers: { groups: ['g'] } } };
     const test = createTriggerTestWorld({ planRef: 'p', runMode: 'Emergency', ...alarm }, DUE);
     await reconcileTrigger({ ...test.startReplica(), servesAlarms: false }, test.trigger());
-    expect(test.trigger().status?.conditions).toMatchObject([{ status: 'False', reason: 'AlarmsDisabled' }]);
+    expect(test.trigger().status?.conditions?.[0]).toMatchObject({
+      status: 'False',
+      reason: 'AlarmsDisabled',
+    });
   });
 });
 

@@ -9,7 +9,8 @@ import {
   podSpecOf,
 } from '../../../../api/plan/workloads.js';
 import { CliError, usageError } from '../../core/cli-error.js';
-import type { Autoscaler, LiveWorkload, Site } from './site.js';
+import type { LiveWorkload } from './gitops.js';
+import type { Autoscaler, Site } from './site.js';
 
 export interface Application {
   namespace: string;

@@ -1,8 +1,9 @@
 /** Finds the Argo CD Applications and Flux objects that would put back the replica counts of a plan. */
 import { isObject } from '../../../../api/core/json.js';
-import { hasReplicas, nameWorkload } from '../../../../api/plan/workloads.js';
+import { hasReplicas, nameWorkload, type Workload } from '../../../../api/plan/workloads.js';
 import { describeKey, type KubeMeta, type ObjectKey } from '../../../../kube/object.js';
-import type { LiveWorkload } from './site.js';
+
+export type LiveWorkload = Omit<Workload, 'metadata'> & { metadata: KubeMeta };
 
 export interface GitOpsReader {
   get<T>(key: ObjectKey): Promise<T | undefined>;

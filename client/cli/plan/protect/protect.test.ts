@@ -2,12 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { deriveApplication } from './application.js';
-import { findGitOps } from './gitops.js';
+import { findGitOps, type LiveWorkload } from './gitops.js';
 import { generateFiles } from './manifests.js';
 import { nameSites } from './open-sites.js';
 import { describeApplication, listWarnings } from './summary.js';
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
-import type { LiveWorkload, Site } from './site.js';
+import type { Site } from './site.js';
 
 type Written = { metadata: { name: string; annotations?: object }; spec: Record<string, unknown> };
 

@@ -1,14 +1,12 @@
 /** Reads what `drover init --from-namespace` needs to know of one cluster. It reads no Secret and no ConfigMap. */
 import { errorMessage } from '../../../../api/core/errors.js';
-import { WORKLOAD_TYPES, type Workload } from '../../../../api/plan/workloads.js';
+import { WORKLOAD_TYPES } from '../../../../api/plan/workloads.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isForbidden, isKindNotFound } from '../../../../kube/error.js';
-import type { KubeMeta, KubeObject } from '../../../../kube/object.js';
+import type { KubeObject } from '../../../../kube/object.js';
 import { listPages } from '../../../../kube/pages.js';
 import { CliError } from '../../core/cli-error.js';
-import { findGitOps, type GitOps, type GitOpsReader } from './gitops.js';
-
-export type LiveWorkload = Omit<Workload, 'metadata'> & { metadata: KubeMeta };
+import { findGitOps, type GitOps, type GitOpsReader, type LiveWorkload } from './gitops.js';
 
 export type Autoscaler = KubeObject & {
   spec?: {

@@ -11,8 +11,8 @@ import {
   type Direction,
   type Side,
 } from './direction.js';
-import { buildSyncSpec, type Syncer } from './gitops.js';
-import { SCALED_OBJECT, type LiveWorkload } from './site.js';
+import { buildSyncSpec, type LiveWorkload, type Syncer } from './gitops.js';
+import { SCALED_OBJECT } from './site.js';
 
 export type GeneratedAction = { name: string } & Record<string, unknown>;
 
