@@ -95,8 +95,7 @@ export async function approveToEnd(stack: Stack, execution: DRPlanExecution): Pr
   if (isTerminalExecution(run.status.phase)) return run;
   const { code, err } = await drover('approve', run.metadata.name, '--yes', '-n', stack.namespace);
   expect(code, err).toBe(0);
-  const answered = run.status.interventions?.length ?? 0;
-  await stack.until(run, ({ status }) => (status.interventions?.length ?? 0) > answered);
+  await stack.until(run, ({ status }) => status.waits?.[0]?.step !== run.status.waits[0].step);
   return approveToEnd(stack, run);
 }
 

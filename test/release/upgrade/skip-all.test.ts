@@ -63,13 +63,13 @@ it('is refused by the older bridge [S5.64]', async () => {
   expect(await readState()).toEqual({ exists: true, phase: 'Executed' });
 });
 
-it('works with the older worker, which rejects it only for a run with a nested plan [S5.64]', async () => {
+it('works with the older worker, also for a run with a nested plan [S5.64]', async () => {
   await install({ bridge: current, worker: old });
   const [flat, nested] = [await runPlan({ isNested: false }), await runPlan({ isNested: true })];
   expect((await stack.ended(await stack.revert(flat.run, SKIP_ALL))).status.phase).toBe('Succeeded');
   expect(await flat.readState()).toEqual({ exists: true, phase: 'Ready' });
-  expect((await stack.ended(await stack.revert(nested.run, SKIP_ALL))).status.reason).toBe('NotSealed');
-  expect(await nested.readState()).toEqual({ exists: true, phase: 'Executed' });
+  expect((await stack.ended(await stack.revert(nested.run, SKIP_ALL))).status.phase).toBe('Succeeded');
+  expect(await nested.readState()).toEqual({ exists: true, phase: 'Ready' });
 });
 
 it('reverts no nested run if the bridge is downgraded after the start [S5.64]', async () => {
