@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, it } from 'vitest';
 import { drover } from '../support/drover.js';
 import { restartDeadComponents, stop } from '../support/stack-processes.js';
 import { condition, openStack, poll, unique, type Stack } from '../support/stack.js';
-import { addUser, awaitTrigger, createTrigger, keyIn } from '../triggers/support.js';
+import { addUser, awaitEvent, awaitTrigger, createTrigger, keyIn } from '../triggers/support.js';
 import { checkNow } from './support.js';
 
 let stack: Stack;
@@ -52,6 +52,7 @@ describe.concurrent('spec.reversedBy', () => {
     const { away, home, read } = await createPair();
     await createTrigger(stack, 'alice', away, {
       planRef: away,
+      runMode: 'Emergency',
       schedule: { cron: '0 0 29 2 *', timeZone: 'UTC' },
       approval: { approvers: { users: ['bob'] } },
     });
@@ -87,7 +88,7 @@ describe.concurrent('spec.reversedBy', () => {
   it('reverses nested runs, so that their plans can run again [S5.66]', async ({ expect }) => {
     const { away: inner, home } = await createPair({ linked: false });
     const outer = unique('outer');
-    const nested = { name: 'inner', type: 'Plan', plan: { planRef: inner } };
+    const nested = { name: 'inner', type: 'Plan', plan: { name: inner } };
     await stack.simplePlan(outer, [nested], { plan: { reversedBy: [home] } });
     await run(outer);
     expect(await phaseOf(inner)).toBe('Executed');
@@ -140,8 +141,7 @@ describe.concurrent('spec.reversedBy', () => {
     expect(await phaseOf(away)).toBe('Executed');
     await patchPlan(away, { reversedBy: ['misspelled', home] });
     await untilPhase(away, 'Ready');
-    const { conditions } = (await stack.getPlan(away)).status;
-    expect(JSON.stringify(conditions)).toContain('misspelled');
+    expect(await awaitEvent(stack, away, 'ReversingPlanNotFound')).toContain('"misspelled"');
     expect(await phaseOf(home)).toBe('Executed');
   });
 });

@@ -21,7 +21,7 @@ import { listUnrevertedAttempts, withAttempts } from '../effects/attempts.js';
 import { preemptDrill } from '../drill/preempt.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 import { createPreemptionStopper, type PreemptionStopper } from '../preemption/stop.js';
-import { reconcileReversal } from '../reversal/reverse.js';
+import { reconcileReversal, warnAboutUnknownFailbacks } from '../reversal/reverse.js';
 
 /** Validates plans and releases stale plan locks. */
 export interface PlanKind extends Omit<PlanChecks, 'check' | 'learnMissing'> {
@@ -69,7 +69,10 @@ export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind 
       });
       await labelWithWorkflow(deps, plan);
       warnAboutTriggerAnnotation(plan);
-      return reconcileLocks(deps, preemptions, plan);
+      return earliest([
+        warnAboutUnknownFailbacks(deps, plan, check(plan)),
+        await reconcileLocks(deps, preemptions, plan),
+      ]);
     },
   };
 }
@@ -100,6 +103,10 @@ async function reconcileLocks(
   for (const holder of listLockHolders(latest().status))
     delays.push(await releaseStaleLock(deps, latest(), holder));
   delays.push(await preemptDrill(deps, latest()), await giveWayToOtherPlans(deps, latest()));
+  return earliest(delays);
+}
+
+function earliest(delays: readonly (number | undefined)[]): number | undefined {
   const due = delays.filter((ms) => ms !== undefined);
   return due.length === 0 ? undefined : Math.min(...due);
 }

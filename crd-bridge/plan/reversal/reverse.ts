@@ -13,8 +13,13 @@ import {
   projectReversal,
   type Failback,
 } from './rules.js';
+import type { Problem } from '../../../api/core/problem.js';
+import { REVERSING_PLAN_NOT_FOUND } from '../../../api/plan/validate/reversed-by.js';
 
 type Deps = Pick<DrDeps, 'caches' | 'events' | 'writer'>;
+
+/** Two plans that name each other are created one after the other. */
+const PAIRING_MS = 10_000;
 
 const listReversedPlans = ({ plans }: Deps['caches'], { metadata, spec }: CachedExecution): DRPlan[] =>
   plans
@@ -76,6 +81,26 @@ async function markRuns(
     events.record(result.object, { type: 'Normal', reason: 'Reversed', action: 'Finish', message });
   }
   return runs;
+}
+
+/** @returns the time until a new plan is due for the warning */
+export function warnAboutUnknownFailbacks(
+  { events }: Deps,
+  plan: DRPlan,
+  problems: readonly Problem[],
+): number | undefined {
+  const unknown = problems.filter(({ reason }) => reason === REVERSING_PLAN_NOT_FOUND);
+  const delay = Date.parse(plan.metadata.creationTimestamp ?? '') + PAIRING_MS - Date.now();
+  if (unknown.length > 0 && delay > 0) return delay;
+  for (const { reason, path, message } of unknown)
+    events.record(plan, {
+      type: 'Warning',
+      reason,
+      action: 'Check',
+      message: `${path} ${message}`,
+      key: message,
+    });
+  return undefined;
 }
 
 /** Reconciles a plan when one of its runs is reversed, and when its failback starts, ends or is reverted. */
