@@ -998,7 +998,7 @@ spec:
                                     - key
                                     - operator
                           allowEmpty:
-                            description: "With selector: the action succeeds if no object matches (default false)."
+                            description: "With selector: the action succeeds if no object matches. A Patch without one leaves out the objects that do not exist (default false)."
                             type: boolean
                           subresource:
                             description: "Apply or Patch: writes the manifest's status, or its spec.replicas, through that subresource."

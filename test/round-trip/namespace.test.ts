@@ -145,6 +145,10 @@ it(
     try {
       const failover = await run(away, { runMode: 'Emergency' }, 'failover');
       expect((await stack.ended(await stack.revert(failover))).status.message).toContain('old-site-answers');
+      const early = await stack.execute(home);
+      await stack.until(early, ({ status }) => status?.unreachable !== undefined);
+      await succeed('cancel', early.metadata.name, '--yes', '-n', stack.namespace);
+      await stack.ended(early);
       expect(await readState(sites.b, app)).toEqual(RUNNING);
     } finally {
       await sites.restart();
@@ -189,6 +193,27 @@ describe.concurrent('generated plans', () => {
     expect(await readStates()).toEqual([{ web: 2 }, { web: 0 }]);
   });
 
+  it('stop an old site from which a release has removed workloads [O12.15] [S8.13]', async ({ expect }) => {
+    const { stack, app, dir, init, away, protect, run, readStates } = await deploy((namespace, isLive) => [
+      ...listWeb(namespace, isLive),
+      workload('Deployment', namespace, 'api', Number(isLive)),
+      cronJob(namespace, 'report', !isLive),
+    ]);
+    await protect();
+    await sites.a.delete({ apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'api' });
+    await sites.a.delete({ apiVersion: 'batch/v1', kind: 'CronJob', namespace: app, name: 'report' });
+    const moved = await run(away);
+    expect((await readStates())[0]).toEqual({ web: 0 });
+    expect(condition(await stack.ended(await stack.revert(moved)), 'FullyReverted').status).toBe('True');
+    expect((await readStates())[0]).toEqual({ web: 2 });
+
+    const [other, before] = [await deploy(), await readAll(dir)];
+    expect((await sites.cli(...init, '--from-namespace', other.app)).err).toContain(
+      `belongs to namespace ${app}`,
+    );
+    expect(await readAll(dir)).toBe(before);
+  });
+
   it('show a later workload as not covered, until init has run again [O5.10] [O12.15]', async ({
     expect,
   }) => {
@@ -216,7 +241,7 @@ describe.concurrent('generated plans', () => {
     expect((await checkNow(stack, away)).ready.reason).toBe('ChecksPassed');
   });
 
-  it('suspend Flux on both sites, and leave it so where Git has zero replicas [O12.15]', async ({
+  it('suspend Flux on both sites, and resume it only where Git has no replica count [O12.15]', async ({
     expect,
   }) => {
     const group = 'kustomize.toolkit.fluxcd.io';
@@ -242,10 +267,16 @@ describe.concurrent('generated plans', () => {
             kind: flux.kind,
             metadata: { namespace: app, name: 'shop' },
             spec: {},
+            status: { inventory: { entries: [{ id: `${app}_web_apps_Deployment` }] } },
           })
           .catch(() => undefined),
       );
       const [web] = listWeb(app, kube === sites.a);
+      // Git leaves the count of the primary to an autoscaler.
+      if (kube === sites.a) {
+        await kube.create(web);
+        delete web.spec.replicas;
+      }
       Object.assign(web.metadata.labels, { [`${group}/name`]: 'shop', [`${group}/namespace`]: app });
       await kube.patch({ apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'web' }, web, {
         kind: 'apply',

@@ -5,6 +5,7 @@ import { restartDeadComponents, stop } from '../support/stack-processes.js';
 import { condition, openStack, poll, unique, type Stack } from '../support/stack.js';
 import { addUser, awaitEvent, awaitTrigger, createTrigger, keyIn } from '../triggers/support.js';
 import { checkNow } from './support.js';
+import { untilWaiting } from '../support/steering.js';
 
 let stack: Stack;
 beforeAll(async () => {
@@ -130,6 +131,28 @@ describe.concurrent('spec.reversedBy', () => {
     expect(code, err).toBe(0);
     expect((await read()).data.site).toBe('west');
     await poll(async () => (await stack.getPlan(away)).status.reversalBegunBy === undefined);
+  });
+
+  it('stops a waiting failback for an Emergency run, and refuses a Planned one [S5.67]', async ({
+    expect,
+  }) => {
+    const approval = { message: 'Go?', approvers: { users: ['bob'] } };
+    const { away, home, read } = await createPair({
+      moreAtHome: [{ name: 'ask', type: 'Approval', approval }],
+    });
+    await run(away);
+    const failback = await untilWaiting(stack, await stack.execute(home), 'Approval');
+    await expect(stack.execute(away, { rerun: 'Allowed' })).rejects.toThrow(
+      'moves the other way and has not ended',
+    );
+    const failover = await run(away, { runMode: 'Emergency' });
+    expect((await stack.ended(failback)).status).toMatchObject({
+      phase: 'Cancelled',
+      preemptedBy: { name: failover.metadata.name },
+    });
+    expect([failover.status.phase, (await read()).data.site]).toEqual(['Succeeded', 'west']);
+    await poll(async () => (await stack.getPlan(home)).status.currentExecution === undefined);
+    expect([await phaseOf(away), await phaseOf(home)]).toEqual(['Executed', 'Ready']);
   });
 
   it('counts a failback that ran before the field was added, and only warns about an unknown name [S5.66]', async ({

@@ -45,7 +45,9 @@ const resourceActionSchema = z
     allowEmpty: z
       .boolean()
       .optional()
-      .describe('With selector: the action succeeds if no object matches (default false).'),
+      .describe(
+        'With selector: the action succeeds if no object matches. A Patch without one leaves out the objects that do not exist (default false).',
+      ),
     subresource: z
       .enum(['status', 'scale'])
       .optional()
@@ -163,14 +165,14 @@ const withStandInName = (documents: unknown[], { selector }: KubernetesResourceA
   selector === undefined ? documents : documents.map((document) => withName(document, 'selected'));
 
 function checkSelection(
-  { selector, allowEmpty }: KubernetesResourceAction,
+  { selector, allowEmpty, operation }: KubernetesResourceAction,
   documents: readonly unknown[],
   path: string,
 ): Problem[] {
   if (selector === undefined) {
-    return allowEmpty === undefined
+    return allowEmpty === undefined || operation === 'Patch'
       ? []
-      : [error(`${path}.allowEmpty`, 'InvalidField', 'applies only with selector; remove it')];
+      : [error(`${path}.allowEmpty`, 'InvalidField', 'applies only with selector or to a Patch; remove it')];
   }
   const problem = findSelectorManifestProblem(documents);
   return [

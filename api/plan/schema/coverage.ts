@@ -25,7 +25,13 @@ export const protectsSchema = z
 export type Protects = z.infer<typeof protectsSchema>;
 
 /** The results that give a warning, worst first. */
-export const COVERAGE_GAPS = ['TwinMissing', 'DependencyMissing', 'NotStarted', 'OtherImage'] as const;
+export const COVERAGE_GAPS = [
+  'DependencyMissing',
+  'DeletesClaims',
+  'TwinMissing',
+  'NotStarted',
+  'OtherImage',
+] as const;
 
 export const isCoverageGap = ({ result }: Pick<CoveredWorkload, 'result'>): boolean =>
   COVERAGE_GAPS.some((gap) => gap === result);

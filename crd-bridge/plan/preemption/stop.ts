@@ -32,6 +32,8 @@ interface Handover {
 export interface PreemptionStopper {
   /** For the new run, before it starts. Gives the old run a moment to end, so that on healthy targets they do not overlap. */
   takeOver: (execution: CachedExecution) => Promise<void>;
+  /** The same for runs of other plans, which keep their locks until they have ended. */
+  displace: (execution: CachedExecution, others: readonly CachedExecution[]) => Promise<void>;
   /** @returns the requeue delay in milliseconds, or undefined for no requeue */
   reconcile: (plan: DRPlan) => Promise<number | undefined>;
 }
@@ -66,15 +68,24 @@ export function createPreemptionStopper(deps: DrDeps): PreemptionStopper {
     for (const uid of sent.flat()) signalled.add(uid);
   }
 
+  async function stopAndWait(handover: Handover, graceMs: number): Promise<void> {
+    await stop(handover);
+    const until = Date.now() + graceMs;
+    while (isOpen(handover) && Date.now() < until) await sleep(POLL_MS);
+  }
+
   return {
     async takeOver({ metadata, spec }) {
       const plan = plans.get(metadata.namespace, spec.planRef);
       const handover = plan && listHandovers(plan).find(({ to }) => to.uid === metadata.uid);
-      if (handover === undefined) return;
-      await stop(handover);
       // A nested run follows its parent, which has waited already.
-      const until = Date.now() + (spec.preempt === true ? STOP_GRACE_MS : 0);
-      while (isOpen(handover) && Date.now() < until) await sleep(POLL_MS);
+      if (handover !== undefined) await stopAndWait(handover, spec.preempt === true ? STOP_GRACE_MS : 0);
+    },
+    async displace({ metadata }, others) {
+      const { namespace = 'default' } = metadata;
+      const toNamed = ({ name, uid = '' }: typeof metadata): Named => ({ name, uid });
+      for (const other of others)
+        await stopAndWait({ namespace, from: toNamed(other.metadata), to: toNamed(metadata) }, STOP_GRACE_MS);
     },
     async reconcile(plan) {
       const open = listHandovers(plan).filter(isOpen);

@@ -32,9 +32,11 @@ export function checkCoverage(coverage: Coverage | undefined): Result {
     const more = gaps > named.length ? [`and ${gaps - named.length} more`] : [];
     return ['False', `${countOf(gaps, 'workload')} not covered: ${[...named, ...more].join('; ')}`];
   }
-  const unknown = workloads.filter(({ result }) => result === 'NotChecked').slice(0, MAX_NAMED);
+  const unknown = workloads
+    .filter(({ result, message }) => result === 'NotChecked' && message)
+    .slice(0, MAX_NAMED);
   const open = [...notChecked, ...unknown.map(describeGap)];
-  if (workloads.length === 0)
+  if (workloads.every(({ from }) => from === 'unknown'))
     return open.length === 0
       ? [
           'False',

@@ -65,6 +65,7 @@ import { checkRunInputSize } from '../start/work.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
 import { TARGET_GIVEN_UP, warnAboutGivenUpTargets } from '../../../api/plan/runs/given-up-targets.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
+import { checkOppositeRuns, warnAboutOppositeRuns } from '../reversal/opposite-runs.js';
 
 export interface ExecutionReviewDeps {
   dr: Pick<
@@ -168,6 +169,9 @@ async function reviewStart(
   const refusal =
     checkPlan(deps, execution, plan) ??
     (await checkBusy(deps, execution, plan)) ??
+    (execution.spec.approval === undefined
+      ? checkOppositeRuns(deps.dr.caches, execution, plan)
+      : undefined) ??
     (await checkRunMode(deps.dr, execution, plan));
   if (refusal !== undefined) return forbiddenResponse(refusal, warnings);
   if (execution.spec.operationType === 'Revert') {
@@ -196,6 +200,7 @@ async function reviewStart(
     ...response,
     warnings: [
       ...warnAboutUnfencedDrill(execution, plan),
+      ...warnAboutOppositeRuns(deps.dr.caches, execution, plan),
       ...warnAboutAttempts(execution, plan),
       ...response.warnings,
       ...warnings,

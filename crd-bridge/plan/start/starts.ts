@@ -54,6 +54,7 @@ import {
   findRunBeneath,
   withPodsLeftByNewerRuns,
 } from '../effects/left-to-attempts.js';
+import { checkOppositeRuns, listOppositeRuns } from '../reversal/opposite-runs.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
@@ -161,6 +162,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const held =
     (await awaitApproval(deps, execution, found)) ?? (await awaitHolderStart(deps, execution, plan));
   if (held !== undefined) return held;
+  if (!isHolder) throwIfRejected(checkOppositeRuns(deps.caches, execution, plan));
   const snapshot = await resolveParameterValues(
     found,
     buildAccountContext(deps.kube, found, { account, executionName: identity.name }),
@@ -175,6 +177,8 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   if (predecessor !== undefined && !isHolder) return { kind: 'wait', ms: 0 };
   if (execution.spec.preempt !== true) throwIfRejected(checkDeadline(execution, serverNow(deps)));
   await context.preemptions.takeOver(execution);
+  if (execution.spec.runMode === 'Emergency')
+    await context.preemptions.displace(execution, listOppositeRuns(deps.caches, execution, plan));
   const verdict = await recordStart(deps, prepared.toStart, snapshot);
   const latest = deps.caches.executions.get(execution.metadata.namespace, identity.name);
   if (wasWithdrawn(execution, latest)) {

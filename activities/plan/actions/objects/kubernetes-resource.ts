@@ -29,6 +29,7 @@ import {
 } from '../../../../api/plan/validate/output-source.js';
 import { performOnSelected } from './selected-effect.js';
 import { describeSelection, recordOfEmptySelection, selectObjects } from './selection.js';
+import { withoutAbsentObjects } from './absent-objects.js';
 
 /**
  * Handles KubernetesResource actions, which write one or more objects of any kind (KubernetesResourceAction in
@@ -95,6 +96,8 @@ async function render(attempt: Attempt, purpose: 'act' | 'find'): Promise<Render
     onlyIfStopped: resource.onlyIfStopped,
     gracePeriodSeconds: resource.gracePeriodSeconds,
   }));
+  if (selector === undefined && allowEmpty && operation === 'Patch')
+    return { ...(await withoutAbsentObjects(tasks, attempt)), written: located.objects };
   const [template] = tasks;
   if (selector === undefined || template === undefined) return { ok: true, written: located.objects, tasks };
   const selection = { selector: renderSelector(selector, scope), template, allowEmpty };

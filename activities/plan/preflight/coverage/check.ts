@@ -94,19 +94,25 @@ async function compareClusters(
   if (source.kube.server === destination.kube.server)
     throw new NotComparable(`${source.name} and ${destination.name} are the same cluster`);
   const labelSelector = protects.selector && renderSelector(protects.selector, scope);
-  const [from, to, present] = await Promise.all([
-    readWorkloads(source, labelSelector, context),
+  const [from, sourceSecrets, to, present] = await Promise.all([
+    readWorkloads(source, labelSelector, context).catch((error: unknown) => {
+      if (!(error instanceof NotComparable)) throw error;
+      context.notChecked.push(error.message);
+      return undefined;
+    }),
+    readSecretNames(source, context),
     readWorkloads(destination, labelSelector, context),
     readNames(destination, context),
   ]);
   // A kind that only one cluster shows would look missing in the other.
-  const listComparable = (own: typeof from, other: typeof from): Workload[] =>
+  const listComparable = (own: typeof to, other: typeof to): Workload[] =>
     [...own].flatMap(([kind, items]) => (other.has(kind) ? items : []));
   const there = actions.filter(({ server }) => server === destination.kube.server);
   return compareWorkloads({
     destination: destination.name,
-    from: listComparable(from, to),
-    to: listComparable(to, from),
+    from: from && listComparable(from, to),
+    to: listComparable(to, from ?? to),
+    sourceSecrets,
     present,
     writes: there
       .flatMap(({ writes }) => writes)
@@ -159,6 +165,18 @@ async function readNames(cluster: Cluster, context: Context): Promise<Map<string
   }
   return byKind;
 }
+
+/** They only tell which pull Secrets are in use, so a failure is not reported. */
+const readSecretNames = (cluster: Cluster, context: Context): Promise<Set<string> | undefined> =>
+  listIfAllowed(
+    cluster,
+    { apiVersion: 'v1', kind: 'Secret' },
+    { metadataOnly: true },
+    { ...context, notChecked: [] },
+  ).then(
+    (items) => items && new Set(items.map(({ metadata }) => metadata.name)),
+    () => undefined,
+  );
 
 async function listIfAllowed(
   { name, kube }: Cluster,

@@ -2,6 +2,7 @@
 import { countOf, formatTruncatedList } from '../../../../api/core/text.js';
 import { COVERAGE_GAPS, type CoveredWorkload } from '../../../../api/plan/schema/coverage.js';
 import {
+  deletesClaimsWhenStopped,
   hasReplicas,
   isRunning,
   listContainers,
@@ -15,10 +16,13 @@ import {
 export interface CoverageFacts {
   /** The name of the destination, for messages. */
   destination: string;
-  from: readonly Workload[];
+  /** Undefined if that cluster cannot be read. */
+  from: readonly Workload[] | undefined;
   to: readonly Workload[];
   /** The names of the objects at the destination, by kind. A kind that could not be read is absent. */
   present: ReadonlyMap<string, ReadonlySet<string>>;
+  /** The names of the Secrets at the source, if they could be read. */
+  sourceSecrets?: ReadonlySet<string> | undefined;
   /** What the plan writes into the namespace at the destination, in order and without deletions. */
   writes: readonly Workload[];
   /** A step that may write there, but that cannot be rendered before a run. */
@@ -29,18 +33,27 @@ export interface CoverageFacts {
 type Finding = Pick<CoveredWorkload, 'result' | 'message'>;
 
 const MAX_NAMED = 5;
+const NEED_NO_SOURCE = ['DependencyMissing', 'Excluded', 'Owned'];
+const DELETES_CLAIMS = {
+  result: 'DeletesClaims',
+  message: 'stopping it deletes its claims; set persistentVolumeClaimRetentionPolicy.whenScaled to Retain',
+};
 
 export function compareWorkloads(facts: CoverageFacts): CoveredWorkload[] {
   const byName = (all: readonly Workload[]): Map<string, Workload> =>
     new Map(all.map((one) => [nameWorkload(one), one]));
-  const [from, to] = [byName(facts.from), byName(facts.to)];
+  const [from, to] = [byName(facts.from ?? []), byName(facts.to)];
   return [...new Set([...from.keys(), ...to.keys()])].sort().map((workload) => {
     const pair = { name: workload, source: from.get(workload), twin: to.get(workload) };
+    const finding = judge(pair, facts);
     return {
       workload,
-      from: describeState(pair.source),
+      from: facts.from === undefined ? 'unknown' : describeState(pair.source),
       to: describeState(pair.twin),
-      ...judge(pair, facts),
+      // What a twin lacks matters most while the source is down.
+      ...(facts.from === undefined && !NEED_NO_SOURCE.includes(finding.result)
+        ? { result: 'NotChecked' }
+        : finding),
     };
   });
 }
@@ -68,6 +81,7 @@ function judge(pair: Pair, facts: CoverageFacts): Finding {
   if (!isStarted && running.length === 0) return { result: 'Idle', message: 'it runs on neither cluster' };
   const findings = [
     ...checkTwin(pair, writes, facts),
+    ...(source !== undefined && deletesClaimsWhenStopped(source) ? [DELETES_CLAIMS] : []),
     ...(isStarted || running.length === 2 ? [] : [notStarted(facts)]),
   ];
   const result = [...COVERAGE_GAPS, 'NotChecked'].find((worst) =>
@@ -105,8 +119,13 @@ function checkTwin({ source, twin }: Pair, writes: readonly Workload[], facts: C
   ];
 }
 
-function checkDependencies(twin: Workload, { present, writes, destination }: CoverageFacts): Finding[] {
-  const missing = listPodReferences(podSpecOf(twin))
+function checkDependencies(twin: Workload, facts: CoverageFacts): Finding[] {
+  const { present, writes, destination, sourceSecrets } = facts;
+  // Charts often name a pull Secret that no cluster has or needs.
+  const pullSecrets = (podSpecOf(twin).imagePullSecrets ?? []).flatMap(({ name = '' }) =>
+    sourceSecrets?.has(name) === true ? { kind: 'Secret', name } : [],
+  );
+  const missing = [...listPodReferences(podSpecOf(twin)), ...pullSecrets]
     .filter(({ kind, name }) => present.get(kind)?.has(name) === false)
     .filter(({ kind, name }) => !writes.some((write) => write.kind === kind && write.metadata.name === name))
     .map(({ kind, name }) => `${kind} ${name}`);

@@ -6,7 +6,7 @@ import { coreObjects, optionalNeed, type Need } from './need.js';
 export function listCoverageNeeds({ namespace }: Protects, side: 'from' | 'to'): Need[] {
   return [
     ...WORKLOAD_TYPES.map((type) => optionalNeed(['list'], { ...type, namespace })),
-    ...(side === 'to' ? POD_REFERENCE_KINDS : []).map((kind) => ({
+    ...(side === 'to' ? POD_REFERENCE_KINDS : ['Secret']).map((kind) => ({
       ...optionalNeed(['list'], coreObjects(kind, namespace)),
       listsSecrets: kind === 'Secret',
     })),

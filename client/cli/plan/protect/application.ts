@@ -1,6 +1,7 @@
 /** Derives from two sites what a plan must move, and what it leaves to others. The functions are pure. */
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import {
+  deletesClaimsWhenStopped,
   hasReplicas,
   isRunning,
   listContainers,
@@ -46,7 +47,7 @@ const DATABASES: readonly (readonly [pattern: RegExp, recipe?: string])[] = [
 ];
 const CLOUDNATIVE_PG_LABEL = 'cnpg.io/cluster';
 
-/** @throws CliError if it is not clear which site is live */
+/** @throws CliError if it is not clear which site is live, or a stop would lose data */
 export function deriveApplication(
   namespace: string,
   sites: readonly [Site, Site],
@@ -60,6 +61,7 @@ export function deriveApplication(
   const stopped = listMovable(live).filter(
     (one) => hasReplicas(one) && (isRunning(one) || other.has(nameWorkload(one))),
   );
+  for (const site of sites) assertKeepsClaims(site, listMovable(site));
   const scaledObjects = live.scaledObjects.filter(
     (one) => !isPaused(one) && stopped.some((workload) => scales(one, workload)),
   );
@@ -87,6 +89,19 @@ function assertExcluded(sites: readonly Site[], exclude: readonly string[]): voi
     throw usageError(
       `--exclude is ${JSON.stringify(unknown)}, but neither cluster has that workload`,
       `the workloads are ${formatTruncatedList(known, MAX_NAMED) || 'none'}`,
+    );
+}
+
+function assertKeepsClaims({ context }: Site, workloads: readonly LiveWorkload[]): void {
+  const names = workloads.filter(deletesClaimsWhenStopped).map(nameWorkload);
+  if (names.length > 0)
+    throw new CliError(
+      `stopping ${formatTruncatedList(names, MAX_NAMED)} on context "${context}" would delete its claims and their data`,
+      {
+        hints: [
+          'set spec.persistentVolumeClaimRetentionPolicy.whenScaled to Retain, or pass --exclude KIND/NAME',
+        ],
+      },
     );
 }
 

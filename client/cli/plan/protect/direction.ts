@@ -1,7 +1,7 @@
 /** One of the two moves of an application, with what the generators of its files share. */
 import { shortenDnsLabel } from '../../../../api/plan/naming.js';
 import { nameWorkload } from '../../../../api/plan/workloads.js';
-import { chooseReplicas, type Application } from './application.js';
+import type { Application } from './application.js';
 import { isSafeToResume, type Syncer } from './gitops.js';
 import type { Site } from './site.js';
 
@@ -29,10 +29,5 @@ export function listSyncers({ stopped, cronJobs }: Application, { gitOps }: Site
   return gitOps.syncers.filter(({ workloads }) => workloads.some((one) => changed.has(nameWorkload(one))));
 }
 
-export function listResumedSyncers(app: Application, to: Site): Syncer[] {
-  const started = new Map<string, number | boolean>([
-    ...app.started.map((one) => [nameWorkload(one), chooseReplicas(one, to)] as const),
-    ...app.cronJobs.map((one) => [nameWorkload(one), false] as const),
-  ]);
-  return listSyncers(app, to).filter((syncer) => isSafeToResume(syncer, started));
-}
+export const listResumedSyncers = (app: Application, to: Site): Syncer[] =>
+  listSyncers(app, to).filter(isSafeToResume);

@@ -21,6 +21,8 @@ export interface Syncer {
   correctsDrift: boolean;
   /** It leaves replica counts alone, whatever Git says. */
   ignoresReplicas: boolean;
+  /** It has, or may have, workloads in other namespaces, which other plans move. */
+  mayApplyOthers: boolean;
 }
 
 export interface GitOps {
@@ -31,6 +33,8 @@ export interface GitOps {
 
 interface FluxObject {
   spec?: { suspend?: boolean; driftDetection?: { mode?: string } };
+  /** Each ID is `NAMESPACE_NAME_GROUP_KIND`. */
+  status?: { inventory?: { entries?: { id: string }[] } };
 }
 
 interface Application {
@@ -76,20 +80,38 @@ async function findFlux(reader: GitOpsReader, workloads: readonly LiveWorkload[]
     }
   const result: GitOps = { syncers: [], doubts: [] };
   for (const [shown, one] of byKey) {
-    const { spec } = (await reader.get<FluxObject>(one.key)) ?? {};
+    const { spec, status } = (await reader.get<FluxObject>(one.key)) ?? {};
     if (spec === undefined) {
       result.doubts.push(`${shown} applies workloads, but is not in this cluster`);
       continue;
     }
+    const resources = status?.inventory?.entries?.map(({ id }) => ({
+      namespace: id.split('_')[0],
+      kind: id.split('_').at(-1),
+    }));
     const detectsDrift = one.key.kind === 'Kustomization' || spec.driftDetection?.mode === 'enabled';
     result.syncers.push({
       ...one,
       correctsDrift: detectsDrift && spec.suspend !== true,
       ignoresReplicas: false,
+      // A HelmRelease may have no inventory, and is the release of one application.
+      mayApplyOthers:
+        resources === undefined
+          ? one.key.kind === 'Kustomization'
+          : hasOtherWorkloads(resources, one.workloads),
     });
   }
   return result;
 }
+
+const hasOtherWorkloads = (
+  resources: readonly Partial<Record<'namespace' | 'kind', string>>[],
+  [own]: readonly LiveWorkload[],
+): boolean =>
+  resources.some(
+    ({ namespace, kind }) =>
+      namespace !== own?.metadata.namespace && (hasReplicas({ kind }) || kind === 'CronJob'),
+  );
 
 const isTrackedByArgo = ({ annotations = {}, managedFields = [] }: KubeMeta): boolean =>
   ARGO_TRACKING in annotations || managedFields.some(({ manager }) => manager === ARGO_MANAGER);
@@ -134,7 +156,7 @@ function applies({ metadata: own, spec, status }: Application, { kind, metadata 
 }
 
 function toArgoSyncer(
-  { metadata: { namespace, name }, spec }: Application,
+  { metadata: { namespace, name }, spec, status }: Application,
   workloads: LiveWorkload[],
 ): Syncer {
   const { automated, syncOptions = [] } = spec?.syncPolicy ?? {};
@@ -148,6 +170,7 @@ function toArgoSyncer(
   return {
     key: { ...APPLICATION, namespace, name },
     workloads,
+    mayApplyOthers: hasOtherWorkloads(status?.resources ?? [], workloads),
     correctsDrift: automated?.enabled !== false && automated?.selfHeal === true,
     ignoresReplicas:
       syncOptions.includes('RespectIgnoreDifferences=true') && workloads.filter(hasReplicas).every(isIgnored),
@@ -159,24 +182,16 @@ export const buildSyncSpec = ({ kind }: ObjectKey, isActive: boolean): object =>
   kind === APPLICATION.kind ? { syncPolicy: { automated: { enabled: isActive } } } : { suspend: !isActive };
 
 /**
- * Whether a resumed syncer would leave the workloads as a plan has started them. The cluster is the only evidence of
- * what is in Git, and without evidence the answer is no.
- *
- * @param started the value of `replicas` or `suspend` that the plan sets, by KIND/NAME
+ * Whether a resumed syncer cannot start or stop a workload. A count in Git can change at any time, also if it matches now.
+ * The cluster is the only evidence of what is in Git, and without evidence the answer is no.
  */
-export const isSafeToResume = (syncer: Syncer, started: ReadonlyMap<string, number | boolean>): boolean =>
-  syncer.workloads.every((workload) => {
-    const wanted = started.get(nameWorkload(workload));
-    if (wanted === undefined || (syncer.ignoresReplicas && hasReplicas(workload))) return true;
-    const declared = findDeclaredValue(workload, syncer);
-    return declared !== undefined && (declared.value ?? wanted) === wanted;
-  });
+export const isSafeToResume = (syncer: Syncer): boolean =>
+  !syncer.mayApplyOthers &&
+  syncer.workloads.every(
+    (workload) => (syncer.ignoresReplicas && hasReplicas(workload)) || isLeftOutOfGit(workload, syncer),
+  );
 
-/** @returns undefined if it is unknown, and no `value` if Git leaves the field out */
-function findDeclaredValue(
-  workload: LiveWorkload,
-  { correctsDrift }: Syncer,
-): { value?: unknown } | undefined {
+function isLeftOutOfGit(workload: LiveWorkload, { correctsDrift }: Syncer): boolean {
   const field = hasReplicas(workload) ? 'replicas' : 'suspend';
   const { managedFields = [], annotations } = workload.metadata;
   const isOwned = managedFields.some(({ manager, fieldsV1 }) => {
@@ -185,9 +200,7 @@ function findDeclaredValue(
   });
   // Argo CD applies on the client side by default, which also makes it the owner of defaulted fields.
   const applied = isTrackedByArgo(workload.metadata) ? readAppliedSpec(annotations) : undefined;
-  if (applied !== undefined) return { value: applied[field] };
-  if (isOwned) return { value: workload.spec?.[field] };
-  return correctsDrift ? {} : undefined;
+  return applied === undefined ? correctsDrift && !isOwned : applied[field] === undefined;
 }
 
 function readAppliedSpec(annotations: KubeMeta['annotations']): Record<string, unknown> | undefined {

@@ -43,7 +43,7 @@ interface StageRule {
 const STAGES: readonly StageRule[] = [
   {
     name: 'suspend',
-    description: 'Suspends what would undo or disturb the move.',
+    description: 'Checks the new site, and suspends what would undo or disturb the move.',
     build: buildSuspendActions,
   },
   {

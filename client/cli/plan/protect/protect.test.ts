@@ -110,7 +110,14 @@ describe('Argo CD [O12.15]', () => {
 
   it.each([
     ['has zero replicas', { replicas: 0 }, application(), false],
+    ['has the recorded count, which may change', { replicas: 2 }, application(), false],
     ['has no replica count', {}, application(), true],
+    [
+      'also has another namespace',
+      {},
+      { ...application(), status: { resources: [{ kind: 'Deployment', namespace: 'blog' }] } },
+      false,
+    ],
     ['has a count that is ignored only in the diff', { replicas: 0 }, application(ignoring), false],
     [
       'has a count that a sync ignores too',
@@ -138,6 +145,16 @@ describe('Argo CD [O12.15]', () => {
       ),
     ]);
   });
+});
+
+it('refuses a StatefulSet whose stop would delete its claims [O12.15]', async () => {
+  const more = { volumeClaimTemplates: [{}], persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
+  const db = (replicas: number) => [
+    { ...deployment('db', 0), kind: 'StatefulSet', spec: { replicas, ...more } },
+  ];
+  await expect(generate(site('east', db(1)), site('west', db(0)))).rejects.toThrow(
+    'stopping StatefulSet/db on context "east" would delete its claims',
+  );
 });
 
 it('leaves owned and excluded workloads alone, although they run on both sites [O12.15]', async () => {

@@ -80,8 +80,8 @@ function warnAboutGitOps(app: Application, site: Site): string[] {
       (doubt) => `on ${site.name}, ${doubt}; suspend it by other means, or it undoes a run`,
     ),
     ...kept.map(
-      ({ key }) =>
-        `plan ${namePlan(app, site)} leaves ${describeKey(key)} suspended on ${site.name}, because it could reset the replicas; change them in Git after a run, and then resume it`,
+      ({ key, mayApplyOthers }) =>
+        `plan ${namePlan(app, site)} leaves ${describeKey(key)} suspended on ${site.name}, because it could reset the replicas${mayApplyOthers ? ', also of other namespaces' : ''}; change them in Git after a run, and then resume it`,
     ),
   ];
 }

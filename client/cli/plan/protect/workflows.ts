@@ -84,7 +84,13 @@ const buildPatch = (
   fields: object = { onConflict: 'Fail' },
 ): GeneratedAction => ({
   ...buildStep(direction, side, name, 'KubernetesResource'),
-  resource: { operation: 'Patch', ...fields, manifest: formatObjectList(objects) },
+  // A release may have removed a workload since the run's snapshot was taken. It then needs no stop.
+  resource: {
+    operation: 'Patch',
+    ...fields,
+    allowEmpty: side === 'from' || undefined,
+    manifest: formatObjectList(objects),
+  },
 });
 
 const buildPatches = (direction: Direction, side: Side, name: string, objects: object[]): GeneratedAction[] =>
@@ -109,21 +115,26 @@ const after = (earlier: readonly GeneratedAction[], actions: GeneratedAction[]):
     ? actions
     : actions.map((action) => ({ ...action, dependsOn: earlier.map(({ name }) => name) }));
 
-/** Ends a workflow that writes at the new site. */
-const buildRevertGuard = (direction: Direction): GeneratedAction => ({
-  [COMMENT]:
-    'Only a revert runs this. If the old site does not answer, it stops before it touches the new one.',
-  name: 'old-site-answers',
+const buildSiteCheck = (direction: Direction, side: Side, name: string, more: object): GeneratedAction => ({
+  name,
   type: 'Wait',
-  hookType: 'pre-rollback',
-  target: buildTarget(direction, 'from'),
-  timeout: '10s',
-  retryPolicy: { limit: 0 },
+  target: buildTarget(direction, side),
+  ...more,
   wait: {
     for: { apiVersion: 'v1', kind: 'Namespace', name: direction.app.namespace },
     condition: 'object != null',
   },
 });
+
+/** Ends a workflow that writes at the new site. */
+const buildRevertGuard = (direction: Direction): GeneratedAction =>
+  buildSiteCheck(direction, 'from', 'old-site-answers', {
+    [COMMENT]:
+      'Only a revert runs this. If the old site does not answer, it stops before it touches the new one.',
+    hookType: 'pre-rollback',
+    timeout: '10s',
+    retryPolicy: { limit: 0 },
+  });
 
 export function buildSuspendActions(direction: Direction): GeneratedAction[] {
   const { app, from, to } = direction;
@@ -149,11 +160,19 @@ export function buildSuspendActions(direction: Direction): GeneratedAction[] {
   const jobs = app.cronJobs.map((one) => ({
     ...buildStep(direction, 'from', nameAfter('jobs-of', one.metadata.name), 'Wait'),
     timeout: '15m',
-    wait: { for: toKey(one), condition: '!has(object.status.active)' },
+    wait: { for: toKey(one), condition: 'object == null || !has(object.status.active)' },
   }));
+  const check = buildSiteCheck(direction, 'to', 'new-site-answers', {
+    [COMMENT]: 'Nothing is stopped unless the new site can take over.',
+    timeout: '30s',
+  });
   return [
-    ...withComment('GitOps would put back the replica counts on both sites.', [...atOld, ...atNew]),
-    ...after(atOld, [...cronJobs, ...keda]),
+    check,
+    ...withComment(
+      'GitOps would put back the replica counts on both sites.',
+      after([check], [...atOld, ...atNew]),
+    ),
+    ...after(atOld.length === 0 ? [check] : atOld, [...cronJobs, ...keda]),
     ...withComment('Suspending a CronJob does not end the Jobs that it has started.', after(cronJobs, jobs)),
     ...(atNew.length === 0 ? [] : [buildRevertGuard(direction)]),
   ];

@@ -1,0 +1,62 @@
+/** A failover and its failback must not run at the same time, because each starts what the other stops (S5.67). */
+import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
+import { isRealRun } from '../../../api/plan/effects/recorded.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
+import { isOpenRun } from '../../../api/plan/runs/links.js';
+import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
+import { findRoot } from '../../../api/plan/runs/relations.js';
+import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
+import type { CachedExecution, DrDeps } from '../types.js';
+
+type Caches = DrDeps['caches'];
+
+const isReversedBy = (plan: DRPlan, { metadata }: DRPlan): boolean =>
+  plan.metadata.name !== metadata.name && plan.spec.reversedBy?.includes(metadata.name) === true;
+
+/** The real runs that hold a plan for the other direction. */
+export function listOppositeRuns(
+  { graph, plans }: Caches,
+  execution: DRPlanExecution,
+  plan: DRPlan,
+): CachedExecution[] {
+  const { operationType, runMode } = execution.spec;
+  if (operationType !== 'Execute' || runMode === 'Preview' || drillSpecOf({ plan, runMode }) !== undefined)
+    return [];
+  const { namespace } = plan.metadata;
+  const rootOf = (run: DRPlanExecution): string | undefined => findRoot(graph, run).metadata.uid;
+  return plans
+    .list()
+    .filter(
+      (other) =>
+        other.metadata.namespace === namespace && (isReversedBy(plan, other) || isReversedBy(other, plan)),
+    )
+    .flatMap(
+      ({ status }) => (status?.currentExecution && graph.find(namespace, status.currentExecution)) ?? [],
+    )
+    .filter((run) => isOpenRun(run) && isRealRun(run) && rootOf(run) !== rootOf(execution));
+}
+
+/** An Emergency run stops such runs instead. A catch-up has that mode too, but is no emergency. */
+export function checkOppositeRuns(
+  caches: Caches,
+  execution: DRPlanExecution,
+  plan: DRPlan,
+): PlanRefusal | undefined {
+  const { metadata, spec } = execution;
+  const predecessor = caches.executions.get(metadata.namespace, spec.continueExecutionRef ?? '');
+  if (spec.runMode === 'Emergency' && (predecessor === undefined || !hasRecovered(predecessor)))
+    return undefined;
+  const [other] = listOppositeRuns(caches, execution, plan);
+  return (
+    other && {
+      reason: 'PlanBusy',
+      message: `execution "${other.metadata.name}" of plan "${other.spec.planRef}" moves the other way and has not ended; wait for it, cancel it, or start an Emergency run, which stops it`,
+    }
+  );
+}
+
+export const warnAboutOppositeRuns = (caches: Caches, execution: DRPlanExecution, plan: DRPlan): string[] =>
+  listOppositeRuns(caches, execution, plan).map(
+    ({ metadata, spec }) =>
+      `execution "${metadata.name}" of plan "${spec.planRef}" moves the other way; an Emergency run stops it without a rollback`,
+  );
