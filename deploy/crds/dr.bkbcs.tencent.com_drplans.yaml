@@ -1921,7 +1921,7 @@ spec:
                                 description: Its state in the cluster of protects.to, such as "2 replicas", "suspended" or "missing".
                                 type: string
                               result:
-                                description: DependencyMissing, DeletesClaims, TwinMissing, NotStarted, OtherImage, NotChecked, Covered, Idle, Owned or Excluded.
+                                description: DependencyMissing, DeletesClaims, TwinMissing, NotStarted, RunsOnBoth, OtherImage, NotChecked, Covered, Idle, Owned or Excluded.
                                 type: string
                               message:
                                 description: Human-readable details.

@@ -144,7 +144,9 @@ it(
     await sites.stop('site-a');
     try {
       const failover = await run(away, { runMode: 'Emergency' }, 'failover');
-      expect((await stack.ended(await stack.revert(failover))).status.message).toContain('old-site-answers');
+      expect((await stack.ended(await stack.revert(failover))).status.message).toContain(
+        'old-site-can-serve',
+      );
       const early = await stack.execute(home);
       await stack.until(early, ({ status }) => status?.unreachable !== undefined);
       await succeed('cancel', early.metadata.name, '--yes', '-n', stack.namespace);
@@ -153,6 +155,7 @@ it(
     } finally {
       await sites.restart();
     }
+    expect((await checkNow(stack, home)).checks.OldStepsDone).toContain('drover continue failover --owed');
     await succeed(
       'continue',
       'failover',
@@ -213,6 +216,42 @@ describe.concurrent('generated plans', () => {
     );
     expect(await readAll(dir)).toBe(before);
   });
+
+  it.for([
+    ['by the catch-up', 'Succeeded', [{ web: 2 }, { web: 0 }]],
+    ['by hand', 'Failed', [{ web: 0 }, { web: 2 }]],
+  ])(
+    'leave one site running if a failover is reverted after a fence %s [O12.15]',
+    async ([fence, phase, states], { expect }) => {
+      const { stack, app, away, protect, run, readStates } = await deploy();
+      await protect();
+      const secret = { apiVersion: 'v1', kind: 'Secret', namespace: stack.namespace, name: 'site-a' };
+      const { data } = await stack.kube.get<{ data: { kubeconfig: string } }>(secret);
+      const refused = atob(data.kubeconfig).replace(/"token":"[^"]+"/, '"token":"revoked"');
+      await stack.kube.patch(secret, { data: { kubeconfig: btoa(refused) } }, { kind: 'merge' });
+      await run(away, { runMode: 'Emergency' }, 'first');
+      await stack.kube.patch(secret, { data }, { kind: 'merge' });
+      const web = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'web' };
+      if (fence === 'by hand') await sites.a.patch(web, { spec: { replicas: 0 } }, { kind: 'merge' });
+      await succeed(
+        'continue',
+        'first',
+        '--owed',
+        '--reason',
+        'back',
+        '--name',
+        'fence',
+        '--yes',
+        '--watch',
+        '-n',
+        stack.namespace,
+      );
+      const reverted = await stack.ended(
+        await stack.revert({ metadata: { name: 'fence' }, spec: { planRef: away } }),
+      );
+      expect([reverted.status.phase, await readStates()]).toEqual([phase, states]);
+    },
+  );
 
   it('show a later workload as not covered, until init has run again [O5.10] [O12.15]', async ({
     expect,

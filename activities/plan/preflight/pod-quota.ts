@@ -1,6 +1,5 @@
 /** Foresees that a ResourceQuota refuses a pod that does not state its CPU or memory. */
-import { listContainers, podSpecOf } from '../../../api/plan/workloads.js';
-import type { KubeObject } from '../../../kube/object.js';
+import { listContainers, podSpecOf, type Workload } from '../../../api/plan/workloads.js';
 import { untriedFinding, warningFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
@@ -16,10 +15,10 @@ function isStated(resources: Resources, key: string): boolean {
   );
 }
 
-export async function checkPodQuota(job: KubeObject, attempt: Attempt): Promise<PreflightFinding[]> {
+export async function checkPodQuota(owner: Workload, attempt: Attempt): Promise<PreflightFinding[]> {
   const { action, identity } = attempt;
-  const { namespace } = job.metadata;
-  const containers = listContainers(podSpecOf(job));
+  const { namespace } = owner.metadata;
+  const containers = listContainers(podSpecOf(owner));
   const demands = (await readUnscopedQuotas(namespace, attempt))
     .flatMap(({ metadata, spec }) =>
       Object.keys(spec?.hard ?? {}).map((key) => ({ quota: metadata.name, key })),

@@ -13,6 +13,7 @@ import { warningFinding, type PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 import type { ObjectTask } from '../objects/object-task.js';
 import { readContainerDefaults, readUnscopedQuotas, type Resources } from './quotas.js';
+import { checkPodQuota } from './pod-quota.js';
 
 export type ScaleQuotaCheck = (task: ObjectTask, attempt: Attempt) => Promise<PreflightFinding[]>;
 
@@ -52,7 +53,7 @@ export function createScaleQuotaCheck(): ScaleQuotaCheck {
     const after = task.onlyIfStopped === true && before > 0 ? before : wanted.spec.replicas;
     namespace.replicas.set(describeKey(key), after);
     const full = takeRoom(namespace, podSpecOf(live ?? wanted), after - before);
-    if (full === undefined) return [];
+    if (full === undefined) return after > before ? checkPodQuota(live ?? wanted, attempt) : [];
     const message = `ResourceQuota ${key.namespace}/${full.quota} has no room to scale ${describeKey(key)} to ${after}, because ${full.key} would exceed ${full.hard}; raise the quota`;
     return [warningFinding('failed', 'ScaleQuota', message)];
   };

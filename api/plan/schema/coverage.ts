@@ -30,6 +30,7 @@ export const COVERAGE_GAPS = [
   'DeletesClaims',
   'TwinMissing',
   'NotStarted',
+  'RunsOnBoth',
   'OtherImage',
 ] as const;
 

@@ -31,6 +31,11 @@ export function buildReadinessChecks(plan: DRPlan, facts: ReadinessFacts, now: n
     ['DrillCurrent', false, facts.kind === 'tried' && checkDrillIsCurrent(lastDrill, facts.actionsDigest)],
     ['DrillWithinRTO', false, rto !== undefined && drill !== undefined && checkDrillTime(lastDrill, rto)],
     ['DataWithinRPO', false, rpo !== undefined && checkLag(facts)],
+    [
+      'OldStepsDone',
+      false,
+      facts.kind === 'tried' && facts.owed?.[0] !== undefined && ['False', facts.owed[0]],
+    ],
     [WORKLOADS_COVERED, false, protects !== undefined && checkCoverage(findCheckedOutcome(facts)?.coverage)],
     [EMERGENCY_READY, false, checkEmergency(facts)],
   ];

@@ -15,6 +15,8 @@ export type ReadinessFacts =
       nested?: readonly NestedReadiness[];
       /** Of the plan as it is now. */
       actionsDigest?: string;
+      /** What the plans for the other direction still owe. */
+      owed?: readonly string[];
     };
 
 export type Result = [status: ReadinessCheck['status'], message: string];

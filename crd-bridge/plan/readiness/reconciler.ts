@@ -15,6 +15,7 @@ import { buildReadinessStatus, findReadinessEvent, projectReadiness } from './pr
 import { digestReadinessInputs, findDueTime, findStaleTime } from './schedule.js';
 import { createEvaluationSlots } from './slots.js';
 import { digestActions } from '../drill/actions-digest.js';
+import { describeOwedByOpposite } from '../reversal/opposite-runs.js';
 
 export type ReadinessDeps = EvaluationDeps &
   Pick<DrDeps, 'events' | 'log' | 'policies' | 'writer'> & {
@@ -130,6 +131,7 @@ async function recordResult(
   const facts = {
     ...evaluation.facts,
     nested: readNestedReadiness(plan, deps.caches),
+    owed: describeOwedByOpposite(deps.caches, plan),
     actionsDigest: digestActions(plan, deps.caches),
   };
   const result: ReadinessStatus = buildReadinessStatus(plan, { ...evaluation, facts }, now);

@@ -7,11 +7,27 @@ import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
 import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { CachedExecution, DrDeps } from '../types.js';
+import { findEffectsHold } from '../../../api/plan/read-back/names.js';
 
 type Caches = DrDeps['caches'];
 
 const isReversedBy = (plan: DRPlan, { metadata }: DRPlan): boolean =>
   plan.metadata.name !== metadata.name && plan.spec.reversedBy?.includes(metadata.name) === true;
+
+const listOppositePlans = (plans: Caches['plans'], plan: DRPlan): DRPlan[] =>
+  plans
+    .list()
+    .filter(({ metadata }) => metadata.namespace === plan.metadata.namespace)
+    .filter((other) => isReversedBy(plan, other) || isReversedBy(other, plan));
+
+/** A failover that has not fenced its old site leaves the destination of the failback running, with old data. */
+export const describeOwedByOpposite = ({ plans }: Pick<Caches, 'plans'>, plan: DRPlan): string[] =>
+  listOppositePlans(plans, plan).flatMap(({ metadata, status }) => {
+    const { reason, message } = findEffectsHold(status) ?? {};
+    return reason === 'StepsOwed'
+      ? `the site that this plan moves to may still be running, because plan "${metadata.name}" has steps that are ${message}`
+      : [];
+  });
 
 /** The real runs that hold a plan for the other direction. */
 export function listOppositeRuns(
@@ -55,8 +71,10 @@ export function checkOppositeRuns(
   );
 }
 
-export const warnAboutOppositeRuns = (caches: Caches, execution: DRPlanExecution, plan: DRPlan): string[] =>
-  listOppositeRuns(caches, execution, plan).map(
+export const warnAboutOppositeRuns = (caches: Caches, execution: DRPlanExecution, plan: DRPlan): string[] => [
+  ...listOppositeRuns(caches, execution, plan).map(
     ({ metadata, spec }) =>
       `execution "${metadata.name}" of plan "${spec.planRef}" moves the other way; an Emergency run stops it without a rollback`,
-  );
+  ),
+  ...describeOwedByOpposite(caches, plan),
+];

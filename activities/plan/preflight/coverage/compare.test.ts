@@ -27,7 +27,8 @@ it.each([
   ['a step that only stops it', { writes: [{ ...START, spec: { replicas: 0 } }] }, 'NotStarted'],
   ['a step that only a run can render', { writes: [], unknownStep: 'nested' }, 'NotChecked'],
   ['a twin that the plan creates', { to: [], writes: [web(2)] }, 'Covered'],
-  ['a twin that always runs', { to: [web(1)], writes: [] }, 'Covered'],
+  ['a twin that always runs', { to: [web(1)], writes: [] }, 'RunsOnBoth'],
+  ['a warm twin that the plan scales up', { to: [web(1)] }, 'Covered'],
   ['no replicas anywhere', { from: [web(0)], writes: [] }, 'Idle'],
   [
     'an operator',

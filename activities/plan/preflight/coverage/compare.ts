@@ -34,6 +34,10 @@ type Finding = Pick<CoveredWorkload, 'result' | 'message'>;
 
 const MAX_NAMED = 5;
 const NEED_NO_SOURCE = ['DependencyMissing', 'Excluded', 'Owned'];
+const RUNS_ON_BOTH = {
+  result: 'RunsOnBoth',
+  message: 'it runs on both clusters, and no step moves it; if that is intended, exclude it',
+};
 const DELETES_CLAIMS = {
   result: 'DeletesClaims',
   message: 'stopping it deletes its claims; set persistentVolumeClaimRetentionPolicy.whenScaled to Retain',
@@ -82,7 +86,9 @@ function judge(pair: Pair, facts: CoverageFacts): Finding {
   const findings = [
     ...checkTwin(pair, writes, facts),
     ...(source !== undefined && deletesClaimsWhenStopped(source) ? [DELETES_CLAIMS] : []),
-    ...(isStarted || running.length === 2 ? [] : [notStarted(facts)]),
+    ...(isStarted || twin?.kind === 'DaemonSet'
+      ? []
+      : [running.length === 2 ? RUNS_ON_BOTH : notStarted(facts)]),
   ];
   const result = [...COVERAGE_GAPS, 'NotChecked'].find((worst) =>
     findings.some((one) => one.result === worst),

@@ -134,7 +134,8 @@ function findLiveSite(
     `the application in namespace "${namespace}" runs on both clusters; context "${second.context}" runs ${running}`,
     {
       hints: [
-        'scale these to zero on the standby',
+        'if a site has returned after a failover, stop it with "drover continue EXECUTION --owed"',
+        'otherwise, scale the site that serves no users to zero',
         'or pass --exclude KIND/NAME for each that must run on both, such as the replica of a database',
       ],
     },

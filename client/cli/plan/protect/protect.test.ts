@@ -180,6 +180,7 @@ it('asks for the data with its recipe, and tolerates exactly the steps at the ol
     /Deployment\/no\.\n.*may still be running.*\n.*--recipe mariadb/,
   );
   expect(Object.keys(actions).filter((name) => actions[name].emergency?.tolerateFailure)).toEqual([
+    'read-old-site',
     'stop-deployments',
     'pods-of-deployments',
   ]);

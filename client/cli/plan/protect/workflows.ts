@@ -126,15 +126,29 @@ const buildSiteCheck = (direction: Direction, side: Side, name: string, more: ob
   },
 });
 
-/** Ends a workflow that writes at the new site. */
-const buildRevertGuard = (direction: Direction): GeneratedAction =>
-  buildSiteCheck(direction, 'from', 'old-site-answers', {
-    [COMMENT]:
-      'Only a revert runs this. If the old site does not answer, it stops before it touches the new one.',
-    hookType: 'pre-rollback',
-    timeout: '10s',
-    retryPolicy: { limit: 0 },
-  });
+const REVERT_GUARD = { hookType: 'pre-rollback', timeout: '10s', retryPolicy: { limit: 0 } };
+/** The parameter that has the result of the action {@link READ_OLD_SITE}. */
+export const OLD_SITE_RAN = 'oldSiteRan';
+export const READ_OLD_SITE = 'read-old-site';
+const RUNS = 'object != null && object.spec.replicas > 0';
+
+/** One workload stands for the application. */
+const watchOldSite = (direction: Direction, name: string, condition: string): GeneratedAction => {
+  const [workload] = [...direction.app.started, ...direction.app.stopped];
+  return {
+    ...buildStep(direction, 'from', name, 'Wait'),
+    wait: { for: workload && toKey(workload), condition },
+  };
+};
+
+/** Ends a workflow that starts something at the new site. */
+const buildRevertGuard = (direction: Direction): GeneratedAction => ({
+  [COMMENT]:
+    'Only a revert runs this. It goes on if the old site answers, and runs or will be started again by the revert.',
+  ...watchOldSite(direction, 'old-site-can-serve', `params.${OLD_SITE_RAN} || (${RUNS})`),
+  emergency: undefined,
+  ...REVERT_GUARD,
+});
 
 export function buildSuspendActions(direction: Direction): GeneratedAction[] {
   const { app, from, to } = direction;
@@ -174,15 +188,23 @@ export function buildSuspendActions(direction: Direction): GeneratedAction[] {
     ),
     ...after(atOld.length === 0 ? [check] : atOld, [...cronJobs, ...keda]),
     ...withComment('Suspending a CronJob does not end the Jobs that it has started.', after(cronJobs, jobs)),
-    ...(atNew.length === 0 ? [] : [buildRevertGuard(direction)]),
+    ...(atNew.length === 0 ? [] : [buildSiteCheck(direction, 'from', 'old-site-answers', REVERT_GUARD)]),
   ];
 }
 
 export function buildStopActions(direction: Direction): GeneratedAction[] {
   const { stopped, namespace } = direction.app;
-  return groupByKind(stopped).flatMap(({ name, kind, items }, index) => {
+  const read = {
+    [COMMENT]: 'Tells a revert whether it would start the old site again.',
+    ...watchOldSite(direction, READ_OLD_SITE, 'true'),
+    outputs: { runs: RUNS },
+  };
+  const stops = groupByKind(stopped).flatMap(({ name, kind, items }, index) => {
     const objects = items.map((one) => toManifest(toKey(one), { spec: { replicas: 0 } }));
-    const stop = buildPatch(direction, 'from', `stop-${name}`, objects, { subresource: 'scale' });
+    const stop = {
+      ...buildPatch(direction, 'from', `stop-${name}`, objects, { subresource: 'scale' }),
+      dependsOn: [read.name],
+    };
     const { label, ownerName } = POD_RULES[kind] ?? {};
     const names = items.map(({ metadata }) => JSON.stringify(metadata.name)).join(', ');
     const wait = {
@@ -210,6 +232,7 @@ export function buildStopActions(direction: Direction): GeneratedAction[] {
       ...withComment('A terminating pod can still write.', [wait]),
     ];
   });
+  return [read, ...stops];
 }
 
 export function buildStartActions(direction: Direction): GeneratedAction[] {
