@@ -144,9 +144,7 @@ it(
     await sites.stop('site-a');
     try {
       const failover = await run(away, { runMode: 'Emergency' }, 'failover');
-      expect((await stack.ended(await stack.revert(failover))).status.message).toContain(
-        'old-site-can-serve',
-      );
+      expect((await stack.ended(await stack.revert(failover))).status.message).toContain('old-site-answers');
       const early = await stack.execute(home);
       await stack.until(early, ({ status }) => status?.unreachable !== undefined);
       await succeed('cancel', early.metadata.name, '--yes', '-n', stack.namespace);

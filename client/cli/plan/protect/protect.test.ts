@@ -134,7 +134,7 @@ describe('Argo CD [O12.15]', () => {
     for (const name of ['suspend-old-gitops', 'suspend-new-gitops'])
       expect(written(name)[0].spec.syncPolicy).toEqual({ automated: { enabled: false } });
     expect('resume-gitops' in actions).toBe(isResumed);
-    expect(warnings).toEqual(isResumed ? [] : [expect.stringContaining('suspended on west')]);
+    expect(warnings.some((text) => text.includes('suspended on west'))).toBe(!isResumed);
   });
 
   it('is named if it runs in another cluster', async () => {

@@ -141,14 +141,25 @@ const watchOldSite = (direction: Direction, name: string, condition: string): Ge
   };
 };
 
-/** Ends a workflow that starts something at the new site. */
-const buildRevertGuard = (direction: Direction): GeneratedAction => ({
-  [COMMENT]:
-    'Only a revert runs this. It goes on if the old site answers, and runs or will be started again by the revert.',
-  ...watchOldSite(direction, 'old-site-can-serve', `params.${OLD_SITE_RAN} || (${RUNS})`),
-  emergency: undefined,
-  ...REVERT_GUARD,
-});
+/** Ends a workflow that writes at the new site. */
+const buildRevertGuard = (direction: Direction): GeneratedAction =>
+  buildSiteCheck(direction, 'from', 'old-site-answers', {
+    [COMMENT]:
+      'Only a revert runs this. If the old site does not answer, it stops before it touches the new one.',
+    ...REVERT_GUARD,
+  });
+
+/** These end a workflow that starts something at the new site. */
+const buildStartGuards = (direction: Direction): GeneratedAction[] => [
+  buildRevertGuard(direction),
+  {
+    [COMMENT]: 'Unless this run has stopped the old site, a revert does not start it either.',
+    ...watchOldSite(direction, 'old-site-runs', RUNS),
+    emergency: undefined,
+    ...REVERT_GUARD,
+    when: `!params.${OLD_SITE_RAN}`,
+  },
+];
 
 export function buildSuspendActions(direction: Direction): GeneratedAction[] {
   const { app, from, to } = direction;
@@ -188,7 +199,7 @@ export function buildSuspendActions(direction: Direction): GeneratedAction[] {
     ),
     ...after(atOld.length === 0 ? [check] : atOld, [...cronJobs, ...keda]),
     ...withComment('Suspending a CronJob does not end the Jobs that it has started.', after(cronJobs, jobs)),
-    ...(atNew.length === 0 ? [] : [buildSiteCheck(direction, 'from', 'old-site-answers', REVERT_GUARD)]),
+    ...(atNew.length === 0 ? [] : [buildRevertGuard(direction)]),
   ];
 }
 
@@ -255,7 +266,7 @@ export function buildStartActions(direction: Direction): GeneratedAction[] {
       'A workload that already runs keeps its replicas. A revert stops the others, also if they have been scaled since.',
       starts,
     ),
-    buildRevertGuard(direction),
+    ...buildStartGuards(direction),
   ];
 }
 
@@ -275,5 +286,5 @@ export function buildResumeActions(direction: Direction): GeneratedAction[] {
       buildPatches(direction, 'to', 'resume-gitops', listSyncPatches(syncers, true)),
     ),
   ];
-  return actions.length === 0 ? [] : [...actions, buildRevertGuard(direction)];
+  return actions.length === 0 ? [] : [...actions, ...buildStartGuards(direction)];
 }
