@@ -68,6 +68,9 @@ const groupByKind = (
     ).map((group) => ({ ...group, kind })),
   );
 
+const listNames = (workloads: readonly LiveWorkload[]): string =>
+  workloads.map(({ metadata }) => JSON.stringify(metadata.name)).join(', ');
+
 /** Every step at the old site has a short limit in an Emergency run, which goes on without it. */
 const buildStep = (direction: Direction, side: Side, name: string, type: string): GeneratedAction => ({
   name,
@@ -130,16 +133,19 @@ const REVERT_GUARD = { hookType: 'pre-rollback', timeout: '10s', retryPolicy: { 
 /** The parameter that has the result of the action {@link READ_OLD_SITE}. */
 export const OLD_SITE_RAN = 'oldSiteRan';
 export const READ_OLD_SITE = 'read-old-site';
-const RUNS = 'object != null && object.spec.replicas > 0';
+/** A Wait needs a name or a selector, and an empty selector is refused. */
+const ALL = { matchExpressions: [{ key: 'no-such-label', operator: 'DoesNotExist' }] };
 
-/** One workload stands for the application. */
-const watchOldSite = (direction: Direction, name: string, condition: string): GeneratedAction => {
-  const [workload] = [...direction.app.started, ...direction.app.stopped];
+/** One group of workloads stands for the application, because a release may remove any single one. */
+function describeRunning({ stopped, namespace }: Direction['app']): { for: object; condition: string } {
+  const [{ kind, items } = { kind: '', items: [] }] = groupByKind(stopped).sort(
+    (a, b) => b.items.length - a.items.length,
+  );
   return {
-    ...buildStep(direction, 'from', name, 'Wait'),
-    wait: { for: workload && toKey(workload), condition },
+    for: { apiVersion: 'apps/v1', kind, namespace, selector: ALL },
+    condition: `objects.exists(one, one.metadata.name in [${listNames(items)}] && one.spec.replicas > 0)`,
   };
-};
+}
 
 /** Ends a workflow that writes at the new site. */
 const buildRevertGuard = (direction: Direction): GeneratedAction =>
@@ -154,10 +160,11 @@ const buildStartGuards = (direction: Direction): GeneratedAction[] => [
   buildRevertGuard(direction),
   {
     [COMMENT]: 'Unless this run has stopped the old site, a revert does not start it either.',
-    ...watchOldSite(direction, 'old-site-runs', RUNS),
+    ...buildStep(direction, 'from', 'old-site-runs', 'Wait'),
     emergency: undefined,
     ...REVERT_GUARD,
     when: `!params.${OLD_SITE_RAN}`,
+    wait: describeRunning(direction.app),
   },
 ];
 
@@ -205,10 +212,12 @@ export function buildSuspendActions(direction: Direction): GeneratedAction[] {
 
 export function buildStopActions(direction: Direction): GeneratedAction[] {
   const { stopped, namespace } = direction.app;
+  const running = describeRunning(direction.app);
   const read = {
     [COMMENT]: 'Tells a revert whether it would start the old site again.',
-    ...watchOldSite(direction, READ_OLD_SITE, 'true'),
-    outputs: { runs: RUNS },
+    ...buildStep(direction, 'from', READ_OLD_SITE, 'Wait'),
+    wait: { for: running.for, condition: 'true', allowEmpty: true },
+    outputs: { runs: running.condition },
   };
   const stops = groupByKind(stopped).flatMap(({ name, kind, items }, index) => {
     const objects = items.map((one) => toManifest(toKey(one), { spec: { replicas: 0 } }));
@@ -217,7 +226,6 @@ export function buildStopActions(direction: Direction): GeneratedAction[] {
       dependsOn: [read.name],
     };
     const { label, ownerName } = POD_RULES[kind] ?? {};
-    const names = items.map(({ metadata }) => JSON.stringify(metadata.name)).join(', ');
     const wait = {
       ...buildStep(direction, 'from', `pods-of-${name}`, 'Wait'),
       emergency: TOLERATED_POD_WAIT,
@@ -233,7 +241,7 @@ export function buildStopActions(direction: Direction): GeneratedAction[] {
         allowEmpty: true,
         condition: [
           'object.status.phase in ["Succeeded", "Failed"] || !has(object.metadata.ownerReferences) ||',
-          `![${names}].exists(name, ${OWNER} == ${ownerName})`,
+          `![${listNames(items)}].exists(name, ${OWNER} == ${ownerName})`,
         ].join('\n'),
       },
     };
