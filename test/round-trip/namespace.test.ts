@@ -216,11 +216,11 @@ describe.concurrent('generated plans', () => {
   });
 
   it.for([
-    ['by the catch-up', 'Succeeded', [{ web: 2 }, { web: 0 }]],
-    ['by hand', 'Failed', [{ web: 0 }, { web: 2 }]],
+    ['runs', 'Succeeded', [{ web: 2 }, { web: 0 }]],
+    ['was fenced', 'Failed', [{ web: 0 }, { web: 2 }]],
   ])(
-    'leave one site running if a failover is reverted after a fence %s [O12.15]',
-    async ([fence, phase, states], { expect }) => {
+    'leave one site running if an Emergency run is reverted and the old site %s [O12.15]',
+    async ([old, phase, states], { expect }) => {
       const { stack, app, away, protect, run, readStates } = await deploy();
       await protect();
       const secret = { apiVersion: 'v1', kind: 'Secret', namespace: stack.namespace, name: 'site-a' };
@@ -230,22 +230,9 @@ describe.concurrent('generated plans', () => {
       await run(away, { runMode: 'Emergency' }, 'first');
       await stack.kube.patch(secret, { data }, { kind: 'merge' });
       const web = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'web' };
-      if (fence === 'by hand') await sites.a.patch(web, { spec: { replicas: 0 } }, { kind: 'merge' });
-      await succeed(
-        'continue',
-        'first',
-        '--owed',
-        '--reason',
-        'back',
-        '--name',
-        'fence',
-        '--yes',
-        '--watch',
-        '-n',
-        stack.namespace,
-      );
+      if (old === 'was fenced') await sites.a.patch(web, { spec: { replicas: 0 } }, { kind: 'merge' });
       const reverted = await stack.ended(
-        await stack.revert({ metadata: { name: 'fence' }, spec: { planRef: away } }),
+        await stack.revert({ metadata: { name: 'first' }, spec: { planRef: away } }),
       );
       expect([reverted.status.phase, await readStates()]).toEqual([phase, states]);
     },

@@ -55,6 +55,11 @@ it.each([
     },
     'Covered',
   ],
+  [
+    'a silent source and no pull Secret',
+    { from: undefined, to: [PULLING], present: NO_SECRETS },
+    'DependencyMissing',
+  ],
   ['a silent source', { from: undefined }, 'NotChecked'],
   [
     'a silent source and a missing Secret',

@@ -127,9 +127,9 @@ function checkTwin({ source, twin }: Pair, writes: readonly Workload[], facts: C
 
 function checkDependencies(twin: Workload, facts: CoverageFacts): Finding[] {
   const { present, writes, destination, sourceSecrets } = facts;
-  // Charts often name a pull Secret that no cluster has or needs.
+  // Charts often name a pull Secret that no cluster has or needs. A silent source cannot show that.
   const pullSecrets = (podSpecOf(twin).imagePullSecrets ?? []).flatMap(({ name = '' }) =>
-    sourceSecrets?.has(name) === true ? { kind: 'Secret', name } : [],
+    (sourceSecrets?.has(name) ?? facts.from === undefined) ? { kind: 'Secret', name } : [],
   );
   const missing = [...listPodReferences(podSpecOf(twin)), ...pullSecrets]
     .filter(({ kind, name }) => present.get(kind)?.has(name) === false)

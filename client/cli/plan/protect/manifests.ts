@@ -15,8 +15,6 @@ import {
   buildStopActions,
   buildSuspendActions,
   buildWaitActions,
-  OLD_SITE_RAN,
-  READ_OLD_SITE,
   type GeneratedAction,
 } from './workflows.js';
 
@@ -152,27 +150,13 @@ const listSidesRead = (workflows: readonly Workflow[]): Side[] =>
     workflows.some(({ actions }) => JSON.stringify(actions).includes(`{{ .params.${side} }}`)),
   );
 
-const hasRevertGuard = ({ actions }: Workflow): boolean =>
-  JSON.stringify(actions).includes(`params.${OLD_SITE_RAN}`);
-
-function toStage(workflow: Workflow): object {
-  const stageOutput = { stage: 'stop', action: READ_OLD_SITE, name: 'runs' };
-  const params = hasRevertGuard(workflow)
-    ? [{ name: OLD_SITE_RAN, default: false, valueFrom: { stageOutput } }]
-    : undefined;
-  return { name: workflow.stage.name, workflows: [{ workflowRef: { name: workflow.name }, params }] };
-}
-
 function toWorkflowManifest(workflow: Workflow, { namespace }: ProtectionSettings): object {
   const { name, stage, actions } = workflow;
-  const parameters = [
-    ...listSidesRead([workflow]).map((side) => ({
-      name: side,
-      required: true,
-      description: PARAMETERS[side],
-    })),
-    ...(hasRevertGuard(workflow) ? [{ name: OLD_SITE_RAN, type: 'boolean' }] : []),
-  ];
+  const parameters = listSidesRead([workflow]).map((side) => ({
+    name: side,
+    required: true,
+    description: PARAMETERS[side],
+  }));
   return {
     [COMMENT]: stage.description,
     apiVersion: API_VERSION,
@@ -214,7 +198,7 @@ function buildPlan(
           exclude: app.excluded.length === 0 ? undefined : app.excluded,
         },
       },
-      stages: own.map(toStage),
+      stages: own.map(({ name, stage }) => ({ name: stage.name, workflows: [{ workflowRef: { name } }] })),
     },
   };
 }

@@ -131,8 +131,11 @@ describe('Argo CD [O12.15]', () => {
       site('east', [tracked(2, {})], more),
       site('west', [tracked(0, inGit)], more),
     );
-    for (const name of ['suspend-old-gitops', 'suspend-new-gitops'])
+    const isShared = 'status' in one;
+    for (const name of ['old', 'new'].map((side) => `suspend-${side}-gitops${isShared ? '-shared' : ''}`)) {
       expect(written(name)[0].spec.syncPolicy).toEqual({ automated: { enabled: false } });
+      expect(actions[name].rollback?.resource).toEqual(isShared ? actions[name].resource : undefined);
+    }
     expect('resume-gitops' in actions).toBe(isResumed);
     expect(warnings.some((text) => text.includes('suspended on west'))).toBe(!isResumed);
   });
@@ -180,7 +183,6 @@ it('asks for the data with its recipe, and tolerates exactly the steps at the ol
     /Deployment\/no\.\n.*may still be running.*\n.*--recipe mariadb/,
   );
   expect(Object.keys(actions).filter((name) => actions[name].emergency?.tolerateFailure)).toEqual([
-    'read-old-site',
     'stop-deployments',
     'pods-of-deployments',
   ]);

@@ -81,7 +81,7 @@ function warnAboutGitOps(app: Application, site: Site): string[] {
     ),
     ...kept.map(
       ({ key, mayApplyOthers }) =>
-        `plan ${namePlan(app, site)} leaves ${describeKey(key)} suspended on ${site.name}, because it could reset the replicas${mayApplyOthers ? ', also of other namespaces' : ''}; change them in Git after a run, and then resume it`,
+        `plan ${namePlan(app, site)} leaves ${describeKey(key)} suspended on ${site.name}, because it could reset the replicas${mayApplyOthers ? ' of other namespaces too, even after a revert' : ''}; change them in Git after a run, and then resume it`,
     ),
   ];
 }

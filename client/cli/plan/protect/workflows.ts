@@ -90,8 +90,8 @@ const buildPatch = (
   // A release may have removed a workload since the run's snapshot was taken. It then needs no stop.
   resource: {
     operation: 'Patch',
-    ...fields,
     allowEmpty: side === 'from' || undefined,
+    ...fields,
     manifest: formatObjectList(objects),
   },
 });
@@ -130,22 +130,8 @@ const buildSiteCheck = (direction: Direction, side: Side, name: string, more: ob
 });
 
 const REVERT_GUARD = { hookType: 'pre-rollback', timeout: '10s', retryPolicy: { limit: 0 } };
-/** The parameter that has the result of the action {@link READ_OLD_SITE}. */
-export const OLD_SITE_RAN = 'oldSiteRan';
-export const READ_OLD_SITE = 'read-old-site';
 /** A Wait needs a name or a selector, and an empty selector is refused. */
 const ALL = { matchExpressions: [{ key: 'no-such-label', operator: 'DoesNotExist' }] };
-
-/** One group of workloads stands for the application, because a release may remove any single one. */
-function describeRunning({ stopped, namespace }: Direction['app']): { for: object; condition: string } {
-  const [{ kind, items } = { kind: '', items: [] }] = groupByKind(stopped).sort(
-    (a, b) => b.items.length - a.items.length,
-  );
-  return {
-    for: { apiVersion: 'apps/v1', kind, namespace, selector: ALL },
-    condition: `objects.exists(one, one.metadata.name in [${listNames(items)}] && one.spec.replicas > 0)`,
-  };
-}
 
 /** Ends a workflow that writes at the new site. */
 const buildRevertGuard = (direction: Direction): GeneratedAction =>
@@ -156,32 +142,52 @@ const buildRevertGuard = (direction: Direction): GeneratedAction =>
   });
 
 /** These end a workflow that starts something at the new site. */
-const buildStartGuards = (direction: Direction): GeneratedAction[] => [
-  buildRevertGuard(direction),
-  {
-    [COMMENT]: 'Unless this run has stopped the old site, a revert does not start it either.',
-    ...buildStep(direction, 'from', 'old-site-runs', 'Wait'),
-    emergency: undefined,
+function buildStartGuards(direction: Direction): GeneratedAction[] {
+  const { started, namespace } = direction.app;
+  const guards = groupByKind(started).map(({ name, kind, items }) => ({
+    name: `old-${name}-run`,
+    type: 'Wait',
+    target: buildTarget(direction, 'from'),
     ...REVERT_GUARD,
-    when: `!params.${OLD_SITE_RAN}`,
-    wait: describeRunning(direction.app),
-  },
-];
+    when: 'runMode == "Emergency"',
+    wait: {
+      for: { apiVersion: 'apps/v1', kind, namespace, selector: ALL },
+      condition: `object.spec.replicas > 0 || !(object.metadata.name in [${listNames(items)}])`,
+    },
+  }));
+  return [
+    buildRevertGuard(direction),
+    ...withComment(
+      'A revert may not start what was stopped around an Emergency run. Fail back instead.',
+      guards,
+    ),
+  ];
+}
+
+/** A revert must not resume a syncer that also applies other applications, which may have moved meanwhile. */
+function buildSuspensions(direction: Direction, side: Side, name: string): GeneratedAction[] {
+  const syncers = listSyncers(direction.app, direction[side]);
+  const build = (ownName: string, isShared: boolean): GeneratedAction[] =>
+    buildPatches(
+      direction,
+      side,
+      ownName,
+      listSyncPatches(
+        syncers.filter((one) => one.mayApplyOthers === isShared),
+        false,
+      ),
+    );
+  const shared = build(`${name}-shared`, true).map((action) => ({
+    ...action,
+    rollback: { resource: action['resource'] },
+  }));
+  return [...build(name, false), ...shared];
+}
 
 export function buildSuspendActions(direction: Direction): GeneratedAction[] {
-  const { app, from, to } = direction;
-  const atOld = buildPatches(
-    direction,
-    'from',
-    'suspend-old-gitops',
-    listSyncPatches(listSyncers(app, from), false),
-  );
-  const atNew = buildPatches(
-    direction,
-    'to',
-    'suspend-new-gitops',
-    listSyncPatches(listSyncers(app, to), false),
-  );
+  const { app } = direction;
+  const atOld = buildSuspensions(direction, 'from', 'suspend-old-gitops');
+  const atNew = buildSuspensions(direction, 'to', 'suspend-new-gitops');
   const cronJobs = buildPatches(direction, 'from', 'suspend-cronjobs', listCronPatches(direction, true));
   const keda = buildPatches(
     direction,
@@ -212,19 +218,9 @@ export function buildSuspendActions(direction: Direction): GeneratedAction[] {
 
 export function buildStopActions(direction: Direction): GeneratedAction[] {
   const { stopped, namespace } = direction.app;
-  const running = describeRunning(direction.app);
-  const read = {
-    [COMMENT]: 'Tells a revert whether it would start the old site again.',
-    ...buildStep(direction, 'from', READ_OLD_SITE, 'Wait'),
-    wait: { for: running.for, condition: 'true', allowEmpty: true },
-    outputs: { runs: running.condition },
-  };
-  const stops = groupByKind(stopped).flatMap(({ name, kind, items }, index) => {
+  return groupByKind(stopped).flatMap(({ name, kind, items }, index) => {
     const objects = items.map((one) => toManifest(toKey(one), { spec: { replicas: 0 } }));
-    const stop = {
-      ...buildPatch(direction, 'from', `stop-${name}`, objects, { subresource: 'scale' }),
-      dependsOn: [read.name],
-    };
+    const stop = buildPatch(direction, 'from', `stop-${name}`, objects, { subresource: 'scale' });
     const { label, ownerName } = POD_RULES[kind] ?? {};
     const wait = {
       ...buildStep(direction, 'from', `pods-of-${name}`, 'Wait'),
@@ -251,12 +247,12 @@ export function buildStopActions(direction: Direction): GeneratedAction[] {
       ...withComment('A terminating pod can still write.', [wait]),
     ];
   });
-  return [read, ...stops];
 }
 
 export function buildStartActions(direction: Direction): GeneratedAction[] {
   const { app, to } = direction;
-  const fields = { subresource: 'scale', onlyIfStopped: true, onConflict: 'Overwrite' };
+  // The Wait for a missing workload fails, but the others run by then.
+  const fields = { subresource: 'scale', allowEmpty: true, onlyIfStopped: true, onConflict: 'Overwrite' };
   const starts = groupByKind(app.started).map(({ name, items }) => {
     const objects = items.map((one) =>
       toManifest(toKey(one), { spec: { replicas: chooseReplicas(one, to) } }),
