@@ -226,7 +226,7 @@ describe('a plan with objectives', () => {
     const { rto } = drill.status?.objectives ?? {};
     expect(rto?.startTime).toBe(drill.status?.stageStatuses?.[0]?.startTime);
     const { status } = await untilReason('drilled', 'ChecksPassed');
-    expect(status?.readiness?.checks?.at(-1)).toMatchObject({
+    expect(status?.readiness?.checks?.at(-2)).toMatchObject({
       name: 'DrillWithinRTO',
       message: `drill "${drill.metadata.name}" recovered in ${rto?.measured} (RTO 1h)`,
     });

@@ -288,7 +288,7 @@ describe.concurrent('readiness', () => {
       readiness: { maxDrillAge: '1h' },
     });
     expect((await run(name, 'Drill')).objectives.rto.measured).toBeUndefined();
-    expect((await check(name)).checks.slice(2)).toMatchObject([
+    expect((await check(name)).checks.slice(2, -1)).toMatchObject([
       { name: 'NewestDrill', message: expect.stringContaining(text) },
       { name: 'DrillRecent', status: 'False' },
       { name: 'DrillWithinRTO', status: 'Unknown' },
