@@ -238,6 +238,20 @@ describe.concurrent('generated plans', () => {
     },
   );
 
+  it('notice what a release has changed since init [O5.11] [O12.15]', async ({ expect }) => {
+    const { stack, app, away, protect, readStates } = await deploy(listShop);
+    await protect();
+    const key = { apiVersion: 'apps/v1', namespace: app };
+    const spec = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
+    await sites.a.patch({ ...key, kind: 'StatefulSet', name: 'db' }, { spec }, { kind: 'merge' });
+    expect((await stack.ended(await stack.execute(away))).status.message).toContain('stop-keeps-claims');
+    expect(await readStates()).toEqual([RUNNING, STOPPED]);
+    for (const kube of [sites.a, sites.b]) await kube.delete({ ...key, kind: 'Deployment', name: 'web' });
+    expect((await checkNow(stack, away)).checks.EmergencyReady).toMatch(/^False: .*start-deployments.*\/web/);
+    await sites.b.delete({ apiVersion: 'batch/v1', kind: 'CronJob', namespace: app, name: 'report' });
+    expect((await checkNow(stack, away)).checks.ActionsAccepted).toMatch(/^False: .*resume-cronjobs/);
+  });
+
   it('show a later workload as not covered, until init has run again [O5.10] [O12.15]', async ({
     expect,
   }) => {

@@ -155,6 +155,20 @@ describe.concurrent('spec.reversedBy', () => {
     expect([await phaseOf(away), await phaseOf(home)]).toEqual(['Executed', 'Ready']);
   });
 
+  it('refuses to continue a run after the other plan has had an effect [S5.67]', async ({ expect }) => {
+    const { away, home, map } = await createPair({ moreAtHome: [NEVER] });
+    const failback = await run(home);
+    await stack.kube.patch(
+      keyIn(stack, 'DRWorkflow', away),
+      { spec: { actions: [point(map, 'west'), NEVER] } },
+      { kind: 'merge' },
+    );
+    await poll(async () => (await run(away, { rerun: 'Allowed' })).status.phase === 'Failed');
+    await expect(stack.execute(home, { continueExecutionRef: failback.metadata.name })).rejects.toThrow(
+      'has since moved the other way',
+    );
+  });
+
   it('counts a failback that ran before the field was added, and only warns about an unknown name [S5.66]', async ({
     expect,
   }) => {

@@ -163,7 +163,7 @@ export type AttemptResult =
 
 /** The writes that an action would send to the Kubernetes API, in order, or why they cannot be determined. */
 export type PlannedWrites =
-  | { ok: true; tasks: ObjectTask[]; warning?: string }
+  | { ok: true; tasks: ObjectTask[]; warning?: string; notStarted?: string | undefined }
   | ({ ok: false; objectKind?: string } & Refusal);
 
 export interface HandlerPreflightOptions {

@@ -2,6 +2,7 @@
 import { isPassive } from '../../../api/plan/undo/action-effect.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { CheckedStep } from './preflight.js';
+import { isRollbackHook } from '../../../api/plan/order/hooks.js';
 
 /** Reasons that hold only as long as some object is missing, or present. */
 const ABOUT_EXISTENCE: ReadonlySet<string> = new Set([
@@ -10,6 +11,13 @@ const ABOUT_EXISTENCE: ReadonlySet<string> = new Set([
   'NothingSelected',
   'AlreadyExists',
 ]);
+
+/** Whether a Wait shows nothing about a later step's problem: it holds already, runs only in a revert, or is for another cluster. */
+export const isIdleWait = ({ step: { body }, result }: CheckedStep, later: CheckedStep): boolean =>
+  body.action.wait?.for !== undefined &&
+  (isRollbackHook(body.action) ||
+    (result.server !== later.result.server && later.result.server !== undefined) ||
+    result.findings.every(({ level, verdict = 'passed' }) => level === 'ok' && verdict === 'passed'));
 
 export function mayCure(
   { step, result: { type, writes } }: CheckedStep,

@@ -348,7 +348,8 @@ async function tryHandler(
     return;
   }
   result.writes.push(...writes.tasks.map(({ operation, object }) => ({ operation, object })));
-  if (writes.warning !== undefined) {
+  if (writes.notStarted !== undefined) findings.push(warningFinding('failed', 'NotFound', writes.notStarted));
+  else if (writes.warning !== undefined) {
     findings.push({ level: 'warning', reason: 'Warning', message: writes.warning });
   }
   await dryRunActionWrites(writes.tasks, attempt, findings, predicted);

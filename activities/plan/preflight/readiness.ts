@@ -10,7 +10,7 @@ import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import { warningFinding } from '../../core/finding.js';
 import type { PreflightFinding, StepVerdict } from '../../core/finding.js';
 import { warnOfAbsentObjects } from './absent-objects.js';
-import { mayCure } from './cures.js';
+import { isIdleWait, mayCure } from './cures.js';
 import { createFurtherChecks } from './further-checks.js';
 import { warnOfNestedPlansUsedTwice } from './nested-twice.js';
 import { preflight } from './preflight.js';
@@ -88,7 +88,7 @@ async function checkOnce(options: PredictionOptions): Promise<ActionPreflight[]>
       );
     const softened = soften(
       result,
-      (problem) => findCure(problem, earlier) ?? findExcuse(step, options.snapshot),
+      (problem) => findCure(problem, { step, result }, earlier) ?? findExcuse(step, options.snapshot),
     );
     results.set(result.at, softened);
     earlier.push({ step, result: softened });
@@ -134,7 +134,11 @@ function findExcuse({ body: { action }, conditions }: PlannedStep, snapshot: Sna
   );
 }
 
-function findCure(problem: PreflightFinding, earlier: readonly CheckedStep[]): Excuse | undefined {
-  const cure = earlier.findLast((one) => mayCure(one, problem));
+function findCure(
+  problem: PreflightFinding,
+  own: CheckedStep,
+  earlier: readonly CheckedStep[],
+): Excuse | undefined {
+  const cure = earlier.findLast((one) => !isIdleWait(one, own) && mayCure(one, problem));
   return cure && ['notChecked', `unless action "${cure.result.action}" changes this first`];
 }

@@ -2,7 +2,7 @@
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 import { isRealRun } from '../../../api/plan/effects/recorded.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
-import { isOpenRun } from '../../../api/plan/runs/links.js';
+import { isOpenRun, startedAt } from '../../../api/plan/runs/links.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
 import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
@@ -52,6 +52,20 @@ export function listOppositeRuns(
     .filter((run) => isOpenRun(run) && isRealRun(run) && rootOf(run) !== rootOf(execution));
 }
 
+const findLaterOppositeRun = (
+  { graph, plans }: Caches,
+  earlier: CachedExecution,
+  plan: DRPlan,
+): CachedExecution | undefined =>
+  listOppositePlans(plans, plan)
+    .flatMap(({ metadata }) => graph.unrevertedOfPlan(metadata.namespace, metadata.name))
+    .find(
+      (run) =>
+        isRealRun(run) &&
+        startedAt(run) > startedAt(earlier) &&
+        (isOpenRun(run) || run.stub?.hasEffects === true),
+    );
+
 /** An Emergency run stops such runs instead. A catch-up has that mode too, but is no emergency. */
 export function checkOppositeRuns(
   caches: Caches,
@@ -60,6 +74,12 @@ export function checkOppositeRuns(
 ): PlanRefusal | undefined {
   const { metadata, spec } = execution;
   const predecessor = caches.executions.get(metadata.namespace, spec.continueExecutionRef ?? '');
+  const later = predecessor && findLaterOppositeRun(caches, predecessor, plan);
+  if (later !== undefined)
+    return {
+      reason: 'NotNewest',
+      message: `execution "${later.metadata.name}" of plan "${later.spec.planRef}" has since moved the other way, so the finished steps may no longer hold; run the plan again`,
+    };
   if (spec.runMode === 'Emergency' && (predecessor === undefined || !hasRecovered(predecessor)))
     return undefined;
   const [other] = listOppositeRuns(caches, execution, plan);

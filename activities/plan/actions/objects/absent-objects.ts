@@ -6,6 +6,7 @@ import type { Attempt } from '../../attempt/handler.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { getObjectIfServed } from '../../objects/objects.js';
 import type { ObjectPlan } from './object-handler.js';
+import type { Workload } from '../../../../api/plan/workloads.js';
 
 const MAX_NAMED = 10;
 
@@ -16,10 +17,16 @@ export async function withoutAbsentObjects(
   const found = await Promise.all(tasks.map(({ object }) => getObjectIfServed(kube, keyOf(object), signal)));
   const absent = tasks.filter((_, index) => found[index] === undefined);
   if (absent.length === 0) return { ok: true, tasks };
-  const names = absent.map(({ object }) => describeKey(keyOf(object)));
+  const describe = (some: ObjectTask[]): string =>
+    `not found, and so left out: ${formatTruncatedList(
+      some.map(({ object }) => describeKey(keyOf(object))),
+      MAX_NAMED,
+    )}`;
+  const starts = absent.filter(({ object }) => ((object as Workload).spec?.replicas ?? 0) > 0);
   return {
     ok: true,
     tasks: tasks.filter((task) => !absent.includes(task)),
-    selection: `not found, and so left out: ${formatTruncatedList(names, MAX_NAMED)}`,
+    selection: describe(absent),
+    notStarted: starts.length === 0 ? undefined : describe(starts),
   };
 }

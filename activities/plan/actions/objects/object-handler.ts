@@ -27,6 +27,8 @@ export interface ObjectPlan {
   tasks: ObjectTask[];
   /** A warning to show before the action runs. */
   warning?: string;
+  /** Names the workloads that the action would scale up, if they existed. */
+  notStarted?: string | undefined;
   /** Set if a label selector found the objects, of which there may be none: a message that counts them. */
   selection?: string;
   /** What to record if the selector found nothing, so that the action does not list again. */
@@ -75,7 +77,7 @@ export function createObjectHandler<Plan extends ObjectPlan>(
       const plan = await render(attempt);
       if (!plan.ok) return plan;
       const { tasks, warning = tasks.length === 0 ? plan.selection : undefined } = plan;
-      return { ok: true, tasks, ...(warning !== undefined && { warning }) };
+      return { ok: true, tasks, notStarted: plan.notStarted, ...(warning !== undefined && { warning }) };
     },
     async run(attempt) {
       const plan = await render(attempt);

@@ -184,6 +184,24 @@ function buildSuspensions(direction: Direction, side: Side, name: string): Gener
   return [...build(name, false), ...shared];
 }
 
+/** `init` refuses such a StatefulSet, but a later release can set the policy. */
+function buildClaimChecks(direction: Direction): GeneratedAction[] {
+  const { stopped, namespace } = direction.app;
+  const withClaims = stopped.filter(({ spec }) => (spec?.volumeClaimTemplates ?? []).length > 0);
+  const policy = 'object.spec.persistentVolumeClaimRetentionPolicy';
+  return splitInGroups('stop-keeps-claims', withClaims).map(({ name, items }) => ({
+    [COMMENT]: 'With whenScaled: Delete, stopping a StatefulSet would delete its data.',
+    ...buildStep(direction, 'from', name, 'Wait'),
+    timeout: '10s',
+    wait: {
+      for: { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace, selector: ALL },
+      allowEmpty: true,
+      condition: 'true',
+      failWhen: `object.metadata.name in [${listNames(items)}] && has(${policy}) && ${policy}.whenScaled == "Delete"`,
+    },
+  }));
+}
+
 export function buildSuspendActions(direction: Direction): GeneratedAction[] {
   const { app } = direction;
   const atOld = buildSuspensions(direction, 'from', 'suspend-old-gitops');
@@ -204,13 +222,14 @@ export function buildSuspendActions(direction: Direction): GeneratedAction[] {
     [COMMENT]: 'Nothing is stopped unless the new site can take over.',
     timeout: '30s',
   });
+  const checks = [check, ...buildClaimChecks(direction)];
   return [
-    check,
+    ...checks,
     ...withComment(
       'GitOps would put back the replica counts on both sites.',
-      after([check], [...atOld, ...atNew]),
+      after(checks, [...atOld, ...atNew]),
     ),
-    ...after(atOld.length === 0 ? [check] : atOld, [...cronJobs, ...keda]),
+    ...after(atOld.length === 0 ? checks : atOld, [...cronJobs, ...keda]),
     ...withComment('Suspending a CronJob does not end the Jobs that it has started.', after(cronJobs, jobs)),
     ...(atNew.length === 0 ? [] : [buildRevertGuard(direction)]),
   ];
