@@ -41,6 +41,8 @@ export interface ExecutionStub {
   hasUndoBegun?: true;
   /** A Wait hook has stopped this revert before it changed anything. */
   wasHeldBack?: true;
+  /** Its effects are only those of Waits, Approvals and messages. */
+  hasOnlyWaited?: true;
   isBehindJournal?: true;
   hasOpenRevertCheck?: true;
   /** Its own rollback has undone all but the work of Jobs. */

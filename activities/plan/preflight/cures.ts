@@ -12,12 +12,20 @@ const ABOUT_EXISTENCE: ReadonlySet<string> = new Set([
   'AlreadyExists',
 ]);
 
-/** Whether a Wait shows nothing about a later step's problem: it holds already, runs only in a revert, or is for another cluster. */
-export const isIdleWait = ({ step: { body }, result }: CheckedStep, later: CheckedStep): boolean =>
-  body.action.wait?.for !== undefined &&
-  (isRollbackHook(body.action) ||
-    (result.server !== later.result.server && later.result.server !== undefined) ||
-    result.findings.every(({ level, verdict = 'passed' }) => level === 'ok' && verdict === 'passed'));
+/** Whether a step cannot matter for a later one's problem, although it has no writes that would show that. */
+export function isUnrelated({ step: { body }, result }: CheckedStep, later: CheckedStep): boolean {
+  const { type, server, writes, findings } = result;
+  const isElsewhere = server !== undefined && server !== later.result.server;
+  if (type === 'KubernetesResource')
+    return (
+      writes.length === 0 &&
+      (isElsewhere || findings.every(({ level }) => level === 'ok' || level === 'warning'))
+    );
+  const holdsAlready = findings.every(
+    ({ level, verdict = 'passed' }) => level === 'ok' && verdict === 'passed',
+  );
+  return body.action.wait?.for !== undefined && (isElsewhere || holdsAlready || isRollbackHook(body.action));
+}
 
 export function mayCure(
   { step, result: { type, writes } }: CheckedStep,

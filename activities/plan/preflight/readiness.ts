@@ -10,7 +10,7 @@ import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import { warningFinding } from '../../core/finding.js';
 import type { PreflightFinding, StepVerdict } from '../../core/finding.js';
 import { warnOfAbsentObjects } from './absent-objects.js';
-import { isIdleWait, mayCure } from './cures.js';
+import { isUnrelated, mayCure } from './cures.js';
 import { createFurtherChecks } from './further-checks.js';
 import { warnOfNestedPlansUsedTwice } from './nested-twice.js';
 import { preflight } from './preflight.js';
@@ -139,6 +139,6 @@ function findCure(
   own: CheckedStep,
   earlier: readonly CheckedStep[],
 ): Excuse | undefined {
-  const cure = earlier.findLast((one) => !isIdleWait(one, own) && mayCure(one, problem));
+  const cure = earlier.findLast((one) => !isUnrelated(one, own) && mayCure(one, problem));
   return cure && ['notChecked', `unless action "${cure.result.action}" changes this first`];
 }

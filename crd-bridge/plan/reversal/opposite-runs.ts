@@ -63,7 +63,7 @@ const findLaterOppositeRun = (
       (run) =>
         isRealRun(run) &&
         startedAt(run) > startedAt(earlier) &&
-        (isOpenRun(run) || run.stub?.hasEffects === true),
+        (isOpenRun(run) || (run.stub?.hasEffects === true && run.stub.hasOnlyWaited !== true)),
     );
 
 /** An Emergency run stops such runs instead. A catch-up has that mode too, but is no emergency. */

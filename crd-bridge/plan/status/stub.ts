@@ -4,7 +4,7 @@
 import { summarizeWrites } from '../../../api/plan/effects/recorded.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
-import { hasEffects, listUnobservedPositions } from '../../../api/plan/undo/effects.js';
+import { listEffectPositions, hasEffects, listUnobservedPositions } from '../../../api/plan/undo/effects.js';
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
@@ -20,6 +20,7 @@ import { hasUndoBegun } from '../../../api/plan/continuation.js';
 import { findOpenRevertCheck } from '../../../api/plan/read-back/names.js';
 import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
 import { wasHeldBack } from './revert-end.js';
+import { isPassive, mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const KEPT_ANNOTATIONS: ReadonlySet<string> = new Set([
@@ -29,6 +30,10 @@ const KEPT_ANNOTATIONS: ReadonlySet<string> = new Set([
 ]);
 /** One array shared by thousands of cached executions. */
 const OWN_FINALIZER = [FINALIZERS.execution];
+
+const hasChangedAnything = ({ stageStatuses, undone }: DRPlanExecutionStatus): boolean =>
+  listEffectPositions(stageStatuses, undone, (action) => !isPassive(action) && mayHaveEffect(action)).length >
+  0;
 
 /**
  * Keeps an active execution in full and reduces a finished one to a stub, so that finished executions use little
@@ -55,6 +60,7 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
       ...((status.undone?.length ?? 0) > 0 && { isTouched: true as const }),
       ...(spec?.operationType === 'Revert' &&
         wasHeldBack(status.stageStatuses) && { wasHeldBack: true as const }),
+      ...(isInEffect && !hasChangedAnything(status) && { hasOnlyWaited: true as const }),
       ...(hasUndoBegun(execution) && { hasUndoBegun: true as const }),
       ...(kept !== undefined && { kept }),
       ...(status.continuedBy === undefined &&

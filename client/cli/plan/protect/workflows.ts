@@ -141,21 +141,30 @@ const buildRevertGuard = (direction: Direction): GeneratedAction =>
     ...REVERT_GUARD,
   });
 
-/** These end a workflow that starts something at the new site. */
-function buildStartGuards(direction: Direction): GeneratedAction[] {
+/** For a workflow that starts something at the new site. */
+function withStartGuards(direction: Direction, writes: GeneratedAction[]): GeneratedAction[] {
   const { started, namespace } = direction.app;
+  const marker = {
+    [COMMENT]: 'A revert has no run mode, so this step records it.',
+    name: 'is-emergency',
+    type: 'Wait',
+    when: 'runMode == "Emergency"',
+    wait: { duration: '1ms' },
+  };
   const guards = groupByKind(started).map(({ name, kind, items }) => ({
     name: `old-${name}-run`,
     type: 'Wait',
     target: buildTarget(direction, 'from'),
     ...REVERT_GUARD,
-    when: 'runMode == "Emergency"',
+    when: `phases["${marker.name}"] == "Succeeded"`,
     wait: {
       for: { apiVersion: 'apps/v1', kind, namespace, selector: ALL },
       condition: `object.spec.replicas > 0 || !(object.metadata.name in [${listNames(items)}])`,
     },
   }));
   return [
+    marker,
+    ...writes,
     buildRevertGuard(direction),
     ...withComment(
       'A revert may not start what was stopped around an Emergency run. Fail back instead.',
@@ -278,7 +287,7 @@ export function buildStartActions(direction: Direction): GeneratedAction[] {
     );
     return buildPatch(direction, 'to', `start-${name}`, objects, fields);
   });
-  return [
+  return withStartGuards(direction, [
     ...buildPatches(
       direction,
       'to',
@@ -289,8 +298,7 @@ export function buildStartActions(direction: Direction): GeneratedAction[] {
       'A workload that already runs keeps its replicas. A revert stops the others, also if they have been scaled since.',
       starts,
     ),
-    ...buildStartGuards(direction),
-  ];
+  ]);
 }
 
 export const buildWaitActions = (direction: Direction): GeneratedAction[] =>
@@ -309,5 +317,5 @@ export function buildResumeActions(direction: Direction): GeneratedAction[] {
       buildPatches(direction, 'to', 'resume-gitops', listSyncPatches(syncers, true)),
     ),
   ];
-  return actions.length === 0 ? [] : [...actions, ...buildStartGuards(direction)];
+  return actions.length === 0 ? [] : withStartGuards(direction, actions);
 }
