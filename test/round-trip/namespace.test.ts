@@ -224,7 +224,7 @@ describe.concurrent('generated plans', () => {
       const { stack, app, away, protect, run, readStates } = await deploy();
       await protect();
       const secret = { apiVersion: 'v1', kind: 'Secret', namespace: stack.namespace, name: 'site-a' };
-      const { data } = await stack.kube.get<{ data: { kubeconfig: string } }>(secret);
+      const data = (await stack.kube.get<{ data: { kubeconfig: string } }>(secret)).data;
       const refused = atob(data.kubeconfig).replace(/"token":"[^"]+"/, '"token":"revoked"');
       await stack.kube.patch(secret, { data: { kubeconfig: btoa(refused) } }, { kind: 'merge' });
       await run(away, { runMode: 'Emergency' }, 'first');
