@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, FINALIZERS } from '../api/core/group.js';
 import type { DRPlanExecution, DRPlanStatus } from '../api/plan/types.js';
+import type { KubeObject } from '../kube/object.js';
 import {
   buildRestoredExecution,
   needsArchivedStatus,
@@ -8,6 +9,9 @@ import {
   resolveRestoreStamp,
   getRestorableStatus,
   withNewUids,
+  hasLaterRun,
+  isSuspendedByRestore,
+  suspendIfTrigger,
 } from './restorable.js';
 
 const OLD = '11111111-0000-4000-8000-000000000000';
@@ -146,4 +150,27 @@ describe('the status of a restored plan', () => {
     const ready = { ...archived, phase: 'Ready', conditions: [] } as DRPlanStatus;
     expect(buildRestoredPlanStatus(undefined, ready, { uids, takenAt })).not.toHaveProperty('phase');
   });
+});
+
+it('takes the state of a plan from an archive only if that has a later run, and none is open here', () => {
+  const ranAt = (day: number) => ({ executionHistory: [{ startTime: `2027-01-0${day}T00:00:00Z` }] });
+  const here = [ranAt(1), ranAt(2), ranAt(3), { ...ranAt(1), currentExecution: { name: 'open' } }];
+  expect(here.map((current) => hasLaterRun(ranAt(2), current))).toEqual([true, false, false, false]);
+});
+
+it("tells a restore's suspension of a trigger from a user's [S10.5]", () => {
+  const restore = (object: KubeObject, generation: number) => {
+    const copy = suspendIfTrigger(object);
+    return { ...copy, metadata: { ...copy.metadata, generation } };
+  };
+  const trigger = (suspend: boolean) => ({ kind: 'DRTrigger', metadata: { name: 't' }, spec: { suspend } });
+  const copies = [restore(trigger(false), 1), restore(trigger(true), 1), restore(trigger(false), 3)];
+  expect([...copies, ...copies.map((one) => restore(one, 1))].map(isSuspendedByRestore)).toEqual([
+    true,
+    false,
+    false,
+    true,
+    false,
+    false,
+  ]);
 });

@@ -1,5 +1,5 @@
 /** Pure functions that prepare archived objects for creation in another cluster. */
-import { ANNOTATIONS } from '../api/core/group.js';
+import { ANNOTATIONS, GROUP } from '../api/core/group.js';
 import { isTerminalExecution } from '../api/core/phase.js';
 import { findOriginalExecutionUid } from '../api/plan/runs/links.js';
 import { TRIGGER_KIND_NAME } from '../api/plan/triggers/names.js';
@@ -136,8 +136,34 @@ export const hasNoHistory = (status: DRPlanStatus | undefined): boolean =>
   (status?.drillHistory ?? []).length === 0 &&
   status?.executedBy === undefined;
 
+/** A site that has not been active for a while still has the state from before. */
+export function withoutRuns(status: DRPlanStatus = {}): DRPlanStatus {
+  const { executedBy: _by, currentExecution: _run, currentDrill: _drill, ...rest } = status;
+  return rest.phase === 'Executed' ? { ...rest, phase: 'Ready' } : rest;
+}
+
+/** Whether an archived plan has a later run than the one in the cluster, which has none that is open. */
+export function hasLaterRun(archived: DRPlanStatus, current: DRPlanStatus | undefined): boolean {
+  const newestStart = ({ executionHistory = [] }: DRPlanStatus = {}): number =>
+    Math.max(0, ...executionHistory.map(({ startTime = '' }) => Date.parse(startTime) || 0));
+  return (
+    (current?.currentExecution ?? current?.currentDrill) === undefined &&
+    newestStart(archived) > newestStart(current)
+  );
+}
+
+const SUSPENDED_BY_RESTORE = `${GROUP}/suspended-by-restore`;
+
+/** Whether a trigger is suspended only because a restore has created it, and no user has changed its spec since. */
+export const isSuspendedByRestore = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.[SUSPENDED_BY_RESTORE] === 'true' && metadata.generation === 1;
+
 /** The original of a restored trigger may still be firing on another hub (O11.5). */
-export const suspendIfTrigger = (object: KubeObject): KubeObject =>
-  object.kind === TRIGGER_KIND_NAME.kind
-    ? { ...object, spec: { ...(object.spec as object), suspend: true } }
-    : object;
+export function suspendIfTrigger(object: KubeObject): KubeObject {
+  if (object.kind !== TRIGGER_KIND_NAME.kind) return object;
+  const spec = object.spec as { suspend?: boolean };
+  const { [SUSPENDED_BY_RESTORE]: _, ...others } = object.metadata.annotations ?? {};
+  const isWanted = spec.suspend !== true || isSuspendedByRestore(object);
+  const annotations = { ...others, ...(isWanted && { [SUSPENDED_BY_RESTORE]: 'true' }) };
+  return { ...object, metadata: { ...object.metadata, annotations }, spec: { ...spec, suspend: true } };
+}

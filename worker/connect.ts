@@ -12,7 +12,7 @@ import { createKubeClient } from '../kube/kubeconfig-client.js';
 import type { KubeClient } from '../kube/client.js';
 import { readClusterUid } from '../kube/cluster-id.js';
 import { loadKubeConfig } from '../kube/config.js';
-import { readJournalState } from '../shared/records/journal-state.js';
+import { readJournalState, type JournalState } from '../shared/records/journal-state.js';
 import { ownNamespace } from '../kube/own-namespace.js';
 import { createSealSecretReader } from '../shared/records/seal-secret.js';
 import { createClaimNote } from '../runtime/claim/note.js';
@@ -92,8 +92,7 @@ export async function connectWorker(
     onWait,
   });
   metrics.watchSealKeyring(sealKeyring, ({ id }) => sealKeyTime(id));
-  const readHeartbeats = async (): Promise<number> =>
-    (await readJournalState(kube, installation)).heartbeats ?? 0;
+  const readHeartbeats = (): Promise<JournalState> => readJournalState(kube, installation);
   const journal = await openJournal(config, { signal, log, readHeartbeats });
   if (journal !== undefined) void pollClaims(journal, signal);
   return {

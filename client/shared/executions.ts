@@ -167,12 +167,13 @@ export interface ContinueRequest {
   skip?: readonly string[] | undefined;
   preempt?: boolean | undefined;
   force?: boolean | undefined;
+  inThisCluster?: boolean | undefined;
   reason?: string | undefined;
 }
 
 export const buildContinueSpec = (
   predecessor: DRPlanExecution,
-  { runMode, repeat, skip = [], preempt, force, reason }: ContinueRequest,
+  { runMode, repeat, skip = [], preempt, force, inThisCluster, reason }: ContinueRequest,
   params: DRPlanExecutionSpec['params'] = [],
 ): DRPlanExecutionSpec => ({
   ...buildContinuationSpec(predecessor),
@@ -182,6 +183,7 @@ export const buildContinueSpec = (
   params: params.length === 0 ? undefined : params,
   preempt,
   force,
+  inThisCluster,
   reason,
 });
 

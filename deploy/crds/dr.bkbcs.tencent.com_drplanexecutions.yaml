@@ -346,6 +346,9 @@ spec:
                 force:
                   description: "Revert: undo the execution even if it is not the newest unreverted one. Continuation: go on although the run may have rolled back, or has run a finally stage."
                   type: boolean
+                inThisCluster:
+                  description: "Continuation after a takeover or a restore: the remaining actions without a target may write to this cluster."
+                  type: boolean
                 allAttempts:
                   description: "Revert: the earlier attempts are reverted next, so this revert leaves to them what they have done too."
                   type: boolean
@@ -2094,6 +2097,9 @@ spec:
                             type: string
                           reason:
                             description: Why it ended.
+                            type: string
+                          requestedBy:
+                            description: The user who requested it.
                             type: string
                         required:
                           - name

@@ -488,6 +488,11 @@ spec:
                                     minLength: 1
                                     maxLength: 2048
                                     type: string
+                                  tokenAudience:
+                                    description: Audience of that token (default sts.amazonaws.com).
+                                    minLength: 1
+                                    maxLength: 1024
+                                    type: string
                                   stsUrl:
                                     description: STS endpoint for roleArn (default https://sts.REGION.amazonaws.com).
                                     minLength: 1
@@ -1909,6 +1914,11 @@ spec:
                                     description: IAM role to assume with a token of the plan's ServiceAccount.
                                     minLength: 1
                                     maxLength: 2048
+                                    type: string
+                                  tokenAudience:
+                                    description: Audience of that token (default sts.amazonaws.com).
+                                    minLength: 1
+                                    maxLength: 1024
                                     type: string
                                   stsUrl:
                                     description: STS endpoint for roleArn (default https://sts.REGION.amazonaws.com).

@@ -176,6 +176,14 @@ groups:
           summary: The Drover journal is behind
           description: The {{ $labels.role }} site finds it {{ $value | humanizeDuration }} behind. A takeover would lack the changes since then.
           runbook_url: docs/operate/runbooks.md#droverjournalbehind
+      - alert: DroverStandbyNotReady
+        expr: min(drover_journal_standby_problems) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The Drover standby could not take over
+          description: Its bridge cannot use the journal's bucket or keys.
+          runbook_url: docs/operate/runbooks.md#droverstandbynotready
       - alert: DroverApiThrottled
         expr: sum by (program) (rate(drover_api_requests_total{code="429"}[5m])) > 0.1
         for: 10m

@@ -1,6 +1,11 @@
 /** The records that count in a takeover (S10.4). */
 import { forEachWithLimit } from '../../runtime/concurrency.js';
-import { baseRecordName, completeRecordName, type ClaimBase } from '../../runtime/journal/claims.js';
+import {
+  baseRecordName,
+  completeRecordName,
+  listClaimRecords,
+  type ClaimBase,
+} from '../../runtime/journal/claims.js';
 import { UnreadableRecordError } from '../../runtime/journal/envelope.js';
 import {
   parseRecordName,
@@ -8,7 +13,8 @@ import {
   type RecordCategory,
   type RecordName,
 } from '../../runtime/journal/names.js';
-import { FULL_LIST_TIMEOUT_MS, type JournalStore } from '../../runtime/journal/store.js';
+import { findJournalHeartbeat, type JournalHeartbeat } from '../../runtime/journal/heartbeat.js';
+import type { JournalStore } from '../../runtime/journal/store.js';
 
 export const TAKEOVER_CONCURRENCY = 12;
 
@@ -39,12 +45,17 @@ export interface CatalogSource {
 export async function listCountedRecords(
   store: JournalStore,
   claim: string,
-): Promise<{ names: string[]; isWhole: boolean }> {
-  const listed = await store.list(`${claim}/`, FULL_LIST_TIMEOUT_MS);
-  const own = listed.filter((name) => name !== baseRecordName(claim) && name !== completeRecordName(claim));
-  if (listed.includes(completeRecordName(claim))) return { names: own, isWhole: true };
+): Promise<{ names: string[]; isWhole: boolean; heartbeat: JournalHeartbeat | undefined }> {
+  const [listed, { mark, heartbeat }] = await Promise.all([
+    listClaimRecords(store, claim),
+    findJournalHeartbeat(store, claim),
+  ]);
+  const own = [...listed, ...(mark === undefined ? [] : [mark])].filter(
+    (name) => name !== baseRecordName(claim) && name !== completeRecordName(claim),
+  );
+  if (listed.includes(completeRecordName(claim))) return { names: own, isWhole: true, heartbeat };
   const base = (await store.read<ClaimBase>(baseRecordName(claim))) ?? [];
-  return { names: [...base, ...own], isWhole: base.length > 0 };
+  return { names: [...base, ...own], isWhole: base.length > 0, heartbeat };
 }
 
 /** @param options.isFixed false before the claim, while the active site may still replace records */

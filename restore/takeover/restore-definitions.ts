@@ -2,16 +2,18 @@
 import { API_VERSION, FIELD_MANAGER } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
 import type { ObjectMeta } from '../../api/core/schema.js';
-import type { DRPlan, DRPlanStatus } from '../../api/plan/types.js';
+import type { DRPlan } from '../../api/plan/types.js';
 import { keyOf, type KubeClient } from '../../kube/client.js';
 import { describeKey, type KubeObject } from '../../kube/object.js';
 import { listPages } from '../../kube/pages.js';
 import {
   buildRestoredPlanStatus,
   hasNoHistory,
+  isSuspendedByRestore,
   stripServerFields,
   suspendIfTrigger,
   withNewUids,
+  withoutRuns,
 } from '../restorable.js';
 import type { Restorer } from './restorer.js';
 import { DEFINITION_KINDS, type Survey } from './survey.js';
@@ -34,6 +36,8 @@ export async function listObjects<T extends { metadata: ObjectMeta } = KubeObjec
 export interface DefinitionComparison {
   absent: KubeObject[];
   differing: KubeObject[];
+  /** The plans that the journal lacks. */
+  extra: string[];
 }
 
 export async function compareDefinitions(
@@ -43,7 +47,9 @@ export async function compareDefinitions(
   const present = await listObjects(kube, Object.values(DEFINITION_KINDS));
   const specOf = (object: KubeObject): string =>
     canonicalJson({ ...(object.spec as object), suspend: false });
+  const journaled = new Set(definitions.map(describeObject));
   return {
+    extra: [...present.keys()].filter((name) => name.startsWith('DRPlan ') && !journaled.has(name)),
     absent: definitions.filter((one) => !present.has(describeObject(one))),
     differing: definitions.filter((one) => specOf(present.get(describeObject(one)) ?? one) !== specOf(one)),
   };
@@ -69,15 +75,24 @@ export async function restoreDefinitions(
   }
 }
 
-/** The other site may have fired, suspended or deleted a trigger that this one still has. */
-export async function resetTriggers(restorer: Restorer, { definitions }: Survey): Promise<void> {
-  const { kube } = restorer;
+/** The other site may have suspended or deleted a trigger that this one still has. */
+export async function listTriggersToSuspend(kube: KubeClient, { definitions }: Survey): Promise<string[]> {
   const fires = ({ spec }: KubeObject): boolean => (spec as { suspend?: boolean }).suspend !== true;
-  const firing = new Set(definitions.filter(fires).map(describeObject));
+  const wanted = new Set(
+    definitions.filter((one) => fires(one) || isSuspendedByRestore(one)).map(describeObject),
+  );
+  return [...(await listObjects(kube, ['DRTrigger']))]
+    .filter(([name, one]) => fires(one) && !wanted.has(name))
+    .map(([name]) => name);
+}
+
+/** The other site may also have fired a trigger. */
+export async function resetTriggers(restorer: Restorer, survey: Survey): Promise<void> {
+  const { kube } = restorer;
+  const toSuspend = await listTriggersToSuspend(kube, survey);
   const options = { kind: 'merge', fieldManager: FIELD_MANAGER } as const;
   await restorer.each('triggers', [...(await listObjects(kube, ['DRTrigger']))], async ([name, trigger]) => {
-    if (fires(trigger) && !firing.has(name))
-      await kube.patch(keyOf(trigger), { spec: { suspend: true } }, options);
+    if (toSuspend.includes(name)) await kube.patch(keyOf(trigger), { spec: { suspend: true } }, options);
     await kube.patch(keyOf(trigger), { status: { nextTime: null } }, { ...options, subresource: 'status' });
   });
 }
@@ -117,12 +132,3 @@ export async function restorePlanStates(
     },
   );
 }
-
-/** A returning site still has the state from before it was lost. */
-const withoutRuns = (status: DRPlanStatus | undefined): DRPlanStatus => ({
-  ...status,
-  phase: status?.phase === 'Executed' ? 'Ready' : status?.phase,
-  executedBy: undefined,
-  currentExecution: undefined,
-  currentDrill: undefined,
-});

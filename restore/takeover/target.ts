@@ -13,12 +13,21 @@ import { forEachWithLimit } from '../../runtime/concurrency.js';
 import { objectRecordId, readExecutionTags } from '../../runtime/journal/names.js';
 import { RestoreError } from '../error.js';
 import { TAKEOVER_CONCURRENCY } from './catalog.js';
-import { compareDefinitions } from './restore-definitions.js';
+import { checkPlans, type PlanFindings } from './plan-checks.js';
+import { findRejections } from './rehearsal.js';
+import { compareDefinitions, listTriggersToSuspend } from './restore-definitions.js';
 import { describeCollision } from './restore-runs.js';
 import type { Survey } from './survey.js';
 
 export interface TargetFindings {
   differing: KubeObject[];
+  /** Definitions that only this cluster has. */
+  extra: string[];
+  /** The triggers that fire here, but did not at the old site. */
+  toSuspend: string[];
+  /** The objects that this cluster would reject, each with the cause. */
+  rejections: string[];
+  plans: PlanFindings;
   newNamespaces: string[];
   unknownRuns: string[];
   /** The executions of the journal whose names are taken here. */
@@ -34,13 +43,17 @@ export async function inspectTarget(
   survey: Survey,
 ): Promise<TargetFindings> {
   await assertPermitted(kube, namespace);
-  const { absent, differing } = await compareDefinitions(kube, survey);
+  const { absent, differing, extra } = await compareDefinitions(kube, survey);
   const newNamespaces: string[] = [];
   for (const name of new Set(absent.flatMap(({ metadata }) => metadata.namespace ?? [])))
     if ((await kube.get({ apiVersion: 'v1', kind: 'Namespace', name })) === undefined)
       newNamespaces.push(name);
   return {
     differing,
+    extra,
+    toSuspend: await listTriggersToSuspend(kube, survey),
+    rejections: await findRejections(kube, survey, { absent, newNamespaces }),
+    plans: await checkPlans(kube, survey, newNamespaces),
     newNamespaces,
     ...(await compareRuns(kube, survey)),
     otherKinds: await listOtherKinds(kube),

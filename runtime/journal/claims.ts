@@ -2,7 +2,8 @@
  * A claim makes one installation the journal's writer (S10.4). Its name is `NUMBER-CLUSTER[-TOKEN]`, and is also the
  * folder of that installation's records. Of the claims with one number, at most one goes on, and gets a base.
  */
-import type { JournalStore } from './store.js';
+import { RECORD_CATEGORIES } from './names.js';
+import { FULL_LIST_TIMEOUT_MS, type JournalStore } from './store.js';
 
 export interface ClaimRecord {
   /** The same in all claims of one journal. */
@@ -33,6 +34,16 @@ export const listClaims = async (store: JournalStore): Promise<string[]> =>
     .filter((claim) => CLAIM.test(claim))
     .sort();
 
+/** Lists a claim's folder, except for its heartbeats, whose deleted keys can take minutes to pass. */
+export async function listClaimRecords(store: JournalStore, claim: string): Promise<string[]> {
+  const listAll = async (prefixes: string[]): Promise<string[]> =>
+    (await Promise.all(prefixes.map((prefix) => store.list(prefix, FULL_LIST_TIMEOUT_MS)))).flat();
+  // `complete` is about the records that were written before it.
+  const first = await listAll([baseRecordName(claim), completeRecordName(claim)]);
+  const categories = RECORD_CATEGORIES.filter((category) => category !== 'heartbeat');
+  return [...first, ...(await listAll(categories.map((category) => `${claim}/${category}/`)))];
+}
+
 export const findNewerClaim = (claims: readonly string[], own: string): string | undefined =>
   claims.findLast((claim) => claimNumberOf(claim) > claimNumberOf(own));
 
@@ -42,7 +53,7 @@ export async function placeClaim(store: JournalStore, claim: string, record: Cla
   const claims = await listClaims(store);
   if (!claims.includes(claim))
     throw new Error(
-      `${store.url} does not list the claim that was just written; the journal needs a store with read-after-write consistency`,
+      `${store.url} does not list the claim that was just written; the journal needs a store whose lists show a write at once`,
     );
   return claims.filter((other) => other !== claim && claimNumberOf(other) >= claimNumberOf(claim));
 }

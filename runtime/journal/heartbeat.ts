@@ -1,7 +1,18 @@
-/** The record with which the active bridge shows how current the journal is, even while nothing changes. */
-import { parseRecordName } from './names.js';
+/**
+ * The records with which the active bridge shows how current the journal is, even while nothing changes (S10.9).
+ *
+ * A list walks every deleted key of a versioned bucket, so these records are found by name:
+ *
+ * | Record | Name | Written |
+ * |---|---|---|
+ * | beat | `heartbeats/CLAIM/SLOT` | every ten seconds, over the one before |
+ * | pointer to the newest slot | `heartbeats/CLAIM/newest` | once for each slot, which limits the versions of a key |
+ * | mark | `CLAIM/heartbeat/bridge.NUMBER` | when the mode changes; release 0.3.0 writes and reads only these |
+ */
+import { UnreadableRecordError } from './envelope.js';
+import { formatRecordName, parseRecordName, type RecordName } from './names.js';
 import type { JournalMode } from './settings.js';
-import type { JournalStore } from './store.js';
+import { FULL_LIST_TIMEOUT_MS, type JournalStore } from './store.js';
 
 export interface JournalHeartbeat {
   time: string;
@@ -10,19 +21,93 @@ export interface JournalHeartbeat {
   lagSeconds: number;
 }
 
-export async function readJournalHeartbeat(
-  store: JournalStore,
-  claim: string,
-): Promise<JournalHeartbeat | undefined> {
-  const read = async (): Promise<JournalHeartbeat | undefined> => {
-    const newest = (await store.list(`${claim}/heartbeat/`)).sort().at(-1);
-    return newest === undefined ? undefined : store.read(newest);
-  };
-  // The bridge may have replaced it between the two calls.
-  return (await read()) ?? read();
+/** A cluster raises each before the bucket gets the record. */
+export interface HeartbeatCounts {
+  beats?: number | undefined;
+  /** The number of marks. */
+  heartbeats?: number | undefined;
 }
 
-export async function countJournalHeartbeats(store: JournalStore, claim: string): Promise<number> {
-  const names = await store.list(`${claim}/heartbeat/`);
-  return Math.max(0, ...names.map((name) => Number(parseRecordName(name)?.version ?? 0)));
+type Beat = JournalHeartbeat & { beats: number; heartbeats: number };
+
+const BEATS_PER_SLOT = 1000;
+/** A bridge may have raised the count and then died, and so may a second one. */
+const MARK_OFFSETS = [0, -1, -2];
+
+const nameSlot = (claim: string, slot: number | 'newest'): string => `heartbeats/${claim}/${slot}`;
+
+export function addressMark(claim: string, number: number): RecordName {
+  const address = { category: 'heartbeat' as const, id: 'bridge', version: String(number), tags: [] };
+  return { ...address, name: formatRecordName(claim, address) };
+}
+
+export function createBeatWriter(store: JournalStore, claim: string): (beat: Beat) => Promise<void> {
+  let pointedAt: number | undefined;
+  return async (beat) => {
+    const slot = Math.floor(beat.beats / BEATS_PER_SLOT);
+    await store.replace(nameSlot(claim, slot), beat);
+    if (pointedAt === slot) return;
+    await store.replace(nameSlot(claim, 'newest'), slot);
+    pointedAt = slot;
+    if (slot >= 2) await store.remove(nameSlot(claim, slot - 2));
+  };
+}
+
+async function readBeat(store: JournalStore, claim: string): Promise<Beat | undefined> {
+  const slot = await store.read<number>(nameSlot(claim, 'newest'));
+  if (slot === undefined) return undefined;
+  // A slow bridge can set the pointer back by one.
+  const [own, next] = await Promise.all(
+    [slot, slot + 1].map((one) => store.read<Beat>(nameSlot(claim, one))),
+  );
+  return next ?? own;
+}
+
+/** The bridge replaces a damaged heartbeat only after it has compared the counts. */
+const ignoreDamage = (error: unknown): undefined => {
+  if (error instanceof UnreadableRecordError) return undefined;
+  throw error;
+};
+
+export const readMark = (
+  store: JournalStore,
+  claim: string,
+  number: number,
+): Promise<JournalHeartbeat | undefined> =>
+  store.read<JournalHeartbeat>(addressMark(claim, number).name).catch(ignoreDamage);
+
+/** This is slow on a bucket that release 0.3.0 has used for weeks. */
+const listNewestMark = async (store: JournalStore, claim: string): Promise<string | undefined> =>
+  (await store.list(`${claim}/heartbeat/`, FULL_LIST_TIMEOUT_MS)).sort().at(-1);
+
+/** @returns the name of the record that has the claim's mode, and the newest heartbeat of either release */
+export async function findJournalHeartbeat(
+  store: JournalStore,
+  claim: string,
+): Promise<{ mark?: string | undefined; heartbeat?: JournalHeartbeat | undefined }> {
+  const beat = await readBeat(store, claim).catch(ignoreDamage);
+  // After a downgrade, the older bridge has replaced the mark.
+  if (beat !== undefined && (await readMark(store, claim, beat.heartbeats)) !== undefined)
+    return { mark: addressMark(claim, beat.heartbeats).name, heartbeat: beat };
+  const mark = await listNewestMark(store, claim);
+  return { mark, heartbeat: mark === undefined ? undefined : await readMark(store, claim, numberOf(mark)) };
+}
+
+const numberOf = (mark: string | undefined): number => Number(parseRecordName(mark ?? '')?.version ?? 0);
+
+/** Whether the bucket has a heartbeat that the cluster has not counted, as after a restore of etcd (S10.5). */
+export async function isClusterBehind(
+  store: JournalStore,
+  claim: string,
+  readCounts: () => Promise<HeartbeatCounts>,
+): Promise<boolean> {
+  const beat = await readBeat(store, claim).catch(ignoreDamage);
+  const { beats = 0, heartbeats = 0 } = await readCounts();
+  if ((beat?.beats ?? 0) > beats) return true;
+  // A bridge deletes a mark once it has stored a later one.
+  const [later, ...recent] = await Promise.all(
+    [1, ...MARK_OFFSETS].map((offset) => readMark(store, claim, Math.max(0, heartbeats + offset))),
+  );
+  if (later === undefined && recent.some(Boolean)) return false;
+  return numberOf(await listNewestMark(store, claim)) > ((await readCounts()).heartbeats ?? 0);
 }

@@ -10,7 +10,7 @@ function open(mode: JournalMode, own = mode, heartbeats = 0) {
   const store = createMemoryStore(new Map([['claims/000001-a', {}]]));
   const ending = new AbortController();
   onTestFinished(() => ending.abort());
-  const journal = createJournal(store, own, ending.signal, () => Promise.resolve(heartbeats));
+  const journal = createJournal(store, own, ending.signal, () => Promise.resolve({ heartbeats }));
   return {
     store,
     journal,

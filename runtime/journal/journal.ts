@@ -1,12 +1,12 @@
 /** The journal as the bridge and the workers use it: the two modes, and the check of the claims (S10.3, S10.4). */
 import { setMaxListeners } from 'node:events';
 import { createDirectoryKeySource } from '../encryption/key-folder.js';
-import { openKeyring } from '../encryption/keyring.js';
+import { openKeyring, parseEncryptionKeys } from '../encryption/keyring.js';
 import { sleepUnlessAborted } from '../poll.js';
 import { findS3Credentials } from '../s3/credentials.js';
 import { createBreaker, findFailure } from './breaker.js';
 import { describeTakeover, findNewerClaim, listClaims } from './claims.js';
-import { countJournalHeartbeats } from './heartbeat.js';
+import { isClusterBehind, type HeartbeatCounts } from './heartbeat.js';
 import type { JournalMode, JournalSettings } from './settings.js';
 import { openJournalStore, type JournalStore } from './store.js';
 
@@ -38,6 +38,8 @@ export interface Journal {
   /** Aborted once this process has seen a newer claim. The reason is a message. */
   whenSuperseded(claim: string): AbortSignal;
   problem(): string | undefined;
+  /** @throws KeyringError if a new process, or a takeover, could not load the keys that this one keeps using */
+  checkKeys?(): Promise<void>;
 }
 
 /** Every process then knows of an outage within two seconds, however many of them a run visits. */
@@ -46,7 +48,7 @@ export const CLAIM_POLL_MS = 1_000;
 export const CLUSTER_IS_BEHIND = 'the journal is newer than this cluster';
 
 /** Reads how many heartbeats the cluster has counted. */
-type HeartbeatReader = () => Promise<number>;
+type HeartbeatReader = () => Promise<HeartbeatCounts>;
 
 export async function openJournal(
   settings: JournalSettings,
@@ -62,16 +64,20 @@ export async function openJournal(
 ): Promise<Journal | undefined> {
   const { 'journal-url': url, 'journal-keys': folder, 'journal-credentials': directory } = settings;
   if (url === undefined || folder === undefined) return undefined;
+  const source = createDirectoryKeySource(folder);
   const store = await openJournalStore(url, settings, {
     keys: await openKeyring({
-      source: createDirectoryKeySource(folder),
+      source,
       onFault: (err) =>
         log.error({ err }, 'cannot reload the journal keys; continuing with the previous keys'),
     }),
     findCredentials: (address) => findS3Credentials(address, { directory, flag: '--journal-credentials' }),
   });
   signal.addEventListener('abort', () => store.close(), { once: true });
-  return createJournal(store, settings['journal-mode'], signal, readHeartbeats);
+  return {
+    ...createJournal(store, settings['journal-mode'], signal, readHeartbeats),
+    checkKeys: async () => void parseEncryptionKeys(await source()),
+  };
 }
 
 /** @param readHeartbeats for a worker, which may get a task of a restored Temporal before any bridge has started */
@@ -150,9 +156,7 @@ function createClusterComparison(
   const comparisons = new Map<string, Promise<void>>();
   const compare = async (claim: string): Promise<void> => {
     try {
-      // The cluster counts a heartbeat before the bucket has it.
-      if ((await countJournalHeartbeats(store, claim)) > (await readHeartbeats()))
-        supersede(claim, CLUSTER_IS_BEHIND);
+      if (await isClusterBehind(store, claim, readHeartbeats)) supersede(claim, CLUSTER_IS_BEHIND);
     } catch (error) {
       comparisons.delete(claim);
       throw error;

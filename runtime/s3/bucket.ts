@@ -20,20 +20,23 @@ export interface S3BucketAddress extends AwsConnection {
   isVirtualHosted?: boolean;
 }
 
+interface S3Upload {
+  body: Uint8Array;
+  contentType: string;
+}
+
 /** Each method makes one attempt, and throws what {@link describeS3Error} describes. */
 export interface S3Bucket {
   /** Returns undefined if the object does not exist. The caller must read or destroy the body. */
   get(key: string, signal: AbortSignal): Promise<{ body: Readable; size: number } | undefined>;
   /** Creates an object. It never replaces one, provided that the store honors `If-None-Match`. */
-  put(
-    key: string,
-    object: { body: Uint8Array; contentType: string },
-    signal: AbortSignal,
-  ): Promise<'created' | 'exists'>;
+  put(key: string, object: S3Upload, signal: AbortSignal): Promise<'created' | 'exists'>;
+  replace(key: string, object: S3Upload, signal: AbortSignal): Promise<void>;
   /** Checks that the bucket can be listed. */
   list(signal: AbortSignal): Promise<void>;
   /** Lists every key that has the prefix, however many pages that takes. */
   listKeys(prefix: string, signal: AbortSignal): Promise<string[]>;
+  /** Succeeds for a key that does not exist. */
   remove(key: string, signal: AbortSignal): Promise<void>;
   close(): void;
 }
@@ -65,6 +68,21 @@ export async function openS3Bucket(
     responseChecksumValidation: 'WHEN_REQUIRED',
     requestHandler: createAgents(address),
   });
+  /** Alibaba Cloud OSS rejects `If-None-Match`. */
+  let acceptsCondition = true;
+  async function upload(
+    Key: string,
+    { body: Body, contentType: ContentType }: S3Upload,
+    abortSignal: AbortSignal,
+    IfNoneMatch?: string,
+  ): Promise<'created'> {
+    // A bucket with Object Lock rejects an upload that has no checksum.
+    const ContentMD5 = createHash('md5').update(Body).digest('base64');
+    await client.send(new PutObjectCommand({ Bucket, Key, Body, ContentType, ContentMD5, IfNoneMatch }), {
+      abortSignal,
+    });
+    return 'created';
+  }
   const bucket: S3Bucket = {
     async get(Key, abortSignal) {
       try {
@@ -77,26 +95,19 @@ export async function openS3Bucket(
         throw error;
       }
     },
-    async put(Key, { body: Body, contentType: ContentType }, abortSignal) {
-      // A bucket with Object Lock rejects an upload that has no checksum.
-      const ContentMD5 = createHash('md5').update(Body).digest('base64');
-      const send = async (IfNoneMatch?: string): Promise<'created'> => {
-        await client.send(new PutObjectCommand({ Bucket, Key, Body, ContentType, ContentMD5, IfNoneMatch }), {
-          abortSignal,
-        });
-        return 'created';
-      };
+    async put(key, object, signal) {
       try {
-        return await send('*');
+        if (acceptsCondition) return await upload(key, object, signal, '*');
       } catch (error) {
         if (hasName(error, 'PreconditionFailed')) return 'exists';
         if (!hasName(error, 'NotImplemented')) throw error;
+        acceptsCondition = false;
       }
-      // Alibaba Cloud OSS rejects the condition.
-      const existing = await bucket.get(Key, abortSignal);
+      const existing = await bucket.get(key, signal);
       existing?.body.destroy();
-      return existing === undefined ? send() : 'exists';
+      return existing === undefined ? upload(key, object, signal) : 'exists';
     },
+    replace: async (key, object, signal) => void (await upload(key, object, signal)),
     async list(abortSignal) {
       await client.send(new ListObjectsV2Command({ Bucket, MaxKeys: 1 }), { abortSignal });
     },
@@ -111,7 +122,10 @@ export async function openS3Bucket(
       return keys;
     },
     async remove(Key, abortSignal) {
-      await client.send(new DeleteObjectCommand({ Bucket, Key }), { abortSignal });
+      await client.send(new DeleteObjectCommand({ Bucket, Key }), { abortSignal }).catch((error: unknown) => {
+        // Google Cloud Storage answers 404.
+        if (!hasName(error, 'NoSuchKey')) throw error;
+      });
     },
     close: () => client.destroy(),
   };
@@ -123,4 +137,15 @@ const hasName = (error: unknown, name: string): boolean => error instanceof Erro
 export function describeS3Error(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return error.name === 'AbortError' ? 'request timed out' : `${error.name}: ${error.message}`.slice(0, 300);
+}
+
+/** 409 is the answer to two conditional writes of one key at the same time. */
+const ROUTINE_STATUS_CODES: ReadonlySet<unknown> = new Set([409, 429, 500, 502, 503, 504]);
+/** MinIO closes its connection after a 412, which the next request then meets. */
+const ROUTINE_NETWORK_CODES: ReadonlySet<unknown> = new Set(['ECONNRESET', 'EPIPE']);
+
+/** Whether a healthy store gives this error now and then. */
+export function isRoutineS3Error(error: unknown): boolean {
+  const { code, $metadata } = (error ?? {}) as { code?: string; $metadata?: { httpStatusCode?: number } };
+  return ROUTINE_NETWORK_CODES.has(code) || ROUTINE_STATUS_CODES.has($metadata?.httpStatusCode);
 }

@@ -10,11 +10,13 @@ interface JournalFinding {
 }
 
 const MAX_LAG_MS = 60_000;
+const MAX_LIST_SECONDS = 30;
 const subject = 'journal';
 
 export function evaluateJournal({ site, report }: JournalState, now: number): JournalFinding[] {
   if (report === undefined) return [];
-  const { time, claim, problem, settings, newestRecord = '', lagSeconds = 0 } = report;
+  const { time, claim, settings, newestRecord = '', lagSeconds = 0, listSeconds = 0 } = report;
+  const problem = report.problem ?? report.accessProblem;
   const fail = (message: string, advice: string): JournalFinding[] => [
     { subject, level: 'problem', message, advice },
   ];
@@ -31,6 +33,11 @@ export function evaluateJournal({ site, report }: JournalState, now: number): Jo
     return fail(
       `${role}; ${problem}`,
       "check the bucket, its credentials, the journal keys and the bridge's permissions",
+    );
+  if (listSeconds >= MAX_LIST_SECONDS)
+    return fail(
+      `active; listing ${settings['url']} takes ${listSeconds}s, which delays a takeover twice as long`,
+      'add a lifecycle rule that expires old versions and delete markers',
     );
   const behindMs = claim === undefined ? ageOf(newestRecord) : lagSeconds * 1000;
   if (Number.isNaN(behindMs))

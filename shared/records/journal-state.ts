@@ -34,16 +34,21 @@ export interface JournalReport {
   /** Absent on a standby. */
   claim?: string;
   lagSeconds?: number;
+  /** How long it last took to list the claim's records. */
+  listSeconds?: number;
   newestRecord?: string;
   newestClaim?: string;
   problem?: string;
+  /** Why a standby could not write to or delete from the bucket. The command that takes over checks that again. */
+  accessProblem?: string;
 }
 
 export interface JournalState {
   site: SiteState;
   report?: JournalReport;
-  /** The number of heartbeats. It is raised before each is stored. */
+  /** The numbers of the two kinds of heartbeat. Each is raised before its record is stored. */
   heartbeats?: number;
+  beats?: number;
 }
 
 type ConfigMap = KubeObject & { data?: Record<string, string> };

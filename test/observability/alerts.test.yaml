@@ -75,6 +75,7 @@ tests:
       - { alertname: DroverSealKeysMissing, eval_time: 110m }
       - { alertname: DroverSealKeysUnread, eval_time: 110m }
       - { alertname: DroverJournalBehind, eval_time: 110m }
+      - { alertname: DroverStandbyNotReady, eval_time: 110m }
       - { alertname: DroverApiThrottled, eval_time: 110m }
       - { alertname: DroverApiFails, eval_time: 110m }
       - { alertname: DroverCacheStale, eval_time: 110m }
@@ -95,6 +96,20 @@ tests:
               summary: The Drover journal is behind
               description: The standby site finds it 5m 0s behind. A takeover would lack the changes since then.
               runbook_url: docs/operate/runbooks.md#droverjournalbehind
+
+  - name: the standby cannot write
+    interval: 1m
+    input_series:
+      - { series: 'drover_journal_standby_problems{instance="b1"}', values: '1x10' }
+    alert_rule_test:
+      - alertname: DroverStandbyNotReady
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: The Drover standby could not take over
+              description: Its bridge cannot use the journal's bucket or keys.
+              runbook_url: docs/operate/runbooks.md#droverstandbynotready
 
   - name: nothing is scraped
     interval: 1m

@@ -148,6 +148,7 @@ export const http = {
     'auth.oauth2.clientAssertion',
     'auth.oauth2.tokenExchange',
   ],
+  revision4Fields: ['auth.awsSigV4.tokenAudience'],
   targetable: true,
   targetNeeds: 'service',
   secretFields: ['body', 'headers'],

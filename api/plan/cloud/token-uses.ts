@@ -24,7 +24,7 @@ export function findTokenUse(auth: Auth | undefined, path: string): TokenUse | u
       kind: 'aws',
       role: { ...aws, roleArn: aws.roleArn },
       path: `${path}.${eks === undefined ? 'awsSigV4' : 'eks'}`,
-      audience: AWS_AUDIENCE,
+      audience: aws.tokenAudience ?? AWS_AUDIENCE,
       tokenUrl: aws.stsUrl ?? `https://sts.${aws.region}.amazonaws.com`,
     };
   const audience = oauth2 && findTokenAudience(oauth2);

@@ -10,6 +10,8 @@ import { REPORT_STORED } from './names.js';
 import { listEffectiveParameters, listRequestedParameters } from './parameters.js';
 import { redactReport } from './redact.js';
 import { withNestedReports, type NestedRun } from './nested.js';
+import type { ViewProblem } from '../../core/view/model.js';
+import { listPlacedActions } from '../undo/placed-actions.js';
 
 export interface ReportSource {
   execution: DRPlanExecution;
@@ -44,10 +46,9 @@ function describeRun(source: ReportSource, withMessages: boolean): RunReport {
   // A report does not describe its own delivery.
   const conditions = execution.status?.conditions?.filter(({ type }) => type !== REPORT_STORED);
   const status = { ...execution.status, conditions };
-  const { phase, tone, reason, message, steps, problems, audit } = buildExecutionView(
-    { ...execution, status },
-    { trustsStamps },
-  );
+  const view = buildExecutionView({ ...execution, status }, { trustsStamps });
+  const { phase, tone, reason, message, steps, audit } = view;
+  const problems = [...view.problems, ...listApprovalsOfRequesters(status)];
   const { startTime, completionTime, objectives, preflight } = status;
   const asOf = completionTime === undefined ? new Date(source.now).toISOString() : undefined;
   const requested = listRequestedParameters(execution.spec);
@@ -68,6 +69,22 @@ function describeRun(source: ReportSource, withMessages: boolean): RunReport {
     omitted: listOmissions(source, withMessages),
   };
 }
+
+/** `excludeRequester` bars only the newest requester, because a team of two would otherwise have no approver left. */
+const listApprovalsOfRequesters = ({ continues, stageStatuses = [] }: DRPlanExecutionStatus): ViewProblem[] =>
+  listPlacedActions(stageStatuses).flatMap(({ name, position, status }) => {
+    const { excludeRequester = false, answers = [] } = status.outputs?.approval ?? {};
+    return (excludeRequester ? (continues?.parts ?? []) : [])
+      .filter(({ requestedBy }) =>
+        answers.some(({ user, decision }) => user === requestedBy && decision === 'Approve'),
+      )
+      .map((part) => ({
+        subject: `Approval "${name}"`,
+        step: position,
+        tone: 'warning' as const,
+        message: `it was given by ${part.requestedBy}, who had requested execution "${part.name}" of this recovery`,
+      }));
+  });
 
 function describeExecution({ execution, trustsStamps, origin }: ReportSource): ReportedExecution {
   const { metadata, spec, status } = execution;

@@ -15,6 +15,7 @@ const partSchema = z
     runMode: z.string().describe('Planned or Emergency.'),
     phase: z.string().describe('Failed or Cancelled, or Succeeded before a catch-up.'),
     reason: z.string().optional().describe('Why it ended.'),
+    requestedBy: z.string().optional().describe('The user who requested it.'),
   })
   .describe('An earlier execution.');
 

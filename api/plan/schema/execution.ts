@@ -97,6 +97,12 @@ export const executionSpecSchema = z
       .describe(
         'Revert: undo the execution even if it is not the newest unreverted one. Continuation: go on although the run may have rolled back, or has run a finally stage.',
       ),
+    inThisCluster: z
+      .boolean()
+      .optional()
+      .describe(
+        'Continuation after a takeover or a restore: the remaining actions without a target may write to this cluster.',
+      ),
     allAttempts: z
       .boolean()
       .optional()

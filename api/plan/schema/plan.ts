@@ -117,6 +117,12 @@ export const planSpecSchema = z
       .describe(
         'Plans in this namespace that are the way back. When one succeeds, the earlier runs of this plan end without an undo, and it is Ready again.',
       ),
+    writesFollowTakeover: z
+      .boolean()
+      .optional()
+      .describe(
+        'Actions without a target are meant for whichever cluster Drover runs in, so a continuation after a takeover needs no inThisCluster (default false).',
+      ),
     readiness: readinessSpecSchema.optional(),
     objectives: objectivesSpecSchema.optional(),
     notifications: notificationsSchema.optional(),

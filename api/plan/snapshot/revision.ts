@@ -21,7 +21,7 @@ export function findRequiredRevision({
 }: Snapshot): 2 | 3 | 4 | undefined {
   const actions = Object.values(workflows).flatMap(({ spec }) => spec.actions);
   const withRollbacks = [...actions, ...actions.flatMap((action) => rollbackOf(action) ?? [])];
-  if (withRollbacks.some((action) => usesAnyField(action, 'revision4Fields'))) return 4;
+  if (withRollbacks.some(needsRevision4)) return 4;
   const { stages } = plan.spec;
   const spansStages = usesStageOutputs(stages) || stages.some((stage) => stage.finally === true);
   if (assumeDown !== undefined || spansStages || withRollbacks.some(needsRevision3)) return 3;
@@ -33,6 +33,9 @@ export function findRequiredRevision({
     withRollbacks.some((action) => action.outputs !== undefined || usesAnyField(action, 'revision2Fields'));
   return needsRevision2 ? 2 : undefined;
 }
+
+const needsRevision4 = (action: Action): boolean =>
+  action.target?.auth?.eks?.tokenAudience !== undefined || usesAnyField(action, 'revision4Fields');
 
 const needsRevision3 = (action: Action): boolean =>
   (action.secrets ?? action.secretOutputs ?? action.target?.auth) !== undefined ||

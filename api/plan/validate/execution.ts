@@ -160,7 +160,8 @@ function checkRevert(spec: DRPlanExecutionSpec): Problem[] {
       error(path, 'InvalidField', 'is missing; operationType Revert needs the execution to undo'),
     );
   }
-  if (spec.rerun !== undefined) problems.push(ignored('spec.rerun', 'Execute'));
+  for (const field of ['rerun', 'inThisCluster'] as const)
+    if (spec[field] !== undefined) problems.push(ignored(`spec.${field}`, 'Execute'));
   return problems;
 }
 

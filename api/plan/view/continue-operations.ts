@@ -13,6 +13,7 @@ import { listChangeableParams } from './steering.js';
 const MAX_DECISIONS = 20;
 const KEEPS = 'A new execution keeps the finished actions and runs the others';
 const FORCE = 'Continue although a lost run may have rolled back, or a finally stage has run.';
+const HERE = 'After a takeover, let the remaining actions without a target write to this cluster.';
 
 export function listContinueOperations(execution: DRPlanExecution): ViewOperation[] {
   if (execution.status?.phase === 'Succeeded') return listCatchUps(execution);
@@ -65,7 +66,7 @@ function buildContinuation(
     { name: 'params', type: 'params', isRequired: false, names: listChangeableParams(execution) },
     optionalText('repeatActions'),
     optionalText('skipActions'),
-    optionalFlags({ force: FORCE }),
+    optionalFlags({ force: FORCE, inThisCluster: HERE }),
   ];
   return {
     ...texts,
@@ -82,6 +83,7 @@ function buildContinuation(
         ...readParamsInput(inputs),
         ...(chosen(inputs, 'repeat').length > 0 && { repeatActions: chosen(inputs, 'repeat') }),
         ...(hasFlag(inputs, 'force') && { force: true }),
+        ...(hasFlag(inputs, 'inThisCluster') && { inThisCluster: true }),
         skipActions: chosen(inputs, 'skip'),
       }),
     }),

@@ -9,6 +9,7 @@ import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { rejectStart } from '../start/start-rejected.js';
 import { locateEffects } from '../status/locate-effects.js';
 import type { NestedRun, RecordedAction, Treatment } from './treatment.js';
+import type { Definitions } from '../../../api/plan/own-cluster-writes.js';
 
 export interface ContinuationRequest {
   spec: DRPlanExecutionSpec;
@@ -20,6 +21,8 @@ export interface ContinuationRequest {
   cluster: string;
   /** By the position of the Plan action. */
   nested?: ReadonlyMap<string, NestedRun>;
+  /** The plans that it may nest. */
+  definitions?: Definitions;
 }
 
 export interface LocatedAction extends PlacedAction, RecordedAction {

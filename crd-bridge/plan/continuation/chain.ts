@@ -4,6 +4,7 @@ import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
 import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunChain } from '../../../workflows/plan/contract.js';
+import { ANNOTATIONS } from '../../../api/core/group.js';
 
 /** Builds `status.continues` of an execution's successor. */
 export function buildChainStatus(predecessor: DRPlanExecution): ChainStatus {
@@ -16,7 +17,17 @@ export function buildChainStatus(predecessor: DRPlanExecution): ChainStatus {
     startTime: status.objectives?.rto?.startTime ?? status.startTime ?? creationTimestamp,
     ...continues,
     ...(original !== undefined && { restored: true }),
-    parts: [...(continues?.parts ?? []), { name, uid, runMode: spec.runMode ?? 'Planned', phase, reason }],
+    parts: [
+      ...(continues?.parts ?? []),
+      {
+        name,
+        uid,
+        runMode: spec.runMode ?? 'Planned',
+        phase,
+        reason,
+        requestedBy: metadata.annotations?.[ANNOTATIONS.requestedBy],
+      },
+    ],
   };
 }
 

@@ -217,7 +217,7 @@ describe('nested plans [S9.6]', () => {
   it.each([false, true])('are not skipped without their approval, with preempt %s', async (preempt) => {
     const runs = [ran('e', PLAN, FAILED), ran('e-x', PLAN, FAILED), ran('e-x-x', APPROVAL, FAILED)];
     await expect(proceed(runs, { ...SKIP, preempt })).rejects.toThrow('only its approvers can pass');
-    expect((await proceed(runs)).phase).toBe('Pending');
+    expect((await proceed(runs, { inThisCluster: true })).phase).toBe('Pending');
   });
 
   it.each([DONE, { ...FAILED, effect: 'Unknown' }])(
@@ -230,4 +230,23 @@ describe('nested plans [S9.6]', () => {
       await expect(proceed(runs, {}, { requester: 'ana' })).resolves.toBeDefined();
     },
   );
+});
+
+describe('the remaining writes of a run from another cluster [S10.10]', () => {
+  const PENDING = { phase: 'Pending' };
+
+  it.each([WRITE, EXEC, CALL, PLAN])('need a decision: %j', async (action) => {
+    const runs = [ran('e', action, PENDING)];
+    await expect(proceed(runs)).rejects.toThrow('0/0/0 (s/w/a) would now write to this cluster');
+    expect((await proceed(runs, { inThisCluster: true })).phase).toBe('Pending');
+    expect((await proceed(runs, SKIP)).reason).toBe('SkippedByUser');
+    expect((await proceed(runs, {}, { cluster: 'old' })).phase).toBe('Pending');
+  });
+
+  it.each([
+    { ...WRITE, target: { kubeconfigSecretRef: { name: 't' } } },
+    { type: 'HTTP', http: { method: 'POST', url: 'https://dns.example' } },
+  ])('do not include %j', async (action) => {
+    expect((await proceed([ran('e', action, PENDING)])).phase).toBe('Pending');
+  });
 });

@@ -32,6 +32,7 @@ import {
   findClusterToDecide,
   isOwnApproval,
 } from './treatment.js';
+import { describeMovedWrites } from './moved-writes.js';
 
 /** The limit of `spec.repeatActions`. */
 const MAX_DECISIONS = 100;
@@ -182,15 +183,16 @@ function describeDoubt(action: OutlinedAction): string {
   return `${effectOf(action) === 'Done' ? 'took effect' : DOUBTS.Unknown} in cluster ${cluster}, where Drover ran before`;
 }
 
-function assertDecided({ predecessor }: ContinuationRequest, outline: readonly OutlinedAction[]): void {
+function assertDecided(request: ContinuationRequest, outline: readonly OutlinedAction[]): void {
   const undecided = outline.filter(({ treatment }) => treatment === 'undecided');
   const doubts = [...new Set([...Object.values(DOUBTS), ...undecided.map(describeDoubt)])].flatMap((what) => {
     const some = undecided.filter((one) => describeDoubt(one) === what);
     return some.length === 0 ? [] : `${formatActions(some, MAX_DECISIONS)} ${what}`;
   });
-  if (doubts.length > 0)
-    rejectStart(
-      DECISION_NEEDED,
-      `${doubts.join(', and ')}; check the targets, then run "drover continue ${predecessor.metadata.name} --reason TEXT" with --repeat ACTION or --skip ACTION for each (spec.repeatActions, spec.skipActions)`,
-    );
+  const parts = [
+    doubts.length > 0 &&
+      `${doubts.join(', and ')}; check the targets, then run "drover continue ${request.predecessor.metadata.name} --reason TEXT" with --repeat ACTION or --skip ACTION for each (spec.repeatActions, spec.skipActions)`,
+    describeMovedWrites(request, outline),
+  ].filter(Boolean);
+  if (parts.length > 0) rejectStart(DECISION_NEEDED, parts.join('; also, '));
 }

@@ -55,7 +55,7 @@ export const needsUndo = (action: RecordedAction): boolean =>
   (!isHarmless(action) || action.input.rollback !== undefined);
 
 /** Once finished, these have done their work, wherever they ran. */
-const ONE_TIME_TYPES: readonly (string | undefined)[] = ['Job', 'Exec', 'HTTP'];
+const ONE_TIME_TYPES: readonly (string | undefined)[] = ['Job', 'Exec', 'HTTP', 'Terraform'];
 
 /** The other cluster that has an action's objects, unless a user has accepted that. */
 export function findClusterToDecide({

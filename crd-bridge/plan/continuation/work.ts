@@ -48,7 +48,10 @@ function buildAuditEntry(
     reason: spec.reason,
     params: spec.params && Object.fromEntries(spec.params.map(({ name, value }) => [name, value])),
     result: 'Applied',
-    message: [`continues execution "${predecessor.metadata.name}"`, ...choices].join('; '),
+    message: [
+      `continues execution "${predecessor.metadata.name}"${spec.inThisCluster === true ? ' in this cluster' : ''}`,
+      ...choices,
+    ].join('; '),
   };
 }
 

@@ -8,7 +8,7 @@ import {
 } from '../../../shared/records/journal-state.js';
 import { findFailure } from '../../../runtime/journal/breaker.js';
 import { identifyJournal } from '../../../runtime/journal/claims.js';
-import { readJournalHeartbeat } from '../../../runtime/journal/heartbeat.js';
+import { findJournalHeartbeat, type JournalHeartbeat } from '../../../runtime/journal/heartbeat.js';
 import { CLAIM_POLL_MS } from '../../../runtime/journal/journal.js';
 import { addressObject } from '../../../runtime/journal/names.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
@@ -22,16 +22,20 @@ import type { CopiedCategory } from './copy.js';
 import { createJournalMetrics } from './metrics.js';
 import type { PlanJournal } from './plan-journal.js';
 import { listPublicSettings } from './settings.js';
+import { probeBucket } from '../../../runtime/journal/probe.js';
 
 const COPY_MS = 1_000;
 const REPORT_MS = 10_000;
+/** Each probe leaves a deleted key in a versioned bucket. */
+const PROBE_MS = 3_600_000;
+const PROBE_RETRY_MS = 60_000;
 
 interface Observations {
   claims?: string[];
   newestRecord?: string;
   /** When the copier last completed a step. */
   copiedAt: number;
-  problems: Partial<Record<'claims' | 'copy' | 'read', string>>;
+  problems: Partial<Record<'claims' | 'copy' | 'read' | 'keys' | 'probe', string>>;
 }
 
 interface Context extends PlanJournal {
@@ -53,6 +57,8 @@ export function createJournalSweeps(services: Context['services'], deps: DrDeps,
     { run: (signal) => followClaims(context, signal) },
     { run: (signal) => copyChanges(context, watched, signal) },
     { run: (signal) => publishReports(context, signal) },
+    { run: (signal) => followHeartbeats(context, signal) },
+    { run: (signal) => checkAccess(context, signal) },
   ];
 }
 
@@ -137,10 +143,15 @@ function buildReport(context: Context): JournalReport {
     newestClaim: seen.claims?.at(-1),
     problem:
       role.kind === 'active'
-        ? (findOutage(context) ?? backlog.problem())
-        : (seen.problems.claims ?? seen.problems.read),
+        ? (findOutage(context) ?? backlog.problem() ?? seen.problems.keys)
+        : (seen.problems.claims ?? seen.problems.read ?? seen.problems.keys),
+    accessProblem: role.kind === 'active' ? undefined : seen.problems.probe,
     ...(role.kind === 'active'
-      ? { claim: role.claim, lagSeconds: Math.max(lagSecondsOf(backlog), idleSeconds) }
+      ? {
+          claim: role.claim,
+          listSeconds: context.copier()?.listSeconds(),
+          lagSeconds: Math.max(lagSecondsOf(backlog), idleSeconds),
+        }
       : { newestRecord: seen.newestRecord }),
   };
 }
@@ -154,24 +165,51 @@ async function readNewestRecord({ site, seen }: Context): Promise<void> {
     seen.claims,
     (await readJournalState(site.kube, site.namespace)).site.journal,
   );
-  seen.newestRecord = (await readJournalHeartbeat(store, claim))?.time;
+  const { mark, heartbeat } = await findJournalHeartbeat(store, claim);
+  // A record that this site cannot read fails here. One that release 0.3.0 has just replaced is missing.
+  const readable = heartbeat ?? (mark === undefined ? undefined : await store.read<JournalHeartbeat>(mark));
+  seen.newestRecord = readable?.time ?? seen.newestRecord;
+}
+
+/** Apart from the reports, because finding the heartbeat of release 0.3.0 can take minutes. */
+async function followHeartbeats(context: Context, signal: AbortSignal): Promise<void> {
+  const { site, seen } = context;
+  while (!signal.aborted) {
+    const isStandby = site.role().kind === 'standby';
+    if (isStandby) seen.problems.read = await findFailure(() => readNewestRecord(context));
+    await sleepUnlessAborted(isStandby && seen.newestRecord !== undefined ? REPORT_MS : COPY_MS, signal);
+  }
+}
+
+/** A standby only reads, so nothing else would show that it could not write after a takeover. */
+async function checkAccess({ site, seen }: Context, signal: AbortSignal): Promise<void> {
+  const { journal } = site;
+  let probedAt = 0;
+  for (; !signal.aborted; await sleepUnlessAborted(REPORT_MS, signal)) {
+    const failure = await findFailure(async () => journal.checkKeys?.());
+    seen.problems.keys = failure && `the journal keys cannot be loaded: ${failure}`;
+    const isDue = Date.now() - probedAt >= (seen.problems.probe === undefined ? PROBE_MS : PROBE_RETRY_MS);
+    if (site.role().kind !== 'standby' || !isDue) continue;
+    seen.problems.probe = await probeBucket(journal.store).catch(errorMessage);
+    probedAt = Date.now();
+  }
 }
 
 async function publishReports(context: Context, signal: AbortSignal): Promise<void> {
   const {
     site,
-    seen,
     services: { log },
   } = context;
   let published: { report: JournalReport; at: number } | undefined;
   for (; !signal.aborted; await sleepUnlessAborted(COPY_MS, signal)) {
     const isDue = Date.now() - (published?.at ?? 0) >= REPORT_MS;
-    if (site.role().kind === 'standby' && (isDue || seen.newestRecord === undefined))
-      seen.problems.read = await findFailure(() => readNewestRecord(context));
     const report = buildReport(context);
     const hasChanged = (field: keyof JournalReport): boolean => report[field] !== published?.report[field];
     try {
-      if (isDue || (['problem', 'claim', 'newestClaim', 'newestRecord'] as const).some(hasChanged)) {
+      if (
+        isDue ||
+        (['problem', 'accessProblem', 'claim', 'newestClaim', 'newestRecord'] as const).some(hasChanged)
+      ) {
         if (hasChanged('problem')) log.warn({}, report.problem ?? 'the journal works again');
         await updateJournalState(site.kube, site.namespace, () => ({ report }));
         published = { report, at: Date.now() };

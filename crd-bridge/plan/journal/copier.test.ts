@@ -81,7 +81,7 @@ it('stores a finished run after what it needs, and prunes its records with it [S
   };
   expect(await settle()).toEqual([1, 1, 1, 1, 1, 1]);
 
-  put('DRPlan', 'p');
+  put('DRPlan', 'p', { status: { phase: 'Executed' } });
   put('DRPlanExecution', 'e', run('Succeeded'));
   store.before = (verb, name) =>
     verb === 'write' && name.includes('/drplans/') ? Promise.reject(new Error('no')) : undefined;

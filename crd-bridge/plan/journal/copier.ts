@@ -5,10 +5,13 @@ import { auditCategory, findUnneededRecords } from './audit.js';
 import type { Backlog, PendingCopy } from './backlog.js';
 import { COPIED_TYPES, copyReportKeys, copySealKeys, type CopiedCategory, type CopyDeps } from './copy.js';
 import { createRecordIndex } from './record-index.js';
-import { assertClusterIsCurrent, writeHeartbeat } from './rollback-guard.js';
+import { createRollbackGuard, type RollbackGuard } from './rollback-guard.js';
 import type { Site } from './site.js';
 
 export interface Copier extends CopyDeps {
+  guard: RollbackGuard;
+  /** How long the last audit took to list the records. */
+  listSeconds(): number | undefined;
   /** @returns whether more is due at once */
   step(): Promise<boolean>;
 }
@@ -34,12 +37,16 @@ export function createCopier({ site, backlog, listExecutions, mayCopy }: CopierD
   const { store, mode } = journal;
   const index = createRecordIndex(journal, claim);
   const deps = { kube, index };
+  const guard = createRollbackGuard(site, index);
+  let listSeconds: number | undefined;
   let unneeded = new Set<string>();
   /** The copy is whole once the backlog has nothing from before this time. */
   let incompleteUntil: number | undefined;
 
   const audit = atMostEvery(AUDIT_MS, async () => {
+    const startedAt = Date.now();
     const names = await index.reload();
+    listSeconds = Math.round((Date.now() - startedAt) / 1000);
     if (mayCopy === undefined && !names.includes(baseRecordName(claim)))
       await store.write(baseRecordName(claim), [] satisfies ClaimBase);
     const sealKeys = await copySealKeys(deps, site);
@@ -58,17 +65,19 @@ export function createCopier({ site, backlog, listExecutions, mayCopy }: CopierD
     await auditCategory(deps, 'drreports', backlog);
   });
   const beat = atMostEvery(HEARTBEAT_MS, () =>
-    writeHeartbeat(site, index, { time: new Date().toISOString(), mode, lagSeconds: lagSecondsOf(backlog) }),
+    guard.writeHeartbeat({ time: new Date().toISOString(), mode, lagSeconds: lagSecondsOf(backlog) }),
   );
 
   return {
     ...deps,
+    guard,
+    listSeconds: () => listSeconds,
     async step() {
-      await assertClusterIsCurrent(site, index);
+      await guard.assertClusterIsCurrent();
       await audit();
       await poll();
       const hasMore = await backlog.copyBatch(deps, mayCopy ?? (() => true));
-      await assertClusterIsCurrent(site, index);
+      await guard.assertClusterIsCurrent();
       await beat();
       if (incompleteUntil !== undefined && backlog.oldest() > incompleteUntil) {
         await store.write(completeRecordName(claim), {});

@@ -1,6 +1,6 @@
 /** Copies one object into the journal, after everything that its record depends on (S10.1). */
 import { API_VERSION, LABELS, PRIOR_STATE_TYPE } from '../../../api/core/group.js';
-import { isObject } from '../../../api/core/json.js';
+import { canonicalJson, isObject } from '../../../api/core/json.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { ObjectMeta } from '../../../api/core/schema.js';
 import { snapshotPartName } from '../../../api/plan/naming.js';
@@ -26,6 +26,8 @@ import {
 import { REVISION_TYPE } from '../start/revisions.js';
 import type { RecordIndex } from './record-index.js';
 import type { Site } from './site.js';
+import { sha256 } from '../../../api/core/sha256.js';
+import { CHECK_READINESS_ANNOTATION } from '../../../api/plan/readiness/names.js';
 
 /** In the order in which a backlog is copied. */
 export const COPIED_TYPES = {
@@ -60,16 +62,34 @@ async function copyLive<T extends { metadata: ObjectMeta } = KubeObject>(
 ): Promise<T | undefined> {
   const replaced = index.versionsOf({ category, id: objectRecordId(key) });
   const object = await kube.get<T>(key);
-  if (object === undefined) index.retire(replaced);
-  else {
-    const { managedFields: _, ...metadata } = object.metadata;
-    await index.put(
-      addressObject(category, metadata, await prepare?.(object)),
-      { ...object, metadata },
-      replaced,
-    );
+  if (object === undefined) {
+    index.retire(replaced);
+    return undefined;
   }
+  const { managedFields: _, ...metadata } = object.metadata;
+  const digest = digestLastingContent(category, { ...object, metadata });
+  const tags = [...((await prepare?.(object)) ?? []), ...(digest === undefined ? [] : [digest])];
+  const address = addressObject(category, metadata, tags);
+  const [only, ...others] = replaced;
+  if (digest !== undefined && only?.tags.includes(digest) === true && others.length === 0)
+    index.extend(only, address.version);
+  else await index.put(address, { ...object, metadata }, replaced);
   return object;
+}
+
+/** Each readiness check writes to a plan and its snapshot. Copying that would leave two deleted keys every time. */
+function digestLastingContent(
+  category: RecordCategory,
+  object: { metadata: ObjectMeta; status?: object },
+): string | undefined {
+  if (category !== 'drplans' && category !== 'snapshots') return undefined;
+  const annotations =
+    category === 'snapshots'
+      ? {}
+      : { ...object.metadata.annotations, [CHECK_READINESS_ANNOTATION]: undefined };
+  const metadata = { ...object.metadata, annotations, resourceVersion: undefined };
+  const status = { ...object.status, readiness: undefined, effectsCheck: undefined };
+  return sha256(canonicalJson({ ...object, metadata, status })).slice(0, 16);
 }
 
 export async function copyObject(

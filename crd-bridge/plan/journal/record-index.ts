@@ -1,5 +1,6 @@
 /** The records that exist under this installation's claim, and those that are out of date. */
 import { forEachWithLimit } from '../../../runtime/concurrency.js';
+import { listClaimRecords } from '../../../runtime/journal/claims.js';
 import type { Journal } from '../../../runtime/journal/journal.js';
 import {
   formatRecordName,
@@ -7,7 +8,6 @@ import {
   type RecordAddress,
   type RecordName,
 } from '../../../runtime/journal/names.js';
-import { FULL_LIST_TIMEOUT_MS } from '../../../runtime/journal/store.js';
 
 type RecordKey = Pick<RecordAddress, 'category' | 'id'>;
 
@@ -24,6 +24,8 @@ export interface RecordIndex {
    * @param replaced the versions that existed before the value was read, and so cannot be newer
    */
   put(address: RecordAddress, value: unknown, replaced: readonly RecordName[]): Promise<void>;
+  /** Lets an existing record stand for a version that differs from it in nothing that a takeover restores. */
+  extend(record: RecordName, version: string): void;
   retire(records: readonly RecordName[]): void;
   /** Deletes some of the retired records. */
   prune(): Promise<void>;
@@ -37,17 +39,22 @@ export function createRecordIndex(journal: Journal, claim: string): RecordIndex 
   const { store } = journal;
   const records = new Map<string, readonly RecordName[]>();
   const retired = new Set<string>();
+  /** By the name of a record. */
+  const extensions = new Map<string, string>();
   const versionsOf = (key: RecordKey): readonly RecordName[] => records.get(keyOf(key)) ?? [];
   const othersOf = (record: RecordName): RecordName[] =>
     versionsOf(record).filter(({ name }) => name !== record.name);
   const add = (record: RecordName): void => void records.set(keyOf(record), [...othersOf(record), record]);
   const all = (): RecordName[] => [...records.values()].flat();
   const has: RecordIndex['has'] = (address) =>
-    versionsOf(address).some(({ version }) => version === address.version);
+    versionsOf(address).some(({ name, version }) =>
+      [version, extensions.get(name)].includes(address.version),
+    );
 
   function retire(old: readonly RecordName[]): void {
     for (const record of old) {
       retired.add(record.name);
+      extensions.delete(record.name);
       records.set(keyOf(record), othersOf(record));
     }
   }
@@ -58,9 +65,10 @@ export function createRecordIndex(journal: Journal, claim: string): RecordIndex 
     has,
     retire,
     all,
+    extend: ({ name }, version) => void extensions.set(name, version),
     async reload() {
       const before = new Set(all().map(({ name }) => name));
-      const names = await store.list(`${claim}/`, FULL_LIST_TIMEOUT_MS);
+      const names = await listClaimRecords(store, claim);
       const putMeanwhile = all().filter(({ name }) => !before.has(name));
       records.clear();
       for (const record of [...names.flatMap((name) => parseRecordName(name) ?? []), ...putMeanwhile])

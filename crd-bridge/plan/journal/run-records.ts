@@ -21,7 +21,6 @@ import type { Copier } from './copier.js';
 import { copyObject, copySealKeys, copySnapshot, type CopiedCategory } from './copy.js';
 import { isWhole, type PlanJournal } from './plan-journal.js';
 import { COPY_CONCURRENCY } from './record-index.js';
-import { assertClusterIsCurrent } from './rollback-guard.js';
 
 function requireCopier(journal: PlanJournal): Copier {
   const copier = journal.copier();
@@ -45,7 +44,7 @@ export async function recordStart(
   const name = nameRunRecord(run.journal.claim, run.uid);
   return site.journal.beforeEffect(run.journal, async () => {
     const copier = requireCopier(journal);
-    await assertClusterIsCurrent(site, copier.index);
+    await copier.guard.assertClusterIsCurrent();
     const copyChanged = (category: CopiedCategory, objects: readonly Cacheable[]): Promise<void> =>
       forEachWithLimit(
         objects.filter(({ metadata }) => !copier.index.has(addressObject(category, metadata))),

@@ -92,6 +92,8 @@ async function prepareFirstRun(
 
 const continueAs = (earlier: DRPlanExecution, { runMode }: DRPlanExecutionSpec): DRPlanExecutionSpec => ({
   ...buildContinuationSpec(earlier),
+  // The outer continuation has needed this decision for its Plan action.
+  inThisCluster: true,
   ...(runMode === 'Emergency' && { runMode }),
 });
 

@@ -17,6 +17,7 @@ import {
   terraformWaitingState,
 } from './run-outcome.js';
 import type { NestedRunObjects } from './run-objects.js';
+import { IN_OTHER_CLUSTER } from '../../../api/plan/undo/other-cluster.js';
 
 /**
  * Advances the undo of a Terraform action by one step (T14.3). A single destroy run removes what all of the action's
@@ -47,6 +48,12 @@ export async function pollTerraformActionUndo(
     return handleDeletedTerraformRun(objects, run, { ...knownRun, uid: knownRun.uid });
   const changed = forwardRuns.runs.filter(mayHaveChangedResources);
   const [newest] = changed;
+  const { ranIn } = task.forward ?? {};
+  if (newest === undefined && ranIn !== undefined && run.journal !== undefined)
+    return skipped(
+      IN_OTHER_CLUSTER,
+      `not undone: its run and its state are in cluster ${ranIn}; revert again after moving back`,
+    );
   if (newest === undefined) {
     return forwardRuns.gone === undefined
       ? skipped('NothingToUndo', 'the workspace run made no changes')

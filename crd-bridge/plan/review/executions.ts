@@ -346,6 +346,7 @@ async function checkContinuation(
       ...source,
       spec,
       cluster: dr.cluster,
+      definitions: dr.caches,
       nested: await readNestedRuns(dr, source.predecessor),
       requester: metadata.annotations?.[ANNOTATIONS.requestedBy],
     });

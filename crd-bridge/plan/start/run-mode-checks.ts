@@ -82,7 +82,7 @@ function checkNoLeftovers({ status }: DRPlan, siblings: readonly CachedExecution
   const { name } = drill.metadata;
   return {
     reason: 'DrillLeftovers',
-    message: `drill "${name}" has not cleaned up; run "drover revert ${name}", or remove its leftovers by hand and delete that execution`,
+    message: `drill "${name}" has not cleaned up; run "drover revert ${name}", with --skip ACTION for what is left in a lost cluster, or remove its leftovers by hand and delete that execution`,
   };
 }
 

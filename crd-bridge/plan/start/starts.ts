@@ -241,6 +241,7 @@ async function lockAndPrepare(
           spec: execution.spec,
           requester: findRequester(deps, execution),
           cluster: deps.cluster,
+          definitions: deps.caches,
           nested: await readNestedRuns(deps, predecessor),
         });
   const rollsBack =

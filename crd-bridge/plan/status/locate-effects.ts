@@ -29,7 +29,12 @@ export function locateEffects(
     const written = resolveBody(snapshot, { stage, workflow, action }).action;
     const isCleanedUp = status.phase === 'Succeeded' && written.hookCleanup?.onSuccess === true;
     if (status.ranIn === here) delete status.ranIn;
-    else if (writesToOwnCluster(written) && !changesNothing(written) && !isCleanedUp) status.ranIn ??= other;
+    // The state of a workspace stays in the cluster of its run.
+    else if (
+      written.terraform?.undo === 'Destroy' ||
+      (writesToOwnCluster(written) && !changesNothing(written) && !isCleanedUp)
+    )
+      status.ranIn ??= other;
   }
   return stages;
 }

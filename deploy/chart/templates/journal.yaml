@@ -40,6 +40,13 @@ spec:
       to:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- if not $.Values.journal.credentialsSecret }}
+    # The agent of EKS Pod Identity.
+    - ports: [{ port: 80 }]
+      to:
+        - ipBlock: { cidr: 169.254.170.23/32 }
+        - ipBlock: { cidr: 'fd00:ec2::23/128' }
+    {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -17,6 +17,7 @@ export function createMemoryStore(records = new Map<string, unknown>()): MemoryJ
     before: () => undefined,
     write: (name, value) =>
       call('write', name, () => void records.set(name, JSON.parse(JSON.stringify(value)))),
+    replace: (name, value) => store.write(name, value),
     read: <T>(name: string) => call('read', name, () => structuredClone(records.get(name)) as T | undefined),
     list: (prefix) =>
       call('list', prefix, () => [...records.keys()].filter((name) => name.startsWith(prefix)).sort()),

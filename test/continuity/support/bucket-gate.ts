@@ -9,9 +9,18 @@ import { openKeyring } from '../../../runtime/encryption/keyring.js';
 import { decodeRecord } from '../../../runtime/journal/envelope.js';
 
 /** `drop` confirms a request that never arrives, which is how a late copy looks from the bucket. */
-export type Fate = 'pass' | 'silent' | 'drop';
+export type Fate = 'pass' | 'silent' | 'drop' | [status: number, code: string];
 
-export async function startBucketGate({ env }: JournalBucket) {
+interface BucketRequest {
+  method: string;
+  name: string;
+  headers: IncomingMessage['headers'];
+  /** Set for a list. */
+  prefix: string | undefined;
+  record: unknown;
+}
+
+export async function startBucketGate({ env }: Pick<JournalBucket, 'env'>) {
   const upstream = new URL(env.DROVER_JOURNAL_URL);
   const keys = await openKeyring({
     source: createDirectoryKeySource(env.DROVER_JOURNAL_KEYS),
@@ -19,14 +28,19 @@ export async function startBucketGate({ env }: JournalBucket) {
   });
   async function serve(incoming: IncomingMessage, response: ServerResponse) {
     const { method, url: path, headers } = incoming;
-    const name = new URL(path, upstream).pathname.slice(upstream.pathname.length + 1);
+    const { pathname, searchParams } = new URL(path, upstream);
+    const name = pathname.slice(upstream.pathname.length + 1);
     const body = await buffer(incoming);
     const fate = gate.decide({
       method,
       name,
+      headers,
+      prefix: searchParams.get('prefix') ?? undefined,
       record: method === 'PUT' ? await decodeRecord(name, body, keys) : undefined,
     });
     if (fate === 'drop') response.end();
+    if (Array.isArray(fate))
+      response.writeHead(fate[0]).end(`<Error><Code>${fate[1]}</Code><Message>refused</Message></Error>`);
     if (fate !== 'pass') return;
     const [answer] = (await once(request(upstream, { method, path, headers }).end(body), 'response')) as [
       IncomingMessage,
@@ -42,7 +56,7 @@ export async function startBucketGate({ env }: JournalBucket) {
       ...env,
       DROVER_JOURNAL_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}${upstream.pathname}`,
     },
-    decide: (_: { method: string; name: string; record: unknown }): Fate => 'pass',
+    decide: (_: BucketRequest): Fate => 'pass',
     restore() {
       gate.decide = () => 'pass';
       server.closeAllConnections();

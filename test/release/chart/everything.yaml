@@ -4287,6 +4287,15 @@ spec:
       for: 2m
       labels:
         severity: critical
+    - alert: DroverStandbyNotReady
+      annotations:
+        description: Its bridge cannot use the journal's bucket or keys.
+        runbook_url: docs/operate/runbooks.md#droverstandbynotready
+        summary: The Drover standby could not take over
+      expr: min(drover_journal_standby_problems) > 0
+      for: 5m
+      labels:
+        severity: warning
     - alert: DroverApiThrottled
       annotations:
         description: It rejects {{ $value | humanize }} requests per second with HTTP

@@ -38,6 +38,12 @@ export const awsRoleSchema = z.object({
     .min(1)
     .max(2048)
     .describe("IAM role to assume with a token of the plan's ServiceAccount."),
+  tokenAudience: z
+    .string()
+    .min(1)
+    .max(1024)
+    .optional()
+    .describe('Audience of that token (default sts.amazonaws.com).'),
   stsUrl: z
     .string()
     .min(1)

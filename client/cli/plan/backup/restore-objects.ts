@@ -26,7 +26,9 @@ import {
   buildRestoredExecution,
   buildRestoredPlanStatus,
   getRestorableStatus,
+  hasLaterRun,
   hasNoHistory,
+  withoutRuns,
   needsArchivedStatus,
   remapOwnerReferences,
   resolveRestoreStamp,
@@ -230,13 +232,14 @@ async function restorePlanStatuses(deps: RestoreDeps, { uids }: RestoredCopies):
     const key = keyOf(plan as unknown as KubeObject);
     for (;;) {
       const current = await deps.kube.get<DRPlan>(key);
-      if (current === undefined || !hasNoHistory(current.status)) break;
+      if (current === undefined || !(hasNoHistory(current.status) || hasLaterRun(status, current.status)))
+        break;
       const operations = [
         { op: 'replace', path: '/metadata/resourceVersion', value: current.metadata.resourceVersion },
         {
           op: 'add',
           path: '/status',
-          value: buildRestoredPlanStatus(current.status, status, { uids, takenAt }),
+          value: buildRestoredPlanStatus(withoutRuns(current.status), status, { uids, takenAt }),
         },
       ];
       try {

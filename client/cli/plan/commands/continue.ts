@@ -26,6 +26,10 @@ export function addContinue(program: Command, perform: CommandRunner): void {
       '--owed',
       'repeat every step that a successful Emergency run has tolerated, unless --skip names it',
     )
+    .option(
+      '--in-this-cluster',
+      'after a takeover, let the remaining actions without a target write to this cluster',
+    )
     .option('--skip <action>', 'do not run this action (repeatable)', collectRepeatedOption)
     .option(
       '-p, --param <name=value>',

@@ -19,6 +19,9 @@ export interface JournalFlags {
   journalRegion?: string;
 }
 
+/** A takeover reads thousands of records, and one failure would stop it. */
+const RETRY_DELAYS_MS = [0, 100, 400, 1000, 2000, 3000];
+
 type Variables = Record<string, string | undefined>;
 
 const toVariables = (settings: Variables): Variables =>
@@ -71,6 +74,7 @@ export async function connectToJournal(
   return openJournalStore(settings['journal-url'], settings, {
     keys: await openKeyring({ source: () => Promise.resolve(entries), onFault: () => undefined }),
     findCredentials: () => Promise.resolve(found),
+    retryDelaysMs: RETRY_DELAYS_MS,
   });
 }
 

@@ -15,6 +15,7 @@ import { describeObject } from '../../../../restore/takeover/restore-definitions
 import type { Survey } from '../../../../restore/takeover/survey.js';
 import type { TargetFindings } from '../../../../restore/takeover/target.js';
 import { formatRepeatedRevert } from '../render/repeated-revert.js';
+import type { PlanFindings } from '../../../../restore/takeover/plan-checks.js';
 
 const MAX_NAMED = 20;
 /** The bridge writes a heartbeat every 10 seconds. */
@@ -83,6 +84,15 @@ export function listTakeoverWarnings(
       `these objects differ from the journal, and ${facts.replaces ? 'are replaced' : 'stay as they are here unless you pass --replace-definitions'}`,
     ),
     ...warnAbout(
+      target.extra,
+      'the journal lacks these plans, which stay; the other site may have deleted them',
+    ),
+    ...warnAbout(
+      target.toSuspend,
+      'these triggers are suspended, because the other site has suspended or deleted them',
+    ),
+    ...warnAboutPlans(target.plans),
+    ...warnAbout(
       target.newNamespaces,
       'these namespaces are created without the ServiceAccounts, RBAC and Secrets that their plans need',
     ),
@@ -92,8 +102,28 @@ export function listTakeoverWarnings(
     ),
     ...survey.catalog.damage,
     ...target.collisions,
+    ...target.rejections,
   ].map(printable);
 }
+
+const warnAboutPlans = (plans: PlanFindings): string[] => [
+  ...plans.problems.slice(0, MAX_NAMED).map((problem) => `not ready here: plan ${problem}`),
+  ...warnAbout(
+    plans.writeToOwnCluster,
+    "these plans write to Drover's own cluster, so their interrupted runs continue here only with --in-this-cluster; if that is intended, set spec.writesFollowTakeover",
+  ),
+  ...warnAbout(
+    plans.targetThisCluster,
+    "these plans have this cluster as a target, which a worker refuses at the address that it uses itself; allow that address with the workers' DROVER_EGRESS_ALLOW",
+  ),
+  ...warnAbout(
+    plans.useOtherSystems,
+    'these plans use Terraform or placements, whose state the journal does not have; restore that before you run them here',
+  ),
+];
+
+export const describeReadiness = ({ ready, problems, notChecked }: PlanFindings): string =>
+  `${ready.length} ready here, ${problems.length} not ready, ${notChecked.length} not checked${notChecked.length === 0 ? '' : ` (${formatTruncatedList(notChecked, MAX_NAMED)})`}`;
 
 function warnAboutHeartbeat(heartbeat: JournalHeartbeat | undefined, now: number): string[] {
   if (heartbeat === undefined) return [];
@@ -122,7 +152,7 @@ export function describeInterruptedRun(
   } = execution;
   const { formatCommand } = inNamespace(context, namespace);
   const parent = parentNameOf(execution);
-  const title = `${nameOf(execution)} (${spec.operationType} of plan ${spec.planRef}${parent === undefined ? '' : `, nested in ${parent}`})`;
+  const title = `${nameOf(execution)} (${spec.runMode === 'Drill' ? 'Drill' : spec.operationType} of plan ${spec.planRef}${parent === undefined ? '' : `, nested in ${parent}`})`;
   if (!hasStarted(execution))
     return [
       `${title}: ${status?.approval === undefined ? 'no start is recorded' : 'was proposed'}; ${

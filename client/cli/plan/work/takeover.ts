@@ -33,9 +33,16 @@ import {
   type TakeoverSession,
   completeTakeover,
 } from '../takeover/restore.js';
-import { isOldSiteFenced, listJournalFacts, listTakeoverWarnings } from '../takeover/summary.js';
+import {
+  describeReadiness,
+  isOldSiteFenced,
+  listJournalFacts,
+  listTakeoverWarnings,
+} from '../takeover/summary.js';
 import { surveyJournal, type Survey } from '../../../../restore/takeover/survey.js';
 import { inspectTarget } from '../../../../restore/takeover/target.js';
+import { countOf, printable } from '../../../../api/core/text.js';
+import { probeBucket } from '../../../../runtime/journal/probe.js';
 
 /** Options of `drover takeover`. */
 export interface TakeoverOptions extends JournalFlags {
@@ -156,8 +163,10 @@ async function previewJournal(
   source: string,
 ): Promise<{ found: Survey; isWhole: boolean }> {
   for (let attempt = 1; ; attempt += 1) {
-    const { names, isWhole } = await listCountedRecords(session.store, source);
-    const found = await survey(session, names, false);
+    const { names, isWhole, heartbeat } = await listCountedRecords(session.store, source);
+    const surveyed = await survey(session, names, false);
+    // The records have the mode, but not the time of the last heartbeat.
+    const found = { ...surveyed, heartbeat: heartbeat ?? surveyed.heartbeat };
     if (found.catalog.unread.size === 0 || found.catalog.damage.size > 0 || attempt === MAX_PREVIEWS)
       return { found, isWhole };
   }
@@ -168,8 +177,9 @@ async function confirmTakeover(session: Session, source: string): Promise<Survey
   const { found, isWhole } = await previewJournal(session, source);
   assertNothingLeftOut(session, [...found.catalog.damage], 'nothing was changed');
   const target = await inspectTarget(cluster.kube, namespace, found);
-  assertNothingLeftOut(session, target.collisions, 'nothing was changed');
+  assertNothingLeftOut(session, [...target.collisions, ...target.rejections], 'nothing was changed');
   await assertKeysCompatible(cluster.kube, locateKeyring(cluster, namespace), found.sealKeys);
+  const undeletable = await probeBucket(session.store);
   const now = context.now();
   await confirmAction(
     context.terminal,
@@ -179,15 +189,24 @@ async function confirmTakeover(session: Session, source: string): Promise<Survey
         ['context', `${cluster.context} (${cluster.kube.server})`],
         ['from', `cluster ${claimClusterOf(source)}, with claim ${claimNumberOf(source)}`],
         ...listJournalFacts(found, now),
+        ['plans', printable(describeReadiness(target.plans))],
       ],
-      warnings: listTakeoverWarnings(found, target, {
-        now,
-        isWhole,
-        replaces: options.replaceDefinitions === true,
-      }),
+      warnings: [
+        ...(undeletable === undefined ? [] : [undeletable]),
+        ...listTakeoverWarnings(found, target, {
+          now,
+          isWhole,
+          replaces: options.replaceDefinitions === true,
+        }),
+      ],
     },
     options.yes === true || options.dryRun === true,
   );
+  const doubts = target.plans.problems.length + Number(undeletable !== undefined);
+  if (options.dryRun === true && doubts > 0)
+    throw new CliError(
+      `a takeover would go on, but ${countOf(doubts, 'check')} failed, as the warnings show; nothing was changed`,
+    );
   return found;
 }
 

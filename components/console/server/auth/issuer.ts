@@ -46,6 +46,8 @@ const TIMEOUT_SECONDS = 10;
 /** Any other error, such as `invalid_client` after a secret has expired, is no fault of the session. */
 const FINAL_ERRORS = new Map<string | undefined, 'revoked' | 'unsupported'>([
   ['invalid_grant', 'revoked'],
+  // Dex answers this to a token that a second sign-in has replaced.
+  ['invalid_request', 'revoked'],
   ['access_denied', 'revoked'],
   ['interaction_required', 'revoked'],
   ['login_required', 'revoked'],

@@ -636,6 +636,9 @@ spec:
                     minLength: 1
                     maxLength: 253
                     type: string
+                writesFollowTakeover:
+                  description: Actions without a target are meant for whichever cluster Drover runs in, so a continuation after a takeover needs no inThisCluster (default false).
+                  type: boolean
                 readiness:
                   description: Checks regularly whether the plan would work now. An empty object enables the checks.
                   type: object
@@ -851,6 +854,11 @@ spec:
                                       minLength: 1
                                       maxLength: 2048
                                       type: string
+                                    tokenAudience:
+                                      description: Audience of that token (default sts.amazonaws.com).
+                                      minLength: 1
+                                      maxLength: 1024
+                                      type: string
                                     stsUrl:
                                       description: STS endpoint for roleArn (default https://sts.REGION.amazonaws.com).
                                       minLength: 1
@@ -958,6 +966,11 @@ spec:
                                       description: IAM role to assume with a token of the plan's ServiceAccount.
                                       minLength: 1
                                       maxLength: 2048
+                                      type: string
+                                    tokenAudience:
+                                      description: Audience of that token (default sts.amazonaws.com).
+                                      minLength: 1
+                                      maxLength: 1024
                                       type: string
                                     stsUrl:
                                       description: STS endpoint for roleArn (default https://sts.REGION.amazonaws.com).

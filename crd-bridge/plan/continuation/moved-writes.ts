@@ -1,0 +1,45 @@
+/** Keeps the remaining steps of a run from writing to another cluster than the one that it was started in (S10.10). Pure. */
+import { changesOwnCluster, hasUndeclaredWrites } from '../../../api/plan/own-cluster-writes.js';
+import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
+import { tryRenderWithParams } from '../../../api/plan/template/render-known.js';
+import { formatActions } from '../../../api/plan/undo/revert-choices.js';
+import { findOtherCluster } from '../status/locate-effects.js';
+import type { ContinuationRequest, OutlinedAction } from './actions.js';
+
+/** An action that the user repeats or skips is decided already. */
+const isRemaining = ({ treatment, input }: OutlinedAction): boolean =>
+  input.skip === undefined && (treatment === 'run' || treatment === 'resume');
+
+function mayWriteHere(
+  { snapshot, definitions }: ContinuationRequest,
+  { at, nested }: OutlinedAction,
+): boolean {
+  const { action, params } = resolveBody(snapshot, at);
+  if (action.plan === undefined) return changesOwnCluster(action);
+  if (nested?.hasSucceeded === true && nested.hasUndoBegun !== true) return false;
+  const name = tryRenderWithParams(action.plan.name, params);
+  return (
+    name === undefined ||
+    definitions === undefined ||
+    hasUndeclaredWrites(definitions.plans.get(snapshot.plan.namespace, name), definitions)
+  );
+}
+
+/** @returns the part of a refusal that lists such steps, unless there are none or they are confirmed */
+export function describeMovedWrites(
+  request: ContinuationRequest,
+  outline: readonly OutlinedAction[],
+): string | undefined {
+  const { spec, snapshot, predecessor, cluster } = request;
+  const earlier = findOtherCluster(predecessor, cluster);
+  if (
+    earlier === undefined ||
+    spec.inThisCluster === true ||
+    snapshot.plan.spec.writesFollowTakeover === true
+  )
+    return undefined;
+  const writes = outline.filter((action) => isRemaining(action) && mayWriteHere(request, action));
+  return writes.length === 0
+    ? undefined
+    : `the run was started in cluster ${earlier}, but ${formatActions(writes, writes.length)} would now write to this cluster; --skip those that were meant for the old one, and confirm the rest with "drover continue ${predecessor.metadata.name} --in-this-cluster" (spec.inThisCluster)`;
+}
