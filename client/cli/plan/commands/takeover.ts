@@ -9,7 +9,7 @@ export function addTakeover(program: Command, perform: CommandRunner): void {
     .description(
       'Show what the journal contains, claim it for this site, and restore it. The site that was active becomes a standby. Plans and interrupted runs are restored first, and the commands that continue or revert those runs are printed. No run is started. If the command is interrupted, run it again. A standby supplies the journal settings; a local environment needs the flags.',
     )
-    .option('--dry-run', 'show what the journal contains, and try what a takeover needs')
+    .option('--dry-run', 'show the journal and try what a takeover needs; change nothing in the cluster')
     .option('--allow-partial', 'go on without records that are damaged, or that this cluster rejects')
     .option(
       '--replace-definitions',
