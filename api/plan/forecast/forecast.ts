@@ -34,7 +34,8 @@ export function forecastOutage(
   const usualMs = predictSteps(plan, resolveOutage(all, [])).ms;
   const { rto } = plan.snapshot.plan.spec.objectives ?? {};
   const timeLost = formatDuration(Math.max(0, ms - usualMs));
-  const waits = usualMs === 0 ? '' : `, ${formatDuration(ms)} with its fixed waits`;
+  const total = formatDuration(ms);
+  const waits = total === timeLost ? '' : `, ${total} with its fixed waits`;
   const time = `loses up to ${timeLost}${waits} (${rto === undefined ? 'the plan has no RTO' : `RTO ${rto}`})`;
   const [verdict, what] = judge(steps.filter(isOwnStep), time, ms > (parseDuration(rto ?? '') ?? Infinity));
   const opaque = [...new Set(all.map(({ input }) => input.type))].filter((type) => OPAQUE_TYPES.has(type));
