@@ -40,12 +40,7 @@ export function listOppositeRuns(
     return [];
   const { namespace } = plan.metadata;
   const rootOf = (run: DRPlanExecution): string | undefined => findRoot(graph, run).metadata.uid;
-  return plans
-    .list()
-    .filter(
-      (other) =>
-        other.metadata.namespace === namespace && (isReversedBy(plan, other) || isReversedBy(other, plan)),
-    )
+  return listOppositePlans(plans, plan)
     .flatMap(
       ({ status }) => (status?.currentExecution && graph.find(namespace, status.currentExecution)) ?? [],
     )
