@@ -21,7 +21,7 @@ import type { Survey } from './survey.js';
 
 export interface TargetFindings {
   differing: KubeObject[];
-  /** Definitions that only this cluster has. */
+  /** The plans that only this cluster has. */
   extra: string[];
   /** The triggers that fire here, but did not at the old site. */
   toSuspend: string[];
