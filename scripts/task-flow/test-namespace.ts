@@ -141,10 +141,10 @@ export class OperatorTestNamespace {
   }
 
   /**
-   * Waits for an Event.
+   * Waits for an Event, of any object or of one of this kind.
    * @returns its message
    */
-  event(reason: string): Promise<string> {
+  event(reason: string, of?: { kind: string }): Promise<string> {
     const type = { apiVersion: 'v1', kind: 'Event' };
     return eventually(
       `the Event ${reason}`,
@@ -152,7 +152,7 @@ export class OperatorTestNamespace {
         (
           await this.environment.kube.list<{ message: string }>(type, {
             namespace: this.namespace,
-            fieldSelector: `reason=${reason}`,
+            fieldSelector: `reason=${reason}${of === undefined ? '' : `,involvedObject.kind=${of.kind}`}`,
           })
         ).items[0]?.message,
     );

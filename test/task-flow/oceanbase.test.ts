@@ -186,7 +186,7 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
       ({ status }) => status?.operationContext?.task === 'wait observer ready',
     );
     await testNamespace.remove(Pod, name);
-    expect(await testNamespace.event('TaskFailed')).toContain('PodLost');
+    expect(await testNamespace.event('TaskFailed', OBServer)).toContain('PodLost');
     await slow.clear();
     await testNamespace.ready(OBServer, name);
     expect(testNamespace.trace(OBServer, name).slice(2)).toEqual(['running', 'recover observer', 'running']);
