@@ -113,6 +113,7 @@ describe('an execution', () => {
     own.push('assumeDown', 'preempt', 'undoUnknown', 'continueExecutionRef', 'repeatActions');
     own.push('rerun', 'force', 'startDeadlineSeconds', 'ttlSecondsAfterFinished', 'requestedAt');
     own.push('skipActions', 'overwriteActions', 'reason', 'approval', 'previewOf', 'requireFence');
+    own.push('allAttempts', 'inThisCluster');
     const definition = async (kind: string) => {
       const text = await readFile(`deploy/crds/${GROUP}_${kind}.yaml`, 'utf8');
       const { spec } = parse(text) as { spec: { versions: { schema: { openAPIV3Schema: Schema } }[] } };
