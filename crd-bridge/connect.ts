@@ -27,6 +27,7 @@ import { openSite, type Site } from './plan/journal/site.js';
 import { checkTemporalVersion, createVersionSource } from './temporal-version.js';
 import { connectTemporal } from './temporal.js';
 import type { TemporalLink } from './temporal.js';
+import { watchSiteUptime } from '../shared/records/site-uptime.js';
 
 export interface BridgeConnections {
   kube: KubeClient;
@@ -96,7 +97,11 @@ export async function connectBridge(
     onWait,
   });
   metrics.watchSealKeyring(sealKeyring, ({ id }) => sealKeyTime(id));
-  const journal = await openJournal(config, { signal, log });
+  const journal = await openJournal(config, {
+    signal,
+    log,
+    watchUptime: () => watchSiteUptime({ kube, namespace, signal }),
+  });
   const readSealKeys = async (): Promise<Record<string, string>> =>
     Object.fromEntries((await sealKeyring.reload()).map(({ id, secret }) => [id, secret.toString('base64')]));
   const site =

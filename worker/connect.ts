@@ -26,6 +26,7 @@ import { connectToTemporal } from '../runtime/temporal/connect.js';
 import { traceRequests } from '../runtime/tracing/requests.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import type { WorkerConfig } from './config.js';
+import { watchSiteUptime } from '../shared/records/site-uptime.js';
 
 export interface WorkerConnections {
   kube: KubeClient;
@@ -93,7 +94,12 @@ export async function connectWorker(
   });
   metrics.watchSealKeyring(sealKeyring, ({ id }) => sealKeyTime(id));
   const readHeartbeats = (): Promise<JournalState> => readJournalState(kube, installation);
-  const journal = await openJournal(config, { signal, log, readHeartbeats });
+  const journal = await openJournal(config, {
+    signal,
+    log,
+    readHeartbeats,
+    watchUptime: () => watchSiteUptime({ kube, namespace: installation, signal }),
+  });
   if (journal !== undefined) void pollClaims(journal, signal);
   return {
     kube,

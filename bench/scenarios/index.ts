@@ -37,6 +37,7 @@ import { writesScenario } from './writes.js';
 import { steeringScenario } from './steering.js';
 import { consoleScenario } from './console.js';
 import { placementRamenScenario } from './placement-ramen.js';
+import { agedBucketScenario } from './aged-bucket.js';
 
 /** All scenarios, in the order in which they are run and shown. */
 export const SCENARIOS: readonly Scenario[] = [
@@ -62,6 +63,7 @@ export const SCENARIOS: readonly Scenario[] = [
   effectsScenario,
   journalScenario,
   takeoverScenario,
+  agedBucketScenario,
   writesScenario,
   commandsScenario,
   consoleScenario,

@@ -112,7 +112,7 @@ async function withBucket(measure: (bucket: JournalBucket) => Promise<Figure[]>)
   }
 }
 
-async function waitFor(
+export async function waitFor(
   { progress }: Bench,
   what: string,
   isDone: () => boolean | Promise<boolean>,

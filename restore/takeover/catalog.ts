@@ -1,11 +1,5 @@
-/** The records that count in a takeover (S10.4). */
+/** Reads the records that count in a takeover. */
 import { forEachWithLimit } from '../../runtime/concurrency.js';
-import {
-  baseRecordName,
-  completeRecordName,
-  listClaimRecords,
-  type ClaimBase,
-} from '../../runtime/journal/claims.js';
 import { UnreadableRecordError } from '../../runtime/journal/envelope.js';
 import {
   parseRecordName,
@@ -13,7 +7,6 @@ import {
   type RecordCategory,
   type RecordName,
 } from '../../runtime/journal/names.js';
-import { findJournalHeartbeat, type JournalHeartbeat } from '../../runtime/journal/heartbeat.js';
 import type { JournalStore } from '../../runtime/journal/store.js';
 
 export const TAKEOVER_CONCURRENCY = 12;
@@ -39,23 +32,6 @@ export interface CatalogSource {
   /** A name never gets other content. */
   cache: Map<string, unknown>;
   onProgress: (text: () => string) => void;
-}
-
-/** Lists a claim's own records and, until those are a whole copy, the ones that it took over. */
-export async function listCountedRecords(
-  store: JournalStore,
-  claim: string,
-): Promise<{ names: string[]; isWhole: boolean; heartbeat: JournalHeartbeat | undefined }> {
-  const [listed, { mark, heartbeat }] = await Promise.all([
-    listClaimRecords(store, claim),
-    findJournalHeartbeat(store, claim),
-  ]);
-  const own = [...listed, ...(mark === undefined ? [] : [mark])].filter(
-    (name) => name !== baseRecordName(claim) && name !== completeRecordName(claim),
-  );
-  if (listed.includes(completeRecordName(claim))) return { names: own, isWhole: true, heartbeat };
-  const base = (await store.read<ClaimBase>(baseRecordName(claim))) ?? [];
-  return { names: [...base, ...own], isWhole: base.length > 0, heartbeat };
 }
 
 /** @param options.isFixed false before the claim, while the active site may still replace records */

@@ -1,7 +1,6 @@
 /** Claims the journal for this cluster (S10.4). */
 import { randomBytes } from 'node:crypto';
 import {
-  baseRecordName,
   claimClusterOf,
   claimNumberOf,
   findNewerClaim,
@@ -11,10 +10,10 @@ import {
   placeClaim,
   type ClaimRecord,
 } from '../../runtime/journal/claims.js';
+import { storeBase } from '../../runtime/journal/counted-records.js';
 import type { JournalStore } from '../../runtime/journal/store.js';
 import { pollUntil } from '../../runtime/poll.js';
 import { RestoreError } from '../error.js';
-import { listCountedRecords } from './catalog.js';
 
 interface ClaimRequest {
   cluster: string;
@@ -47,11 +46,7 @@ export async function claimJournal(
     if (winner !== undefined) throw otherTakeoverError(winner);
     return claimJournal(store, { ...request, known: [claim] });
   }
-  const older = (await listClaims(store)).filter((other) => claimNumberOf(other) < claimNumberOf(claim));
-  const source = await findWritingClaim(store, older);
-  const names = source === undefined ? [] : (await listCountedRecords(store, source)).names;
-  await store.write(baseRecordName(claim), names);
-  return { claim, names };
+  return { claim, names: await storeBase(store, claim) };
 }
 
 export async function assertClaimHeld(store: JournalStore, claim: string): Promise<void> {

@@ -87,9 +87,8 @@ export async function listTriggersToSuspend(kube: KubeClient, { definitions }: S
 }
 
 /** The other site may also have fired a trigger. */
-export async function resetTriggers(restorer: Restorer, survey: Survey): Promise<void> {
+export async function resetTriggers(restorer: Restorer, toSuspend: readonly string[]): Promise<void> {
   const { kube } = restorer;
-  const toSuspend = await listTriggersToSuspend(kube, survey);
   const options = { kind: 'merge', fieldManager: FIELD_MANAGER } as const;
   await restorer.each('triggers', [...(await listObjects(kube, ['DRTrigger']))], async ([name, trigger]) => {
     if (toSuspend.includes(name)) await kube.patch(keyOf(trigger), { spec: { suspend: true } }, options);
@@ -97,11 +96,11 @@ export async function resetTriggers(restorer: Restorer, survey: Survey): Promise
   });
 }
 
-/** Once this site is active, a plan may have run here, so only the UIDs in its history are updated. */
+/** @param options.hasRunHere whether a plan keeps its state, so that only the UIDs in its history are updated */
 export async function restorePlanStates(
   restorer: Restorer,
   { plans }: Survey,
-  { isActive, now }: { isActive: boolean; now: string },
+  { hasRunHere, now }: { hasRunHere: (status: DRPlan['status']) => boolean; now: string },
 ): Promise<void> {
   const { kube, uids } = restorer;
   const listed = await listObjects<DRPlan>(kube, ['DRPlan']);
@@ -119,10 +118,9 @@ export async function restorePlanStates(
       // After a conflict, it is read again.
       listed.delete(describeKey(key));
       if (current === undefined) return;
-      const status =
-        isActive && !hasNoHistory(current.status)
-          ? withNewUids(current.status, uids)
-          : buildRestoredPlanStatus(withoutRuns(current.status), plan.status ?? {}, { uids, takenAt: now });
+      const status = hasRunHere(current.status)
+        ? withNewUids(current.status, uids)
+        : buildRestoredPlanStatus(withoutRuns(current.status), plan.status ?? {}, { uids, takenAt: now });
       if (canonicalJson(status) === canonicalJson(current.status ?? {})) return;
       const operations = [
         { op: 'replace', path: '/metadata/resourceVersion', value: current.metadata.resourceVersion },

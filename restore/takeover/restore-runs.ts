@@ -94,8 +94,11 @@ async function createExecution(restorer: Restorer, execution: DRPlanExecution | 
   else failures.push(describeCollision(`${namespace}/${name}`));
 }
 
-export const describeCollision = (name: string): string =>
-  `DRPlanExecution ${name}: another execution has this name here, for example one that ran during a gap in the journal; save and delete that one, then run the takeover again`;
+const COLLISION =
+  'another execution has this name here, for example one that ran during a gap in the journal; save and delete that one, then run the takeover again';
+
+export const describeCollision = (name: string): string => `DRPlanExecution ${name}: ${COLLISION}`;
+export const isCollision = (problem: string): boolean => problem.endsWith(COLLISION);
 
 /** Records under an older claim refer to an execution by the UID that it had at that site. */
 function addEarlierUids({ uids }: Restorer, { catalog }: Survey): void {

@@ -1,5 +1,5 @@
 /**
- * A claim makes one installation the journal's writer (S10.4). Its name is `NUMBER-CLUSTER[-TOKEN]`, and is also the
+ * A claim makes one installation the journal's writer (S10.4). Its name is `NUMBER-CLUSTER[-TOKEN[-late]]`, and is also the
  * folder of that installation's records. Of the claims with one number, at most one goes on, and gets a base.
  */
 import { RECORD_CATEGORIES } from './names.js';
@@ -44,8 +44,20 @@ export async function listClaimRecords(store: JournalStore, claim: string): Prom
   return [...first, ...(await listAll(categories.map((category) => `${claim}/${category}/`)))];
 }
 
-export const findNewerClaim = (claims: readonly string[], own: string): string | undefined =>
-  claims.findLast((claim) => claimNumberOf(claim) > claimNumberOf(own));
+const LATE = '-late';
+
+/** A site that takes over without the journal uses its claim before it can store it (S10.13). */
+export const asLateClaim = (claim: string): string => claim + LATE;
+export const isLateClaim = (claim: string): boolean => claim.endsWith(LATE);
+
+/** A late claim that is not stored yet has also lost to one of its own number. */
+export function findNewerClaim(claims: readonly string[], own: string): string | undefined {
+  const least = claimNumberOf(own) + Number(!isLateClaim(own) || claims.includes(own));
+  return claims.findLast((claim) => claimNumberOf(claim) >= least);
+}
+
+export const hasBase = async (store: JournalStore, claim: string): Promise<boolean> =>
+  (await store.list(baseRecordName(claim))).length > 0;
 
 /** Writes a claim, and then returns its rivals. Of two rivals, at least one sees the other. */
 export async function placeClaim(store: JournalStore, claim: string, record: ClaimRecord): Promise<string[]> {
@@ -64,7 +76,7 @@ export async function findWritingClaim(
   claims: readonly string[],
 ): Promise<string | undefined> {
   for (const claim of claims.toReversed()) {
-    if ((await store.list(baseRecordName(claim))).length > 0) return claim;
+    if (await hasBase(store, claim)) return claim;
     // Its base has been deleted, which must not make an older copy pass for the current one.
     if ((await store.list(`${claim}/`)).length > 0) return claim;
   }

@@ -10,7 +10,9 @@ function open(mode: JournalMode, own = mode, heartbeats = 0) {
   const store = createMemoryStore(new Map([['claims/000001-a', {}]]));
   const ending = new AbortController();
   onTestFinished(() => ending.abort());
-  const journal = createJournal(store, own, ending.signal, () => Promise.resolve({ heartbeats }));
+  const journal = createJournal(store, own, ending.signal, {
+    readHeartbeats: () => Promise.resolve({ heartbeats }),
+  });
   return {
     store,
     journal,
@@ -42,9 +44,9 @@ it('BestEffort sees a takeover although it cannot read its own cluster [S10.4]',
   const store = createMemoryStore(new Map([['claims/000001-a', {}]]));
   const ending = new AbortController();
   onTestFinished(() => ending.abort());
-  const journal = createJournal(store, 'BestEffort', ending.signal, () =>
-    Promise.reject(new Error('Forbidden')),
-  );
+  const journal = createJournal(store, 'BestEffort', ending.signal, {
+    readHeartbeats: () => Promise.reject(new Error('Forbidden')),
+  });
   store.records.set('claims/000002-b', {});
   expect(await journal.beforeEffect({ mode: 'BestEffort', claim: '000001-a' })).toMatchObject({
     kind: 'superseded',
@@ -98,4 +100,46 @@ it('asks again if its request has timed out while the process was frozen [S10.3]
     throw new Error('request timed out');
   };
   expect((await attempt()).kind).toBe('superseded');
+});
+
+function openAfterRestart(scope = 'NonEmergency') {
+  vi.useFakeTimers();
+  const store = createMemoryStore(new Map([['claims/000001-a', {}]]));
+  store.before = () => Promise.reject(new Error('SlowDown'));
+  const ending = new AbortController();
+  onTestFinished(() => ending.abort());
+  const uptime = { backSince: () => Date.parse('2027-01-02T00:00:00Z'), noteClaims: () => undefined };
+  const journal = createJournal(store, 'BestEffort', ending.signal, { hold: { scope, uptime } });
+  const attempt = async (terms: object) => {
+    const verdict = journal.beforeEffect({ mode: 'BestEffort', claim: '000001-a', ...terms });
+    await vi.advanceTimersByTimeAsync(1000);
+    return (await verdict).kind;
+  };
+  return { store, attempt };
+}
+
+it.each([
+  ['NonEmergency', { created: '2027-01-01T00:00:00Z' }, 'wait'],
+  ['NonEmergency', {}, 'wait'],
+  ['NonEmergency', { created: '2027-01-03T00:00:00Z' }, 'deferred'],
+  ['NonEmergency', { isEmergency: true }, 'deferred'],
+  ['All', { isEmergency: true }, 'wait'],
+  ['None', {}, 'deferred'],
+])('after the site was off, the scope %s answers the run %j with %s [S10.12]', async (scope, terms, kind) => {
+  expect(await openAfterRestart(scope).attempt(terms)).toBe(kind);
+});
+
+it('stores nothing under a late claim until it has a base, and gives way to its own number [S10.13]', async () => {
+  vi.useFakeTimers();
+  const { store, journal } = open('BestEffort');
+  const attempt = async (claim: string) => {
+    const verdict = journal.beforeEffect({ mode: 'BestEffort', claim }, () => store.write('intent', {}));
+    await vi.advanceTimersByTimeAsync(3000);
+    return (await verdict).kind;
+  };
+  expect([await attempt('000002-b-late'), store.records.has('intent')]).toEqual(['deferred', false]);
+  store.records.set('claims/000002-b-late', {}).set('000002-b-late/base', []);
+  await vi.advanceTimersByTimeAsync(3000);
+  expect([await attempt('000002-b-late'), store.records.has('intent')]).toEqual(['stored', true]);
+  expect(await attempt('000002-c-late')).toBe('superseded');
 });

@@ -5,25 +5,27 @@ import { openKeyring, parseEncryptionKeys } from '../encryption/keyring.js';
 import { sleepUnlessAborted } from '../poll.js';
 import { findS3Credentials } from '../s3/credentials.js';
 import { createBreaker, findFailure } from './breaker.js';
-import { describeTakeover, findNewerClaim, listClaims } from './claims.js';
+import { describeTakeover, findNewerClaim, hasBase, isLateClaim, listClaims } from './claims.js';
 import { isClusterBehind, type HeartbeatCounts } from './heartbeat.js';
+import { HOLD_MESSAGE, isHeld, type HeldTerms, type HoldDeps } from './hold.js';
 import type { JournalMode, JournalSettings } from './settings.js';
 import { openJournalStore, type JournalStore } from './store.js';
 
 /** How a run uses the journal. It is fixed at the run's start. */
-export interface JournalTerms {
+export interface JournalTerms extends HeldTerms {
   mode: JournalMode;
   claim: string;
 }
 
 /**
  * - `deferred`: the bucket did not answer, and the run goes on
- * - `wait`: it did not answer, or another installation holds it, and the run must try again
+ * - `wait`: it did not answer, or another installation holds it, and the run must try again; with `isHeld`, because
+ *   the site was off
  * - `refused`: the run requires a journal for which this component no longer waits
  */
 export type JournalVerdict =
   | { kind: 'stored' }
-  | { kind: 'deferred' | 'wait' | 'refused' | 'superseded'; message: string };
+  | { kind: 'deferred' | 'wait' | 'refused' | 'superseded'; message: string; isHeld?: true };
 
 export interface Journal {
   readonly store: JournalStore;
@@ -38,6 +40,8 @@ export interface Journal {
   /** Aborted once this process has seen a newer claim. The reason is a message. */
   whenSuperseded(claim: string): AbortSignal;
   problem(): string | undefined;
+  /** Whether the run waits because the site was off. It asks nobody. */
+  holds(terms: HeldTerms): boolean;
   /** @throws KeyringError if a new process, or a takeover, could not load the keys that this one keeps using */
   checkKeys?(): Promise<void>;
 }
@@ -56,10 +60,12 @@ export async function openJournal(
     signal,
     log,
     readHeartbeats,
+    watchUptime,
   }: {
     signal: AbortSignal;
     log: { error(fields: object, message: string): void };
     readHeartbeats?: HeartbeatReader;
+    watchUptime?: () => HoldDeps['uptime'];
   },
 ): Promise<Journal | undefined> {
   const { 'journal-url': url, 'journal-keys': folder, 'journal-credentials': directory } = settings;
@@ -74,24 +80,30 @@ export async function openJournal(
     findCredentials: (address) => findS3Credentials(address, { directory, flag: '--journal-credentials' }),
   });
   signal.addEventListener('abort', () => store.close(), { once: true });
+  const hold = watchUptime && { scope: settings['journal-hold'], uptime: watchUptime() };
   return {
-    ...createJournal(store, settings['journal-mode'], signal, readHeartbeats),
+    ...createJournal(store, settings['journal-mode'], signal, { readHeartbeats, hold }),
     checkKeys: async () => void parseEncryptionKeys(await source()),
   };
 }
 
-/** @param readHeartbeats for a worker, which may get a task of a restored Temporal before any bridge has started */
+/** @param site.readHeartbeats for a worker, which may get a task of a restored Temporal before any bridge has started */
 export function createJournal(
   store: JournalStore,
   mode: JournalMode,
   signal: AbortSignal,
-  readHeartbeats?: HeartbeatReader,
+  {
+    readHeartbeats,
+    hold,
+  }: { readHeartbeats?: HeartbeatReader | undefined; hold?: HoldDeps | undefined } = {},
 ): Journal {
   const silence = `the journal at ${store.url} does not answer`;
   const reads = createBreaker({ silence, signal });
   const writes = createBreaker({ silence, signal, upstream: reads });
-  const { refresh, whenSuperseded, supersede } = trackClaims(store);
+  const { refresh, whenSuperseded, supersede } = trackClaims(store, hold?.uptime);
   const compareWithCluster = createClusterComparison(store, readHeartbeats, supersede);
+  const assertBegun = oncePerClaim((claim) => assertLateClaimHasBase(store, claim));
+  const holds = (terms: HeldTerms): boolean => hold !== undefined && isHeld(hold, terms);
 
   function decide(terms: JournalTerms, message: string | undefined): JournalVerdict {
     const fence = whenSuperseded(terms.claim);
@@ -109,6 +121,7 @@ export function createJournal(
     const fence = whenSuperseded(terms.claim);
     if (call === undefined || fence.aborted) return undefined;
     const send = async (): Promise<void> => {
+      await assertBegun(terms.claim);
       await compareWithCluster(terms.claim);
       if (!fence.aborted) await call();
     };
@@ -123,15 +136,24 @@ export function createJournal(
       await compareWithCluster(terms.claim);
     };
     const unread = await (terms.mode === 'Required' ? (unwritten ?? findFailure(read)) : reads.run(read));
-    if (unread !== undefined || claims.includes(terms.claim)) return decide(terms, unwritten ?? unread);
+    if (unread !== undefined) return holdIfDue(terms, decide(terms, unwritten ?? unread));
+    if (claims.includes(terms.claim)) return decide(terms, unwritten);
+    if (isLateClaim(terms.claim)) return decide(terms, describeLateClaim(store));
     const message = describeMissingClaim(store, terms.claim);
     // The other site may have become active with a new bucket.
     return claims.length > 0 ? { kind: 'wait', message } : decide(terms, message);
   }
 
+  function holdIfDue(terms: JournalTerms, verdict: JournalVerdict): JournalVerdict {
+    return (verdict.kind === 'deferred' || verdict.kind === 'wait') && holds(terms)
+      ? { kind: 'wait', message: `${verdict.message}; ${HOLD_MESSAGE}`, isHeld: true }
+      : verdict;
+  }
+
   return {
     store,
     mode,
+    holds,
     whenSuperseded,
     awaitClaims: refresh,
     problem: () => writes.problem(),
@@ -153,21 +175,33 @@ function createClusterComparison(
   supersede: (claim: string, why: string) => void,
 ): (claim: string) => Promise<void> {
   if (readHeartbeats === undefined) return () => Promise.resolve();
-  const comparisons = new Map<string, Promise<void>>();
-  const compare = async (claim: string): Promise<void> => {
-    try {
-      if (await isClusterBehind(store, claim, readHeartbeats)) supersede(claim, CLUSTER_IS_BEHIND);
-    } catch (error) {
-      comparisons.delete(claim);
-      throw error;
-    }
-  };
+  return oncePerClaim(async (claim) => {
+    if (await isClusterBehind(store, claim, readHeartbeats)) supersede(claim, CLUSTER_IS_BEHIND);
+  });
+}
+
+/** A check that has failed is repeated by the next caller. */
+function oncePerClaim(check: (claim: string) => Promise<void>): (claim: string) => Promise<void> {
+  const results = new Map<string, Promise<void>>();
   return (claim) => {
-    const comparison = comparisons.get(claim) ?? compare(claim);
-    comparisons.set(claim, comparison);
-    return comparison;
+    const result =
+      results.get(claim) ??
+      check(claim).catch((error: unknown) => {
+        results.delete(claim);
+        throw error;
+      });
+    results.set(claim, result);
+    return result;
   };
 }
+
+/** A late claim that loses must have no records, or the next takeover would take it for the winner. */
+async function assertLateClaimHasBase(store: JournalStore, claim: string): Promise<void> {
+  if (isLateClaim(claim) && !(await hasBase(store, claim))) throw new Error(describeLateClaim(store));
+}
+
+const describeLateClaim = ({ url }: JournalStore): string =>
+  `this site took over without the journal, and has not claimed ${url} yet`;
 
 export const decideWithoutJournal = ({ mode }: JournalTerms, message: string): JournalVerdict =>
   mode === 'Required'
@@ -180,7 +214,10 @@ export const decideWithoutJournal = ({ mode }: JournalTerms, message: string): J
 export const describeMissingClaim = ({ url }: JournalStore, claim: string): string =>
   `the journal at ${url} lacks this installation's claim ${claim}; check --journal-url of the bridge and all workers`;
 
-function trackClaims(store: JournalStore): {
+function trackClaims(
+  store: JournalStore,
+  uptime: HoldDeps['uptime'] | undefined,
+): {
   refresh: () => Promise<string[]>;
   whenSuperseded: (claim: string) => AbortSignal;
   supersede: (claim: string, why: string) => void;
@@ -192,7 +229,7 @@ function trackClaims(store: JournalStore): {
     fences.set(claim, fence);
     setMaxListeners(0, fence.signal);
     // A bucket without this claim is another installation's, whatever its numbers are.
-    const newer = known.includes(claim) ? findNewerClaim(known, claim) : undefined;
+    const newer = known.includes(claim) || isLateClaim(claim) ? findNewerClaim(known, claim) : undefined;
     if (newer !== undefined) fence.abort(describeTakeover(newer));
     return fence.signal;
   }
@@ -206,6 +243,7 @@ function trackClaims(store: JournalStore): {
       const claims = await listClaims(store);
       known = [...new Set([...known, ...claims])].sort();
       for (const claim of fences.keys()) whenSuperseded(claim);
+      uptime?.noteClaims((claim) => claim === undefined || findNewerClaim(claims, claim) === undefined);
       return claims;
     },
   };

@@ -18,6 +18,10 @@ export const JOURNAL_OPTIONS = group(JOURNAL_GROUP, {
   'journal-mode': setting(oneOf('BestEffort', 'Required'), 'BestEffort', {
     description: 'whether runs go on (BestEffort) or wait (Required) while the bucket does not answer',
   }),
+  'journal-hold': setting(oneOf('NonEmergency', 'All', 'None'), 'NonEmergency', {
+    description: 'which open runs wait if the whole site was off and cannot read the bucket',
+    see: 'operate/takeover.md#if-the-old-site-comes-back',
+  }),
   'journal-credentials': optional(path, BUCKET_OPTION_DOCS.credentials),
   'journal-addressing': setting(oneOf('path', 'virtual'), 'path', BUCKET_OPTION_DOCS.addressing),
   'journal-proxy': optional(proxyUrl, BUCKET_OPTION_DOCS.proxy),

@@ -163,6 +163,13 @@ function planSoak(seed) {
           DROVER_MODEL_SEED: String(seed),
         }),
       ),
+      taking(
+        20,
+        onServers('long-two-sites', ['test/continuity/histories.test.ts'], {
+          DROVER_MODEL_CASES: '24',
+          DROVER_MODEL_SEED: String(seed),
+        }),
+      ),
       models('long-models', 30, '10000'),
       taking(60, onServers('long-load', filesOf('load'), alone)),
     ),

@@ -22,7 +22,7 @@ export const CHECKS = 'checks';
 /** @type {[area: string, pattern: RegExp][]} Each takes at most 25 minutes on two cores. The first match applies. */
 const AREAS = [
   [CHECKS, inFolders('compat')],
-  ['chart', inFolders('release/chart', 'release/deploy', 'release/restore')],
+  ['chart', inFolders('release/chart', 'release/deploy', 'release/restore', 'release/keycloak')],
   ['manual', inFolders('release/manual', 'release/site')],
   ['demos', inFolders('release/demos', 'release/screenshots', 'release/quickstart')],
   ['upgrades', inFolders('release/upgrade')],

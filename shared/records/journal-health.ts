@@ -1,5 +1,6 @@
 /** Evaluates the state of continuous backup, for `drover doctor` and the console. */
 import { formatDuration } from '../../api/core/duration.js';
+import { countOf } from '../../api/core/text.js';
 import type { JournalState } from './journal-state.js';
 
 interface JournalFinding {
@@ -15,7 +16,7 @@ const subject = 'journal';
 
 export function evaluateJournal({ site, report }: JournalState, now: number): JournalFinding[] {
   if (report === undefined) return [];
-  const { time, claim, settings, newestRecord = '', lagSeconds = 0, listSeconds = 0 } = report;
+  const { time, claim, settings, newestRecord = '', lagSeconds = 0, listSeconds = 0, heldRuns = 0 } = report;
   const problem = report.problem ?? report.accessProblem;
   const fail = (message: string, advice: string): JournalFinding[] => [
     { subject, level: 'problem', message, advice },
@@ -26,6 +27,21 @@ export function evaluateJournal({ site, report }: JournalState, now: number): Jo
       `no bridge has reported on it for ${formatDuration(ageOf(time))}`,
       'check the bridge; if the journal is no longer used, delete the ConfigMap drover-journal',
     );
+  if (heldRuns > 0)
+    return fail(
+      `active; ${countOf(heldRuns, 'open run')} held, because this site was off and has not read the claims since${problem === undefined ? '' : `: ${problem}`}`,
+      'check the bucket; if no other site has taken over, run "drover takeover --release-runs"',
+    );
+  if (site.withoutJournal !== undefined) {
+    const { time: since, user = 'a user', reason, isClaimed } = site.withoutJournal;
+    const cause = `${user} took over without the journal at ${since} (${reason})`;
+    return isClaimed === true
+      ? fail(`active; ${cause}, and the old site's runs are missing`, 'restore them with "drover takeover"')
+      : fail(
+          `active; ${cause}, and the old site is not fenced${problem === undefined ? '' : `: ${problem}`}`,
+          'keep the old site off; once the bucket answers, run "drover takeover"',
+        );
+  }
   if (site.phase === 'Claimed' || site.phase === 'Restoring')
     return fail('a takeover has not finished', 'wait for "drover takeover", or run it again');
   const role = claim === undefined ? 'standby' : 'active';

@@ -24,6 +24,28 @@ export interface SiteState {
   leftOut?: string[];
   /** Identifies the `drover takeover` that may write. */
   owner?: string;
+  /** Set by `drover takeover --without-journal`, until the journal's history has been restored. */
+  withoutJournal?: TakeoverWithoutJournal;
+}
+
+export interface TakeoverWithoutJournal {
+  time: string;
+  reason: string;
+  user?: string | undefined;
+  /** The newest claim that the site had seen. */
+  after?: string | undefined;
+  /** Set once the bucket has the site's claim. */
+  isClaimed?: true;
+}
+
+export const awaitsLateClaim = ({ withoutJournal }: SiteState): boolean =>
+  withoutJournal !== undefined && withoutJournal.isClaimed !== true;
+
+/** Shows that a bridge or a worker is running. */
+export interface SitePulse {
+  time: string;
+  /** Set while the runs that are older than this are held. */
+  backSince?: string | undefined;
 }
 
 /** What a bridge has observed, for `drover doctor` and `drover takeover`. */
@@ -41,11 +63,14 @@ export interface JournalReport {
   problem?: string;
   /** Why a standby could not write to or delete from the bucket. The command that takes over checks that again. */
   accessProblem?: string;
+  /** How many runs wait because the site was off. */
+  heldRuns?: number;
 }
 
 export interface JournalState {
   site: SiteState;
   report?: JournalReport;
+  pulse?: SitePulse | undefined;
   /** The numbers of the two kinds of heartbeat. Each is raised before its record is stored. */
   heartbeats?: number;
   beats?: number;

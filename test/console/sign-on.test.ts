@@ -234,6 +234,20 @@ describe('a refresh [O10.14]', () => {
     expect(page.url()).toContain('?step=x');
   });
 
+  it('ends the session if the issuer calls a replaced refresh token an invalid request, as Dex does', async () => {
+    let isReplaced = false;
+    const site = await start({
+      ...SHORT,
+      intercept: ({ url }, response, next) =>
+        isReplaced && url === '/token'
+          ? response.writeHead(400, { 'content-type': 'application/json' }).end('{"error":"invalid_request"}')
+          : next(),
+    });
+    const page = await signIn(site);
+    isReplaced = true;
+    await see(page, 'The identity provider has ended or revoked your session.');
+  });
+
   it('is revoked at the issuer by a sign-out', async () => {
     const site = await start();
     let isRevoked = false;

@@ -10,7 +10,7 @@ import {
 import { openJournal } from '../../runtime/journal/journal.js';
 import type { JournalStore } from '../../runtime/journal/store.js';
 import { parseBucketUrl } from '../../runtime/s3/settings.js';
-import { MINIO_BUCKET, startMinioBucket, type MinioBucket } from '../support/minio.js';
+import { MINIO_BUCKET, startMinioBucket, type MinioBucket } from '../../scripts/minio.js';
 import { startBucketGate } from './support/bucket-gate.js';
 import { createFolder, destroySites } from './support/sites.js';
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import { dataPaths } from '../../local/data/paths.js';
 import { isRecordedProcessAlive, readState } from '../../local/data/state.js';
-import { MINIO_BUCKET, startMinioBucket, type MinioBucket } from '../support/minio.js';
+import { MINIO_BUCKET, startMinioBucket, type MinioBucket } from '../../scripts/minio.js';
 import { poll } from '../support/poll.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { startBucketGate } from './support/bucket-gate.js';

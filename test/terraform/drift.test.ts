@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { PlanFacts } from '../../api/terraform/plans/facts.js';
-import { ensureCondaPackage } from '../support/conda.js';
+import { ensureCondaPackage } from '../../scripts/conda-package.js';
 import { drover } from '../support/drover.js';
 import { servers } from '../support/servers.js';
 import { unique } from '../support/stack.js';

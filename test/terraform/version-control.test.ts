@@ -20,7 +20,7 @@ import { repairStack, restartDeadComponents, stop } from '../support/stack-proce
 import { GITEA_PASSWORD, startGitea, type Gitea } from './support/gitea.js';
 import { getRejectionMessage, iacObjects } from './support/iac-objects.js';
 import { createWorkspaceHelpers, type WorkspaceHelpers } from './support/workspaces.js';
-import { ensureCondaPackage } from '../support/conda.js';
+import { ensureCondaPackage } from '../../scripts/conda-package.js';
 
 const SECRET = 'secret-of-the-webhook';
 const CANARY = 'canary-of-the-variable';

@@ -94,7 +94,13 @@ export interface RunIdentity {
   serviceAccountName?: string;
   chain?: RunChain;
   /** Set if the installation has a journal (S10). */
-  journal?: { mode: 'BestEffort' | 'Required'; claim: string };
+  journal?: {
+    mode: 'BestEffort' | 'Required';
+    claim: string;
+    /** When the execution was created, and whether it is part of an Emergency run (S10.12). */
+    created?: string | undefined;
+    isEmergency?: true | undefined;
+  };
   /** For a Revert: the execution to undo. Its UID is part of the idempotency key of every undo. */
   target?: {
     name: string;

@@ -31,8 +31,7 @@ const WAIT_HEARTBEAT_TIMEOUT_MS = 30_000;
 const POLL_HEARTBEAT_TIMEOUT_MS = 15_000;
 
 /** An activity may wait a week for the journal. The heartbeat timeout still detects a lost worker. */
-const journalWaitMs = ({ run }: Pick<ActionTask, 'run'>): number =>
-  run.journal?.mode === 'Required' ? 7 * 86_400_000 : 0;
+const JOURNAL_WAIT_MS = 7 * 86_400_000;
 
 function heartbeatTimeoutOf({ type, poll }: ActionTask): number {
   if (poll === 'reads') return POLL_HEARTBEAT_TIMEOUT_MS;
@@ -55,7 +54,8 @@ export function actionActivities(
   const { scheduleToCloseMs, abandonOnCancel } = options;
   return proxyActivities<WorkerActivities>({
     ...activityRoute(task, queueOf(task)),
-    startToCloseTimeout: action.timeoutMs + SERVER_GRACE_MS + journalWaitMs(task),
+    startToCloseTimeout:
+      action.timeoutMs + SERVER_GRACE_MS + (task.run.journal?.mode === 'Required' ? JOURNAL_WAIT_MS : 0),
     ...(scheduleToCloseMs !== undefined && { scheduleToCloseTimeout: scheduleToCloseMs }),
     heartbeatTimeout: heartbeatTimeoutOf(task),
     cancellationType: abandonOnCancel
@@ -93,7 +93,8 @@ export function helperActivities(
 ): WorkerActivities {
   return proxyActivities<WorkerActivities>({
     ...activityRoute(task, 'urgent'),
-    startToCloseTimeout: 60_000 + journalWaitMs(task),
+    // In either mode, such an activity waits by itself while its run is held.
+    startToCloseTimeout: 60_000 + (task.run.journal === undefined ? 0 : JOURNAL_WAIT_MS),
     heartbeatTimeout: HEARTBEAT_TIMEOUT_MS,
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: {
@@ -107,6 +108,17 @@ export function helperActivities(
     summary: truncateSummary(label),
   });
 }
+
+/** A hold is about Drover's own site, so its regular workers wait for the release. */
+export const holdActivities = ({ run, name }: ActionTask): WorkerActivities =>
+  proxyActivities<WorkerActivities>({
+    ...activityRoute({ run }, 'waits'),
+    startToCloseTimeout: JOURNAL_WAIT_MS,
+    heartbeatTimeout: WAIT_HEARTBEAT_TIMEOUT_MS,
+    cancellationType: ActivityCancellationType.TRY_CANCEL,
+    retry: { initialInterval: '500ms', backoffCoefficient: 2, maximumInterval: '15s' },
+    summary: truncateSummary(`held: ${name}`),
+  });
 
 const maxSettleAttempts = (bounds: RunBounds): number => Math.max(5, Math.ceil(bounds.settleMs / 15_000));
 

@@ -65,10 +65,8 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
   // Only the task determines what runs. The activity name is just a label for the Web UI.
   const createActivity = (one: AttemptDeps) => async (task: ActionTask) =>
     toLeanOutcome(task, await journaled.act(task, one, (fenced) => runAction(task, handlerOf(task), fenced)));
-  const [act, wait] = [
-    createActivity(attemptDeps),
-    createActivity({ ...attemptDeps, heartbeats: steadyHeartbeats(WAIT_HEARTBEAT_MS) }),
-  ];
+  const waitDeps = { ...attemptDeps, heartbeats: steadyHeartbeats(WAIT_HEARTBEAT_MS) };
+  const [act, wait] = [createActivity(attemptDeps), createActivity(waitDeps)];
   const actOrPoll = (task: ActionTask): Promise<ActionOutcome> =>
     (task.poll === undefined ? act : wait)(task);
   const actions = Object.fromEntries(
@@ -88,6 +86,7 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
         task,
         await journaled.settle(task, attemptDeps, (fenced) => settleAction(task, handlerOf(task), fenced)),
       ),
+    awaitRelease: (task) => journaled.awaitRelease(task, waitDeps, () => Promise.resolve()),
     evaluate: (task) => evaluateStage(task, attemptDeps),
     siteHeartbeat: () => sendSiteHeartbeats(attemptDeps),
     vouch: (task) => verifyApprovalAnswer(task, attemptDeps.verifier),

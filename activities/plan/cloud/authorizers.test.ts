@@ -76,6 +76,12 @@ describe('an IAM role [S13.4]', () => {
     expect(JSON.stringify(result)).not.toContain('hunter2');
   });
 
+  it('takes another audience, for a cluster whose API server accepts that of STS', async () => {
+    const { cloud, call, role } = await setUp();
+    expect(await call(role({ tokenAudience: 'pool' }))).toMatchObject(SUCCESS);
+    expect(cloud.forms).toMatchObject([{ WebIdentityToken: 'hunter2.plans:dr.pool' }]);
+  });
+
   it.each([
     [403, 'AccessDenied', failure('TokenFailed', 'returned 403 (AccessDenied: [redacted]); check')],
     [400, 'IDPCommunicationError', { kind: 'retry', round: 'Refused' }],

@@ -32,6 +32,8 @@ import {
   createJournalCall,
   type JournaledTask,
 } from './task-journal.js';
+import { awaitRelease, endIfHeld } from './hold.js';
+import { readRunTerms } from '../../../runtime/journal/hold.js';
 
 export interface WorkerJournal {
   journal: Journal;
@@ -48,6 +50,7 @@ export interface JournalWrappers {
   capture: Wrapper<CaptureOutcome>;
   targets: Wrapper<TargetsOutcome>;
   cleanUp: Wrapper<CleanupOutcome>;
+  awaitRelease: Wrapper<void>;
 }
 
 export function createJournalWrappers(own: WorkerJournal | undefined): JournalWrappers {
@@ -59,7 +62,7 @@ export function createJournalWrappers(own: WorkerJournal | undefined): JournalWr
       if (terms === undefined || (await isForged(task, deps))) return work(deps);
       if (!reloads.has(terms.claim)) reloads.set(terms.claim, own?.reloadSealKeys());
       await reloads.get(terms.claim);
-      const journaled = { task, terms, deps, journal: own?.journal };
+      const journaled = { task, terms: readRunTerms(task.run, terms), deps, journal: own?.journal };
       return around(journaled, () => work(withFence(deps, journaled)));
     };
   return {
@@ -68,6 +71,7 @@ export function createJournalWrappers(own: WorkerJournal | undefined): JournalWr
     capture: wrap(recordPreparation<CaptureOutcome>),
     targets: wrap(recordPreparation<TargetsOutcome>),
     cleanUp: wrap(fenceCleanUp),
+    awaitRelease: wrap(awaitRelease),
   };
 }
 
@@ -118,7 +122,7 @@ async function recordEffect(
     round: progress.round,
     prior: journaled.task.prior,
   });
-  const verdict = await awaitJournal(journaled, intent, progress);
+  const verdict = await awaitJournal(journaled, endIfHeld(journaled.task, intent), progress);
   if (verdict.kind === 'wait')
     return series.conclude({ kind: 'interrupted', effect: 'None', message: verdict.message }, 'cancelled');
   if (verdict.kind === 'refused')

@@ -73,13 +73,14 @@ export async function awaitVerdict(
 ): Promise<JournalVerdict> {
   let verdict = await call();
   if (verdict.kind !== 'wait') return verdict;
+  const ended = verdict.isHeld === true ? 'the run is no longer held' : 'the journal answers again';
   onWait?.();
   notes.send({ at, message: `waiting for the journal: ${verdict.message}` });
   while (verdict.kind === 'wait' && !signal.aborted) {
     await sleepUnlessAborted(RETRY_MS, signal);
     verdict = await call();
   }
-  if (verdict.kind === 'stored') notes.send({ at, message: 'the journal answers again' });
+  if (verdict.kind === 'stored' || verdict.kind === 'deferred') notes.send({ at, message: ended });
   return verdict;
 }
 

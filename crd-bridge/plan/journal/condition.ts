@@ -6,18 +6,25 @@ import { refOf } from '../../core/object-ref.js';
 import { findCondition, setCondition } from '../../core/status/conditions.js';
 import type { DrDeps } from '../types.js';
 import type { Backlog } from './backlog.js';
+import { HOLD_MESSAGE } from '../../../runtime/journal/hold.js';
+import { isHeldRun } from './held-runs.js';
 
 const JOURNALED = 'Journaled';
 
 export const isBehindJournal = (status: DRPlanExecutionStatus | undefined): boolean =>
   findCondition(status?.conditions, JOURNALED)?.status === 'False';
 
+const showsHold = (status: DRPlanExecutionStatus): boolean =>
+  findCondition(status.conditions, JOURNALED)?.message?.endsWith(HOLD_MESSAGE) === true;
+
 export function withJournalState(
   status: DRPlanExecutionStatus,
   problem: string | undefined,
+  isHeld = false,
 ): DRPlanExecutionStatus {
-  const consequence =
-    status.journal?.mode === 'Required'
+  const consequence = isHeld
+    ? HOLD_MESSAGE
+    : status.journal?.mode === 'Required'
       ? 'actions wait for it'
       : 'a takeover would not know the latest actions';
   const state =
@@ -30,13 +37,14 @@ export function withJournalState(
 
 /** @param outage why nothing can be copied */
 export async function updateJournalConditions(
-  { caches, writer }: Pick<DrDeps, 'caches' | 'writer'>,
+  deps: Pick<DrDeps, 'caches' | 'journal' | 'writer'>,
   {
     backlog,
     isCopied,
     outage,
   }: { backlog: Backlog; isCopied: (metadata: ObjectMeta) => boolean; outage: string | undefined },
 ): Promise<void> {
+  const { caches, writer } = deps;
   for (const execution of caches.executions.list()) {
     const { metadata, status, stub } = execution;
     if (status?.journal === undefined) continue;
@@ -46,11 +54,14 @@ export async function updateJournalConditions(
         ? (outage ?? pending?.problem)
         : undefined;
     const isShown = stub?.isBehindJournal ?? isBehindJournal(status);
-    if (isShown ? problem === undefined && isCopied(metadata) : problem !== undefined)
+    const isHeld = isHeldRun(deps, execution);
+    const isDue =
+      problem === undefined ? isShown && isCopied(metadata) : !isShown || isHeld !== showsHold(status);
+    if (isDue)
       await writer.status(
         caches.executions,
         refOf(execution),
-        (live) => live.status && withJournalState(live.status, problem),
+        (live) => live.status && withJournalState(live.status, problem, isHeld),
       );
   }
 }

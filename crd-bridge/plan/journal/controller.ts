@@ -23,6 +23,7 @@ import { createJournalMetrics } from './metrics.js';
 import type { PlanJournal } from './plan-journal.js';
 import { listPublicSettings } from './settings.js';
 import { probeBucket } from '../../../runtime/journal/probe.js';
+import { isHeldRun } from './held-runs.js';
 
 const COPY_MS = 1_000;
 const REPORT_MS = 10_000;
@@ -134,7 +135,7 @@ const findOutage = ({ site, seen: { problems } }: Context): string | undefined =
   problems.claims ?? site.journal.problem() ?? problems.copy;
 
 function buildReport(context: Context): JournalReport {
-  const { site, backlog, seen, services } = context;
+  const { site, backlog, seen, services, deps } = context;
   const role = site.role();
   const idleSeconds = Math.floor((Date.now() - seen.copiedAt - COPY_MS) / 1000);
   return {
@@ -149,6 +150,7 @@ function buildReport(context: Context): JournalReport {
     ...(role.kind === 'active'
       ? {
           claim: role.claim,
+          heldRuns: deps.caches.executions.list().filter((one) => isHeldRun(deps, one)).length,
           listSeconds: context.copier()?.listSeconds(),
           lagSeconds: Math.max(lagSecondsOf(backlog), idleSeconds),
         }
@@ -195,6 +197,14 @@ async function checkAccess({ site, seen }: Context, signal: AbortSignal): Promis
   }
 }
 
+/** A bridge that starts during an outage must not forget what a takeover without the journal goes by. */
+const keepLastSeen = (report: JournalReport, earlier: JournalReport | undefined): JournalReport =>
+  report.newestClaim === undefined &&
+  report.problem !== undefined &&
+  earlier?.settings['url'] === report.settings['url']
+    ? { ...report, newestClaim: earlier?.newestClaim, newestRecord: earlier?.newestRecord }
+    : report;
+
 async function publishReports(context: Context, signal: AbortSignal): Promise<void> {
   const {
     site,
@@ -208,10 +218,14 @@ async function publishReports(context: Context, signal: AbortSignal): Promise<vo
     try {
       if (
         isDue ||
-        (['problem', 'accessProblem', 'claim', 'newestClaim', 'newestRecord'] as const).some(hasChanged)
+        (['problem', 'accessProblem', 'claim', 'newestClaim', 'newestRecord', 'heldRuns'] as const).some(
+          hasChanged,
+        )
       ) {
         if (hasChanged('problem')) log.warn({}, report.problem ?? 'the journal works again');
-        await updateJournalState(site.kube, site.namespace, () => ({ report }));
+        await updateJournalState(site.kube, site.namespace, (state) => ({
+          report: keepLastSeen(report, state.report),
+        }));
         published = { report, at: Date.now() };
       }
       if (report.claim !== undefined) await showOnExecutions(context);

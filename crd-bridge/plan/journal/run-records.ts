@@ -21,6 +21,8 @@ import type { Copier } from './copier.js';
 import { copyObject, copySealKeys, copySnapshot, type CopiedCategory } from './copy.js';
 import { isWhole, type PlanJournal } from './plan-journal.js';
 import { COPY_CONCURRENCY } from './record-index.js';
+import { HOLD_MESSAGE, readRunTerms } from '../../../runtime/journal/hold.js';
+import { HELD } from '../../../workflows/plan/contract/tasks.js';
 
 function requireCopier(journal: PlanJournal): Copier {
   const copier = journal.copier();
@@ -99,13 +101,16 @@ function listEarlierRuns(
 /** Surrounds one poll of a Plan or Terraform action. A poll can be repeated, so waiting is left to Temporal's retries. */
 export async function recordNestedPoll(
   { journal }: Pick<DrDeps, 'journal'>,
-  { task, known, knownRun, stop }: NestedTask,
+  { task, known, knownRun, stop, isTimeout, abandon }: NestedTask,
   poll: () => Promise<NestedState>,
 ): Promise<NestedState> {
   const { run, round } = task;
-  const terms = run.journal;
+  if (run.journal === undefined) return poll();
+  const terms = readRunTerms(run, run.journal);
+  if (isTimeout === true && abandon !== true && journal?.site.journal.holds(terms) === true)
+    throw heldFailure();
   // A stop starts nothing, and must not wait for the bucket.
-  if (terms === undefined || stop === true) return poll();
+  if (stop === true) return poll();
   const prepareWrite = (event: AttemptEvent): (() => Promise<void>) => {
     const [name, record] = [
       nameRunRecord(terms.claim, run.uid),
@@ -141,7 +146,10 @@ export async function recordNestedPoll(
   return state;
 }
 
+const heldFailure = (): ApplicationFailure => ApplicationFailure.nonRetryable(HOLD_MESSAGE, HELD);
+
 function retryUnlessDecided(verdict: JournalVerdict): void {
+  if (verdict.kind === 'wait' && verdict.isHeld === true) throw heldFailure();
   if (verdict.kind === 'wait' || verdict.kind === 'superseded')
     throw ApplicationFailure.retryable(verdict.message, 'JournalUnavailable');
 }

@@ -32,6 +32,15 @@ export const checkSiteSettings = (settings: SiteSettings): string[] => [
 export const listPublicSettings = (settings: SiteSettings): Record<string, string | undefined> =>
   Object.fromEntries(
     (
-      ['mode', 'region', 'addressing', 'keys', 'credentials', 'keys-secret', 'credentials-secret'] as const
+      [
+        'mode',
+        'hold',
+        'region',
+        'addressing',
+        'keys',
+        'credentials',
+        'keys-secret',
+        'credentials-secret',
+      ] as const
     ).map((name) => [name, settings[`journal-${name}`]]),
   );

@@ -2,26 +2,33 @@
 import { canonicalJson } from '../../../api/core/json.js';
 import type { KubeClient } from '../../../kube/client.js';
 import {
+  awaitsLateClaim,
   readJournalState,
   updateJournalState,
   type SiteState,
 } from '../../../shared/records/journal-state.js';
 import {
   claimClusterOf,
+  claimNumberOf,
   claimRecordName,
   describeTakeover,
   findNewerClaim,
   formatClaim,
+  isLateClaim,
   placeClaim,
   type ClaimRecord,
 } from '../../../runtime/journal/claims.js';
 import { describeMissingClaim, type Journal } from '../../../runtime/journal/journal.js';
+import type { JournalMode } from '../../../runtime/journal/settings.js';
+import { placeLateClaim } from './late-claim.js';
 
 export type SiteRole =
   | {
       kind: 'active';
       claim: string;
-      /** False until the bucket has accepted a new installation's claim. */
+      /** The mode of the runs that start now. */
+      mode: JournalMode;
+      /** False until the bucket has accepted the claim of a new installation, or of a takeover without the journal. */
       isConfirmed: boolean;
       /** Set while a takeover restores finished runs: the UIDs of those that are whole. */
       restored: readonly string[] | undefined;
@@ -88,12 +95,20 @@ function discardForeignState({ journal, cluster }: SiteDeps, state: SiteState): 
 }
 
 function toRole(deps: SiteDeps, stored: SiteState, claims: readonly string[]): SiteRole {
-  const { phase, claim: held, restored } = discardForeignState(deps, stored);
+  const state = discardForeignState(deps, stored);
+  const { phase, claim: held, restored } = state;
+  const isLate = awaitsLateClaim(state);
   const claim = held ?? formatClaim(1, deps.cluster);
   const fence = deps.journal.whenSuperseded(claim);
   const isFirst = phase === undefined && !deps.standby && claims.every((one) => one === claim);
   if ((isFirst || phase === 'Active' || phase === 'Restoring') && !fence.aborted)
-    return { kind: 'active', claim, isConfirmed: !isFirst, restored };
+    return {
+      kind: 'active',
+      claim,
+      mode: isLate ? 'BestEffort' : deps.journal.mode,
+      isConfirmed: !isFirst && !isLate,
+      restored,
+    };
   const message = `this installation is a standby${explainStandby(held, claims, phase)}; to make it active, run "drover takeover"`;
   return { kind: 'standby', message, wasActive: held !== undefined };
 }
@@ -107,6 +122,8 @@ function explainStandby(
   if (newest === undefined) return '';
   if (held === undefined) return ` of cluster ${claimClusterOf(newest)}`;
   if (findNewerClaim(claims, held) !== undefined) return `, because ${describeTakeover(newest)}`;
+  if (isLateClaim(held) && claims.some((one) => one !== held && claimNumberOf(one) === claimNumberOf(held)))
+    return ', because another takeover has claimed the journal at the same time';
   return phase === 'Claimed'
     ? ', and its takeover has not finished'
     : ', because the journal is newer than this cluster, as after a restore of etcd';
@@ -118,16 +135,21 @@ async function advance(deps: SiteDeps, state: SiteState, claims: readonly string
   if (claim === undefined) return join(deps, state, claims);
   if (phase === 'Standby' || deps.journal.whenSuperseded(claim).aborted)
     return { phase: 'Standby', claim, journal };
+  if (claims.length === 0 && phase !== 'Claimed') assertMoveIsConfirmed(state, store.url);
+  if (awaitsLateClaim(state)) return placeLateClaim(store, { ...state, claim, journal }, claims);
   if (claims.includes(claim)) return { ...state, url: store.url };
   if (claims.length > 0 || phase === 'Claimed') throw new Error(describeMissingClaim(store, claim));
-  // A standby at the earlier URL could take over without stopping this site.
-  if ((state.url ?? store.url) !== store.url)
-    throw new Error(
-      `${store.url} is empty, and this installation's journal is at ${state.url}; correct --journal-url or, to begin a new journal, run "drover takeover" here`,
-    );
   // The bucket has been emptied, or a user has confirmed the move.
   await placeClaim(store, claim, { journal });
   return state;
+}
+
+/** A standby at the earlier URL could take over without stopping this site. */
+function assertMoveIsConfirmed({ url: earlier }: SiteState, url: string): void {
+  if ((earlier ?? url) !== url)
+    throw new Error(
+      `${url} is empty, and this installation's journal is at ${earlier}; correct --journal-url or, to begin a new journal, run "drover takeover" here`,
+    );
 }
 
 /** The first installation that is no standby claims an empty bucket. */

@@ -15,6 +15,7 @@ import { concludeUnobservedRun } from '../status/ended-externally.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { isWhole } from './plan-journal.js';
 import type { Site, SiteRole } from './site.js';
+import { findHeldTerms } from './held-runs.js';
 
 /** A gate that is also closed on a standby. */
 export const closeOnStandby = (gate: StartGate, site: Site | undefined): StartGate => ({
@@ -35,7 +36,7 @@ export async function checkSiteRole(
   const check = (role: SiteRole): Refusal | undefined => {
     if (role.kind === 'standby') return { reason: 'Standby', message: role.message };
     if (!earlier || isWhole(role, caches.executions.get(metadata.namespace, earlier))) return undefined;
-    const message = `execution "${earlier}" cannot be used until the takeover has restored all finished runs; wait for "drover takeover", or run it again if it has stopped`;
+    const message = `execution "${earlier}" cannot be used until the takeover has restored all finished runs; wait for "drover takeover", or run it again if it has stopped or had no journal`;
     return { reason: 'TakeoverUnfinished', message };
   };
   return check(journal.site.role()) && check(await journal.site.readRole());
@@ -43,14 +44,14 @@ export async function checkSiteRole(
 
 /** @throws StartRejectedError on a standby */
 export async function findJournalTerms(
-  { journal }: Pick<DrDeps, 'journal'>,
-  { spec }: DRPlanExecution,
+  { journal, caches }: Pick<DrDeps, 'caches' | 'journal'>,
+  execution: DRPlanExecution,
 ): Promise<JournalTerms | undefined> {
-  if (journal === undefined || spec.runMode === 'Preview') return undefined;
+  if (journal === undefined || execution.spec.runMode === 'Preview') return undefined;
   const { site } = journal;
   const role = site.role().kind === 'active' ? site.role() : await site.readRole();
   return role.kind === 'active'
-    ? { mode: site.journal.mode, claim: role.claim }
+    ? { mode: role.mode, claim: role.claim, ...findHeldTerms(caches, execution) }
     : rejectStart('Standby', role.message);
 }
 

@@ -69,3 +69,17 @@ it.each([
     await pollTerraformActionUndo(objects, { task: repeated }, { terraform: { undo: 'Destroy' } }),
   ).toMatchObject({ outcome });
 });
+
+it('leaves the undo of a run at the old site open, because its state is there [S10.7]', async () => {
+  const objects = { find: () => ({ run: undefined }) };
+  const moved = {
+    ...task,
+    run: { ...run, journal: { mode: 'Required', claim: '000002-b' } },
+    forward: { round: 0, phase: 'Succeeded', ranIn: 'c0ffee00' },
+  };
+  expect(
+    await pollTerraformActionUndo(objects, { task: moved }, { terraform: { undo: 'Destroy' } }),
+  ).toMatchObject({
+    outcome: { phase: 'Skipped', reason: 'InOtherCluster', message: expect.stringContaining('c0ffee00') },
+  });
+});

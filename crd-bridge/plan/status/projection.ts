@@ -93,7 +93,7 @@ export function startedStatus(
       ...(input.generation !== undefined && { observedGeneration: input.generation }),
       temporal,
       snapshotRef: { name: run.snapshot.name, digest: run.snapshot.digest },
-      ...(run.journal !== undefined && { journal: run.journal }),
+      ...(run.journal !== undefined && { journal: { mode: run.journal.mode, claim: run.journal.claim } }),
       ...(run.fence !== undefined &&
         run.operation === 'Execute' && { drillCoverage: countDrillCoverage([]) }),
     },

@@ -6,7 +6,7 @@
 
 {{- define "drover.journal.env" -}}
 {{- with $journal := include "drover.journal" . | fromJson }}
-{{- range $name := list "url" "mode" "region" "addressing" "proxy" }}
+{{- range $name := list "url" "mode" "hold" "region" "addressing" "proxy" }}
 {{- with get $journal $name }}
 - { name: DROVER_JOURNAL_{{ upper $name }}, value: {{ quote . }} }
 {{- end }}

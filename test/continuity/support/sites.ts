@@ -28,12 +28,16 @@ export async function createFolder(): Promise<string> {
 export const destroySites = () => Promise.all(folders.splice(0).map(destroyEnvironment));
 
 /** With `dataDir`, it applies other settings to a site that runs. */
-export async function startSite(env: Record<string, string>, dataDir?: string): Promise<Site> {
+export async function startSite(
+  env: Record<string, string>,
+  dataDir?: string,
+  ephemeral = true,
+): Promise<Site> {
   const component = (name: string) => ({ command: process.execPath, args: [`dist/programs/${name}.js`] });
   dataDir ??= await createFolder();
   await upWithShippedRbac({
     dataDir,
-    ephemeral: true,
+    ephemeral,
     crdDir: 'deploy/crds',
     env: { ...process.env, ...env },
     bridge: component('crd-bridge'),

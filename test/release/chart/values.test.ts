@@ -296,3 +296,12 @@ temporal:
     expect(await renderChart(helm, '--set', 'temporal.dev=null')).toBe(await renderChart(helm));
   });
 });
+
+it("opens EKS Pod Identity to the journal's clients only if they have no key", async () => {
+  const journal = 'journal.url=https://s3.example.com/dr,journal.keysSecret=keys';
+  const policies = 'crds.install=false,networkPolicy.enabled=true,networkPolicy.clusterRanges={10.0.0.0/8}';
+  const countRules = async (...more: string[]) =>
+    (await renderChart(helm, '--set', [journal, policies, ...more].join())).split('169.254.170.23/32')
+      .length - 1;
+  expect((await countRules()) - (await countRules('journal.credentialsSecret=s3'))).toBe(2);
+});

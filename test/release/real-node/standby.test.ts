@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { ensureCondaPackage } from '../../support/conda.js';
+import { ensureCondaPackage } from '../../../scripts/conda-package.js';
 import { BUILD_TIMEOUT_MS } from '../../support/image/tools.js';
 import { poll } from '../../support/poll.js';
 import { NODE_ADDRESS } from '../../support/real-node/network.js';

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { findOnPath } from '../../../local/binaries/lookup.js';
 import { withLock } from '../../../runtime/file-lock.js';
-import { ensureCondaPackage } from '../conda.js';
+import { ensureCondaPackage } from '../../../scripts/conda-package.js';
 
 /** The limit for a download or a build. */
 export const BUILD_TIMEOUT_MS = 30 * 60_000;

@@ -1,7 +1,7 @@
 /** An image with the products that the recipes run against, made from packages because no registry is reachable. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ensureCondaPackage } from '../conda.js';
+import { ensureCondaPackage } from '../../../scripts/conda-package.js';
 import { openBuildah } from '../image/buildah.js';
 import { ensureDebianArchive, prepareRegistryMounts } from '../image/stand-ins.js';
 import { ensureCached, run, withProgress } from '../image/tools.js';

@@ -5,7 +5,7 @@ import { machine } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { findPrograms } from '../../../local/binaries/binaries.js';
 import { cacheDir } from '../../../local/data/paths.js';
-import { ensureCondaPackage } from '../conda.js';
+import { ensureCondaPackage } from '../../../scripts/conda-package.js';
 import { ensureCached, run, withProgress } from '../image/tools.js';
 
 const KUBELET_VERSION = '1.34.3';

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { Agent, request } from 'undici';
 import { reservePort } from '../../../scripts/test-port.js';
 import { createCertificateAuthority, issueCertificate, validFor } from '../../../runtime/keys/x509.js';
-import { ensureCondaPackage } from '../../support/conda.js';
+import { ensureCondaPackage } from '../../../scripts/conda-package.js';
 import { poll } from '../../support/poll.js';
 
 const VERSION = '1.25.4';

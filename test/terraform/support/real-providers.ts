@@ -6,7 +6,7 @@ import { sha256 } from '../../../api/core/sha256.js';
 import type { EngineName, FoundEngine } from '../../../api/terraform/engine/engine.js';
 import { cacheDir } from '../../../local/data/paths.js';
 import { withLock } from '../../../runtime/file-lock.js';
-import { ensureCondaPackage } from '../../support/conda.js';
+import { ensureCondaPackage } from '../../../scripts/conda-package.js';
 
 export const REAL_ENGINE_VERSIONS: Record<EngineName, string> = { terraform: '1.15.5', opentofu: '1.11.5' };
 

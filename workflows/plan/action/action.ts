@@ -21,6 +21,7 @@ import { prepareEffect } from './preparation.js';
 import type { SeriesSetup } from './series.js';
 import { withLastResort } from './site.js';
 import { runWorkflowStep } from './step.js';
+import { awaitRelease, readHold } from './hold.js';
 
 type Series = SeriesSetup & { calls: ActionCalls };
 
@@ -179,17 +180,32 @@ async function runActionActivity(series: Series): Promise<ActionOutcome> {
   const abandonOnCancel =
     task.poll === 'reads' || (traitsOf(type).isWait === true && isPatched('wait-lets-go'));
   const options = { scheduleToCloseMs: series.totalMs ?? serverTimeoutMs(input), abandonOnCancel };
-  try {
-    return expandOutcome(
-      await shielded(() =>
-        calls.send(withPrior, (sent) => actionActivities(input, sent, options)[activityOf(type)](sent)),
-      ),
-    );
-  } catch (error) {
-    if (error instanceof SiteGone) return abandonAtSite(series, error);
-    if (!(error instanceof ActivityFailure) && !(error instanceof CancelledFailure)) throw error;
-    const isHarmless = abandonOnCancel && traitsOf(type).asksFirst !== true;
-    return isHarmless && isCancellation(error) ? abandonWait(task) : settleAttempt(series, withPrior, error);
+  const isHarmless = abandonOnCancel && traitsOf(type).asksFirst !== true;
+  let inherited: Pick<ActionTask, 'takenOver'> | undefined;
+  for (let holds = 0; ; holds += 1) {
+    const next = { ...withPrior, ...inherited };
+    try {
+      return expandOutcome(
+        await shielded(() =>
+          calls.send(next, (sent) => actionActivities(input, sent, options)[activityOf(type)](sent)),
+        ),
+      );
+    } catch (error) {
+      if (error instanceof SiteGone) return abandonAtSite(series, error);
+      if (!(error instanceof ActivityFailure) && !(error instanceof CancelledFailure)) throw error;
+      inherited = readHold(error);
+      if (inherited === undefined)
+        return isHarmless && isCancellation(error)
+          ? abandonWait(task)
+          : settleAttempt(series, withPrior, error);
+    }
+    try {
+      await awaitRelease(task, holds);
+    } catch (error) {
+      if (!isCancellation(error)) throw error;
+      const hasNoEffect = isHarmless || inherited.takenOver === undefined;
+      return hasNoEffect ? abandonWait(task) : settleAttempt(series, withPrior, error as Error);
+    }
   }
 }
 

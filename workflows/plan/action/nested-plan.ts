@@ -9,6 +9,7 @@ import type { BridgeActivities, NestedOutcome, NestedState, NestedTask } from '.
 import type { ActionOutcome } from '../contract/tasks.js';
 import { withUnconfirmedWork } from './give-up.js';
 import type { ActionControls, SeriesSetup } from './series.js';
+import { awaitRelease, readHold } from './hold.js';
 
 /** The poll interval grows over time, so that a run of many days stays within Temporal's history limits. */
 const POLL_INTERVAL = { minMs: 2_000, maxMs: 900_000 };
@@ -44,6 +45,7 @@ export async function runNestedStep(series: SeriesSetup, step: NestedStep): Prom
     let requestedStop: Stop | undefined;
     let since = Date.now();
     let lastMessage: string | undefined;
+    let holds = 0;
     for (;;) {
       if (requestedStop !== state.stop) since = Date.now();
       requestedStop = state.stop;
@@ -62,6 +64,7 @@ export async function runNestedStep(series: SeriesSetup, step: NestedStep): Prom
             task,
             ...known,
             ...(requestedStop !== undefined && { stop: true }),
+            ...(requestedStop === 'Timeout' && { isTimeout: true }),
             ...(requestedStop !== undefined && refreshes?.forced() === true && { force: true }),
             ...((wasGivenUp || isOverdue) && { stop: true, force: true, abandon: true }),
           }),
@@ -71,6 +74,12 @@ export async function runNestedStep(series: SeriesSetup, step: NestedStep): Prom
         if (isCancellation(error) && requestedStop !== state.stop) continue;
         if (!(error instanceof ActivityFailure)) throw error;
         clock.cancel();
+        if (readHold(error) !== undefined) {
+          await clock.restartAfter(() => awaitRelease(task, holds));
+          holds += 1;
+          lastMessage = undefined;
+          continue;
+        }
         const why = `cannot determine the result of ${STEP_DESCRIPTIONS[step.kind]}: ${rootCauseMessage(error)}`;
         return { ...failedOutcome('NotDecided', why, 'Unknown'), ...counts };
       } finally {
@@ -113,8 +122,12 @@ const STEP_DESCRIPTIONS = { plan: 'the nested plan', terraform: 'the workspace r
 
 /** The state for stopping a nested plan early. */
 interface Stopping {
-  /** The scope of the timeout timer. Cancel it when the nested plan ends. */
-  clock: CancellationScope;
+  /** The timeout timer. Cancel it when the nested plan ends. */
+  clock: {
+    cancel(): void;
+    /** Forgets a timeout, and starts the timer anew after a wait that a cancel interrupts. */
+    restartAfter(wait: () => Promise<void>): Promise<void>;
+  };
   state: {
     /** The reason to stop, once there is one. */
     stop?: Stop;
@@ -135,7 +148,7 @@ function armStop({
   outer: CancellationScope;
   timeoutMs: number | undefined;
 }): Stopping {
-  const clock = new CancellationScope();
+  let timer = new CancellationScope();
   const state: Stopping['state'] = {};
   const halt = (why: Stop): void => {
     if (state.stop !== undefined) return;
@@ -145,8 +158,9 @@ function armStop({
   outer.cancelRequested.catch(() => {
     halt('Cancelled');
   });
-  if (timeoutMs !== undefined) {
-    clock
+  const start = (): void => {
+    if (timeoutMs === undefined) return;
+    timer
       .run(() => sleep(timeoutMs, { summary: 'timeout' }))
       .then(
         () => {
@@ -154,8 +168,19 @@ function armStop({
         },
         () => undefined,
       );
+  };
+  async function restartAfter(wait: () => Promise<void>): Promise<void> {
+    delete state.stop;
+    if (outer.consideredCancelled) return halt('Cancelled');
+    state.pollScope = new CancellationScope();
+    await state.pollScope.run(wait).catch((error: unknown) => {
+      if (!isCancellation(error)) throw error;
+    });
+    timer = new CancellationScope();
+    start();
   }
-  return { clock, state };
+  start();
+  return { clock: { cancel: () => timer.cancel(), restartAfter }, state };
 }
 
 /**

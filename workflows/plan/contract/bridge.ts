@@ -21,6 +21,8 @@ export interface NestedTask {
   knownRun?: NestedRun;
   /** Stop the existing execution and do not create one. */
   stop?: true;
+  /** With `stop`: the cause is the action's timeout, which does not count while the run is held. */
+  isTimeout?: true;
   /** With `stop`: also abort a rollback in progress. */
   force?: true;
   /** With `force`: the run goes on without the execution, which must therefore start and undo nothing more. */

@@ -81,8 +81,8 @@ export interface ActionTask {
   /** Set if the action polls. It then runs on the queue for waits. */
   poll?: Poll;
   /**
-   * Set when the task fell back from its site to a regular worker. The site's workers may have made attempts, and
-   * `progress` is their last heartbeat.
+   * Set when the task fell back from its site to a regular worker, or was held. The earlier activity may have made
+   * attempts, and `progress` is their last heartbeat.
    */
   takenOver?: { progress?: unknown };
   seals?: TaskSeals;
@@ -99,6 +99,9 @@ export interface Spent {
  * detail is a {@link Spent}.
  */
 export const UNSETTLED = 'TimeoutUnsettled';
+
+/** The failure type of an activity whose run is held (S10.12). Its detail has the `takenOver` of the next activity. */
+export const HELD = 'HeldAfterRestart';
 
 /** Limits for stopping a Job. */
 export interface StopBounds {
@@ -295,6 +298,8 @@ export interface WorkerActivities extends ActionActivities {
   cleanUp: (task: CleanupTask) => Promise<CleanupOutcome>;
   /** Finds the effect of an attempt that ended without an outcome, stops it and reports the result. */
   settle: (task: ActionTask) => Promise<ActionOutcome>;
+  /** Ends once the task's run is no longer held. */
+  awaitRelease: (task: ActionTask) => Promise<void>;
   /** Shows that a worker is alive and reaches the management cluster. */
   siteHeartbeat: () => Promise<{ attempts: number }>;
   evaluate: (task: EvaluateTask) => Promise<EvaluateOutcome>;

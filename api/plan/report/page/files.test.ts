@@ -221,3 +221,19 @@ it('names the actions that the preflight did not try [O4.9]', () => {
   expect(report.preflight?.untriedActions).toEqual(untriedActions);
   expect(html).toMatch(/id="untried".*switch-dns.*is &lt;not&gt; sent/s);
 });
+
+it('names an approver who requested an earlier part of the recovery', () => {
+  const problemsWith = (user: string) => {
+    const approval = { excludeRequester: true, answers: [{ user, decision: 'Approve', time: at(5) }] };
+    const execution = sampleExecution({
+      phase: 'Succeeded',
+      continues: { name: 'first', parts: [{ name: 'first', uid: 'u', requestedBy: 'alice' }] },
+      stageStatuses: [
+        sampleStage('s', [sampleAction('sign-off', 0, 5, { type: 'Approval', outputs: { approval } })]),
+      ],
+    });
+    return render(execution).json;
+  };
+  expect(problemsWith('alice')).toContain('it was given by alice, who had requested execution');
+  expect(problemsWith('bob')).not.toContain('who had requested execution');
+});

@@ -1,6 +1,15 @@
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { TakeoverOptions } from '../work/takeover.js';
+
+const JOURNAL_FLAGS = [
+  'allowPartial',
+  'replaceDefinitions',
+  'journalUrl',
+  'journalKeys',
+  'journalCredentials',
+  'journalRegion',
+];
 
 export function addTakeover(program: Command, perform: CommandRunner): void {
   const command = program
@@ -14,6 +23,19 @@ export function addTakeover(program: Command, perform: CommandRunner): void {
     .option(
       '--replace-definitions',
       'replace plans, workflows, policies and triggers that differ from the journal',
+    )
+    .addOption(
+      new Option(
+        '--without-journal',
+        'if the bucket is down too: become active with the plans that are here',
+      ).conflicts([...JOURNAL_FLAGS, 'releaseRuns']),
+    )
+    .option('--reason <text>', 'why this site takes over without the journal')
+    .addOption(
+      new Option(
+        '--release-runs',
+        'at a site that was off and cannot read the bucket: let its open runs go on',
+      ).conflicts(JOURNAL_FLAGS),
     )
     .option('--journal-url <url>', 'https://HOST/BUCKET[/PREFIX] (env: DROVER_JOURNAL_URL)')
     .option('--journal-keys <dir>', "directory of the journal's keys (env: DROVER_JOURNAL_KEYS)")
@@ -35,6 +57,10 @@ export function addTakeover(program: Command, perform: CommandRunner): void {
   addExamples(command, [
     ['takeover --dry-run --use-current-cluster', 'check that a standby could take over'],
     ['takeover --use-current-cluster', 'make the standby active'],
+    [
+      'takeover --without-journal --reason "region lost" --use-current-cluster',
+      'do that while the bucket is down',
+    ],
     [
       'takeover --journal-url https://s3.example.com/drover --journal-keys keys --journal-credentials s3',
       'take over in the local environment',

@@ -2,28 +2,32 @@
 import { readJournalState, type JournalReport } from '../../../../shared/records/journal-state.js';
 import { pollUntil } from '../../../../runtime/poll.js';
 import { CliError } from '../../core/cli-error.js';
-import type { TakeoverSession } from './restore.js';
+import type { SiteSession, TakeoverSession } from './restore.js';
 
 /** A bridge reports every 10 seconds. */
 const MAX_AGE_MS = 30_000;
 const WAIT = { timeoutMs: 15_000, everyMs: 250 };
 
-const readReport = async ({ cluster, namespace }: TakeoverSession): Promise<JournalReport | undefined> =>
+const readReport = async ({ cluster, namespace }: SiteSession): Promise<JournalReport | undefined> =>
   (await readJournalState(cluster.kube, namespace)).report;
 
-export async function assertBridgeIsReady(session: TakeoverSession): Promise<void> {
-  const findProblem = async (): Promise<string | undefined> => {
+/** @param findProblem what else keeps the bridge from being ready */
+export async function awaitCurrentReport(
+  session: SiteSession,
+  findProblem: (report: JournalReport) => string | undefined = () => undefined,
+): Promise<JournalReport> {
+  const read = async (): Promise<JournalReport | string> => {
     session.onProgress(() => "waiting for this site's bridge");
-    const { time = '', problem } = (await readReport(session)) ?? {};
-    if (!(session.cluster.kube.now() - Date.parse(time) < MAX_AGE_MS))
-      return `it has not reported on the journal since ${time || 'its start'}`;
-    return session.options.allowPartial === true ? undefined : problem;
+    const report = await readReport(session);
+    if (report === undefined || !(session.cluster.kube.now() - Date.parse(report.time) < MAX_AGE_MS))
+      return `it has not reported on the journal since ${report?.time ?? 'its start'}`;
+    return findProblem(report) ?? report;
   };
-  const problem = await pollUntil(findProblem, (found) => found === undefined, WAIT);
-  if (problem !== undefined)
-    throw new CliError(`this site's bridge is not ready to take over: ${problem}; nothing was changed`, {
-      hints: ['see "drover doctor"'],
-    });
+  const found = await pollUntil(read, (one) => typeof one !== 'string', WAIT);
+  if (typeof found !== 'string') return found;
+  throw new CliError(`this site's bridge is not ready to take over: ${found}; nothing was changed`, {
+    hints: ['see "drover doctor"'],
+  });
 }
 
 /** The command may reach the bucket by another address, but a claim in a copy of it would stop no site. */

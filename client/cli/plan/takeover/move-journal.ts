@@ -6,7 +6,7 @@ import type { TakeoverSession } from './restore.js';
 /** Whether the bridge of this active site has been given the URL of an empty bucket. */
 export const awaitsMove = ({ site, report }: JournalState, url: string, claims: readonly string[]): boolean =>
   claims.length === 0 &&
-  site.phase === 'Active' &&
+  (site.phase === 'Active' || site.withoutJournal !== undefined) &&
   report?.settings['url'] === url &&
   (site.url ?? url) !== url;
 

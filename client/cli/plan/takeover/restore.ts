@@ -22,32 +22,41 @@ import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { addKeysToKeyring, locateKeyring } from '../backup/keyring.js';
 import { restoreKeyObject } from '../backup/report-keys.js';
-import { stripServerFields } from '../../../../restore/restorable.js';
+import { hasNoHistory, stripServerFields } from '../../../../restore/restorable.js';
 import {
   listObjects,
+  listTriggersToSuspend,
   restoreDefinitions,
   restorePlanStates,
   resetTriggers,
 } from '../../../../restore/takeover/restore-definitions.js';
-import { restoreRuns } from '../../../../restore/takeover/restore-runs.js';
+import { isCollision, restoreRuns } from '../../../../restore/takeover/restore-runs.js';
 import { createRestorer, type Restorer } from '../../../../restore/takeover/restorer.js';
-import { describeInterruptedRun } from './summary.js';
+import { describeInterruptedRun, describeRunsAtBothSites } from './summary.js';
 import type { Survey } from '../../../../restore/takeover/survey.js';
 import {
   listLeftOut,
   restoreLeftOutObjects,
   restoreLeftOutRuns,
 } from '../../../../restore/takeover/left-out.js';
+import type { DRPlan } from '../../../../api/plan/types.js';
+import { findRunsAtBothSites, listRunsSince } from '../../../../restore/takeover/both-sites.js';
 
-export interface TakeoverSession extends TakeoverSite {
+/** What the forms of the command have that need no bucket. */
+export interface SiteSession extends Pick<TakeoverSite, 'namespace' | 'onProgress'> {
   context: CommandContext;
   cluster: ClusterConnection;
+}
+
+export interface TakeoverSession extends SiteSession, Omit<TakeoverSite, 'cluster'> {
   options: { allowPartial?: boolean; replaceDefinitions?: boolean };
 }
 
 /** A component reloads its seal keys at most once in this time. */
 const KEY_RELOAD_MS = 1_000;
 const MAX_LISTED = 20;
+
+const hasHistory = (status: DRPlan['status']): boolean => !hasNoHistory(status);
 
 export async function restoreJournal(
   session: TakeoverSession,
@@ -60,6 +69,10 @@ export async function restoreJournal(
   const restorer = createRestorer(cluster.kube, session.onProgress, createOwnerCheck(session, site));
   const now = new Date(context.now()).toISOString();
   const isActive = site.phase === 'Restoring';
+  const since = site.withoutJournal?.time;
+  const hasRunHere = (status: DRPlan['status']): boolean =>
+    since === undefined ? hasHistory(status) : listRunsSince(status, since).length > 0;
+  const atBothSites = since === undefined ? [] : await findRunsAtBothSites(cluster.kube, survey, since);
 
   await enterPhase(
     session,
@@ -69,9 +82,9 @@ export async function restoreJournal(
   await restoreKeys(session, restorer, survey);
   const keysLoadable = sleep(KEY_RELOAD_MS);
   await restoreDefinitions(restorer, survey, { replaces: options.replaceDefinitions === true });
-  if (!isActive) await resetTriggers(restorer, survey);
+  if (!isActive) await resetTriggers(restorer, await listTriggersToSuspend(cluster.kube, survey));
   await restoreRuns(restorer, survey, survey.first, site.restored ?? []);
-  await restorePlanStates(restorer, survey, { isActive, now });
+  await restorePlanStates(restorer, survey, { hasRunHere: isActive ? hasRunHere : () => false, now });
   if (!isActive) {
     assertNothingLeftOut(session, [...survey.catalog.damage, ...restorer.failures], 'no site is active now');
     await keysLoadable;
@@ -84,20 +97,25 @@ export async function restoreJournal(
   terminal.out(
     `${terminal.outStyle.sign('Succeeded')} this site is active, with claim ${claimNumberOf(site.claim)}`,
   );
-  for (const line of survey.interrupted.flatMap((execution) =>
-    describeInterruptedRun(context, execution, restorer.uids, survey),
-  ))
-    terminal.out(line);
+  const lines = survey.interrupted
+    .filter(
+      (run) => !atBothSites.some(({ plan }) => plan === `${run.metadata.namespace}/${run.spec.planRef}`),
+    )
+    .flatMap((run) => describeInterruptedRun(context, run, restorer.uids, survey));
+  for (const line of [...lines, ...atBothSites.map(describeRunsAtBothSites)]) terminal.out(line);
   await reportTriggers(session);
 
   await restoreFinishedRuns(session, restorer, survey);
-  await restorePlanStates(restorer, survey, { isActive: true, now });
+  await restorePlanStates(restorer, survey, { hasRunHere, now });
   const problems = [...survey.catalog.damage, ...restorer.failures];
-  assertNothingLeftOut(session, problems, 'this site is active, but finished runs cannot be reverted yet');
+  // Without the journal, this site could not know which names were taken.
+  const faults = since === undefined ? problems : problems.filter((problem) => !isCollision(problem));
+  assertNothingLeftOut(session, faults, 'this site is active, but finished runs cannot be reverted yet');
   await enterPhase(session, {
     ...site,
     phase: 'Active',
     restored: undefined,
+    withoutJournal: undefined,
     leftOut: listLeftOut(restorer, survey),
   });
   for (const problem of problems) terminal.note(terminal.noteStyle.warn(`left out: ${printable(problem)}`));
@@ -120,7 +138,10 @@ export async function completeTakeover(
   await restoreKeys(session, restorer, survey);
   const restored = await restoreLeftOutRuns(restorer, survey, site.leftOut ?? []);
   const objects = await restoreLeftOutObjects(restorer, survey, site.leftOut ?? []);
-  await restorePlanStates(restorer, survey, { isActive: true, now: new Date(context.now()).toISOString() });
+  await restorePlanStates(restorer, survey, {
+    hasRunHere: hasHistory,
+    now: new Date(context.now()).toISOString(),
+  });
   const leftOut = listLeftOut(restorer, survey).filter((id) => site.leftOut?.includes(id));
   await enterPhase(session, { ...site, leftOut });
   terminal.out(
@@ -164,7 +185,7 @@ async function restoreFinishedRuns(
   });
 }
 
-async function reportTriggers({ context: { terminal }, cluster }: TakeoverSession): Promise<void> {
+export async function reportTriggers({ context: { terminal }, cluster }: SiteSession): Promise<void> {
   const triggers = await listObjects<KubeObject & { spec: { suspend?: boolean } }>(cluster.kube, [
     'DRTrigger',
   ]);

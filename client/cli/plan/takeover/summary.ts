@@ -16,6 +16,9 @@ import type { Survey } from '../../../../restore/takeover/survey.js';
 import type { TargetFindings } from '../../../../restore/takeover/target.js';
 import { formatRepeatedRevert } from '../render/repeated-revert.js';
 import type { PlanFindings } from '../../../../restore/takeover/plan-checks.js';
+import type { RunsAtBothSites } from '../../../../restore/takeover/both-sites.js';
+import { describePause } from '../../../../api/plan/steering/kept-results.js';
+import { findActivePause } from '../../../../api/plan/steering/waiting.js';
 
 const MAX_NAMED = 20;
 /** The bridge writes a heartbeat every 10 seconds. */
@@ -172,11 +175,16 @@ export function describeInterruptedRun(
           ...(checkContinuable(execution) === undefined ? [`continue ${name}`] : []),
           ...(hasEffects(status) ? [`revert ${name}`] : []),
         ].map((command) => formatCommand(command));
+  const pause = findActivePause({ interventions: status?.interventions });
   const undoing = undoInDoubt.get(execution) ?? [];
   return [
     `${title}: ${actions.filter((action) => action.status.phase === 'Succeeded').length} of ${countOf(actions.length, 'action')} succeeded`,
+    ...(pause === undefined ? [] : [`  paused ${printable(describePause(pause, context.now()))}`]),
     ...(doubts.length === 0 ? [] : [`  in doubt: ${printable(formatActions(doubts, doubts.length))}`]),
     ...(undoing.length === 0 ? [] : [`  undo in doubt: ${printable(formatActions(undoing))}`]),
     ...(parent === undefined ? commands.map((command) => `  ${command}`) : []),
   ];
 }
+
+export const describeRunsAtBothSites = ({ plan, here, there }: RunsAtBothSites): string =>
+  `plan ${plan} has runs at both sites, which are not merged: ${here.join(', ')} here, and ${there.join(', ')} at the old site; the plan shows the runs here, so check its targets for what the others have left`;

@@ -2,7 +2,11 @@ import { clusterId } from '../../../../api/core/cluster-id.js';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { RestoreError } from '../../../../restore/error.js';
-import { readJournalState, type JournalState } from '../../../../shared/records/journal-state.js';
+import {
+  awaitsLateClaim,
+  readJournalState,
+  type JournalState,
+} from '../../../../shared/records/journal-state.js';
 import { ownNamespace } from '../../../../kube/own-namespace.js';
 import { readState } from '../../../../local/data/state.js';
 import {
@@ -15,15 +19,16 @@ import {
   type ClaimBase,
 } from '../../../../runtime/journal/claims.js';
 import { BucketUnavailableError } from '../../../../runtime/journal/store.js';
-import { CliError } from '../../core/cli-error.js';
+import { CliError, usageError } from '../../core/cli-error.js';
 import { runsControlPlane } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { assertKeysCompatible, locateKeyring } from '../backup/keyring.js';
 import { createThrottledProgress } from '../backup/progress.js';
-import { assertBridgeIsReady, assertBridgeSeesClaim } from '../takeover/bridge-checks.js';
-import { createCatalog, listCountedRecords } from '../../../../restore/takeover/catalog.js';
+import { assertBridgeSeesClaim, awaitCurrentReport } from '../takeover/bridge-checks.js';
+import { listCountedRecords } from '../../../../runtime/journal/counted-records.js';
+import { createCatalog } from '../../../../restore/takeover/catalog.js';
 import { claimJournal } from '../../../../restore/takeover/claim.js';
 import { addJournalFlags, connectToJournal, type JournalFlags } from '../takeover/connect.js';
 import { awaitsMove, moveJournal } from '../takeover/move-journal.js';
@@ -43,20 +48,30 @@ import { surveyJournal, type Survey } from '../../../../restore/takeover/survey.
 import { inspectTarget } from '../../../../restore/takeover/target.js';
 import { countOf, printable } from '../../../../api/core/text.js';
 import { probeBucket } from '../../../../runtime/journal/probe.js';
+import { pollUntil } from '../../../../runtime/poll.js';
+import { releaseRuns } from '../takeover/release-runs.js';
+import { takeOverWithoutJournal } from '../takeover/without-journal.js';
 
 /** Options of `drover takeover`. */
 export interface TakeoverOptions extends JournalFlags {
   dryRun?: boolean;
   allowPartial?: boolean;
   replaceDefinitions?: boolean;
+  withoutJournal?: boolean;
+  reason?: string;
+  releaseRuns?: boolean;
   systemNamespace?: string;
   yes?: boolean;
 }
+
+const LATE_CLAIM_WAIT = { timeoutMs: 15_000, everyMs: 250 };
 
 type Session = TakeoverSession & { options: TakeoverOptions; state: JournalState };
 
 /** Makes this installation the active one. Nothing is changed before the user has confirmed. */
 export async function runTakeoverCommand(context: CommandContext, options: TakeoverOptions): Promise<number> {
+  if (options.reason !== undefined && options.withoutJournal !== true)
+    throw usageError('--reason is used only with --without-journal');
   const cluster = await context.openCluster();
   const { kube, local } = cluster;
   const namespace = await ownNamespace(
@@ -71,12 +86,21 @@ export async function runTakeoverCommand(context: CommandContext, options: Takeo
         'install the chart with standby: true and the journal values of the active site, or pass --system-namespace NAME',
       ],
     });
+  const onProgress = createThrottledProgress({ note: context.terminal.note });
+  if (options.withoutJournal === true || options.releaseRuns === true) {
+    const session = { context, cluster, namespace, onProgress };
+    if (state.report === undefined)
+      throw new CliError('this environment has no journal, so it is active; nothing was changed');
+    await (options.releaseRuns === true
+      ? releaseRuns(session, options)
+      : takeOverWithoutJournal(session, state, options));
+    return EXIT.ok;
+  }
   const store = await connectToJournal(
     context,
     { kube, namespace, isLocal: local !== undefined, report: state.report },
     options,
   );
-  const onProgress = createThrottledProgress({ note: context.terminal.note });
   try {
     context.terminal.note(`reading the journal at ${store.url}`);
     await takeOver({ context, cluster, namespace, options, state, store, onProgress, cache: new Map() });
@@ -84,7 +108,14 @@ export async function runTakeoverCommand(context: CommandContext, options: Takeo
   } catch (error) {
     if (!(error instanceof BucketUnavailableError)) throw error;
     throw new CliError(error.message, {
-      hints: ['check the bucket and its credentials, then run the command again'],
+      hints: [
+        'check the bucket and its credentials, then run the command again',
+        ...(state.report === undefined || state.report.claim !== undefined
+          ? []
+          : [
+              `if the bucket stays down, run "${context.formatCommand('takeover --without-journal --reason TEXT')}"`,
+            ]),
+      ],
       cause: error,
     });
   } finally {
@@ -99,6 +130,7 @@ async function takeOver(session: Session): Promise<void> {
   const { context, cluster, store, options, state } = session;
   const known = await listClaims(store);
   if (awaitsMove(state, store.url, known)) return moveJournal(session, state, options);
+  if (state.site.withoutJournal !== undefined) return restoreHistory(session);
   const { claim: source, record } = await identifyJournal(store, known, state.site.journal);
   const { phase, claim: held = '' } = state.site;
   if (
@@ -108,7 +140,8 @@ async function takeOver(session: Session): Promise<void> {
   )
     return resume(session, held);
 
-  if (state.report !== undefined) await assertBridgeIsReady(session);
+  if (state.report !== undefined)
+    await awaitCurrentReport(session, ({ problem }) => (options.allowPartial === true ? undefined : problem));
   const preview = await confirmTakeover(session, source);
   if (options.dryRun === true) return context.terminal.note('nothing was changed: --dry-run');
   if (state.report === undefined) await attachLocalEnvironment(session, preview);
@@ -123,6 +156,27 @@ async function takeOver(session: Session): Promise<void> {
     { phase: 'Claimed', claim, ...record },
     await survey(session, names, true),
   ).catch(explainStop);
+}
+
+/** After a takeover without the journal, the bridge claims it, because that also stops the old site's runs. */
+async function restoreHistory(session: Session): Promise<void> {
+  const { cluster, namespace } = session;
+  const awaitsClaim = ({ site }: JournalState): boolean => awaitsLateClaim(site);
+  session.onProgress(() => "waiting for this site's bridge to claim the journal");
+  const state = await pollUntil(
+    () => readJournalState(cluster.kube, namespace),
+    (one) => !awaitsClaim(one),
+    LATE_CLAIM_WAIT,
+  );
+  if (awaitsClaim(state))
+    throw new CliError(
+      `this site is active without the journal, and its bridge has not claimed it yet: ${state.report?.problem ?? 'it is still reading'}`,
+      { hints: ['see "drover doctor", and run the command again'] },
+    );
+  const { claim = '', withoutJournal } = state.site;
+  return withoutJournal === undefined
+    ? takeOver({ ...session, state })
+    : resume({ ...session, state }, claim);
 }
 
 function explainStop(error: unknown): never {

@@ -1,8 +1,8 @@
 /** A versioned bucket on a real MinIO, which the manual's rules for a journal are about. */
 import { CreateBucketCommand, PutBucketVersioningCommand, S3Client } from '@aws-sdk/client-s3';
 import { join } from 'node:path';
-import { prepareJournalFiles, startBucketServer, type JournalBucket } from '../../local/journal-bucket.js';
-import { ensureCondaPackage } from './conda.js';
+import { prepareJournalFiles, startBucketServer, type JournalBucket } from '../local/journal-bucket.js';
+import { ensureCondaPackage } from './conda-package.js';
 
 export interface MinioBucket extends Pick<JournalBucket, 'env'> {
   s3: S3Client;
@@ -23,6 +23,7 @@ export async function startMinioBucket(dataDir: string): Promise<MinioBucket> {
       MINIO_ROOT_PASSWORD: secret,
       MINIO_UPDATE: 'off',
       MINIO_BROWSER: 'off',
+      MINIO_PROMETHEUS_AUTH_TYPE: 'public',
     },
     readyPath: 'minio/health/cluster',
   });

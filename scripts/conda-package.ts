@@ -1,11 +1,11 @@
-/** Installs programs that only tests need. */
+/** Installs programs that only tests and benchmarks need. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { findCondaClient } from '../../local/binaries/conda.js';
-import { cacheDir } from '../../local/data/paths.js';
+import { findCondaClient } from '../local/binaries/conda.js';
+import { cacheDir } from '../local/data/paths.js';
 
 /** Installs a package from conda-forge into Drover's cache, once, and returns the prefix of its environment. */
 export async function ensureCondaPackage(name: string, version?: string): Promise<string> {
