@@ -131,7 +131,7 @@ async function observeIdleSites(bench: Bench, bucket: MinioBucket): Promise<Figu
   const perDay = (index: 0 | 1): number => ((after[index] - before[index]) * DAY_SECONDS) / seconds;
   return [
     { name: 'requests per idle day', value: perDay(0), unit: 'requests', better: 'lower' },
-    { name: 'new versions per idle day', value: perDay(1), unit: 'versions', better: 'lower' },
+    { name: 'new versions per idle day', value: perDay(1), unit: '', better: 'lower' },
   ];
 }
 

@@ -198,10 +198,8 @@ async function checkAccess({ site, seen }: Context, signal: AbortSignal): Promis
 }
 
 /** A bridge that starts during an outage must not forget what a takeover without the journal goes by. */
-const keepLastSeen = (report: JournalReport, earlier: JournalReport | undefined): JournalReport =>
-  report.newestClaim === undefined &&
-  report.problem !== undefined &&
-  earlier?.settings['url'] === report.settings['url']
+const keepLastSeen = ({ seen }: Context, report: JournalReport, earlier?: JournalReport): JournalReport =>
+  seen.claims === undefined && earlier?.settings['url'] === report.settings['url']
     ? { ...report, newestClaim: earlier?.newestClaim, newestRecord: earlier?.newestRecord }
     : report;
 
@@ -224,7 +222,7 @@ async function publishReports(context: Context, signal: AbortSignal): Promise<vo
       ) {
         if (hasChanged('problem')) log.warn({}, report.problem ?? 'the journal works again');
         await updateJournalState(site.kube, site.namespace, (state) => ({
-          report: keepLastSeen(report, state.report),
+          report: keepLastSeen(context, report, state.report),
         }));
         published = { report, at: Date.now() };
       }

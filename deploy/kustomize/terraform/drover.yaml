@@ -677,6 +677,11 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim, drover-journal]
     verbs: [get]
+  # Shows a bridge that starts that the site was not off.
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [drover-journal]
+    verbs: [update]
 ---
 # Permissions that the bridge needs to serve the admission webhook, in addition to deploy/rbac/bridge.yaml: it manages
 # its certificates and publishes the CA bundle to the API server.

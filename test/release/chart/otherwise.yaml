@@ -715,6 +715,11 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim, drover-journal]
     verbs: [get]
+  # Shows a bridge that starts that the site was not off.
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [drover-journal]
+    verbs: [update]
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml
 # Permissions that the bridge needs to serve the admission webhook, in addition to deploy/rbac/bridge.yaml: it manages

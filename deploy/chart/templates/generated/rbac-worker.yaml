@@ -92,6 +92,11 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim, drover-journal]
     verbs: [get]
+  # Shows a bridge that starts that the site was not off.
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [drover-journal]
+    verbs: [update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
