@@ -79,7 +79,7 @@ function* groupByDepth(records: readonly RecordName[]): Generator<RecordName[]> 
 
 async function createExecution(restorer: Restorer, execution: DRPlanExecution | undefined): Promise<void> {
   if (execution === undefined) return;
-  const { kube, uids, failures } = restorer;
+  const { kube, uids, collisions } = restorer;
   const { namespace, name, uid = '', ownerReferences } = execution.metadata;
   // A nested run whose parent is missing still has effects.
   const metadata = {
@@ -91,14 +91,11 @@ async function createExecution(restorer: Restorer, execution: DRPlanExecution | 
   copy.metadata.annotations = { ...copy.metadata.annotations, [ANNOTATIONS.stamp]: originOf(execution) };
   const found = (await restorer.create(copy)) ?? (await kube.get<KubeObject>(keyOf(copy)));
   if (found !== undefined && originOf(found) === originOf(execution)) uids.set(uid, found.metadata.uid ?? '');
-  else failures.push(describeCollision(`${namespace}/${name}`));
+  else collisions.push(describeCollision(`${namespace}/${name}`));
 }
 
-const COLLISION =
-  'another execution has this name here, for example one that ran during a gap in the journal; save and delete that one, then run the takeover again';
-
-export const describeCollision = (name: string): string => `DRPlanExecution ${name}: ${COLLISION}`;
-export const isCollision = (problem: string): boolean => problem.endsWith(COLLISION);
+export const describeCollision = (name: string): string =>
+  `DRPlanExecution ${name}: another execution has this name here, for example one that ran during a gap in the journal; save and delete that one, then run the takeover again`;
 
 /** Records under an older claim refer to an execution by the UID that it had at that site. */
 function addEarlierUids({ uids }: Restorer, { catalog }: Survey): void {

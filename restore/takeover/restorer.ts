@@ -12,6 +12,8 @@ export interface Restorer {
   kube: KubeClient;
   /** What was not restored, each with its cause. */
   failures: string[];
+  /** The same for executions whose names are taken here. */
+  collisions: string[];
   /** The record IDs of the objects that could not be created. */
   rejected: Set<string>;
   /** Maps every UID that an execution has in the journal to its UID here. */
@@ -68,6 +70,7 @@ export function createRestorer(
   return {
     kube,
     failures,
+    collisions: [],
     rejected,
     create,
     uids: new Map(),

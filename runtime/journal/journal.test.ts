@@ -130,16 +130,11 @@ it.each([
 });
 
 it('stores nothing under a late claim until it has a base, and gives way to its own number [S10.13]', async () => {
-  vi.useFakeTimers();
   const { store, journal } = open('BestEffort');
-  const attempt = async (claim: string) => {
-    const verdict = journal.beforeEffect({ mode: 'BestEffort', claim }, () => store.write('intent', {}));
-    await vi.advanceTimersByTimeAsync(3000);
-    return (await verdict).kind;
-  };
+  const attempt = async (claim: string) =>
+    (await journal.beforeEffect({ mode: 'BestEffort', claim }, () => store.write('intent', {}))).kind;
   expect([await attempt('000002-b-late'), store.records.has('intent')]).toEqual(['deferred', false]);
   store.records.set('claims/000002-b-late', {}).set('000002-b-late/base', []);
-  await vi.advanceTimersByTimeAsync(3000);
-  expect([await attempt('000002-b-late'), store.records.has('intent')]).toEqual(['stored', true]);
-  expect(await attempt('000002-c-late')).toBe('superseded');
+  await expect.poll(() => attempt('000002-b-late'), { timeout: 20_000 }).toBe('stored');
+  expect([store.records.has('intent'), await attempt('000002-c-late')]).toEqual([true, 'superseded']);
 });

@@ -11,10 +11,10 @@ export const endIfHeld =
   async (): Promise<JournalVerdict> => {
     const verdict = await call();
     if (verdict.kind !== 'wait' || verdict.isHeld !== true) return verdict;
-    const { attempt, heartbeatDetails } = activityInfo();
-    const progress: unknown = heartbeatDetails ?? takenOver?.progress;
+    const info = activityInfo();
+    const progress: unknown = info.heartbeatDetails ?? takenOver?.progress;
     const inherited: Pick<ActionTask, 'takenOver'> =
-      attempt === 1 && takenOver === undefined ? {} : { takenOver: { progress } };
+      info.attempt === 1 && takenOver === undefined ? {} : { takenOver: { progress } };
     throw ApplicationFailure.create({
       type: HELD,
       message: verdict.message,

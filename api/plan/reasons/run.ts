@@ -32,6 +32,10 @@ export const NOT_PROGRESSING = {
       "The journal's bucket does not answer. The condition Journaled and failed actions have this reason too.",
       'Check the bucket with `drover doctor`.',
     ],
+    SiteWasOff: [
+      'The condition Journaled: the site was off and cannot read the bucket, so another site may have taken over. The run waits.',
+      'Repair the bucket or, if no other site has taken over, run `drover takeover --release-runs`.',
+    ],
     NoSiteWorker: [
       'No worker serves the site that an action names.',
       'Start a worker with that `--site`, or cancel the run.',

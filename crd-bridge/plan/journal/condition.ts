@@ -15,7 +15,7 @@ export const isBehindJournal = (status: DRPlanExecutionStatus | undefined): bool
   findCondition(status?.conditions, JOURNALED)?.status === 'False';
 
 const showsHold = (status: DRPlanExecutionStatus): boolean =>
-  findCondition(status.conditions, JOURNALED)?.message?.endsWith(HOLD_MESSAGE) === true;
+  findCondition(status.conditions, JOURNALED)?.reason === 'SiteWasOff';
 
 export function withJournalState(
   status: DRPlanExecutionStatus,
@@ -30,7 +30,11 @@ export function withJournalState(
   const state =
     problem === undefined
       ? ({ status: 'True', reason: 'CaughtUp', message: 'the journal has caught up' } as const)
-      : ({ status: 'False', reason: 'JournalUnavailable', message: `${problem}; ${consequence}` } as const);
+      : ({
+          status: 'False',
+          reason: isHeld ? 'SiteWasOff' : 'JournalUnavailable',
+          message: `${problem}; ${consequence}`,
+        } as const);
   const update = { type: JOURNALED, ...state, observedGeneration: status.observedGeneration };
   return { ...status, conditions: setCondition(status.conditions, update, new Date().toISOString()) };
 }

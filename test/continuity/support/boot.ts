@@ -17,8 +17,10 @@ export async function startDurableSite(bucket: MinioBucket, env: Record<string, 
   const site = await startSite({ ...gate.env, ...env }, undefined, false);
   let offSince = 0;
   async function kill(names?: string[]) {
-    const { processes } = await readState(dataPaths(site.dataDir).state);
-    const records = (names ?? Object.keys(processes)).map((name) => processes[name]);
+    const { processes } = (await readState(dataPaths(site.dataDir).state))!;
+    const records = Object.entries(processes).flatMap(([name, record]) =>
+      names?.includes(name) === false ? [] : [record],
+    );
     for (const { pid } of records) process.kill(pid, 'SIGKILL');
     for (const record of records) await poll(async () => !(await isRecordedProcessAlive(record)));
     offSince = Date.now();

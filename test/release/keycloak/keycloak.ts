@@ -123,7 +123,7 @@ export async function startKeycloak(consoleUrl: string, tokenSeconds: number) {
     endSessions: () => administer('POST', `users/${USER.name}/logout`),
     async close() {
       // The script runs Java as its child.
-      if (child.exitCode === null) process.kill(-child.pid, 'SIGKILL');
+      if (child.exitCode === null) process.kill(-child.pid!, 'SIGKILL');
       await Promise.all([exited, dispatcher.close()]);
       await rm(home, { recursive: true, force: true });
     },

@@ -14,7 +14,7 @@ export function readHold(error: unknown): Pick<ActionTask, 'takenOver'> | undefi
   const cause = error instanceof ActivityFailure ? error.cause : undefined;
   if (!(cause instanceof ApplicationFailure) || cause.type !== HELD || !isPatched('awaits-release'))
     return undefined;
-  return (cause.details?.[0] ?? {}) as Pick<ActionTask, 'takenOver'>;
+  return cause.details?.[0] ?? {};
 }
 
 /** @param holds how often the action was held before, which paces it if two components disagree */

@@ -30,7 +30,7 @@ import {
   restorePlanStates,
   resetTriggers,
 } from '../../../../restore/takeover/restore-definitions.js';
-import { isCollision, restoreRuns } from '../../../../restore/takeover/restore-runs.js';
+import { restoreRuns } from '../../../../restore/takeover/restore-runs.js';
 import { createRestorer, type Restorer } from '../../../../restore/takeover/restorer.js';
 import { describeInterruptedRun, describeRunsAtBothSites } from './summary.js';
 import type { Survey } from '../../../../restore/takeover/survey.js';
@@ -57,6 +57,12 @@ const KEY_RELOAD_MS = 1_000;
 const MAX_LISTED = 20;
 
 const hasHistory = (status: DRPlan['status']): boolean => !hasNoHistory(status);
+
+const listProblems = ({ failures, collisions }: Restorer, { catalog }: Survey): string[] => [
+  ...catalog.damage,
+  ...failures,
+  ...collisions,
+];
 
 export async function restoreJournal(
   session: TakeoverSession,
@@ -86,7 +92,7 @@ export async function restoreJournal(
   await restoreRuns(restorer, survey, survey.first, site.restored ?? []);
   await restorePlanStates(restorer, survey, { hasRunHere: isActive ? hasRunHere : () => false, now });
   if (!isActive) {
-    assertNothingLeftOut(session, [...survey.catalog.damage, ...restorer.failures], 'no site is active now');
+    assertNothingLeftOut(session, listProblems(restorer, survey), 'no site is active now');
     await keysLoadable;
     await enterPhase(session, {
       ...site,
@@ -107,9 +113,9 @@ export async function restoreJournal(
 
   await restoreFinishedRuns(session, restorer, survey);
   await restorePlanStates(restorer, survey, { hasRunHere, now });
-  const problems = [...survey.catalog.damage, ...restorer.failures];
+  const problems = listProblems(restorer, survey);
   // Without the journal, this site could not know which names were taken.
-  const faults = since === undefined ? problems : problems.filter((problem) => !isCollision(problem));
+  const faults = since === undefined ? problems : listProblems({ ...restorer, collisions: [] }, survey);
   assertNothingLeftOut(session, faults, 'this site is active, but finished runs cannot be reverted yet');
   await enterPhase(session, {
     ...site,
@@ -149,7 +155,7 @@ export async function completeTakeover(
   );
   for (const execution of survey.interrupted.filter((one) => restored.includes(one)))
     for (const line of describeInterruptedRun(context, execution, restorer.uids, survey)) terminal.out(line);
-  const problems = [...survey.catalog.damage, ...restorer.failures];
+  const problems = listProblems(restorer, survey);
   assertNothingLeftOut(session, problems, 'this site stays active');
   for (const problem of problems) terminal.note(terminal.noteStyle.warn(`left out: ${printable(problem)}`));
 }
