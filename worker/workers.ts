@@ -48,7 +48,10 @@ export async function createWorkers(options: WorkersOptions): Promise<Worker[]> 
       ...common,
       ...serveQueue(options, queues.waits, { activities: slots.waits }),
       activities: Object.fromEntries(
-        [...WAIT_ACTIVITIES, ...POLL_ACTIVITIES].map((name) => [name, activities[name]]),
+        [...WAIT_ACTIVITIES, ...POLL_ACTIVITIES, 'awaitRelease' as const].map((name) => [
+          name,
+          activities[name],
+        ]),
       ),
       // Nothing waits for a wait to be cancelled, so the SDK's less frequent heartbeats are enough.
       maxHeartbeatThrottleInterval: '30s',

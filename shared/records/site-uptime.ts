@@ -59,10 +59,13 @@ export function watchSiteUptime({ kube, namespace, signal }: UptimeDeps): SiteUp
   }
 
   async function beat(): Promise<void> {
-    const isDue = compare(await readJournalState(kube, namespace)) !== undefined;
-    if (!isDue || Date.now() - refusedAt < REFUSED_MS) return;
+    const found = await readJournalState(kube, namespace);
+    if (compare(found) === undefined || Date.now() - refusedAt < REFUSED_MS) return;
     await updateJournalState(kube, namespace, (state) => ({ pulse: compare(state) ?? state.pulse })).catch(
-      (error: unknown) => (refusedAt = isForbidden(error) ? Date.now() : refusedAt),
+      (error: unknown) => {
+        // No worker may create the ConfigMap, which a new bridge is about to do.
+        if (isForbidden(error) && found.pulse !== undefined) refusedAt = Date.now();
+      },
     );
   }
 

@@ -51,7 +51,7 @@ it('names the way out, asks for a reason, and runs with the plans that it has [S
   await b.kill(['bridge']);
   await b.boot();
   expect((await b.cli('takeover', '--yes')).err).toContain('takeover --without-journal --reason TEXT');
-  expect(await b.cli('takeover', '--without-journal', '--yes')).toMatchObject({ code: 2 });
+  expect(await b.cli('takeover', '--without-journal', '--yes')).toMatchObject({ code: 64 });
 
   const { err } = await takeOver(b, ...WITHOUT);
   expect(err).toMatch(/with claim 1\n[^]*the old site is not fenced[^]*all runs of the old site are missing/);
