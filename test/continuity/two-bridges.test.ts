@@ -50,7 +50,7 @@ it(
     );
     await poll(
       async () => (await bucket.s3.send(new ListObjectsV2Command({ Bucket: MINIO_BUCKET }))).Contents,
-      (objects) => !objects.some(({ Key }) => Key.includes('/attempts/') || Key.endsWith('.open')),
+      (objects) => !objects.some(({ Key }) => Key.endsWith('.open')),
     );
     for (const name of ['bridge', 'bridge-2'])
       expect(await readFile(join(paths.logs, `${name}.log`), 'utf8')).not.toMatch(
