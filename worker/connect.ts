@@ -26,7 +26,7 @@ import { connectToTemporal } from '../runtime/temporal/connect.js';
 import { traceRequests } from '../runtime/tracing/requests.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import type { WorkerConfig } from './config.js';
-import { watchSiteUptime } from '../shared/records/site-uptime.js';
+import { followSiteUptime, watchSiteUptime } from '../shared/records/site-uptime.js';
 
 export interface WorkerConnections {
   kube: KubeClient;
@@ -98,7 +98,12 @@ export async function connectWorker(
     signal,
     log,
     readHeartbeats,
-    watchUptime: () => watchSiteUptime({ kube, namespace: installation, signal }),
+    watchUptime: () =>
+      (config.site === undefined ? watchSiteUptime : followSiteUptime)({
+        kube,
+        namespace: installation,
+        signal,
+      }),
   });
   if (journal !== undefined) void pollClaims(journal, signal);
   return {

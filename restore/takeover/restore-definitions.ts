@@ -86,6 +86,18 @@ export async function listTriggersToSuspend(kube: KubeClient, { definitions }: S
     .map(([name]) => name);
 }
 
+/** After a takeover without the journal. A trigger that the journal lacks may have been created here since. */
+export async function suspendAsJournaled(restorer: Restorer, survey: Survey): Promise<void> {
+  const { kube } = restorer;
+  const names = await listTriggersToSuspend(kube, survey);
+  await restorer.each(
+    'triggers',
+    survey.definitions.filter((one) => names.includes(describeObject(one))),
+    (one) =>
+      kube.patch(keyOf(one), { spec: { suspend: true } }, { kind: 'merge', fieldManager: FIELD_MANAGER }),
+  );
+}
+
 /** The other site may also have fired a trigger. */
 export async function resetTriggers(restorer: Restorer, toSuspend: readonly string[]): Promise<void> {
   const { kube } = restorer;

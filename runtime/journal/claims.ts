@@ -50,10 +50,16 @@ const LATE = '-late';
 export const asLateClaim = (claim: string): string => claim + LATE;
 export const isLateClaim = (claim: string): boolean => claim.endsWith(LATE);
 
-/** A late claim that is not stored yet has also lost to one of its own number. */
+/** What remains of this cluster's ordinary takeover, if the bucket failed in the middle of it. */
+export const isAbandonedFor = (late: string, claim: string): boolean =>
+  isLateClaim(late) &&
+  claimNumberOf(claim) === claimNumberOf(late) &&
+  claimClusterOf(claim) === claimClusterOf(late);
+
+/** A late claim that is not stored yet has also lost to another cluster's claim of its own number. */
 export function findNewerClaim(claims: readonly string[], own: string): string | undefined {
   const least = claimNumberOf(own) + Number(!isLateClaim(own) || claims.includes(own));
-  return claims.findLast((claim) => claimNumberOf(claim) >= least);
+  return claims.findLast((claim) => claimNumberOf(claim) >= least && !isAbandonedFor(own, claim));
 }
 
 export const hasBase = async (store: JournalStore, claim: string): Promise<boolean> =>

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { KubeError } from '../../kube/error.js';
-import { releaseOpenRuns, watchSiteUptime } from './site-uptime.js';
+import { followSiteUptime, releaseOpenRuns, watchSiteUptime } from './site-uptime.js';
 
 let stored: object | undefined;
 const put = (object: object) => Promise.resolve((stored = object));
@@ -10,10 +10,10 @@ const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000);
 beforeEach(() => void ((stored = undefined), vi.useFakeTimers()));
 afterEach(() => vi.useRealTimers());
 
-async function start(client = kube) {
+async function start(client = kube, watch = watchSiteUptime) {
   const ending = new AbortController();
   onTestFinished(() => ending.abort());
-  const uptime = watchSiteUptime({ kube: client, namespace: 'n', signal: ending.signal });
+  const uptime = watch({ kube: client, namespace: 'n', signal: ending.signal });
   await pass(0);
   return { ...uptime, kill: () => ending.abort(), holds: () => uptime.backSince() !== undefined };
 }
@@ -70,4 +70,20 @@ it('follows the site in a worker that may only read [S10.12]', async () => {
   await startSite();
   const refuse = () => Promise.reject(new KubeError('no', { code: 403, reason: 'Forbidden' }));
   expect((await start({ ...kube, create: refuse, replace: refuse })).holds()).toBe(false);
+});
+
+it('holds in a site worker that has outlived the site, which does not hide the outage [S10.12]', async () => {
+  const processes = await startSite();
+  const remote = await start(kube, followSiteUptime);
+  remote.noteClaims(() => true);
+  expect(remote.holds()).toBe(false);
+  for (const one of processes) one.kill();
+  await pass(60);
+  expect(remote.holds()).toBe(true);
+  const booted = await start();
+  await pass(5);
+  expect([booted.holds(), remote.backSince()]).toEqual([true, booted.backSince()]);
+  await releaseOpenRuns(kube, 'n');
+  await pass(5);
+  expect(remote.holds()).toBe(false);
 });

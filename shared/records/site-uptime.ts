@@ -24,7 +24,7 @@ const PULSE_MS = 2_000;
 const CURRENT_MS = 8_000;
 /** A machine that was suspended keeps its processes. */
 const SUSPENDED_MS = 30_000;
-/** The workers of another site may only read. */
+/** An installation's own RBAC may not let its workers write. */
 const REFUSED_MS = 30_000;
 /** Creation times are rounded down, and a new run must not pass for an old one. */
 const ROUNDING_MS = 2_000;
@@ -35,6 +35,20 @@ const ageOf = (pulse: SitePulse | undefined, now: number): number =>
 /** The earlier knowledge wins, and a site that was never off is the earliest. */
 const earlierOf = (own: number | undefined, { backSince }: SitePulse): number | undefined =>
   own === undefined || backSince === undefined ? undefined : Math.min(own, Date.parse(backSince));
+
+/** While the cluster does not answer, what a process knows stays true. */
+function repeatUntil(signal: AbortSignal, call: () => Promise<void>, onTick?: () => void): void {
+  let pending: Promise<unknown> | undefined;
+  function tick(): void {
+    onTick?.();
+    pending ??= call()
+      .catch(() => undefined)
+      .finally(() => (pending = undefined));
+  }
+  const timer = setInterval(tick, PULSE_MS).unref();
+  signal.addEventListener('abort', () => clearInterval(timer), { once: true });
+  tick();
+}
 
 export function watchSiteUptime({ kube, namespace, signal }: UptimeDeps): SiteUptime {
   let since: number | undefined;
@@ -69,18 +83,7 @@ export function watchSiteUptime({ kube, namespace, signal }: UptimeDeps): SiteUp
     );
   }
 
-  let pending: Promise<unknown> | undefined;
-  function tick(): void {
-    noticeSleep();
-    // While the cluster does not answer, what this process knows stays true.
-    pending ??= beat()
-      .catch(() => undefined)
-      .finally(() => (pending = undefined));
-  }
-
-  const timer = setInterval(tick, PULSE_MS).unref();
-  signal.addEventListener('abort', () => clearInterval(timer), { once: true });
-  tick();
+  repeatUntil(signal, beat, noticeSleep);
   return {
     backSince() {
       noticeSleep();
@@ -90,6 +93,25 @@ export function watchSiteUptime({ kube, namespace, signal }: UptimeDeps): SiteUp
       noticeSleep();
       isInForce = judge;
     },
+  };
+}
+
+/** For a site worker, which outlives the site that sends it tasks, and so cannot vouch for it. */
+export function followSiteUptime({ kube, namespace, signal }: UptimeDeps): SiteUptime {
+  let seen: SitePulse = { time: new Date(0).toISOString() };
+  let silentSince: number | undefined;
+  repeatUntil(signal, async () => {
+    const { pulse } = await readJournalState(kube, namespace);
+    if (pulse !== undefined && ageOf(pulse, kube.now()) < CURRENT_MS)
+      [seen, silentSince] = [pulse, undefined];
+  });
+  return {
+    backSince() {
+      // What it has seen is up to one reading older than the pulse.
+      if (ageOf(seen, kube.now()) >= CURRENT_MS + PULSE_MS) return (silentSince ??= kube.now() - ROUNDING_MS);
+      return seen.backSince === undefined ? undefined : Date.parse(seen.backSince);
+    },
+    noteClaims: () => undefined,
   };
 }
 

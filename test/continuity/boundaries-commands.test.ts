@@ -172,7 +172,7 @@ it.concurrent.for(ROLLOUTS)(
     const hasBegun = heldAt > 3;
     const spec = heldAt === 1 ? {} : continuing(lostRunOf(boundary));
     if (hasBegun) await expect(laptop.start(id, spec)).rejects.toThrow('taken effect in cluster');
-    const consent = hasBegun ? { repeatActions: ['rollout'] } : heldAt > 1 && { inThisCluster: true };
+    const consent = heldAt > 1 && { inThisCluster: true, ...(hasBegun && { repeatActions: ['rollout'] }) };
     const last = await laptop.run(id, { ...spec, ...consent });
     expect(last.status.phase, last.status.message).toBe('Succeeded');
     expect(await listSubscriptions()).toHaveLength(2);

@@ -70,15 +70,14 @@ it(
     await Promise.all([isHeld('open'), isHeld('outer'), isHeld('cancelled'), expiry]);
     expect((await a.cli('doctor')).out).toMatch(/4 open runs held[^]*--release-runs/);
     expect((await a.cli('cancel', 'cancelled', '--yes')).code).toBe(0);
+    expect(await phaseOf('cancelled')).toBe('Cancelled');
+    const shown = await a.cli('describe', 'open');
+    expect(shown.out + shown.err).toContain('drover takeover --release-runs');
     expect(['open-1', 'open-2', 'inner-1'].map(count)).toEqual([1, 0, 1]);
 
     const released = await a.cli('takeover', '--release-runs', '--yes');
     expect(released.err).toMatch(/open before .*default\/open/);
-    expect(await Promise.all(['open', 'outer', 'cancelled'].map(phaseOf))).toEqual([
-      'Succeeded',
-      'Succeeded',
-      'Cancelled',
-    ]);
+    expect(await Promise.all(['open', 'outer'].map(phaseOf))).toEqual(['Succeeded', 'Succeeded']);
     expect([recorder.effects('/open-1'), recorder.effects('/inner-1'), count('cancelled-1')]).toEqual([
       1, 1, 1,
     ]);

@@ -11,6 +11,7 @@ import { poll } from '../support/poll.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { startBucketGate } from './support/bucket-gate.js';
 import {
+  continuing,
   createFolder,
   destroySites,
   NAMESPACE,
@@ -154,7 +155,7 @@ it('fails a dry run for a read-only key, broken keys, a rejected namespace and a
 });
 
 it('stops the surviving site only after a decision, or if the plan says so [S10.10]', async () => {
-  for (const name of ['web', 'shared'])
+  for (const name of ['web', 'shared', 'nested'])
     await b.kube.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: NAMESPACE, name } });
   const wait = (name: string) => ({
     name: 'sync',
@@ -164,16 +165,21 @@ it('stops the surviving site only after a decision, or if the plan says so [S10.
   });
   await a.plan('stops', [[wait('stops'), removing('web')]]);
   await a.plan('follows', [[wait('follows'), removing('shared')]], { writesFollowTakeover: true });
+  await a.plan('inner', [[wait('inner'), removing('nested')]]);
+  await a.plan('outer', [[{ name: 'nested', type: 'Plan', plan: { name: 'inner' } }]]);
   await a.create('DRTrigger', 'weekly', {
     planRef: 'stops',
     runMode: 'Preview',
     schedule: { cron: '0 0 29 2 *', timeZone: 'UTC' },
   });
-  for (const plan of ['stops', 'follows']) await a.start(plan, { runMode: 'Emergency' }, `${plan}-1`);
-  await poll(() => recorder.of('/stops').length > 0 && recorder.of('/follows').length > 0);
+  for (const plan of ['stops', 'follows', 'outer'])
+    await a.start(plan, { runMode: 'Emergency' }, `${plan}-1`);
+  await poll(() => ['stops', 'follows', 'inner'].every((name) => recorder.of(`/${name}`).length > 0));
   await dryRunUntil('1 trigger');
-  expect((await takeOver(b)).err).toMatch(/set spec.writesFollowTakeover: default\/stops\n/);
-  for (const plan of ['stops', 'follows']) recorder.release(`/${plan}`);
+  expect((await takeOver(b)).err).toMatch(
+    /set spec.writesFollowTakeover: default\/inner, default\/outer, default\/stops\n/,
+  );
+  for (const plan of ['stops', 'follows', 'inner']) recorder.release(`/${plan}`);
 
   const refused = await b.cli('continue', 'stops-1', '--yes');
   expect(refused.err).toMatch(
@@ -188,6 +194,21 @@ it('stops the surviving site only after a decision, or if the plan says so [S10.
     recorder.release(`/${plan}`);
     expect((await b.ended(`${plan}-2`)).status.phase).toBe('Succeeded');
   }
+
+  // The plan no longer has the write, but its interrupted run does.
+  await b.kube.patch(keyOf('DRPlan', 'inner'), { spec: { writesFollowTakeover: true } }, { kind: 'merge' });
+  await poll(
+    () => b.getPlan('inner'),
+    ({ metadata, status }) => status.observedGeneration === metadata.generation,
+  );
+  const runMode = 'Emergency';
+  const outer = await b.run('outer', { ...continuing('outer-1'), runMode });
+  expect(JSON.stringify(outer.status)).toContain('would now write to this cluster');
+  expect(await b.kube.get(keyOf('ConfigMap', 'nested', 'v1'))).toBeDefined();
+  await b.start('outer', { ...continuing(outer.metadata.name), runMode, inThisCluster: true }, 'outer-3');
+  await poll(() => recorder.of('/inner').length > 1);
+  recorder.release('/inner');
+  expect((await b.ended('outer-3')).status.phase).toBe('Succeeded');
 });
 
 it('returns to the starting state, and names a plan that the other site has deleted [S10.5]', async () => {

@@ -31,6 +31,14 @@ beforeAll(async () => {
     for (const name of ['done', 'named', 'late']) await site.plan(name, [[step(name)]]);
     await site.plan('both', [[step('both', 'held')]]);
   }
+  const schedule = { cron: '0 0 29 2 *', timeZone: 'UTC' };
+  for (const site of [a, b])
+    await site.create('DRTrigger', 'weekly', {
+      planRef: 'done',
+      runMode: 'Preview',
+      schedule,
+      suspend: site === a,
+    });
   await a.plan('open', [[step('open-1'), step('open-2', 'held')]]);
   for (const name of ['done', 'named']) await a.ended(await a.start(name, {}, `${name}-1`));
   for (const name of ['both', 'open']) await a.start(name, {}, `${name}-1`);
@@ -75,6 +83,7 @@ it('claims the journal once it answers, and restores the history without merging
     'plan default/both has runs at both sites, which are not merged: both-2 here, and both-1 at the old site',
   );
   expect(out).toContain('drover continue open-1');
+  expect(out).toContain('DRTrigger default/weekly is suspended');
   expect(err).toContain('left out: DRPlanExecution default/named-1: another execution has this name');
   expect((await b.get('named-1')).status).toEqual(own.status);
   expect((await b.getPlan('both')).status.executedBy.name).toBe('both-2');

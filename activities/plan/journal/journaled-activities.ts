@@ -187,15 +187,21 @@ async function checkClaims(journaled: JournaledTask): Promise<string | undefined
   return verdict.kind === 'refused' ? verdict.message : undefined;
 }
 
+const NOT_STOPPED = 'its Job was not stopped, because this site was off and another may have adopted it';
+
 /** Settling stops a Job, which the other site may have adopted. */
 async function fenceSettling(
   journaled: JournaledTask,
   work: () => Promise<ActionOutcome>,
 ): Promise<ActionOutcome> {
-  const { task } = journaled;
-  const message = await checkClaims(journaled);
+  const { task, journal, terms } = journaled;
+  const { lingers } = traitsOf(task.type);
+  // A user who cancels a held run must not have to release it.
+  const isHeld = journal?.holds(terms) === true;
+  if (isHeld && lingers !== true) return work();
+  const message = isHeld && task.stop?.because === 'cancelled' ? NOT_STOPPED : await checkClaims(journaled);
   if (message === undefined) return work();
-  const outputs = traitsOf(task.type).lingers && { stopUnconfirmed: [unnamedJobOf(task.name)] };
+  const outputs = lingers && { stopUnconfirmed: [unnamedJobOf(task.name)] };
   return {
     phase: 'Failed',
     reason: 'JournalUnavailable',

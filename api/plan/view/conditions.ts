@@ -14,6 +14,7 @@ const GOOD_WHEN_TRUE = new Set([
   'RecoveryReady',
   'EffectsHold',
   'ReportStored',
+  'Journaled',
   'Active',
   'PlanRunnable',
 ]);

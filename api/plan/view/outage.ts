@@ -7,16 +7,17 @@ import { flatMapActions } from '../status-actions.js';
 import type { DRPlanExecutionStatus, Preemption } from '../types.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
 
-export function listOutageProblems({
-  unreachable = [],
-  preempted,
-  preemptedBy,
-  stageStatuses = [],
-}: DRPlanExecutionStatus): ViewProblem[] {
+/** A held run asks no target, so what its status says of them dates from before the site went off. */
+export const isHeldAfterOutage = (status: DRPlanExecutionStatus | undefined): boolean =>
+  status?.conditions?.some(({ reason }) => reason === 'SiteWasOff') === true;
+
+export function listOutageProblems(status: DRPlanExecutionStatus): ViewProblem[] {
+  const { preempted, preemptedBy, stageStatuses = [] } = status;
+  const unreachable = isHeldAfterOutage(status) ? [] : (status.unreachable ?? []);
   const waiting = unreachable.length === 0 ? [] : listPlacedActions(stageStatuses);
   const silent = unreachable.map((target): ViewProblem => ({
     subject: `The ${describeTarget(target)} does not answer`,
-    step: waiting.find(({ status }) => status.phase === 'Running' && status.unreachable?.name === target.name)
+    step: waiting.find(({ status: own }) => own.phase === 'Running' && own.unreachable?.name === target.name)
       ?.position,
     tone: 'warning',
     reason: 'Unreachable',

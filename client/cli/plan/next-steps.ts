@@ -7,6 +7,8 @@ import {
   validateApprovalAnswer,
 } from '../../../api/plan/actions/approval-answers.js';
 import { checkContinuable } from '../../../api/plan/continuation.js';
+import { isTerminalExecution } from '../../../api/core/phase.js';
+import { isHeldAfterOutage } from '../../../api/plan/view/outage.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { findCurrentUser, type CurrentUser } from '../core/current-user.js';
@@ -49,8 +51,11 @@ export function listNextSteps(
     if (refusal === undefined) commands.push(command);
     else if (operation.id === 'approve') notes.add(`An approver must answer: ${refusal}.`);
   }
-  for (const { step } of view.operations.filter(({ id }) => id === 'force-skip').slice(0, MAX_WAITS))
-    commands.push(`skip ${name}${selectAction(view, step)} --force --reason TEXT`);
+  if (isHeldAfterOutage(execution.status) && !isTerminalExecution(execution.status?.phase))
+    commands.push('takeover --release-runs');
+  else
+    for (const { step } of view.operations.filter(({ id }) => id === 'force-skip').slice(0, MAX_WAITS))
+      commands.push(`skip ${name}${selectAction(view, step)} --force --reason TEXT`);
   if (notes.size > 0) {
     commands.unshift(`watch ${name}`);
     if (annotations[ANNOTATIONS.requestedBy] === user?.user) commands.push(`cancel ${name}`);

@@ -86,7 +86,7 @@ async function proceed(runs: Run[], spec = {}, { cluster = 'new', requester = 'b
     resume: work.input.stages[0].workflows[0].actions[0].resume,
   };
 }
-const [SKIP, REPEAT] = [{ skipActions: ['a'] }, { repeatActions: ['a'] }];
+const [SKIP, REPEAT] = [{ skipActions: ['a'] }, { repeatActions: ['a'], inThisCluster: true }];
 const IN_NEW = { temporal: { workflowId: 'dr/new/n/e/u' } };
 
 describe('objects in another cluster [S10.7]', () => {
@@ -241,6 +241,13 @@ describe('the remaining writes of a run from another cluster [S10.10]', () => {
     expect((await proceed(runs, { inThisCluster: true })).phase).toBe('Pending');
     expect((await proceed(runs, SKIP)).reason).toBe('SkippedByUser');
     expect((await proceed(runs, {}, { cluster: 'old' })).phase).toBe('Pending');
+  });
+
+  it.each([DONE, LOST])('include a repeat after %j, and the first refusal says so', async (outcome) => {
+    const runs = [ran('e', WRITE, outcome)];
+    for (const spec of [{}, { repeatActions: ['a'] }])
+      await expect(proceed(runs, spec)).rejects.toThrow('would now write to this cluster');
+    expect((await proceed(runs, REPEAT)).phase).toBe('Pending');
   });
 
   it.each([

@@ -4,19 +4,19 @@ import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import { tryRenderWithParams } from '../../../api/plan/template/render-known.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { findOtherCluster } from '../status/locate-effects.js';
-import type { ContinuationRequest, OutlinedAction } from './actions.js';
+import { isReopened, type ContinuationRequest, type OutlinedAction } from './actions.js';
 
-/** An action that the user repeats or skips is decided already. */
-const isRemaining = ({ treatment, input }: OutlinedAction): boolean =>
-  input.skip === undefined && (treatment === 'run' || treatment === 'resume');
+/** A user who repeats an action has said that it must run, but not where. */
+const isRemaining = (action: OutlinedAction): boolean =>
+  action.input.skip === undefined && isReopened(action);
 
 function mayWriteHere(
   { snapshot, definitions }: ContinuationRequest,
-  { at, nested }: OutlinedAction,
+  { at, nested, treatment }: OutlinedAction,
 ): boolean {
   const { action, params } = resolveBody(snapshot, at);
   if (action.plan === undefined) return changesOwnCluster(action);
-  if (nested?.hasSucceeded === true && nested.hasUndoBegun !== true) return false;
+  if (treatment === 'resume' && nested?.hasSucceeded === true && nested.hasUndoBegun !== true) return false;
   const name = tryRenderWithParams(action.plan.name, params);
   return (
     name === undefined ||

@@ -2,6 +2,7 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { ObjectMeta } from '../../../api/core/schema.js';
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
+import { isHeldAfterOutage } from '../../../api/plan/view/outage.js';
 import { refOf } from '../../core/object-ref.js';
 import { findCondition, setCondition } from '../../core/status/conditions.js';
 import type { DrDeps } from '../types.js';
@@ -13,9 +14,6 @@ const JOURNALED = 'Journaled';
 
 export const isBehindJournal = (status: DRPlanExecutionStatus | undefined): boolean =>
   findCondition(status?.conditions, JOURNALED)?.status === 'False';
-
-const showsHold = (status: DRPlanExecutionStatus): boolean =>
-  findCondition(status.conditions, JOURNALED)?.reason === 'SiteWasOff';
 
 export function withJournalState(
   status: DRPlanExecutionStatus,
@@ -60,7 +58,9 @@ export async function updateJournalConditions(
     const isShown = stub?.isBehindJournal ?? isBehindJournal(status);
     const isHeld = isHeldRun(deps, execution);
     const isDue =
-      problem === undefined ? isShown && isCopied(metadata) : !isShown || isHeld !== showsHold(status);
+      problem === undefined
+        ? isShown && isCopied(metadata)
+        : !isShown || isHeld !== isHeldAfterOutage(status);
     if (isDue)
       await writer.status(
         caches.executions,

@@ -1,6 +1,6 @@
 /** Stores the claim of a site that has taken over without the journal (S10.13). */
 import type { SiteState } from '../../../shared/records/journal-state.js';
-import { hasBase, identifyJournal, placeClaim } from '../../../runtime/journal/claims.js';
+import { hasBase, identifyJournal, isAbandonedFor, placeClaim } from '../../../runtime/journal/claims.js';
 import { storeBase } from '../../../runtime/journal/counted-records.js';
 import type { JournalStore } from '../../../runtime/journal/store.js';
 
@@ -18,8 +18,9 @@ export async function placeLateClaim(
   const others = claims.filter((one) => one !== claim);
   if (!(await hasBase(store, claim))) {
     if (others.length > 0) await identifyJournal(store, others, journal);
-    const rivals = await placeClaim(store, claim, { journal });
-    if (rivals.length > 0) return { phase: 'Standby', claim, journal };
+    for (const rival of await placeClaim(store, claim, { journal }))
+      if (!isAbandonedFor(claim, rival) || (await hasBase(store, rival)))
+        return { phase: 'Standby', claim, journal };
     await storeBase(store, claim);
   }
   // An empty bucket has no history to wait for.

@@ -138,6 +138,10 @@ async function advance(deps: SiteDeps, state: SiteState, claims: readonly string
   if (claims.length === 0 && phase !== 'Claimed') assertMoveIsConfirmed(state, store.url);
   if (awaitsLateClaim(state)) return placeLateClaim(store, { ...state, claim, journal }, claims);
   if (claims.includes(claim)) return { ...state, url: store.url };
+  // The site that took over has moved the journal to a bucket without the earlier claims.
+  const newer = findNewerClaim(claims, claim);
+  if (newer !== undefined && (await store.read<ClaimRecord>(claimRecordName(newer)))?.journal === journal)
+    return { phase: 'Standby', claim, journal };
   if (claims.length > 0 || phase === 'Claimed') throw new Error(describeMissingClaim(store, claim));
   // The bucket has been emptied, or a user has confirmed the move.
   await placeClaim(store, claim, { journal });

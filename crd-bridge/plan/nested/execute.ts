@@ -65,7 +65,7 @@ export async function pollNestedExecute(
   if (refusal !== undefined) return nestedFailedState(refusal);
   const wanted =
     earlier.kind === 'found'
-      ? { spec: continueAs(earlier.execution, spec) }
+      ? { spec: continueAs(earlier.execution, spec, await objects.mayWriteHere(run)) }
       : await prepareFirstRun(objects, task, action, spec);
   const created = await objects.create(task, { name, key, ...wanted });
   return 'reason' in created ? nestedFailedState(created) : nestedWaitingState(created);
@@ -90,10 +90,13 @@ async function prepareFirstRun(
   return objects.adaptToDrill({ task, action, spec: { ...spec, ...(rerun !== undefined && { rerun }) } });
 }
 
-const continueAs = (earlier: DRPlanExecution, { runMode }: DRPlanExecutionSpec): DRPlanExecutionSpec => ({
+const continueAs = (
+  earlier: DRPlanExecution,
+  { runMode }: DRPlanExecutionSpec,
+  mayWriteHere: boolean,
+): DRPlanExecutionSpec => ({
   ...buildContinuationSpec(earlier),
-  // The outer continuation has needed this decision for its Plan action.
-  inThisCluster: true,
+  ...(mayWriteHere && { inThisCluster: true }),
   ...(runMode === 'Emergency' && { runMode }),
 });
 

@@ -33,6 +33,7 @@ import { checkPreempted } from '../start/checks.js';
 import { adaptToDrill, type NestedSpec } from './drill.js';
 import { listHealthChecks } from '../../../api/plan/objectives/health-checks.js';
 import { findSkippedCheck, hasSkips } from '../../../api/plan/objectives/recovery.js';
+import { findOtherCluster } from '../status/locate-effects.js';
 import { readSnapshot } from '../effects/load.js';
 
 export type NestedDeps = Pick<
@@ -73,6 +74,8 @@ export interface NestedObjects {
   listUnobserved(parent: DRPlanExecution): string[];
   /** Names a health check that a user skipped in a successful execution. */
   findSkippedCheck(execution: DRPlanExecution): Promise<string | undefined>;
+  /** Whether the run's nested plans may go on writing to Drover's own cluster after a takeover (S10.10). */
+  mayWriteHere(run: RunIdentity): Promise<boolean>;
   /** The names of the other reverts of this revert's target, newest first. */
   listEarlierReverts(run: RunIdentity): string[];
   /** Returns the UID that the plan's history records for an execution with this name. */
@@ -160,6 +163,18 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
       if (phase !== 'Succeeded' || !hasSkips(stageStatuses)) return undefined;
       const snapshot = await readSnapshot(deps, execution);
       return findSkippedCheck(stageStatuses, snapshot && listHealthChecks(snapshot));
+    },
+    async mayWriteHere(run) {
+      let parent = await find(run, run.name);
+      const snapshot = parent && (await readSnapshot(deps, parent));
+      if (run.operation === 'Revert' || snapshot?.plan.spec.writesFollowTakeover === true) return true;
+      // An earlier continuation in this cluster may have failed before it came to the nested plan.
+      while (parent !== undefined && findOtherCluster(parent, deps.cluster) === undefined) {
+        const { inThisCluster, continueExecutionRef: earlier } = parent.spec;
+        if (inThisCluster === true) return true;
+        parent = earlier === undefined ? undefined : await find(run, earlier);
+      }
+      return false;
     },
     wasExecutedBySuperseded: (parent, plan) =>
       listSuperseded(caches, parent, plan).includes(

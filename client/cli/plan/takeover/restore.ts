@@ -29,6 +29,7 @@ import {
   restoreDefinitions,
   restorePlanStates,
   resetTriggers,
+  suspendAsJournaled,
 } from '../../../../restore/takeover/restore-definitions.js';
 import { restoreRuns } from '../../../../restore/takeover/restore-runs.js';
 import { createRestorer, type Restorer } from '../../../../restore/takeover/restorer.js';
@@ -89,6 +90,7 @@ export async function restoreJournal(
   const keysLoadable = sleep(KEY_RELOAD_MS);
   await restoreDefinitions(restorer, survey, { replaces: options.replaceDefinitions === true });
   if (!isActive) await resetTriggers(restorer, await listTriggersToSuspend(cluster.kube, survey));
+  else if (since !== undefined) await suspendAsJournaled(restorer, survey);
   await restoreRuns(restorer, survey, survey.first, site.restored ?? []);
   await restorePlanStates(restorer, survey, { hasRunHere: isActive ? hasRunHere : () => false, now });
   if (!isActive) {
