@@ -4,6 +4,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
+import type { DRPlan } from '../../api/plan/types.js';
 import { dataPaths } from '../../local/data/paths.js';
 import { isRecordedProcessAlive, readState } from '../../local/data/state.js';
 import { MINIO_BUCKET, startMinioBucket, type MinioBucket } from '../../scripts/minio.js';
@@ -199,7 +200,7 @@ it('stops the surviving site only after a decision, or if the plan says so [S10.
   await b.kube.patch(keyOf('DRPlan', 'inner'), { spec: { writesFollowTakeover: true } }, { kind: 'merge' });
   await poll(
     () => b.getPlan('inner'),
-    ({ metadata, status }) => status.observedGeneration === metadata.generation,
+    ({ metadata, status }: DRPlan) => status?.observedGeneration === metadata.generation,
   );
   const runMode = 'Emergency';
   const outer = await b.run('outer', { ...continuing('outer-1'), runMode });
