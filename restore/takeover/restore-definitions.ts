@@ -75,36 +75,40 @@ export async function restoreDefinitions(
   }
 }
 
-/** The other site may have suspended or deleted a trigger that this one still has. */
-export async function listTriggersToSuspend(kube: KubeClient, { definitions }: Survey): Promise<string[]> {
+/**
+ * The other site may have suspended or deleted a trigger that this one still has.
+ *
+ * @param activeSince triggers that were created here since then are this site's own
+ */
+export async function listTriggersToSuspend(
+  kube: KubeClient,
+  { definitions }: Survey,
+  activeSince?: string,
+): Promise<string[]> {
   const fires = ({ spec }: KubeObject): boolean => (spec as { suspend?: boolean }).suspend !== true;
   const wanted = new Set(
     definitions.filter((one) => fires(one) || isSuspendedByRestore(one)).map(describeObject),
   );
   return [...(await listObjects(kube, ['DRTrigger']))]
     .filter(([name, one]) => fires(one) && !wanted.has(name))
+    .filter(
+      ([, { metadata }]) => !(Date.parse(metadata.creationTimestamp ?? '') >= Date.parse(activeSince ?? '')),
+    )
     .map(([name]) => name);
 }
 
-/** After a takeover without the journal. A trigger that the journal lacks may have been created here since. */
-export async function suspendAsJournaled(restorer: Restorer, survey: Survey): Promise<void> {
-  const { kube } = restorer;
-  const names = await listTriggersToSuspend(kube, survey);
-  await restorer.each(
-    'triggers',
-    survey.definitions.filter((one) => names.includes(describeObject(one))),
-    (one) =>
-      kube.patch(keyOf(one), { spec: { suspend: true } }, { kind: 'merge', fieldManager: FIELD_MANAGER }),
-  );
-}
-
-/** The other site may also have fired a trigger. */
-export async function resetTriggers(restorer: Restorer, toSuspend: readonly string[]): Promise<void> {
+/** @param options.keepsSchedule otherwise the next time is forgotten, because the other site may have fired it */
+export async function resetTriggers(
+  restorer: Restorer,
+  toSuspend: readonly string[],
+  { keepsSchedule = false } = {},
+): Promise<void> {
   const { kube } = restorer;
   const options = { kind: 'merge', fieldManager: FIELD_MANAGER } as const;
   await restorer.each('triggers', [...(await listObjects(kube, ['DRTrigger']))], async ([name, trigger]) => {
     if (toSuspend.includes(name)) await kube.patch(keyOf(trigger), { spec: { suspend: true } }, options);
-    await kube.patch(keyOf(trigger), { status: { nextTime: null } }, { ...options, subresource: 'status' });
+    if (!keepsSchedule)
+      await kube.patch(keyOf(trigger), { status: { nextTime: null } }, { ...options, subresource: 'status' });
   });
 }
 

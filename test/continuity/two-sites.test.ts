@@ -183,9 +183,7 @@ it('stops the surviving site only after a decision, or if the plan says so [S10.
   for (const plan of ['stops', 'follows', 'inner']) recorder.release(`/${plan}`);
 
   const refused = await b.cli('continue', 'stops-1', '--yes');
-  expect(refused.err).toMatch(
-    /remove-web\) would now write to this cluster.*"drover continue stops-1 --in-this-cluster"/,
-  );
+  expect(refused.err).toMatch(/remove-web\) would now write to this cluster.*adding --in-this-cluster/);
   expect(await b.kube.get(keyOf('ConfigMap', 'web', 'v1'))).toBeDefined();
   for (const [plan, ...flags] of [['stops', '--in-this-cluster'], ['follows']]) {
     expect(await b.cli('continue', `${plan}-1`, '--yes', '--name', `${plan}-2`, ...flags)).toMatchObject({

@@ -34,6 +34,8 @@ import {
 } from './task-journal.js';
 import { awaitRelease, endIfHeld } from './hold.js';
 import { readRunTerms } from '../../../runtime/journal/hold.js';
+import { LABELS } from '../../../api/core/group.js';
+import { effectOwnerOf } from '../../../workflows/plan/contract.js';
 
 export interface WorkerJournal {
   journal: Journal;
@@ -187,7 +189,8 @@ async function checkClaims(journaled: JournaledTask): Promise<string | undefined
   return verdict.kind === 'refused' ? verdict.message : undefined;
 }
 
-const NOT_STOPPED = 'its Job was not stopped, because this site was off and another may have adopted it';
+const describeLeftJob = ({ run }: ActionTask): string =>
+  `its Job was not stopped, because this site was off and another may have adopted it; if not, delete the Job with the label ${LABELS.execution}=${effectOwnerOf(run).uid}`;
 
 /** Settling stops a Job, which the other site may have adopted. */
 async function fenceSettling(
@@ -199,7 +202,8 @@ async function fenceSettling(
   // A user who cancels a held run must not have to release it.
   const isHeld = journal?.holds(terms) === true;
   if (isHeld && lingers !== true) return work();
-  const message = isHeld && task.stop?.because === 'cancelled' ? NOT_STOPPED : await checkClaims(journaled);
+  const message =
+    isHeld && task.stop?.because === 'cancelled' ? describeLeftJob(task) : await checkClaims(journaled);
   if (message === undefined) return work();
   const outputs = lingers && { stopUnconfirmed: [unnamedJobOf(task.name)] };
   return {

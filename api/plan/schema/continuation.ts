@@ -24,6 +24,7 @@ const chainSchema = z
     parts: z.array(partSchema).max(MAX_EARLIER_PARTS).describe('The earlier executions, oldest first.'),
     origin: z.string().describe('The UID in idempotency keys and labels. A restore does not change it.'),
     startTime: z.string().describe('When the recovery began.'),
+    cluster: z.string().optional().describe('The ID of the cluster in which it began.'),
     restored: z.boolean().optional().describe('Whether a part was restored from a backup.'),
   })
   .describe('The executions that this one continues.');

@@ -25,7 +25,7 @@ const WARNING_REASONS = new Set(['StoreFailing', 'RequestsNotUndone', 'Stale', '
 
 /**
  * Returns the conditions that need the user's attention, such as Progressing=False (no worker) or FullyReverted=False.
- * Progressing is ignored for a finished run.
+ * Progressing and a hold are ignored for a finished run.
  */
 export function findConditionsNeedingAttention(
   conditions: readonly Condition[],
@@ -33,7 +33,7 @@ export function findConditionsNeedingAttention(
 ): Condition[] {
   return conditions.filter(({ type, status, reason }) => {
     if (IMPLIED_BY_PHASE.has(type) || reason === 'LeftToParent') return false;
-    if (type === 'Progressing' && ended) return false;
+    if (ended && (type === 'Progressing' || reason === 'SiteWasOff')) return false;
     return GOOD_WHEN_TRUE.has(type) ? status === 'False' || WARNING_REASONS.has(reason) : status === 'True';
   });
 }

@@ -5,6 +5,7 @@ import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunChain } from '../../../workflows/plan/contract.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
+import { clusterOfRun } from '../status/locate-effects.js';
 
 /** Builds `status.continues` of an execution's successor. */
 export function buildChainStatus(predecessor: DRPlanExecution): ChainStatus {
@@ -15,6 +16,7 @@ export function buildChainStatus(predecessor: DRPlanExecution): ChainStatus {
   return {
     origin: original ?? uid,
     startTime: status.objectives?.rto?.startTime ?? status.startTime ?? creationTimestamp,
+    cluster: clusterOfRun(predecessor),
     ...continues,
     ...(original !== undefined && { restored: true }),
     parts: [

@@ -243,6 +243,13 @@ describe('the remaining writes of a run from another cluster [S10.10]', () => {
     expect((await proceed(runs, {}, { cluster: 'old' })).phase).toBe('Pending');
   });
 
+  it('go by the cluster in which the chain began', async () => {
+    const continues = { parts: [], origin: 'first', startTime: '2026-01-01T00:00:00Z', cluster: 'old' };
+    const runs = [ran('e', WRITE, PENDING, { ...IN_NEW, continues })];
+    await expect(proceed(runs)).rejects.toThrow('was started in cluster old');
+    expect((await proceed(runs, {}, { cluster: 'old' })).phase).toBe('Pending');
+  });
+
   it.each([DONE, LOST])('include a repeat after %j, and the first refusal says so', async (outcome) => {
     const runs = [ran('e', WRITE, outcome)];
     for (const spec of [{}, { repeatActions: ['a'] }])

@@ -3,8 +3,8 @@ import { changesOwnCluster, hasUndeclaredWrites } from '../../../api/plan/own-cl
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import { tryRenderWithParams } from '../../../api/plan/template/render-known.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
-import { findOtherCluster } from '../status/locate-effects.js';
 import { isReopened, type ContinuationRequest, type OutlinedAction } from './actions.js';
+import { buildChainStatus } from './chain.js';
 
 /** A user who repeats an action has said that it must run, but not where. */
 const isRemaining = (action: OutlinedAction): boolean =>
@@ -31,15 +31,12 @@ export function describeMovedWrites(
   outline: readonly OutlinedAction[],
 ): string | undefined {
   const { spec, snapshot, predecessor, cluster } = request;
-  const earlier = findOtherCluster(predecessor, cluster);
-  if (
-    earlier === undefined ||
-    spec.inThisCluster === true ||
-    snapshot.plan.spec.writesFollowTakeover === true
-  )
+  // An earlier continuation in this cluster has decided only about the steps that it ran.
+  const { cluster: earlier = cluster } = buildChainStatus(predecessor);
+  if (earlier === cluster || spec.inThisCluster === true || snapshot.plan.spec.writesFollowTakeover === true)
     return undefined;
   const writes = outline.filter((action) => isRemaining(action) && mayWriteHere(request, action));
   return writes.length === 0
     ? undefined
-    : `the run was started in cluster ${earlier}, but ${formatActions(writes, writes.length)} would now write to this cluster; --skip those that were meant for the old one, and confirm the rest with "drover continue ${predecessor.metadata.name} --in-this-cluster" (spec.inThisCluster)`;
+    : `the run was started in cluster ${earlier}, but ${formatActions(writes, writes.length)} would now write to this cluster; --skip those that were meant for the old one, and confirm the rest by adding --in-this-cluster (spec.inThisCluster)`;
 }

@@ -33,7 +33,6 @@ import { checkPreempted } from '../start/checks.js';
 import { adaptToDrill, type NestedSpec } from './drill.js';
 import { listHealthChecks } from '../../../api/plan/objectives/health-checks.js';
 import { findSkippedCheck, hasSkips } from '../../../api/plan/objectives/recovery.js';
-import { findOtherCluster } from '../status/locate-effects.js';
 import { readSnapshot } from '../effects/load.js';
 
 export type NestedDeps = Pick<
@@ -165,16 +164,9 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
       return findSkippedCheck(stageStatuses, snapshot && listHealthChecks(snapshot));
     },
     async mayWriteHere(run) {
-      let parent = await find(run, run.name);
-      const snapshot = parent && (await readSnapshot(deps, parent));
-      if (run.operation === 'Revert' || snapshot?.plan.spec.writesFollowTakeover === true) return true;
-      // An earlier continuation in this cluster may have failed before it came to the nested plan.
-      while (parent !== undefined && findOtherCluster(parent, deps.cluster) === undefined) {
-        const { inThisCluster, continueExecutionRef: earlier } = parent.spec;
-        if (inThisCluster === true) return true;
-        parent = earlier === undefined ? undefined : await find(run, earlier);
-      }
-      return false;
+      const parent = await find(run, run.name);
+      if (run.operation === 'Revert' || parent?.spec.inThisCluster === true) return true;
+      return (parent && (await readSnapshot(deps, parent)))?.plan.spec.writesFollowTakeover === true;
     },
     wasExecutedBySuperseded: (parent, plan) =>
       listSuperseded(caches, parent, plan).includes(

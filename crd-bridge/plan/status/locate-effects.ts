@@ -9,9 +9,12 @@ import { writesToOwnCluster } from '../../../api/plan/undo/other-cluster.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { expandStages } from './size-guard.js';
 
+export const clusterOfRun = ({ status }: DRPlanExecution): string | undefined =>
+  status?.temporal?.workflowId?.split('/')[1];
+
 /** The ID of the cluster in which an execution ran, unless it is this one. */
-export function findOtherCluster({ status }: DRPlanExecution, here: string | undefined): string | undefined {
-  const cluster = status?.temporal?.workflowId?.split('/')[1];
+export function findOtherCluster(execution: DRPlanExecution, here: string | undefined): string | undefined {
+  const cluster = clusterOfRun(execution);
   return here === undefined || cluster === here ? undefined : cluster;
 }
 

@@ -86,10 +86,11 @@ function lose(
     ...restored,
     actions: listPlacedActions(status.stageStatuses).map((action) => action.status),
     outline: (spec = {}) =>
-      compileContinuation({ snapshot, predecessor: restored, spec })
+      compileContinuation({ snapshot, predecessor: restored, spec, cluster: 'a' })
         .warnings.join('; ')
         .replaceAll(/\S+ \(s\/w\/(\w+)\)/g, '$1'),
-    next: (spec = {}) => compileContinuation({ snapshot, predecessor: restored, spec }).statuses,
+    next: (spec = {}) =>
+      compileContinuation({ snapshot, predecessor: restored, spec, cluster: 'a' }).statuses,
     undoes: (spec = {}) =>
       compileWork(snapshot, restored, spec).input.undo.flatMap((stage) =>
         stage.steps.map(({ input }) => input.name),

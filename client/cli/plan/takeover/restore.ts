@@ -29,7 +29,6 @@ import {
   restoreDefinitions,
   restorePlanStates,
   resetTriggers,
-  suspendAsJournaled,
 } from '../../../../restore/takeover/restore-definitions.js';
 import { restoreRuns } from '../../../../restore/takeover/restore-runs.js';
 import { createRestorer, type Restorer } from '../../../../restore/takeover/restorer.js';
@@ -89,8 +88,10 @@ export async function restoreJournal(
   await restoreKeys(session, restorer, survey);
   const keysLoadable = sleep(KEY_RELOAD_MS);
   await restoreDefinitions(restorer, survey, { replaces: options.replaceDefinitions === true });
-  if (!isActive) await resetTriggers(restorer, await listTriggersToSuspend(cluster.kube, survey));
-  else if (since !== undefined) await suspendAsJournaled(restorer, survey);
+  if (!isActive || since !== undefined)
+    await resetTriggers(restorer, await listTriggersToSuspend(cluster.kube, survey, since), {
+      keepsSchedule: isActive,
+    });
   await restoreRuns(restorer, survey, survey.first, site.restored ?? []);
   await restorePlanStates(restorer, survey, { hasRunHere: isActive ? hasRunHere : () => false, now });
   if (!isActive) {

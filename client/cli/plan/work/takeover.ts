@@ -182,7 +182,10 @@ async function restoreHistory(session: Session): Promise<void> {
 function explainStop(error: unknown): never {
   if (error instanceof CliError || error instanceof RestoreError) throw error;
   throw new CliError(`the takeover has stopped halfway: ${errorMessage(error)}`, {
-    hints: ['the old site is a standby already; fix the cause, and run the command again'],
+    hints: [
+      'the old site is a standby already; fix the cause, and run the command again',
+      'if the bucket stays down, add --without-journal --reason TEXT',
+    ],
     cause: error,
   });
 }

@@ -2112,6 +2112,9 @@ spec:
                     startTime:
                       description: When the recovery began.
                       type: string
+                    cluster:
+                      description: The ID of the cluster in which it began.
+                      type: string
                     restored:
                       description: Whether a part was restored from a backup.
                       type: boolean
