@@ -104,6 +104,7 @@ async function runScenario(scenario: Scenario, context: RunContext): Promise<Sce
         await runRepetition(scenario, context, {
           system,
           renew,
+          openSecond: () => openSystem(context),
           sizes,
           notes,
           keep: ownsSystem && scenario.fresh === true,
@@ -146,6 +147,7 @@ async function openSystem({ options, peer, progress, seen }: RunContext): Promis
 interface Repetition {
   system: System;
   renew: () => Promise<System>;
+  openSecond: () => Promise<System>;
   sizes: Record<string, number>;
   notes: Set<string>;
   /** Skips cleanup, because the whole system is deleted afterwards. */
@@ -199,6 +201,10 @@ async function runRepetition(
       return name;
     },
     withFreshSystem: async () => ({ ...bench, system: await repetition.renew() }),
+    async withSecondSystem(use) {
+      const second = await repetition.openSecond();
+      return use({ ...bench, system: second }).finally(() => second.close());
+    },
     note: (text) => notes.add(text),
   };
   try {

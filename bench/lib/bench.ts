@@ -18,6 +18,8 @@ export interface Bench {
   namespace(): Promise<string>;
   /** Closes the system, and returns this context with a new one. Only for a `fresh` scenario. */
   withFreshSystem(): Promise<Bench>;
+  /** Runs a second system beside this one. Only for a `fresh` scenario. */
+  withSecondSystem<T>(use: (second: Bench) => Promise<T>): Promise<T>;
   /** Records a note next to the figures. */
   note(text: string): void;
 }

@@ -34,18 +34,18 @@ export const agedBucketScenario: Scenario = {
   async run(bench) {
     const dataDir = await mkdtemp(join(tmpdir(), 'drover-bench-minio-'));
     try {
-      return await measure(bench, await startMinioBucket(dataDir));
+      const bucket = await startMinioBucket(dataDir);
+      return await bench.withSecondSystem((second) => measure(bench, second, bucket));
     } finally {
       await destroyEnvironment(dataDir);
     }
   },
 };
 
-async function measure(first: Bench, bucket: MinioBucket): Promise<Figure[]> {
+async function measure(first: Bench, second: Bench, bucket: MinioBucket): Promise<Figure[]> {
   const env = { ...bucket.env, DROVER_JOURNAL_MODE: 'Required' };
   await first.system.embedded?.useJournal(env);
   await timeFirstAction(first);
-  const second = await first.withFreshSystem();
   await second.system.embedded?.useJournal({ ...env, DROVER_STANDBY: 'true' });
   // From here on, each takeover finds its objects in the cluster.
   await timeTakeover(second);
