@@ -6,7 +6,11 @@ import { createPreflightActivities } from './plan/preflight/activities.js';
 import { createReadBackActivities } from './plan/read-back/activities.js';
 import type { ActivityDeps } from './plan/deps.js';
 import { createEntityActivities } from './core/entities.js';
-import { createTerraformActivities, type TerraformActivities } from './terraform/activities.js';
+import {
+  createTerraformActivities,
+  createWorkspaceInspector,
+  type TerraformActivities,
+} from './terraform/activities.js';
 import { createMigrationActivities, type MigrationDeps } from './migration/activities.js';
 import { createPlacementActivities } from './placement/activities.js';
 import type { PlacementDeps } from './placement/deps.js';
@@ -27,7 +31,7 @@ export const createActivities = (
 ): WorkerActivities & Partial<PlacementActivities & TerraformActivities> => ({
   ...createEntityActivities(deps.sealer),
   ...createActionActivities(deps),
-  ...createPreflightActivities(deps),
+  ...createPreflightActivities(deps, systems.terraform && createWorkspaceInspector(systems.terraform, deps)),
   ...createReadBackActivities(deps),
   ...createNotificationActivities(deps),
   ...(systems.migration !== undefined && createMigrationActivities(systems.migration)),

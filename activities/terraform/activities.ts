@@ -19,6 +19,8 @@ import { createTaskActivities } from './tasks/activities.js';
 import { createTaskServer } from './tasks/task-server.js';
 import { createVcsActivities } from './vcs/activities.js';
 import { watchOperation, withHeartbeats } from './watch.js';
+import { inspectWorkspace } from './inspect-workspace.js';
+import type { WorkspaceInspector } from '../plan/preflight/preflight-workspace.js';
 
 /** The activities on the main task queue. */
 export type TerraformActivities = TfMainActivities &
@@ -70,6 +72,15 @@ export function createTerraformActivities(
         fetchRunInputs({ server, cluster, egress, gitEgress, env, maxRepositoryMib }, run, signal),
       ),
   };
+}
+
+export function createWorkspaceInspector(
+  { env, isGitProxied = false }: TerraformDeps,
+  { kube, egress, controllerIdentity }: Pick<CoreActivityDeps, 'kube' | 'egress' | 'controllerIdentity'>,
+): WorkspaceInspector {
+  const cluster = { kube, controllerIdentity, confirmIdentity: createIdentityCheck() };
+  const gitEgress = isGitProxied ? egress : egress.withoutProxy();
+  return (...request) => inspectWorkspace({ cluster, gitEgress, env }, ...request);
 }
 
 /** Makes every activity heartbeat, so that it is retried on another worker within seconds if its worker dies. */

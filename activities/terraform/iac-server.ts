@@ -48,6 +48,8 @@ export interface IacServer {
    * @returns the digest of the stored archive
    */
   storeArchive(run: string, file: string): Promise<{ digest: string; isOurs: boolean }>;
+  /** Writes the archive of a run to a file. */
+  fetchArchive(run: string, file: string): Promise<unknown>;
   storeVariables(run: string, bytes: Buffer): Promise<string>;
   makeSnapshot(run: string, snapshot: SnapshotRequest): Promise<RunSnapshot>;
   plan(run: string): Promise<StoredPlan | undefined>;
@@ -115,6 +117,7 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
       const digest = await storedDigest(requests.sendFile(path, file, own), path);
       return { digest, isOurs: digest === own };
     },
+    fetchArchive: (run, file) => requests.fetchFile(runPath(run, 'artefact/archive'), file),
     storeVariables(run, bytes) {
       const path = runPath(run, 'artefact/variables');
       return storedDigest(requests.sendBytes(path, bytes), path);

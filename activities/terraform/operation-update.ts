@@ -84,9 +84,21 @@ async function buildEndUpdate(
     const verdict = withCause(planVerdict(result), cause);
     const plan = verdict.phase === 'planned' ? await server.plan(run) : undefined;
     const made = plan === undefined ? {} : { plan: { digest: plan.planDigest, facts: plan.plan } };
-    return { verdict: { kind: 'plan', verdict, ...made }, ...found };
+    const outputs = plan && (await readOutputsForAction(server, operation, plan.plan.hasChanges));
+    return { verdict: { kind: 'plan', verdict, ...made }, ...found, ...outputs };
   }
   return buildApplyEndUpdate(server, view, { result, cause, found });
+}
+
+/** Later steps of a DR plan read the outputs, also if no apply follows (T14.1). */
+async function readOutputsForAction(
+  server: IacServer,
+  { id, run }: OperationView['operation'],
+  hasChanges: boolean,
+): ReturnType<typeof readPublicOutputs> {
+  const { type, specs } = await server.pin(run);
+  const isLastStep = type === 'plan_only' || !hasChanges;
+  return specs?.recovery !== undefined && isLastStep ? readPublicOutputs(server, id) : undefined;
 }
 
 /** What an operation's record says about its end. */

@@ -12,7 +12,7 @@ import type { OperationEndUpdate } from '../../workflows/terraform/contract/acti
 import type { IacServer } from './iac-server.js';
 import { createSecretRedactor, REDACTED } from '../../api/core/redact.js';
 import type { ResourceMove } from '../../api/terraform/operation/result.js';
-import { collectSecretValues } from '../../api/terraform/sensitive-values.js';
+import { collectMaskedTexts } from '../../api/terraform/sensitive-values.js';
 import { listSensitiveTexts, readStateResources } from '../../api/terraform/state/resources.js';
 
 /** The ID of such a resource is its value, which is often a password or a key. */
@@ -39,7 +39,7 @@ export const readPublicOutputs = (
       { withData: true },
     );
     const shown = moves.filter(({ address, id = '' }) => !RANDOM_VALUE.test(address) && !attributes.has(id));
-    const resourceIds = maskResourceIds(shown, [...collectSecretValues(variables), ...hidden]);
+    const resourceIds = maskResourceIds(shown, [...collectMaskedTexts(variables), ...hidden]);
     return { ...fitOutputs(outputs), ...(Object.keys(resourceIds).length > 0 && { resourceIds }) };
   });
 

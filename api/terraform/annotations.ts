@@ -1,5 +1,6 @@
 /** Annotations and finalizers of the Terraform CRDs. */
 import { TERRAFORM_GROUP } from './kind-names.js';
+import type { Recovery } from './kept-variables.js';
 
 /** The `apiVersion` of all Terraform CRDs. */
 export const TERRAFORM_API = `${TERRAFORM_GROUP}/v1alpha1`;
@@ -33,14 +34,33 @@ export const IAC_FINALIZERS = {
 
 /** Why the bridge created a run. */
 export type RunOrigin =
-  | { kind: 'reconcile'; run: string }
-  /** `depth` is the number of triggers between this run and one that a user requested. */
-  | { kind: 'trigger'; run: string; trigger: string; depth: number }
+  | { kind: 'reconcile'; run: string; recovery?: Recovery | undefined }
+  /**
+   * `depth` is the number of triggers between this run and one that a user requested. `followsDestroy` is set if that
+   * run destroyed.
+   */
+  | { kind: 'trigger'; run: string; trigger: string; depth: number; followsDestroy?: true }
   | { kind: 'drift'; at: string }
   /** A push or a pull request. `spec.vcs` describes it. */
   | { kind: 'vcs'; commit: string }
-  /** `key` identifies one effect of a plan action. `tells` lists the workflows to notify when the run changes. */
-  | { kind: 'action'; key: string; execution: string; tells: string[] };
+  | ActionOrigin;
+
+/** The origin of a run that a plan action creates. Release 0.3.0 and earlier set only the required fields. */
+export interface ActionOrigin {
+  kind: 'action';
+  /** Identifies one effect of the action. */
+  key: string;
+  execution: string;
+  /** The workflows to notify when the run changes. */
+  tells: string[];
+  recovery?: Recovery;
+  /** `preempt` also discards a plan that awaits approval (T14.7). */
+  urgency?: 'emergency' | 'preempt' | undefined;
+  /** Whether a revert undoes the action. */
+  hasUndo?: boolean;
+  /** The workspaces that later actions apply, or that the same revert undoes. No trigger fires into them (T14.6). */
+  ownWorkspaces?: string[];
+}
 
 /** The manual requests that a run accepts. */
 export const RUN_REQUEST_VERBS = [
@@ -56,4 +76,4 @@ export const RUN_REQUEST_VERBS = [
 export type RunRequestVerb = (typeof RUN_REQUEST_VERBS)[number];
 
 /** The manual requests that a workspace accepts. */
-export const WORKSPACE_REQUEST_VERBS = ['resolve'] as const;
+export const WORKSPACE_REQUEST_VERBS = ['resolve', 'release-variables'] as const;

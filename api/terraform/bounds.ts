@@ -38,3 +38,6 @@ export const MAX_RESULT_BYTES = 1024 ** 2;
 export const MAX_PLANS = 3;
 /** The number of git submodules in a configuration, including nested ones. */
 export const MAX_SUBMODULES = 100;
+
+/** A configuration with more input variables has no list of them in status. */
+export const MAX_DECLARED_VARIABLES = 1000;

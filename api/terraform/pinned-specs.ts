@@ -4,6 +4,8 @@
  */
 import type { TerraformRunSpec } from './schema/run.js';
 import type { WorkspaceSpec } from './schema/workspace.js';
+import type { Recovery } from './kept-variables.js';
+import type { KeptVariableUse } from './schema/kept-variables.js';
 
 /** Another workspace whose outputs the run reads (T9.4). */
 export interface PinnedRemoteData {
@@ -29,7 +31,12 @@ export interface PinnedTrigger {
 /** The specs that a run uses. If a run needs more data from an object, add it here. */
 export interface PinnedSpecs {
   workspace: WorkspaceSpec;
+  /** Its variables include the kept ones that it uses, so a worker of any release passes them on. */
   run: TerraformRunSpec;
+  /** Absent in a pin of release 0.3.0 or earlier (T14.5). */
+  kept?: KeptVariableUse[];
+  recovery?: Recovery | undefined;
+  isEmergency?: boolean;
   /** One entry for each `remoteData` entry of the workspace. */
   remoteData: PinnedRemoteData[];
   /**

@@ -11,6 +11,7 @@ export const ACKNOWLEDGEMENTS = [
   'FilesOmitted',
   'CheckoutChanged',
   'DestroyLimit',
+  'KeptVariable',
 ] as const;
 /** One of {@link ACKNOWLEDGEMENTS}. */
 export type Acknowledgement = (typeof ACKNOWLEDGEMENTS)[number];
@@ -22,6 +23,7 @@ export type IacRequest =
   | { verb: 'override'; task: string; comment: string }
   | { verb: 'trigger'; name: string; isOn: boolean }
   | { verb: 'cancel'; interrupt: boolean }
+  | { verb: 'release-variables'; keys: string[] | undefined; reason: string }
   | { verb: 'kill' | 'release' | 'resolve'; reason: string };
 
 /** A parsed request, or a message that explains the error and the expected format. */
@@ -37,6 +39,7 @@ const SYNTAX = {
   kill: 'REASON',
   release: 'REASON',
   resolve: 'REASON: what was found, and what was done about it',
+  'release-variables': '[keys=NAME,NAME] REASON',
 } as const satisfies Record<IacRequest['verb'], string>;
 
 const isVerb = (verb: string): verb is IacRequest['verb'] =>
@@ -72,6 +75,10 @@ function parse(verb: IacRequest['verb'], text: string): IacRequest | undefined {
     }
     case 'cancel':
       return text === 'true' || text === 'interrupt' ? { verb, interrupt: text === 'interrupt' } : undefined;
+    case 'release-variables': {
+      const [, keys, reason] = /^(?:keys=(\S+)\s+)?(?!keys=)(\S[^]*)$/.exec(text) ?? [];
+      return reason === undefined ? undefined : { verb, keys: keys?.split(','), reason };
+    }
     case 'kill':
     case 'release':
     case 'resolve':

@@ -29,7 +29,8 @@ export type StateOutput =
   | { name: string; withheld: Exclude<WithheldOutput['reason'], 'TooLarge'> };
 
 export interface WorkspaceOutputs {
-  outputs: StateOutput[];
+  /** `NotChecked`: the state may contain secrets of the workspace that no run has read yet. */
+  outputs: (StateOutput | { name: string; withheld: 'NotChecked' })[];
 }
 
 /** The response of `GET /runs/v1/<run>/plan-excerpt`, for workers: the beginning of the masked text. */

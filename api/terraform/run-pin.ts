@@ -21,7 +21,8 @@
  *
  * The API for one workspace is under `/state/v1/<workspace UID>/`. The bridge calls `PUT workspace`
  * ({@link WorkspaceFacts}), `POST start-empty` (T9.6) and `POST free` (`{turn}`), which frees a run's slot if a release
- * would, or ends a recovery. The bridge and workers call `GET slot`. Errors are the same as in `operation.ts`.
+ * would, or ends a recovery. It also calls `GET kept`, `POST kept/record`, `POST kept/end` (T14.5) and `POST contains`
+ * (`{addresses}`, T14.6). The bridge and workers call `GET slot`. Errors are the same as in `operation.ts`.
  */
 import type { NotificationTargetSpec } from './schema/notification-target.js';
 import type { EngineName } from './engine/engine.js';
@@ -192,4 +193,6 @@ export interface WorkspaceFacts {
   namespace: string;
   name: string;
   locked?: { reason: string };
+  /** Whether it has secret variables. Only a run reads their values. */
+  hasSecrets?: boolean;
 }

@@ -7,23 +7,56 @@ import { listScalarTexts } from './json/values.js';
 import type { Variable } from './operation/terms.js';
 
 /** Shorter parts of a secret are often ordinary words. */
-const MIN_PART_LENGTH = 8;
+export const MIN_PART_LENGTH = 8;
 
-/** Returns the strings to redact: sensitive values, the string literals in sensitive expressions, and their parts. */
+/** The key of a `former` entry that is a field of a secret, but no credential. */
+const PART = 'part';
+
+/**
+ * Returns the strings that withhold an output: sensitive values, the string literals in sensitive expressions, their
+ * lines, and the credentials in them.
+ */
 export function collectSecretValues(variables: readonly Variable[]): string[] {
   const texts = variables
-    .filter(({ sensitive }) => sensitive)
-    .flatMap(({ value, valueFormat, variableType, key }) => {
-      // Its secrets have entries of their own, and its URL is none.
-      if (variableType === 'git' && key === 'access') return [value];
-      const literals = valueFormat === 'hcl' ? extractStringLiterals(value) : [];
-      return [value, ...literals].flatMap((text) => [
-        text,
-        text.trim(),
-        ...listLongLines([text, ...listCredentials(parseStructure(text))]),
-      ]);
+    .filter(({ sensitive, variableType, key }) => sensitive && !(variableType === 'former' && key === PART))
+    .flatMap((variable) => {
+      if (isGitAccess(variable)) return [variable.value];
+      return listTexts(variable).flatMap((text) => {
+        const structure = parseStructure(text);
+        const passwords = [text, ...listScalarTexts(structure)].flatMap(listUrlPasswords);
+        return [text, text.trim(), ...listLongLines([text, ...listCredentials(structure), ...passwords])];
+      });
     });
   return [...new Set(texts)];
+}
+
+/** Returns the strings to mask in plan text, status, logs and comments: those above, and every field of a secret. */
+export function collectMaskedTexts(variables: readonly Variable[]): string[] {
+  const fields = variables
+    .filter((variable) => variable.sensitive && !isGitAccess(variable))
+    .flatMap(listTexts)
+    .flatMap(listSecretParts);
+  return [...new Set([...collectSecretValues(variables), ...fields])];
+}
+
+/** Its secrets have entries of their own, and its URL is none. */
+const isGitAccess = ({ variableType, key }: Variable): boolean => variableType === 'git' && key === 'access';
+
+const listTexts = ({ value, valueFormat }: Variable): string[] =>
+  valueFormat === 'hcl' ? [value, ...extractStringLiterals(value)] : [value];
+
+const listUrlPasswords = (text: string): string[] =>
+  [...text.matchAll(/:\/\/[^\s/:@]*:([^\s/]+)@/g)].flatMap(([, password = '']) => [
+    password,
+    unescapeUrl(password),
+  ]);
+
+function unescapeUrl(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
 }
 
 /** Engines print a multi-line string line by line, and a string that contains JSON field by field. */
@@ -74,6 +107,9 @@ export const toMaskedEntries = (variableType: 'remote' | 'former', values: reado
     valueFormat: 'string',
     sensitive: true,
   }));
+
+export const toFormerParts = (values: readonly string[]): Variable[] =>
+  toMaskedEntries('former', values).map((entry) => ({ ...entry, key: PART }));
 
 const extractStringLiterals = (expression: string): string[] =>
   [...expression.matchAll(/"((?:[^"\\]|\\.)*)"/gs)].map(([, inner = '']) => unescapeHcl(inner));

@@ -93,6 +93,24 @@ function validateTerraformName(key: string): string | undefined {
     : undefined;
 }
 
+export const listDeclaredVariables = (root: readonly ConfigFile[]): string[] => [
+  ...new Set(
+    root.flatMap(({ name, text }) =>
+      name.endsWith('.json')
+        ? findJsonBlocks(text, 'variable').flatMap((block) => Object.keys(block))
+        : findVariableNames(text),
+    ),
+  ),
+];
+
+export const listUndeclared = (
+  variables: readonly { key: string; variableType?: string | undefined }[],
+  declared: readonly string[],
+): string[] =>
+  variables
+    .filter(({ key, variableType }) => variableType !== 'environment' && !declared.includes(key))
+    .map(({ key }) => key);
+
 /**
  * Gives the format `string` to each `auto` variable that the root module does not declare. The engine only warns about
  * such a variable in a file, but fails if it is in a `-var` argument.
@@ -101,13 +119,7 @@ export function passUndeclaredAsText(
   variables: readonly Variable[],
   root: readonly ConfigFile[],
 ): Variable[] {
-  const declared = new Set(
-    root.flatMap(({ name, text }) =>
-      name.endsWith('.json')
-        ? findJsonBlocks(text, 'variable').flatMap((block) => Object.keys(block))
-        : findVariableNames(text),
-    ),
-  );
+  const declared = new Set(listDeclaredVariables(root));
   return variables.map((variable) =>
     variable.valueFormat === 'auto' && !declared.has(variable.key)
       ? { ...variable, valueFormat: 'string' }

@@ -17,6 +17,7 @@ import { listTfRunOperations } from './view/operations.js';
 import { currentStageOf, listTfRunSteps, taskStepId } from './view/steps.js';
 import { listTfRunTables } from './view/tables.js';
 import { findRunObstacle, listTfRunWaits } from './view/waits.js';
+import { describeKeptVariableUses } from './kept-variable-texts.js';
 
 export { buildWorkspaceView } from './view/workspace.js';
 
@@ -73,6 +74,8 @@ function listTfRunProblems(run: TerraformRun, waits: readonly ViewWait[]): ViewP
     const saved = 'the state was saved, so the next run plans only the remaining changes';
     problems.push({ subject: 'The plan was partially applied', tone: 'warning', message: saved });
   }
+  for (const warning of run.status?.warnings ?? [])
+    problems.push({ subject: 'The run has a warning', tone: 'warning', ...warning });
   if (reason === 'Drifted')
     problems.push({ subject: 'The infrastructure has drifted', tone: 'warning', message });
   const obstacle = findRunObstacle(run);
@@ -115,6 +118,8 @@ function listTfRunFacts(run: TerraformRun): ViewFact[] {
     Commit: formatRunCommit(run),
     Targets: spec.targets?.join(', '),
     Replace: spec.replace?.join(', '),
+    'Kept variables':
+      status.keptVariables && `the run ${describeKeptVariableUses(status.keptVariables).join(', and ')}`,
     'Requested by': status.requester ?? metadata.annotations?.[IAC_ANNOTATIONS.requestedBy],
     Description: spec.description,
     Engine: status.engineVersion,

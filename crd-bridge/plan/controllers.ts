@@ -79,7 +79,10 @@ const LOCK_CHECK_DELAY_MS = 1000;
 export function createPlanControllers(services: Services, actionRuns: ActionRuns, site?: Site): Controller[] {
   const policies = services.cache<DRPolicy>({ apiVersion: API_VERSION, kind: 'DRPolicy' });
   const metrics = createPlanMetrics(services.metrics.registry);
-  const deps = buildDependencies(services, policies, metrics, site);
+  const deps: DrDeps = {
+    ...buildDependencies(services, policies, metrics, site),
+    describeKeptVariables: (namespace, isOf) => actionRuns.describeKept(namespace, isOf),
+  };
   const { caches } = deps;
   metrics.watch(caches);
   const readDeps = { ...deps, workflows: services.workflows };

@@ -19,6 +19,7 @@ import type { PlanJournal } from './journal/plan-journal.js';
 import type { AnswerTrust } from './status/answers.js';
 import type { GitOpsExecutions } from './start/checks.js';
 import type { SnapshotStore } from './start/snapshot-store.js';
+import type { ActionRuns } from '../terraform/action-runs.js';
 
 /**
  * An execution as stored in the cache. A finished execution is reduced to a stub to save memory, so read the live
@@ -101,6 +102,7 @@ export interface DrDeps {
   /** Seals and verifies the payloads that pass through Temporal. */
   sealer: Sealer;
   snapshots: SnapshotStore;
+  describeKeptVariables?: ActionRuns['describeKept'];
   caches: {
     workflows: Informer<DRWorkflow>;
     plans: Informer<DRPlan>;

@@ -4,7 +4,7 @@
  */
 import type { Refusal } from '../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
-import type { RunOrigin } from '../../api/terraform/annotations.js';
+import type { ActionOrigin } from '../../api/terraform/annotations.js';
 import { isTerminalRunPhase } from '../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunSpec } from '../../api/terraform/schema/run.js';
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
@@ -26,9 +26,7 @@ import {
 import { findWorkspace, getLiveWorkspace } from './start/find-workspace.js';
 import { workspaceNotFound } from './start/prepare.js';
 import type { CachedRun, IacDeps } from './types.js';
-
-/** The origin of a run that a plan action creates. */
-export type ActionOrigin = Extract<RunOrigin, { kind: 'action' }>;
+import { describeKeptVariables } from './kept/kept-variables.js';
 
 /** A run that an action wants to create. */
 export interface ActionRun {
@@ -61,6 +59,13 @@ export interface ActionRuns {
   /** Requests cancellation. Idempotent. Does not stop an apply in progress (T15.3). */
   cancel(run: TerraformRun, by: string): Promise<void>;
   listOwnedBy(executionUid: string): TerraformRun[];
+  /** Returns those of the addresses that the workspace's state contains. */
+  findInState(workspace: Workspace, addresses: string[]): Promise<string[]>;
+  /** Describes the variables that the namespace's workspaces keep from some recoveries, with the command that ends them. */
+  describeKept(
+    namespace: string,
+    isOf: (kept: { plan: string; execution: string }) => boolean,
+  ): Promise<string[]>;
   /** Whether the workflow of a deleted run is still running. */
   isOpen(run: { namespace: string; name: string; uid: string }): Promise<boolean>;
 }
@@ -126,6 +131,9 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthorizer): Actio
     },
     listOwnedBy: (owner) =>
       caches.runs.list().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === owner)),
+    findInState: async ({ metadata }, addresses) =>
+      (await deps.server?.findInState(metadata.uid ?? '', addresses)) ?? addresses,
+    describeKept: (namespace, isOf) => describeKeptVariables(deps, namespace, isOf),
     isOpen: (run) => isTfRunWorkflowOpen({ cluster, runs }, run),
   };
 }
@@ -151,5 +159,7 @@ async function admitActionRun(
   const useRefusal = refusal ?? (by && (await checkAccountAndPoolUse(deps, authority, by, workspace)));
   if (useRefusal !== undefined && isEnforced) return useRefusal;
   if (useRefusal !== undefined) warn(useRefusal);
-  return checkWorkspaceAcceptsRun(deps.runIndex, workspace, run);
+  return checkWorkspaceAcceptsRun(deps.runIndex, workspace, run, {
+    isEmergency: run.origin.urgency !== undefined,
+  });
 }

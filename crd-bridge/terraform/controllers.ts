@@ -38,6 +38,9 @@ import { createTfRunCallerVerifier } from './status/caller-verifier.js';
 import type { CachedRun, IacDeps } from './types.js';
 import { createVcsControllers } from './vcs/controllers.js';
 import { createWakeController } from './status/wake-runs.js';
+import { withKeptVariablesSync } from './kept/kept-variables.js';
+import { createHeldTriggerController } from './triggers/held.js';
+import { createPreemptionController } from './status/preempt-plans.js';
 
 /** The Terraform subsystem of the bridge. */
 export interface TerraformSystem {
@@ -82,6 +85,8 @@ export function createTerraformSystem(services: Services): TerraformSystem {
       runs,
       ...createTfStatusControllers(services, deps, review),
       createWakeController(deps),
+      createPreemptionController(deps),
+      createHeldTriggerController(deps, authority, () => services.gate.closed() === undefined),
       ...createVcsControllers(services, deps),
     ],
     actionRuns: createActionRuns(deps, authority),
@@ -111,7 +116,7 @@ function buildDependencies(services: Services): IacDeps {
 /** Creates the workspace controller. Each reconcile syncs with the server before it reconciles the workflow. */
 function createWorkspaceController(services: Services, deps: IacDeps, review: () => KindReview): Controller {
   const cache: Informer<Workspace> = deps.caches.workspaces;
-  const syncer = withInventorySync(deps, createWorkspaceSyncer(deps));
+  const syncer = withKeptVariablesSync(deps, withInventorySync(deps, createWorkspaceSyncer(deps)));
   cache.onChange(({ kind, object }) => {
     if (kind === 'gone') syncer.forget(object.metadata.uid ?? '');
   });

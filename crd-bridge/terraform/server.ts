@@ -23,6 +23,7 @@ import type { TaskFacts, TaskOverride, TaskStageName } from '../../api/terraform
 import { openServerRequests, ServerRefused } from '../../runtime/terraform/server-requests.js';
 import type { ServerRequests } from '../../runtime/terraform/server-requests.js';
 import type { BridgeConfig } from '../config.js';
+import type { KeptVariables, Recovery } from '../../api/terraform/kept-variables.js';
 
 /**
  * Every method throws `ServerUnavailable` if the server does not respond, and `ServerRefused` if it rejects the
@@ -52,6 +53,14 @@ export interface IacServer {
   free(workspace: string, turn: number): Promise<SlotView>;
   /** Declines the state of a former workspace with the same name. */
   startEmpty(workspace: string): Promise<SlotView>;
+  /** A server of release 0.3.0 or earlier keeps none. */
+  keptVariables(workspace: string): Promise<KeptVariables>;
+  /** Records the variables of an apply that an earlier release ran. */
+  recordKeptVariables(workspace: string, run: string, recovery: Recovery | undefined): Promise<KeptVariables>;
+  /** @param entries from `keptEntryIdOf` */
+  endKeptVariables(workspace: string, entries: string[]): Promise<KeptVariables>;
+  /** Returns the addresses that the latest state contains, or all of them if the server cannot tell. */
+  findInState(workspace: string, addresses: string[]): Promise<string[]>;
   /** Reports a workspace's inventory settings. @returns the progress of its deliveries */
   configureInventory(workspace: string, settings: InventorySettings): Promise<InventoryOutbox>;
   /** Returns the record of a run's apply, or undefined if there is none. */
@@ -77,6 +86,12 @@ const ignoreNotFound = async <T>(work: Promise<T>): Promise<T | undefined> => {
     throw error;
   }
 };
+
+const orIfUnsupported = <T>(work: Promise<T>, fallback: T): Promise<T> =>
+  work.catch((error: unknown) => {
+    if (error instanceof ServerRefused && error.reason === 'UnknownRequest') return fallback;
+    throw error;
+  });
 
 /** Returns a client for the configured server, or undefined if none is configured. Connects on first use. */
 export function createIacServer(config: BridgeConfig): IacServer | undefined {
@@ -125,6 +140,15 @@ export function createIacServerClient(
     slot: (uid) => send('GET', state(uid, 'slot')),
     free: (uid, turn) => send('POST', state(uid, 'free'), { turn }),
     startEmpty: (uid) => send('POST', state(uid, 'start-empty'), {}),
+    keptVariables: (uid) => orIfUnsupported(send('GET', state(uid, 'kept')), { variables: [] }),
+    recordKeptVariables: (uid, of, recovery) => send('POST', state(uid, `kept/record/${of}`), { recovery }),
+    endKeptVariables: (uid, entries) => send('POST', state(uid, 'kept/end'), { entries }),
+    findInState: async (uid, addresses) =>
+      (
+        await orIfUnsupported(send<{ addresses: string[] }>('POST', state(uid, 'contains'), { addresses }), {
+          addresses,
+        })
+      ).addresses,
     configureInventory: (uid, settings) => send('PUT', inventoryOutboxPath(uid), settings),
     applyOf: async (uid) => {
       const id = operationId(uid, { kind: 'apply' });

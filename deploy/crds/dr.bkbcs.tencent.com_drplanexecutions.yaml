@@ -1236,6 +1236,9 @@ spec:
                                           phase:
                                             description: Last observed phase of the run.
                                             type: string
+                                          isBlocked:
+                                            description: Whether it waits for a user or for another run.
+                                            type: boolean
                                         required:
                                           - name
                                           - workspace

@@ -1583,6 +1583,9 @@ spec:
                                   type: boolean
                               required:
                                 - key
+                          keepVariables:
+                            description: Whether later runs of the workspace use these variables until the action is undone (default true).
+                            type: boolean
                           isDestroy:
                             description: Whether to destroy all resources (default false).
                             type: boolean

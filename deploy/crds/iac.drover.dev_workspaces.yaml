@@ -1142,6 +1142,75 @@ spec:
                       format: date-time
                   required:
                     - pending
+                keptVariables:
+                  description: Variables that DR plans have applied and that later runs use. At most 200 are listed.
+                  maxItems: 200
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      key:
+                        description: Name of the variable.
+                        maxLength: 253
+                        type: string
+                      variableType:
+                        description: Type of the variable.
+                        enum:
+                          - terraform
+                          - environment
+                        type: string
+                      execution:
+                        description: The DRPlanExecution that applied the value.
+                        maxLength: 253
+                        type: string
+                      plan:
+                        description: The DRPlan of that execution.
+                        maxLength: 253
+                        type: string
+                      run:
+                        description: The run whose spec has the value.
+                        maxLength: 253
+                        type: string
+                      since:
+                        description: When the value was applied.
+                        type: string
+                        format: date-time
+                      disputedBy:
+                        description: A failed or targeted run that has applied another value to some resources.
+                        maxLength: 253
+                        type: string
+                    required:
+                      - key
+                      - execution
+                      - plan
+                      - run
+                defaultServiceAccount:
+                  description: The installation's service account, if the spec names none.
+                  maxLength: 253
+                  type: string
+                lastFetch:
+                  description: The configuration from git or an archive, as a run last fetched it.
+                  type: object
+                  properties:
+                    run:
+                      description: The run that fetched it.
+                      maxLength: 253
+                      type: string
+                    source:
+                      description: Digest of spec.configuration and spec.workdir at that time.
+                      maxLength: 64
+                      type: string
+                    variables:
+                      description: Input variables that the root module declares.
+                      maxItems: 1000
+                      type: array
+                      items:
+                        maxLength: 253
+                        type: string
+                  required:
+                    - run
+                    - source
+                    - variables
                 drift:
                   description: Result of the last drift check.
                   type: object

@@ -42,6 +42,7 @@ const AREAS = [
     ),
   ],
   ['terraform-review', ofTerraform('action|adoption|adversary|cli|drift|inventory|review|run-details')],
+  ['terraform-plans', ofTerraform('plans')],
   ['terraform-runs', ofSystem('terraform')[1]],
   ['plans-actions', inFolders('actions', 'clusternet', 'recipes')],
   ['plans-access', inFolders('admission', 'permissions', 'security')],

@@ -213,6 +213,8 @@ export interface QueuedRun {
   workflowId: string;
   type: RunType;
   isReconcile: boolean;
+  /** It goes before the other waiting runs (T14.7). */
+  isEmergency?: true;
   createdAt: string;
 }
 

@@ -14,13 +14,18 @@ import {
 import type { ActivityDeps } from '../deps.js';
 import { checkSnapshot } from './check-snapshot.js';
 import type { SnapshotCheckDeps } from './check-snapshot.js';
+import type { WorkspaceInspector } from './preflight-workspace.js';
 
 /** Creates the activities that check a plan without running it. */
-export function createPreflightActivities(deps: ActivityDeps): PreflightActivities & ReadinessActivities {
+export function createPreflightActivities(
+  deps: ActivityDeps,
+  inspectWorkspace?: WorkspaceInspector,
+): PreflightActivities & ReadinessActivities {
   const { sealer } = deps;
   const verifier = createTaskVerifier(deps);
   const checkDeps: SnapshotCheckDeps = {
     kube: deps.kube,
+    inspectWorkspace,
     egress: deps.egress,
     controllerIdentity: deps.controllerIdentity,
     // A cache of its own, so that checks never evict the snapshot of a live run.

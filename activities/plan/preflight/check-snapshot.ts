@@ -22,10 +22,12 @@ import { quoteLiveText } from '../../../api/plan/quote-live-value.js';
 import { checkCoverage } from './coverage/check.js';
 import { judgeEmergency, withSurvivingProblems } from './emergency.js';
 import type { OutageForecast } from '../../../api/plan/schema/outage.js';
+import type { WorkspaceInspector } from './preflight-workspace.js';
 
 export interface SnapshotCheckDeps extends PlanAccountDeps {
   snapshots: SnapshotStore;
   egress: EgressPolicy;
+  inspectWorkspace?: WorkspaceInspector | undefined;
 }
 
 type Purpose = 'run' | 'readiness';
@@ -102,12 +104,12 @@ const withForecast = (outcome: Checked, outage: OutageForecast | undefined): Che
 
 async function checkReadiness(
   options: PreflightOptions,
-  { kube }: SnapshotCheckDeps,
+  { kube, inspectWorkspace }: SnapshotCheckDeps,
   outage: Awaited<ReturnType<typeof predictOutage>> | undefined,
 ): Promise<Checked> {
   const { snapshot } = options;
   const secretRoom = await readSecretRoom(kube, options.namespace, options.signal);
-  const actions = await predictRun({ ...options, secretRoom });
+  const actions = await predictRun({ ...options, secretRoom, inspectWorkspace });
   const notChecked = actions
     .flatMap(({ findings }) => findings)
     .find(({ level, reason }) => level === 'untried' && reason === SECRET_QUOTA)?.message;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { preflightWorkspace } from './preflight-workspace.js';
 
-function check(spec, runType = 'plan_and_apply') {
+async function check(spec, runType = 'plan_and_apply') {
   const workspace = { metadata: {}, spec, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
   const attempt = {
     action: { terraform: { workspaceRef: { name: 'dns' }, runType } },
@@ -9,7 +9,7 @@ function check(spec, runType = 'plan_and_apply') {
     task: { run: { namespace: 'ns' } },
     kube: { get: () => Promise.resolve(workspace) },
   };
-  return preflightWorkspace(attempt, { warnsOfWaits: true });
+  return (await preflightWorkspace(attempt, { inspect: () => Promise.resolve([]) }))[0];
 }
 
 it.each([

@@ -44,6 +44,7 @@ import { isTolerated, tolerate, toleratedCheckMs, warnOfToleratedOutputs } from 
 import type { CloudIdentity } from '../cloud/identity.js';
 import { checkCloudIdentity } from './cloud-identity.js';
 import type { SilenceCheck } from './silent-clusters.js';
+import type { WorkspaceInspector } from './preflight-workspace.js';
 
 export type { PreflightFinding } from '../../core/finding.js';
 export { listOwnEndpoints } from '../../core/own-endpoints.js';
@@ -75,6 +76,8 @@ export interface PreflightOptions {
   leaveOut?: ReadonlySet<string> | undefined;
   /** Adds findings to those of a step's dry run. */
   checkFurther?: (step: TriedStep) => Promise<PreflightFinding[]>;
+  /** Absent if this process does not serve Terraform runs. */
+  inspectWorkspace?: WorkspaceInspector | undefined;
   /** Its finding replaces all checks of a step. */
   checkSilence?: SilenceCheck;
   /** Once it is aborted, every remaining action has the problem `Timeout`. */
@@ -264,7 +267,7 @@ async function tryAction(local: Attempt, result: ActionPreflight, pass: Pass): P
   let tried: TriedStep | undefined;
   try {
     if (isStepType(type)) {
-      findings.push(await checkWorkflowStep(local, pass));
+      findings.push(...(await checkWorkflowStep(local, pass)));
       return;
     }
     const attempt = await connect(local, pass.targets);
@@ -296,13 +299,14 @@ async function tryAction(local: Attempt, result: ActionPreflight, pass: Pass): P
 /** Checks an action that workflow code executes itself. */
 async function checkWorkflowStep(
   attempt: Attempt,
-  { checkFurther }: Pick<PreflightOptions, 'checkFurther'>,
-): Promise<PreflightFinding> {
-  if (attempt.task.type === 'Terraform')
-    return preflightWorkspace(attempt, { warnsOfWaits: checkFurther !== undefined });
-  return attempt.task.type === 'Approval'
-    ? acceptedFinding('it waits for an answer, and changes nothing')
-    : untriedFinding('a nested plan has checks of its own');
+  { checkFurther, inspectWorkspace: inspect }: Pick<PreflightOptions, 'checkFurther' | 'inspectWorkspace'>,
+): Promise<PreflightFinding[]> {
+  if (attempt.task.type === 'Terraform') return preflightWorkspace(attempt, checkFurther && { inspect });
+  return [
+    attempt.task.type === 'Approval'
+      ? acceptedFinding('it waits for an answer, and changes nothing')
+      : untriedFinding('a nested plan has checks of its own'),
+  ];
 }
 
 /** Returns the attempt with the client for the action's cluster. */

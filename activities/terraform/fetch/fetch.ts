@@ -7,7 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { checkArchive } from '../../../api/terraform/source/archive.js';
-import { DEFAULT_REPOSITORY_MIB } from '../../../api/terraform/bounds.js';
+import { DEFAULT_REPOSITORY_MIB, MAX_DECLARED_VARIABLES } from '../../../api/terraform/bounds.js';
 import { toGitVariables } from '../../../api/terraform/source/git-credentials.js';
 import type { Variable } from '../../../api/terraform/operation/terms.js';
 import type { RunPin, RunSnapshot } from '../../../api/terraform/run-pin.js';
@@ -20,7 +20,7 @@ import type { EgressPolicy } from '../../core/egress.js';
 import type { IacServer } from '../iac-server.js';
 import { awaitServerResponse, refusedAnswer } from '../refusals.js';
 import { createAccountReader, type AccountReader, type ClusterReader } from './account.js';
-import { fetchSource, selectSource, type SourceContext } from './fetch-source.js';
+import { selectSource, type SourceContext } from './fetch-source.js';
 import { readGitCredentials } from './git-credentials.js';
 import { packArchive } from './pack.js';
 import { mayDownloadModules } from './references.js';
@@ -29,6 +29,11 @@ import { findStateFile, readRootModule } from './root-module.js';
 import { formatPaths } from './select-files.js';
 import type { SourceEntry } from './source.js';
 import { listMaskedEntries, resolveRunVariables, serializeVariables } from './variables.js';
+import { fetchSourceOrStandIn } from './stand-in.js';
+import { listDeclaredVariables, listUndeclared } from '../../../api/terraform/variables.js';
+import { describeUndeclared } from '../../../api/terraform/kept-variable-texts.js';
+import { cutText } from '../../../api/core/text.js';
+import type { TfRunUpdate } from '../../../workflows/terraform/contract/updates.js';
 
 export interface FetchDeps {
   server: IacServer;
@@ -88,19 +93,37 @@ const OTHER_ARCHIVE = 'an interrupted fetch has stored other files than the repo
 
 function toFetchAnswer({ specs }: RunPin, snapshot: RunSnapshot, omitted: string | undefined): FetchAnswer {
   const { lineage, serial, commit } = snapshot;
-  return { kind: 'fetched', lineage, serial, commit, vcs: describeRunVcs(specs, snapshot), omitted };
+  const vcs = describeRunVcs(specs, snapshot);
+  return { kind: 'fetched', lineage, serial, commit, vcs, omitted, warnings: listWarnings(snapshot.notes) };
+}
+
+function listWarnings({ fromLastApply, undeclared }: SourceNotes = {}): TfRunUpdate['warnings'] {
+  const warnings = [
+    { reason: 'LastAppliedConfiguration', message: fromLastApply } as const,
+    { reason: 'UndeclaredVariable', message: undeclared && describeUndeclared(undeclared) } as const,
+  ].flatMap(({ reason, message }) =>
+    message === undefined ? [] : { reason, message: cutText(message, 999, '…') },
+  );
+  return warnings.length === 0 ? undefined : warnings;
 }
 
 async function fetchAll(server: IacServer, context: SourceContext): Promise<FetchAnswer> {
   const { pin, specs, reader, earlier } = context;
   const { run } = pin;
   const source = selectSource(pin, specs);
-  const { entries, warnings, ...fetched } = await fetchSource(source, context);
+  const { entries, warnings, ...fetched } = await fetchSourceOrStandIn(server, source, context);
   const { leftOut } = throwIfRefusal(checkArchive(entries.map((entry) => ({ size: 0, ...entry }))));
   if (leftOut.length > 0)
     warnings.push(`left out state files and other files that an engine generates: ${formatPaths(leftOut)}`);
   const root = await readRootModule(entries, pin);
-  const notes = { ...fetched.notes, stateFile: findStateFile(fetched.allPaths, root.folder) };
+  const declared = listDeclaredVariables(root.files);
+  const undeclared = listUndeclared(specs.run.variables ?? [], declared);
+  const notes: SourceNotes = {
+    ...fetched.notes,
+    stateFile: findStateFile(fetched.allPaths, root.folder),
+    declared: declared.length > MAX_DECLARED_VARIABLES ? undefined : declared,
+    undeclared: undeclared.length === 0 ? undefined : undeclared,
+  };
   if (earlier === undefined || (specs.isPush === undefined && notes.newlyConverted !== undefined))
     throwIfNotesMatter(notes);
   const remote = await buildRemoteData(server, run, specs.remoteData, root);
@@ -114,7 +137,7 @@ async function fetchAll(server: IacServer, context: SourceContext): Promise<Fetc
   ];
   const variables = serializeVariables([
     ...own,
-    ...listMaskedEntries(own, remote.outputs, earlier?.secrets ?? []),
+    ...listMaskedEntries(own, remote.outputs, earlier, root.files),
   ]);
   const { digest, isOurs } = await server.storeArchive(run, archive);
   const snapshot = await server.makeSnapshot(run, {

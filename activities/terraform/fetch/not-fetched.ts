@@ -6,6 +6,9 @@ export class NotFetched extends Error {
   override readonly name = 'NotFetched';
 }
 
+/** Every attempt has failed, and none with a refusal from the host. */
+export class FetchExhausted extends OperationRefused {}
+
 const MAX_ATTEMPTS = 4;
 
 /**
@@ -24,7 +27,7 @@ export async function withFetchRetries<T>(
     } catch (error) {
       if (!(error instanceof NotFetched)) throw error;
       if (attempt === MAX_ATTEMPTS)
-        throw new OperationRefused({
+        throw new FetchExhausted({
           reason: 'FetchFailed',
           message: `${error.message} (tried ${MAX_ATTEMPTS} times)`,
         });

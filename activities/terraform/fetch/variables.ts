@@ -5,8 +5,14 @@ import type { VariableSpec } from '../../../api/terraform/schema/common.js';
 import { validateVariableName } from '../../../api/terraform/variables.js';
 import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
 import type { AccountReader } from './account.js';
-import { collectSecretValues, toMaskedEntries } from '../../../api/terraform/sensitive-values.js';
+import {
+  collectMaskedTexts,
+  toFormerParts,
+  toMaskedEntries,
+} from '../../../api/terraform/sensitive-values.js';
 import type { OutputTexts } from '../../../api/terraform/state/outputs.js';
+import type { EarlierRuns } from '../../../api/terraform/source/notes.js';
+import type { ConfigFile } from '../../../api/terraform/source/config-scan.js';
 
 /**
  * Resolves and sorts the workspace's variables. A run variable overrides the workspace variable with the same type and
@@ -28,12 +34,13 @@ export async function resolveRunVariables(
 
 /**
  * Lists the secrets of a run that are not among its variables. A former secret that the run now gets as an ordinary
- * value is none any more.
+ * value, or that its root module spells out, is none any more. Its entry tells the server so.
  */
 export function listMaskedEntries(
   variables: readonly Variable[],
   remote: readonly OutputTexts[],
-  former: readonly string[],
+  { secrets = [], secretParts = [] }: Partial<EarlierRuns> = {},
+  root: readonly ConfigFile[] = [],
 ): Variable[] {
   const outputs = toMaskedEntries(
     'remote',
@@ -47,13 +54,18 @@ export function listMaskedEntries(
       remote.flatMap(({ plain }) => plain),
     ),
   ];
-  const current = new Set(collectSecretValues(all.map((variable) => ({ ...variable, sensitive: true }))));
+  const current = new Set(collectMaskedTexts(all.map((variable) => ({ ...variable, sensitive: true }))));
+  const isFormer = (value: string): boolean =>
+    !current.has(value) && !root.some(({ text }) => text.includes(JSON.stringify(value)));
+  const stillSecret = new Set(collectMaskedTexts([...variables, ...outputs]));
+  const revealed = [...secrets, ...secretParts].filter(
+    (value) => !isFormer(value) && !stillSecret.has(value),
+  );
   return [
     ...outputs,
-    ...toMaskedEntries(
-      'former',
-      former.filter((text) => !current.has(text)),
-    ),
+    ...toMaskedEntries('former', secrets.filter(isFormer)),
+    ...toFormerParts(secretParts.filter(isFormer)),
+    ...toMaskedEntries('former', revealed).map((entry) => ({ ...entry, sensitive: false })),
   ];
 }
 

@@ -14,6 +14,18 @@ const PAGE_SIZE = 10;
 const MAX_PAGES = 250;
 const FENCE = '```';
 
+export const buildCommentHead = ({
+  namespace,
+  workspaceName,
+  commit,
+  description,
+}: Pick<CommitStatusTask, 'namespace' | 'workspaceName' | 'commit' | 'description'>): string =>
+  [
+    `<!-- drover/${namespace}/${workspaceName} -->`,
+    `**Workspace \`${namespace}/${workspaceName}\`** at ${commit}`,
+    `\`${description}\``,
+  ].join('\n\n');
+
 export function buildPlanComment(
   {
     namespace,
@@ -21,7 +33,8 @@ export function buildPlanComment(
     commit,
     description,
     ofRun: run,
-  }: Pick<CommitStatusTask, 'namespace' | 'workspaceName' | 'commit' | 'description' | 'ofRun'>,
+    notes = [],
+  }: Pick<CommitStatusTask, 'namespace' | 'workspaceName' | 'commit' | 'description' | 'ofRun' | 'notes'>,
   plan: PlanExcerpt | undefined,
   link: string | undefined,
 ): string {
@@ -29,9 +42,8 @@ export function buildPlanComment(
   const text = toInertLines(plan?.text ?? '');
   const shown = cutText(text, MAX_PLAN_CHARACTERS, '');
   return [
-    `<!-- drover/${namespace}/${workspaceName} -->`,
-    `**Workspace \`${namespace}/${workspaceName}\`** at ${commit}`,
-    `\`${description}\``,
+    buildCommentHead({ namespace, workspaceName, commit, description }),
+    ...notes.map((note) => `\`The run ${note}\``),
     plan === undefined
       ? `There is no plan text. For the cause, run ${command('describe')}.`
       : `<details><summary>Plan</summary>\n\n${FENCE}\n${shown}\n${FENCE}\n\n</details>`,
@@ -61,6 +73,7 @@ export async function upsertComment(
   provider: CommitStatusTask['provider'],
   pullRequest: number,
   body: string,
+  { mayCreate = true } = {},
 ): Promise<void> {
   const { repository } = api.urls;
   const list =
@@ -69,6 +82,7 @@ export async function upsertComment(
       : `${repository}/issues/${pullRequest}/comments`;
   const [method, edit] = provider === 'gitlab' ? ['PUT', list] : ['PATCH', `${repository}/issues/comments`];
   const id = await findOwnComment(api, provider, list, body.slice(0, body.indexOf('\n')));
+  if (id === undefined && !mayCreate) return;
   const answer = await (id === undefined
     ? api.call('POST', list, { body })
     : api.call(method, `${edit}/${id}`, { body }));

@@ -37,6 +37,12 @@ const terraformActionSchema = z
       .max(100)
       .optional()
       .describe("Run variables, which override the workspace's. May contain placeholders."),
+    keepVariables: z
+      .boolean()
+      .optional()
+      .describe(
+        'Whether later runs of the workspace use these variables until the action is undone (default true).',
+      ),
     isDestroy: z.boolean().optional().describe('Whether to destroy all resources (default false).'),
     undo: z
       .enum(['None', 'Destroy'])
@@ -63,6 +69,7 @@ export const terraform = {
       .extend({
         workspace: z.string().describe('Name of the Workspace.'),
         phase: z.string().describe('Last observed phase of the run.'),
+        isBlocked: z.boolean().optional().describe('Whether it waits for a user or for another run.'),
       })
       .optional()
       .describe('Terraform: the run.'),

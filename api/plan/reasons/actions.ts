@@ -231,6 +231,14 @@ export const SYSTEM_ACTIONS = {
   reasons: {
     ApplyUnknown: ['It is unknown what the Terraform apply changed.', TERRAFORM],
     ApprovalTimeout: ['The Terraform plan was not approved in time.', 'Run the action again.'],
+    LastAppliedConfiguration: [
+      'The git host was silent, so an Emergency run used the configuration of the last apply.',
+      'Run the workspace when the host is back.',
+    ],
+    UndeclaredVariable: [
+      'The configuration does not declare a variable that the Terraform action sets, so its value has no effect.',
+      'Correct its name in the action, or declare it.',
+    ],
     NotAllMoved: [
       'Some applications of an evacuation, or of its undo, did not move.',
       'Fix those that the message names, then retry the action or revert again.',

@@ -5,6 +5,7 @@ import type { ActionFinding } from '../schema/preflight.js';
 import type { DRPlanExecutionStatus } from '../types.js';
 import { findConditionsNeedingAttention } from './conditions.js';
 import { listOutageProblems } from './outage.js';
+import { listPlacedActions } from '../undo/placed-actions.js';
 
 /** Reasons of `Progressing=False` that a wait already describes. */
 const WAIT_REASONS = new Set(['Paused', 'PausedByUser', 'AwaitingApproval', 'Holding']);
@@ -32,10 +33,21 @@ export function listRunProblems(
   return failuresFirst([
     ...listOutageProblems(status),
     ...causes,
+    ...(isTerminalExecution(status.phase) ? [] : listBlockedTerraformActions(status)),
     ...(status.preflight?.findings ?? []).map(findingProblem),
     ...conditions,
   ]);
 }
+
+const listBlockedTerraformActions = ({ stageStatuses = [] }: DRPlanExecutionStatus): ViewProblem[] =>
+  listPlacedActions(stageStatuses)
+    .filter(({ status }) => status.phase === 'Running' && status.outputs?.run?.isBlocked === true)
+    .map(({ position, name, status }) => ({
+      subject: `Action "${name}" waits`,
+      step: position,
+      tone: 'warning',
+      message: status.message ?? '',
+    }));
 
 const OUTCOMES: Record<string, string> = { Failed: 'failed', Succeeded: 'has a warning' };
 

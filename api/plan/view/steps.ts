@@ -34,7 +34,9 @@ function toStep(item: Item, place: Pick<ViewStep, 'id' | 'parent' | 'level' | 'n
     phase,
     tone:
       (phase === 'Skipped' && NOTABLE_SKIPS.has(reason)) ||
-      ['NoEvidence', 'OtherPod', 'ShellMissing'].includes(reason ?? '')
+      ['NoEvidence', 'OtherPod', 'ShellMissing', 'UndeclaredVariable', 'LastAppliedConfiguration'].includes(
+        reason ?? '',
+      )
         ? 'warning'
         : toneOfPhase(phase),
     start: item.startTime,

@@ -78,7 +78,7 @@ export interface Variable {
   value: string;
   /**
    * The engine receives only the first two as variables. `git` marks the credentials for modules (T23.3), `remote` a
-   * sensitive output of another workspace, and `former` a secret of the last apply (T5.5).
+   * sensitive output of another workspace, and `former` an earlier secret that the state contains (T5.5).
    */
   variableType: 'terraform' | 'environment' | 'git' | 'remote' | 'former';
   /** `hcl` is an HCL expression, and `auto` depends on the declared type. Both are only for `terraform` variables. */

@@ -7,6 +7,7 @@ import { logLevelField } from './engine-options.js';
 import { reviewStatusFields } from './review.js';
 import { inDoubtSchema } from './workspace.js';
 import { commitStatusSchema, revisionSchema, runVcsStatusSchema } from './vcs.js';
+import { runKeptVariablesField } from './kept-variables.js';
 
 /** Phases of a run (T4.1). */
 export const RUN_PHASES = [
@@ -136,8 +137,8 @@ export const runSpecSchema = z
         message: 'isDestroy cannot be used with type drift_check',
       },
       {
-        rule: "!has(self.reconcile) || !self.reconcile || ((!has(self.type) || self.type == 'plan_and_apply') && !has(self.targets))",
-        message: 'reconcile requires type plan_and_apply and no targets, because it must cover all resources',
+        rule: "!has(self.reconcile) || !self.reconcile || !has(self.type) || self.type == 'plan_and_apply'",
+        message: 'reconcile requires type plan_and_apply',
       },
       {
         rule: "!has(self.refreshOnly) || !self.refreshOnly || !(has(self.replace) || (has(self.isDestroy) && self.isDestroy) || (has(self.reconcile) && self.reconcile) || (has(self.type) && self.type == 'drift_check'))",
@@ -187,12 +188,14 @@ const resourceSchema = z.object({
 const triggerSchema = z.object({
   name: qualifiedName('RunTrigger'),
   target: z.string().max(MAX_QUALIFIED_NAME).describe('Workspace in which a run is started.'),
-  status: z.enum(['pending', 'triggered', 'skipped', 'failed']).describe('Outcome of the trigger.'),
+  status: z
+    .enum(['pending', 'held', 'triggered', 'skipped', 'failed'])
+    .describe('Outcome of the trigger. It is held while a later action of a DR plan may apply its target.'),
   targetRun: z.string().max(253).optional().describe('Name of the triggered run.'),
   temporarilyDisabled: z.boolean().optional().describe('Whether a user disabled the trigger for this run.'),
   disabledBy: z.string().max(512).optional().describe('User who disabled the trigger.'),
   disabledAt: time('When the trigger was disabled.'),
-  errorMessage: z.string().max(1000).optional().describe('Why the trigger failed or was skipped.'),
+  errorMessage: z.string().max(1000).optional().describe('Why the trigger is held, failed or was skipped.'),
 });
 
 const deliverySchema = z.object({
@@ -289,6 +292,24 @@ export const runStatusSchema = z
       .max(200)
       .optional()
       .describe('Resources that may or may not exist after apply_unknown.'),
+    keptVariables: runKeptVariablesField,
+    warnings: z
+      .array(
+        z.object({
+          reason: z.enum(['UndeclaredVariable', 'LastAppliedConfiguration']).describe('Kind of the warning.'),
+          message: z.string().max(1000).describe('What happened, and what to do.'),
+        }),
+      )
+      .max(10)
+      .optional()
+      .describe("Warnings about the run's inputs."),
+    lastKill: z
+      .object({
+        request: z.string().max(253).describe('ID of the request.'),
+        refusal: z.string().max(1000).optional().describe('Why it was refused. Absent if it was accepted.'),
+      })
+      .optional()
+      .describe('Result of the last request to kill the engine.'),
     host: z.string().max(253).optional().describe('Host or Job that runs or ran the engine.'),
     engineVersion: z.string().max(64).optional().describe('Version of the engine that created the plan.'),
     vcs: runVcsStatusSchema.optional(),

@@ -16,6 +16,8 @@ import { inventorySpecSchema, inventoryStatusSchema } from './inventory.js';
 import { engineOptionFields } from './engine-options.js';
 import { jobPodFields } from '../../core/schemas/pod-fields.js';
 import { identifier } from './generated.js';
+import { workspaceKeptVariablesField } from './kept-variables.js';
+import { MAX_DECLARED_VARIABLES } from '../bounds.js';
 
 /** The states of a workspace, derived from its latest run (T3.6). */
 export const WORKSPACE_STATES = [
@@ -337,6 +339,23 @@ export const workspaceStatusSchema = z
     vcs: workspaceVcsStatusSchema.optional(),
     waitingRuns: z.int().min(0).optional().describe('Number of queued runs.'),
     inventory: inventoryStatusSchema.optional(),
+    keptVariables: workspaceKeptVariablesField,
+    defaultServiceAccount: z
+      .string()
+      .max(253)
+      .optional()
+      .describe("The installation's service account, if the spec names none."),
+    lastFetch: z
+      .object({
+        run: z.string().max(253).describe('The run that fetched it.'),
+        source: z.string().max(64).describe('Digest of spec.configuration and spec.workdir at that time.'),
+        variables: z
+          .array(z.string().max(253))
+          .max(MAX_DECLARED_VARIABLES)
+          .describe('Input variables that the root module declares.'),
+      })
+      .optional()
+      .describe('The configuration from git or an archive, as a run last fetched it.'),
     drift: z
       .object({
         hasDrift: z.boolean().describe('Whether drift was detected.'),

@@ -1,4 +1,8 @@
 /** What a fetch has found out about its source, and what it needs to know about earlier runs (T23, T24.11). */
+import { createHash } from 'node:crypto';
+import { canonicalJson } from '../../core/json.js';
+import type { WorkspaceSpec } from '../schema/workspace.js';
+import { normalizeWorkdir } from './workdir.js';
 
 /** Stored in the snapshot. Each text names the files that it is about. */
 export interface SourceNotes {
@@ -16,6 +20,11 @@ export interface SourceNotes {
   isOffBranch?: boolean | undefined;
   /** The commit of a pull request lacks commits of its base. */
   isBehind?: boolean | undefined;
+  /** The input variables of the root module, and those of the run that are not among them. */
+  declared?: string[] | undefined;
+  undeclared?: string[] | undefined;
+  /** The git host was silent, so the files are those of the last apply (T14.7). */
+  fromLastApply?: string | undefined;
 }
 
 /** A run from git that has started an apply, or found that the state matches its commit. */
@@ -37,4 +46,16 @@ export interface EarlierRuns {
   lastApply?: { notes?: SourceNotes | undefined } | undefined;
   /** The secrets of earlier applies that the state still contains. */
   secrets: string[];
+  /** Further fields of those secrets, which withhold no output. */
+  secretParts?: string[];
+  /** For an Emergency run: the last apply, if its files may stand in for the repository (T14.7). */
+  standIn?:
+    | { run: string; name: string; commit: string; commitMessage?: string; notes?: SourceNotes }
+    | undefined;
 }
+
+/** Identifies where a workspace's root module comes from. */
+export const digestOfSource = ({ configuration, workdir }: WorkspaceSpec): string =>
+  createHash('sha256')
+    .update(canonicalJson([configuration, normalizeWorkdir(workdir)]))
+    .digest('hex');

@@ -29,6 +29,9 @@ async function readRawOutputs(state: AsyncIterable<Uint8Array>): Promise<RawOutp
 /** The strings and numbers in the outputs of a state. */
 export type OutputTexts = Record<'sensitive' | 'plain', string[]>;
 
+export const readOutputTexts = async (state: AsyncIterable<Uint8Array>): Promise<string[]> =>
+  (await readRawOutputs(state)).flatMap(({ json }) => listKeysAndStrings(JSON.parse(json)));
+
 export const readOutputSecrets = async (state: AsyncIterable<Uint8Array>): Promise<string[]> =>
   listSecrets(await readRawOutputs(state));
 

@@ -17,11 +17,13 @@ import {
   requiredText,
   toAnnotationWrites,
   toPermission,
+  toTables,
 } from '../../core/view/parts.js';
 import { TERRAFORM_GROUP, TERRAFORM_KIND_NAMES } from '../kind-names.js';
 import type { Workspace, WorkspaceStatus } from '../schema/workspace.js';
 import { readLineInput } from './operations.js';
 import { toInDoubtTables, toRequestTables } from './tables.js';
+import { formatReleaseCommand, formatVariableNames } from '../kept-variable-texts.js';
 
 const STATE_TONES = new Map<string, Tone>([
   ['planning', 'running'],
@@ -73,6 +75,7 @@ export function buildWorkspaceView(workspace: Workspace): ViewModel {
     links: toLinks('Current run', 'TerraformRun', status.currentRun),
     tables: [
       ...toInDoubtTables(status.inDoubt),
+      ...toKeptVariableTables(workspace),
       ...toDriftTables(status),
       ...toConditionTables(status.conditions ?? []),
       ...toRequestTables(metadata),
@@ -126,6 +129,18 @@ function describeDrift(drift: NonNullable<WorkspaceStatus['drift']>): string {
   return `${driftCount} of ${totalResources ?? 'its'} resources differ from the state`;
 }
 
+const toKeptVariableTables = ({ metadata, status: { keptVariables = [] } = {} }: Workspace): ViewTable[] =>
+  toTables({
+    id: 'kept',
+    title: 'Kept variables',
+    columns: ['Variable', 'Execution', 'Run', 'Since', 'Disputed by'],
+    rows: keptVariables.map(({ key, execution, run, since = '', disputedBy }) => ({
+      cells: [key, execution, run, since, disputedBy ?? ''],
+      tone: disputedBy === undefined ? undefined : 'warning',
+    })),
+    note: `Runs use these values until their undo, or until: ${formatReleaseCommand(metadata, keptVariables)}`,
+  });
+
 function toDriftTables({ drift }: WorkspaceStatus): ViewTable[] {
   if (drift?.hasDrift !== true) return [];
   const { resources = [], driftCount = 0 } = drift;
@@ -152,6 +167,7 @@ function listWorkspaceFacts({ spec, status = {} }: Workspace): ViewFact[] {
     'Lock held by': lock && `${lock.kind} ${holder}${lock.reason === undefined ? '' : `: ${lock.reason}`}`,
     'Locked since': lock?.since,
     'Queued runs': waitingRuns === undefined || waitingRuns === 0 ? undefined : String(waitingRuns),
+    Keeps: status.keptVariables && formatVariableNames(status.keptVariables),
     Drift: drift && describeDrift(drift),
     'Last drift check': drift?.lastCheckAt,
     Commit: status.vcs?.commit,

@@ -18,13 +18,13 @@ export interface TfRequest {
   changeCause?: string | undefined;
 }
 
-/** Shows the request, asks the user for confirmation and then submits it. */
+/** Shows the request, asks the user for confirmation and then submits it. @returns the object as written */
 export async function confirmAndSubmitTfRequest(
   context: CommandContext,
   cluster: ClusterConnection,
   request: TfRequest,
   { intent, yes }: { intent: ConfirmationPrompt; yes: boolean },
-): Promise<void> {
+): Promise<TfObjectOf[TfKind]> {
   const { terminal } = context;
   await confirmAction(
     terminal,
@@ -56,4 +56,5 @@ export async function confirmAndSubmitTfRequest(
     );
   }
   terminal.note(`submitted ${request.verb} request for ${cluster.namespace}/${request.name}`);
+  return written;
 }

@@ -16,6 +16,7 @@ import { addTfState } from './commands/state.js';
 import { addTfStop } from './commands/stop.js';
 import { addTfTest } from './commands/test.js';
 import { addInspectCommands } from '../inspect/commands/shared.js';
+import { addTfReleaseVariables } from './commands/release-variables.js';
 
 /** `drover tf …`: all commands for Terraform runs. */
 export function addTf(program: Command, perform: CommandRunner): void {
@@ -32,7 +33,16 @@ export function addTf(program: Command, perform: CommandRunner): void {
   for (const add of [addTfShow, addTfLogs, addTfOutput, addTfResources, addTfTriggersAndDeliveries])
     add(tf, perform);
   tf.commandsGroup('Workspaces:');
-  for (const add of [addTfLock, addTfState, addTfAdopt, addTfEnv, addTfTest, addTfImport]) add(tf, perform);
+  for (const add of [
+    addTfLock,
+    addTfReleaseVariables,
+    addTfState,
+    addTfAdopt,
+    addTfEnv,
+    addTfTest,
+    addTfImport,
+  ])
+    add(tf, perform);
   addExamples(tf, [
     ['tf run network', 'plan a workspace and wait for approval'],
     ['tf show network-x7k2p', 'read the plan of a run'],

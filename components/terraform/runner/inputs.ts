@@ -1,7 +1,7 @@
 /** Downloads the inputs of an operation into its folder (T8.1). */
 import { readFile, rename } from 'node:fs/promises';
 import { errorMessage } from '../../../api/core/errors.js';
-import { collectSecretValues } from '../../../api/terraform/sensitive-values.js';
+import { collectMaskedTexts } from '../../../api/terraform/sensitive-values.js';
 import type { ArtifactName, Variable } from '../../../api/terraform/operation/terms.js';
 import type { OperationContext } from './context.js';
 import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
@@ -68,6 +68,6 @@ export async function fetchVariables(context: OperationContext): Promise<Variabl
   // Recovery redacts the log with this file, also after a power loss.
   await writeDurably(path, content);
   const variables = JSON.parse(content) as Variable[];
-  for (const text of collectSecretValues(variables)) context.secrets.add(text);
+  for (const text of collectMaskedTexts(variables)) context.secrets.add(text);
   return variables;
 }

@@ -56,7 +56,7 @@ async function sweepRuns(documents: WorkspaceDocuments, now: number): Promise<vo
   for (const { key, row } of await documents.list<PinRow>('pin')) {
     const { run, endedAt, isGone } = row;
     if (isGone === true || endedAt === undefined) continue;
-    if (Date.parse(endedAt) < now - LARGE_FILES_MS) await dropLargeFiles(documents, run);
+    if (Date.parse(endedAt) < now - LARGE_FILES_MS) await dropLargeFiles(documents, run, run === lastApply);
     if (run === lastApply || Date.parse(endedAt) >= now - RUN_MS) continue;
     await deleteRunData(documents, run);
     // Leave a tombstone so that the run is never pinned again.
@@ -64,11 +64,19 @@ async function sweepRuns(documents: WorkspaceDocuments, now: number): Promise<vo
   }
 }
 
-/** A week of copies of a large repository would fill the store, and its commit names the same files. */
-async function dropLargeFiles(documents: WorkspaceDocuments, run: string): Promise<void> {
+/**
+ * A week of copies of a large repository would fill the store, and its commit names the same files. An Emergency run may
+ * need those of the last apply (T14.7).
+ */
+async function dropLargeFiles(
+  documents: WorkspaceDocuments,
+  run: string,
+  isLastApply: boolean,
+): Promise<void> {
   const archive = await documents.get<ArtifactRow>(`artefact/${run}/archive`);
   if (archive === undefined || archive.bytes <= LARGE_BYTES) return;
-  for (const name of ['archive', 'planDirectory']) await dropArtefact(documents, `artefact/${run}/${name}`);
+  await dropArtefact(documents, `artefact/${run}/planDirectory`);
+  if (!isLastApply) await dropArtefact(documents, `artefact/${run}/archive`);
 }
 
 async function deleteRunData(documents: WorkspaceDocuments, run: string): Promise<void> {

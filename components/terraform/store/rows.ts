@@ -27,6 +27,8 @@ export interface WorkspaceRow {
   object?: { namespace: string; name: string };
   /** Set if a user has locked the workspace. The slot is not granted, and no apply starts (T3.2). */
   locked?: { reason: string; since: string };
+  /** Whether the Workspace has secret variables. */
+  hasSecrets?: boolean | undefined;
   /** Increases with every grant and never decreases. */
   turn: number;
   held?: SlotHolding;

@@ -27,7 +27,11 @@ export interface SlotStore {
   /** Records the Workspace's namespace and name, and whether a user has locked it. Creates the record if needed. */
   describe(
     workspace: string,
-    what: { object: { namespace: string; name: string }; locked?: { reason: string } },
+    what: {
+      object: { namespace: string; name: string };
+      locked?: { reason: string };
+      hasSecrets?: boolean | undefined;
+    },
   ): Promise<WorkspaceRow>;
   /** Records that the workspace declines the state of a former workspace of the same name. */
   startEmpty(workspace: string): Promise<WorkspaceRow>;
@@ -93,10 +97,11 @@ export function createSlotStore(transact: Transact, now: () => Date): SlotStore 
     slot: (workspace) => transact(workspace, (documents) => documents.workspaceRow()),
     locate: (workspace, object) =>
       change(workspace, (row) => (row.object === undefined ? { ...row, object } : row)),
-    describe: (workspace, { object, locked }) =>
+    describe: (workspace, { object, locked, hasSecrets }) =>
       change(workspace, ({ locked: before, ...row }) => ({
         ...row,
         object,
+        hasSecrets,
         ...(locked !== undefined && { locked: { reason: locked.reason, since: before?.since ?? since() } }),
       })),
     startEmpty: (workspace) => change(workspace, (row) => ({ ...row, startsEmpty: true })),

@@ -16,6 +16,7 @@ import { createTaskStore, type TaskStore } from './tasks.js';
 import { createVersionStore, type VersionStore } from './versions.js';
 import { createCommitStore, type CommitStore } from './commits.js';
 import { createNoticeStore, type NoticeStore } from './notices.js';
+import { createWorkspaceNoteStore, type WorkspaceNoteStore } from './workspace-notes.js';
 
 /** Methods throw `StoreRefused` when they reject a request, and `StoreUnavailable` while the backend is unreachable. */
 export interface StateStore {
@@ -28,6 +29,7 @@ export interface StateStore {
   inventory: InventoryStore;
   commits: CommitStore;
   notices: NoticeStore;
+  notes: WorkspaceNoteStore;
   contents: ContentStore;
   /**
    * Calls the listener after this process changes an operation or the tasks of a run. @returns a function that
@@ -91,6 +93,7 @@ export async function openStateStore(options: {
     inventory: createInventoryStore(transact, now),
     commits: createCommitStore(transact, now),
     notices: createNoticeStore(backend, transact, now),
+    notes: createWorkspaceNoteStore(transact),
     contents,
     onChange(id, listener) {
       changes.on(id, listener);

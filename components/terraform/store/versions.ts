@@ -17,6 +17,14 @@ export interface NewState {
   resourceCount: number;
 }
 
+export interface UserWrite {
+  lock: string;
+  user: string;
+  rollbackOf?: number;
+  /** Allows a state of another lineage. */
+  replacesLineage?: boolean;
+}
+
 export interface VersionStore {
   /** Returns the latest final version. */
   newest(workspace: string): Promise<VersionRow | undefined>;
@@ -38,11 +46,7 @@ export interface VersionStore {
    *
    * @throws StoreRefused `NotHolder`, `StateRefused`
    */
-  addByUser(
-    workspace: string,
-    by: { lock: string; user: string; rollbackOf?: number },
-    state: NewState,
-  ): Promise<VersionRow>;
+  addByUser(workspace: string, by: UserWrite, state: NewState): Promise<VersionRow>;
 }
 
 export function createVersionStore(
@@ -199,7 +203,7 @@ async function finalizeVersion(
 
 async function addByUser(
   documents: WorkspaceDocuments,
-  { lock, user, rollbackOf }: { lock: string; user: string; rollbackOf?: number },
+  { lock, user, rollbackOf, replacesLineage = false }: UserWrite,
   state: NewState,
   now: () => Date,
 ): Promise<VersionRow> {
@@ -210,8 +214,15 @@ async function addByUser(
   if (row.held.user !== user) throw new StoreRefused('NotHolder', `lock ${lock} belongs to ${row.held.user}`);
   const newest = await readLatestFinalVersion(documents, row);
   if (newest?.content.digest === state.content.digest) return newest;
-  checkNoConflict(state.facts, newest?.facts);
-  if (newest !== undefined && newest.facts.serial === state.facts.serial)
+  const isOtherLineage = newest !== undefined && newest.facts.lineage !== state.facts.lineage;
+  if (isOtherLineage && !replacesLineage)
+    throw new StoreRefused(
+      'StateRefused',
+      `${describeConflict(state.facts, newest.facts)}; to replace it, use "drover tf state ${rollbackOf === undefined ? 'push' : 'rollback'}" with --replace-lineage`,
+    );
+  const predecessor = isOtherLineage ? undefined : newest?.facts;
+  checkNoConflict(state.facts, predecessor);
+  if (predecessor?.serial === state.facts.serial)
     throw new StoreRefused(
       'StateRefused',
       `the state has the same serial ${state.facts.serial} as the stored one, but different content`,

@@ -7,10 +7,27 @@ import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
 import type { RevertEnd } from '../status/revert-end.js';
 import { listAttemptsLeftBy } from './attempts.js';
 import type { EffectDeps } from './load.js';
+import type { DrDeps } from '../types.js';
 
 type UndoEnd = FinishUpdate & Pick<RevertEnd, 'stillInEffect'>;
 
-export async function withWhatUndoLeaves(deps: EffectDeps, update: FinishUpdate): Promise<UndoEnd> {
+export async function withWhatUndoLeaves(
+  deps: EffectDeps & Pick<DrDeps, 'describeKeptVariables'>,
+  update: FinishUpdate,
+): Promise<UndoEnd> {
+  const end = await withRemainingEffects(deps, update);
+  const { run, rolledBack } = update;
+  if (run.target === undefined && rolledBack === undefined) return end;
+  const { graph } = deps.caches;
+  const undone = graph.find(run.namespace, run.target ?? run);
+  const family = undone === undefined ? [] : listFamily(graph, run.namespace, listPartLinks(undone), 'chain');
+  const kept = await deps.describeKeptVariables?.(run.namespace, ({ execution }) =>
+    family.some(({ metadata }) => metadata.name === execution),
+  );
+  return { ...end, message: [end.message, ...(kept ?? [])].join('; ') };
+}
+
+async function withRemainingEffects(deps: EffectDeps, update: FinishUpdate): Promise<UndoEnd> {
   const { run, phase, message, rolledBack, unreverted = [] } = update;
   if (rolledBack?.complete === true) {
     const work = describeNestedWork(deps, update);

@@ -44,7 +44,8 @@ export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nes
   async function poll(request: NestedTask, body: ActionBody): Promise<NestedState> {
     const { task } = request;
     try {
-      const { action, scope, custom } = resolveActionScope(task, body);
+      const resolved = resolveActionScope(task, body);
+      const { action, scope, custom } = resolved;
       const isTerraform = action.type === 'Terraform';
       if (task.direction === 'undo' && !custom)
         return await (isTerraform
@@ -57,7 +58,7 @@ export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nes
           : evaluateActionWhen(action.when, task, scope);
       if (unmet !== undefined) return stateWhenUnmet(unmet);
       return await (isTerraform
-        ? pollTerraformAction(runs, request, action, scope)
+        ? pollTerraformAction(runs, request, resolved)
         : pollNestedExecute(objects, request, action, scope));
     } catch (error) {
       if (error instanceof RenderError)

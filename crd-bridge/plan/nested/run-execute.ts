@@ -15,6 +15,12 @@ import {
   terraformWaitingState,
 } from './run-outcome.js';
 import type { NestedRunObjects } from './run-objects.js';
+import type { ActionInScope } from '../../../api/plan/actions/action-scope.js';
+import { findForwardRuns } from './forward-runs.js';
+import { withLeftovers } from './run-leftovers.js';
+import type { RunPurpose } from './run-origin.js';
+import { isRollbackHook } from '../../../api/plan/order/hooks.js';
+import { findCondition } from '../../core/status/conditions.js';
 
 /**
  * Advances a Terraform action by one step: creates its TerraformRun, reports that it is still running, or reports its
@@ -23,22 +29,38 @@ import type { NestedRunObjects } from './run-objects.js';
 export async function pollTerraformAction(
   objects: NestedRunObjects,
   request: NestedTask,
-  action: Action,
-  scope: RenderScope,
+  { action, scope, undoneAction }: ActionInScope,
 ): Promise<NestedState> {
   const { task, knownRun, stop = false } = request;
   const { run } = task;
   const { name, key } = identifyNestedRun(task);
   const found = await objects.find(run.namespace, { name, key }, run);
-  if (found.run !== undefined) return followTerraformRun(objects, run, found.run, stop);
+  const listForward = async (): Promise<TerraformRun[]> =>
+    undoneAction?.terraform === undefined ? [] : (await findForwardRuns(objects, request)).runs;
+  if (found.run !== undefined) {
+    const state = await followTerraformRun(objects, run, found.run, stop);
+    if (state.kind === 'waiting') return state;
+    for (const warning of found.run.status?.warnings ?? []) objects.warn(task, warning);
+    return undoneAction === undefined
+      ? state
+      : withLeftovers(objects, { task, undo: found.run, forward: await listForward(), stop }, state.outcome);
+  }
   if (knownRun?.uid !== undefined)
     return handleDeletedTerraformRun(objects, run, { ...knownRun, uid: knownRun.uid });
   if (found.taken) return terraformFailedState(terraformRunNameTaken(name));
   if (stop) return terraformFailedState({ reason: 'Cancelled', message: 'no run was created' });
-  const spec = buildRunSpec(action, scope, run);
+  // What a drill has only planned must not be undone for real.
+  const undoesPlan =
+    (undoneAction?.terraform !== undefined || isRollbackHook(action)) && (await objects.isOfDrill(task));
+  const spec = buildRunSpec(action, scope, run, run.runMode === 'Drill' || undoesPlan);
   const refusal = checkWorkspaceName(run, spec);
   if (refusal !== undefined) return terraformFailedState(refusal);
-  const created = await objects.create(task, { name, key, spec });
+  // The definition stands in for a run that has been deleted.
+  const purpose: RunPurpose =
+    undoneAction === undefined
+      ? { kind: 'action', action }
+      : { kind: 'undo', undone: (await listForward())[0]?.spec ?? undoneAction.terraform ?? {} };
+  const created = await objects.create(task, { name, key, spec, purpose });
   return 'reason' in created
     ? terraformFailedState(created)
     : followTerraformRun(objects, run, created, false);
@@ -53,12 +75,12 @@ export async function followTerraformRun(
 ): Promise<NestedState> {
   if (isTerminalRunPhase(run.status?.phase)) return { kind: 'ended', outcome: terraformRunOutcome(run) };
   if (stop) await objects.cancel(parent, run);
-  const awaitsApproval = run.status?.phase === 'apply_pending';
-  const { namespace = '' } = run.metadata;
-  const workspace = awaitsApproval
-    ? await objects.workspace(namespace, run.spec.workspaceRef.name)
-    : undefined;
-  return terraformWaitingState(run, { workspace, stop });
+  const { namespace = '', name } = run.metadata;
+  const waits = findCondition(run.status?.conditions, 'Progressing')?.status === 'False';
+  const workspace = waits ? await objects.workspace(namespace, run.spec.workspaceRef.name) : undefined;
+  const { currentRun = name } = workspace?.status ?? {};
+  const current = currentRun === name ? undefined : await objects.read(namespace, currentRun);
+  return terraformWaitingState(run, { workspace, current, stop });
 }
 
 /** Handles a deleted TerraformRun. Its effects can only be checked manually. */
@@ -80,8 +102,12 @@ export async function handleDeletedTerraformRun(
   return terraformFailedState({ reason: 'RunDeleted', message }, 'Unknown', { ...ref, phase: 'Deleted' });
 }
 
-/** A Drill only runs `terraform plan`. */
-function buildRunSpec({ name, terraform }: Action, scope: RenderScope, run: RunIdentity): TerraformRunSpec {
+function buildRunSpec(
+  { name, terraform }: Action,
+  scope: RenderScope,
+  run: RunIdentity,
+  onlyPlans: boolean,
+): TerraformRunSpec {
   const {
     workspaceRef,
     runType = 'plan_and_apply',
@@ -92,7 +118,7 @@ function buildRunSpec({ name, terraform }: Action, scope: RenderScope, run: RunI
   const render = (text: string): string => renderString(text, scope);
   return {
     workspaceRef: { name: render(workspaceRef?.name ?? '') },
-    type: run.runMode === 'Drill' ? 'plan_only' : runType,
+    type: onlyPlans ? 'plan_only' : runType,
     ...(targets.length > 0 && { targets: targets.map(render) }),
     ...(variables.length > 0 && {
       variables: variables.map(({ key, value, ...rest }) => ({

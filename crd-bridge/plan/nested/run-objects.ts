@@ -4,19 +4,14 @@
  */
 import { API_VERSION, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
-import { positionLabel, runWorkflowId } from '../../../api/plan/naming.js';
+import { positionLabel } from '../../../api/plan/naming.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
-import {
-  rollbackWorkflowId,
-  stageWorkflowId,
-  listChainUids,
-  type ChainMember,
-} from '../../../workflows/plan/contract.js';
+import { listChainUids, type ChainMember } from '../../../workflows/plan/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { isRunForEffect } from '../../terraform/action-runs.js';
-import type { ActionOrigin } from '../../terraform/action-runs.js';
+import { buildActionOrigin, listUndoneRuns, type RunPurpose } from './run-origin.js';
 import { readLiveExecution } from '../executions.js';
 import type { NestedDeps } from './objects.js';
 import { checkParentExecution, executionGone } from './objects.js';
@@ -28,6 +23,7 @@ export interface NestedRunRequest {
   /** From `idempotencyKey`. A run with this name belongs to the action only if it carries this key. */
   key: string;
   spec: TerraformRunSpec;
+  purpose: RunPurpose;
 }
 
 /** Access to the current state of TerraformRuns. */
@@ -43,6 +39,14 @@ export interface NestedRunObjects {
   cancel(by: Pick<RunIdentity, 'namespace' | 'name'>, run: TerraformRun): Promise<void>;
   isOpen(run: { namespace: string; name: string; uid: string }): Promise<boolean>;
   workspace(namespace: string, name: string): Promise<Workspace | undefined>;
+  /** Reads any run. */
+  read(namespace: string, name: string): Promise<TerraformRun | undefined>;
+  findInState(workspace: Workspace, addresses: string[]): Promise<string[]>;
+  /** The cached runs of all actions that the task's revert or rollback undoes. */
+  listUndone(task: ActionTask): TerraformRun[];
+  /** Whether the task's execution, or the one that it reverts, is a drill. */
+  isOfDrill(task: ActionTask): Promise<boolean>;
+  warn(task: ActionTask, warning: Refusal): void;
 }
 
 /** Implements {@link NestedRunObjects} with the Terraform controller's `ActionRuns`. */
@@ -56,7 +60,8 @@ export function createNestedRunObjects(deps: NestedDeps): NestedRunObjects {
         ? { run, taken: false }
         : { taken: true };
     },
-    async create(task, { name, key, spec }) {
+    async create(task, request) {
+      const { name, key, spec } = request;
       const { run } = task;
       const { namespace } = run;
       const parent = await readLiveExecution(kube, namespace, run.name);
@@ -67,7 +72,7 @@ export function createNestedRunObjects(deps: NestedDeps): NestedRunObjects {
           namespace,
           name,
           spec,
-          origin: buildActionOrigin(deps, task, key),
+          origin: await buildActionOrigin(deps, { task, parent }, request),
           owner: ownerOf(run),
           labels: { [LABELS.execution]: run.uid, [LABELS.action]: positionLabel(task.at) },
           requester: findVerifiedRequester(deps, run, parent),
@@ -92,6 +97,24 @@ export function createNestedRunObjects(deps: NestedDeps): NestedRunObjects {
     cancel: ({ namespace, name }, run) => actionRuns.cancel(run, `DRPlanExecution ${namespace}/${name}`),
     isOpen: (run) => actionRuns.isOpen(run),
     workspace: (namespace, name) => actionRuns.workspace(namespace, name),
+    read: (namespace, name) => actionRuns.find(namespace, name),
+    findInState: (workspace, addresses) => actionRuns.findInState(workspace, addresses),
+    listUndone: (task) => listUndoneRuns(deps, task),
+    isOfDrill: async ({ run }) => (await deps.snapshots.read(run.snapshot)).runMode === 'Drill',
+    warn({ run: { namespace, name, uid }, at }, { reason, message }) {
+      const execution = {
+        apiVersion: API_VERSION,
+        kind: 'DRPlanExecution',
+        metadata: { namespace, name, uid },
+      };
+      events.record(execution, {
+        type: 'Warning',
+        reason,
+        action: 'Execute',
+        message,
+        key: positionLabel(at),
+      });
+    },
   };
 }
 
@@ -103,16 +126,3 @@ const ownerOf = ({ name, uid }: RunIdentity) => ({
   controller: true,
   blockOwnerDeletion: true,
 });
-
-function buildActionOrigin(
-  { cluster }: Pick<NestedDeps, 'cluster'>,
-  { run, at }: ActionTask,
-  key: string,
-): ActionOrigin {
-  const { namespace, name, uid } = run;
-  const runId = runWorkflowId({ cluster, namespace, name, uid });
-  // `tells` lists the workflows that receive the refresh signal. Rollbacks and their hooks run in a different workflow
-  // than the stage.
-  const notifies = [stageWorkflowId(runId, at.stage), rollbackWorkflowId(runId, at.stage)];
-  return { kind: 'action', key, execution: name, tells: notifies };
-}

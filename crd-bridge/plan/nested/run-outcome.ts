@@ -9,6 +9,9 @@ import type { ActionOutputs } from '../../../api/plan/types.js';
 import { parseJson } from '../../../api/core/json.js';
 import type { NestedOutcome, NestedRun, NestedState } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/status/conditions.js';
+import { describeKeptVariableUses } from '../../../api/terraform/kept-variable-texts.js';
+import { describeWorkspaceBlocker } from '../../../api/terraform/blockers.js';
+import { WAIT_REQUESTS } from '../../../api/terraform/waits.js';
 
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 
@@ -25,24 +28,47 @@ export function nestedRunRef({ metadata, spec, status }: TerraformRun): NestedRu
   };
 }
 
+const QUEUE_REASONS: ReadonlySet<string> = new Set(['Queued', 'Locked', 'NeedsReconcile', 'StateLocked']);
+
 /** Builds the action state for a run that has not finished. */
 export function terraformWaitingState(
   run: TerraformRun,
-  { workspace, stop }: { workspace?: Workspace | undefined; stop: boolean },
+  {
+    workspace,
+    current,
+    stop,
+  }: { workspace?: Workspace | undefined; current?: TerraformRun | undefined; stop: boolean },
 ): NestedState {
   const { status } = run;
   const progressing = findCondition(status?.conditions, 'Progressing');
   const awaitsApproval = status?.phase === 'apply_pending';
   const isApplying = status?.stage === 'applying' || status?.stage === 'saving_state';
+  const reason = progressing?.status === 'False' ? progressing.reason : '';
+  const blocker =
+    workspace !== undefined && QUEUE_REASONS.has(reason)
+      ? describeWorkspaceBlocker(workspace, {
+          applies: run.spec.type !== 'plan_only',
+          current: current?.status,
+        })
+      : undefined;
+  const needsUser = WAIT_REQUESTS[reason] !== undefined;
   const parts = [
     `${formatTerraformRun(run)} is ${status?.phase ?? 'pending'} (${status?.stage ?? 'pending'})`,
-    progressing?.status === 'False' ? `${progressing.reason}: ${progressing.message}` : '',
+    blocker !== undefined
+      ? `${reason}: it waits ${blocker}`
+      : reason === ''
+        ? ''
+        : `${reason}: ${progressing?.message ?? ''}`,
+    needsUser && blocker === undefined && !awaitsApproval
+      ? `for the next step: drover tf explain ${run.metadata.name} -n ${run.metadata.namespace ?? 'default'}`
+      : '',
     awaitsApproval
       ? `it is waiting for ${describeRequiredApprovals(run, workspace)}: drover tf approve ${run.metadata.name}`
       : '',
     stop && isApplying ? 'cancelling does not interrupt an apply; waiting for it to finish' : '',
   ];
-  return { kind: 'waiting', run: nestedRunRef(run), message: parts.filter((part) => part !== '').join('; ') };
+  const ref = { ...nestedRunRef(run), ...((needsUser || blocker !== undefined) && { isBlocked: true }) };
+  return { kind: 'waiting', run: ref, message: parts.filter((part) => part !== '').join('; ') };
 }
 
 /** Describes the approvals that a Terraform plan is waiting for. */
@@ -71,9 +97,17 @@ export function terraformRunOutcome(run: TerraformRun): NestedOutcome {
   const phase = status?.phase;
   const outputs = buildOutputs(run);
   if (isSuccessfulRunPhase(phase)) {
+    const { warnings = [], keptVariables = [] } = status ?? {};
+    const notes = [
+      ...warnings.map(({ message }) => message),
+      ...describeKeptVariableUses(keptVariables.filter(({ use }) => use !== 'Undone')).map(
+        (text) => `it ${text}`,
+      ),
+    ];
     return {
       phase: 'Succeeded',
-      message: `${formatTerraformRun(run)} is ${phase}: ${status?.message ?? ''}`,
+      ...(warnings[0] !== undefined && { reason: warnings[0].reason }),
+      message: [`${formatTerraformRun(run)} is ${phase}: ${status?.message ?? ''}`, ...notes].join('; '),
       outputs,
     };
   }
@@ -99,7 +133,7 @@ function reasonOf({ status }: TerraformRun): string {
 }
 
 /** Whether an unsuccessful run changed anything. */
-export function failedTerraformRunEffect({ status, spec }: TerraformRun): Failed['effect'] {
+function failedTerraformRunEffect({ status, spec }: TerraformRun): Failed['effect'] {
   if (spec.type === 'plan_only' || status?.temporal === undefined) return 'None';
   if (status.phase === 'apply_unknown') return 'Unknown';
   if (status.partial === true) return 'Done';
@@ -107,6 +141,11 @@ export function failedTerraformRunEffect({ status, spec }: TerraformRun): Failed
   if (status.reason === 'RunLost' || status.reason === 'RunTerminated') return 'Unknown';
   const { stage = 'pending' } = status;
   return RUN_STAGES.indexOf(stage) < RUN_STAGES.indexOf('applying') ? 'None' : 'Unknown';
+}
+
+export function mayHaveChangedResources(run: TerraformRun): boolean {
+  const { phase } = run.status ?? {};
+  return isSuccessfulRunPhase(phase) ? phase === 'applied' : failedTerraformRunEffect(run) !== 'None';
 }
 
 function buildOutputs(run: TerraformRun): ActionOutputs {

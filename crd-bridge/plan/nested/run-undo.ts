@@ -1,14 +1,15 @@
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import type { Reason } from '../../../api/plan/reasons.js';
 import type { Action } from '../../../api/plan/types.js';
-import { isTerminalRunPhase, isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
-import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
-import { undoneUid, effectOwnerOf } from '../../../workflows/plan/contract.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import type { TerraformRun } from '../../../api/terraform/schema/run.js';
+import { deriveRunSpec } from '../../../api/terraform/derive-run.js';
 import type { NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
-import { mayBeLostWithSite } from './earlier-run.js';
+import { findForwardRuns } from './forward-runs.js';
+import { formatAddresses, withLeftovers } from './run-leftovers.js';
 import { followTerraformRun, handleDeletedTerraformRun } from './run-execute.js';
 import {
-  failedTerraformRunEffect,
+  mayHaveChangedResources,
   terraformFailedState,
   terraformRunNameTaken,
   terraformRunOutcome,
@@ -40,7 +41,11 @@ export async function pollTerraformActionUndo(
   const own = await objects.find(run.namespace, { name, key }, run);
   if (own.run !== undefined) {
     const state = await followTerraformRun(objects, run, own.run, stop);
-    return state.kind === 'waiting' ? state : evaluateDestroy(objects, own.run, forwardRuns.gone);
+    const ended =
+      state.kind === 'waiting' ? state : await evaluateDestroy(objects, own.run, forwardRuns.gone);
+    return ended.kind === 'waiting'
+      ? ended
+      : withLeftovers(objects, { task, undo: own.run, forward: forwardRuns.runs, stop }, ended.outcome);
   }
   // The run that the last poll waited for may be a forward run, which has finished since.
   const { knownRun } = request;
@@ -65,52 +70,17 @@ export async function pollTerraformActionUndo(
   }
   if (stop) return terraformFailedState({ reason: 'Cancelled', message: 'not undone' }, 'Unknown');
   if (own.taken) return terraformFailedState(terraformRunNameTaken(name), 'Unknown');
-  const created = await objects.create(task, { name, key, spec: buildDestroySpec(newest) });
+  const description = `destroys the resources created by run ${newest.metadata.name}`;
+  const spec = deriveRunSpec(newest.spec, 'undo', { description });
+  const created = await objects.create(task, {
+    name,
+    key,
+    spec,
+    purpose: { kind: 'undo', undone: newest.spec },
+  });
   return 'reason' in created
     ? terraformFailedState(created, 'Unknown')
     : terraformWaitingState(created, { stop: false });
-}
-
-/** Returns the runs that the action created, newest first, and the name of a recorded run that no longer exists. */
-async function findForwardRuns(
-  objects: NestedRunObjects,
-  { task }: NestedTask,
-): Promise<{ runs: TerraformRun[]; gone?: string }> {
-  const { run, at, forward } = task;
-  const undone = run.target ?? run;
-  const runs: TerraformRun[] = [];
-  let gone: string | undefined;
-  // An action that was interrupted in a later round has not recorded that round.
-  for (let round = (forward?.round ?? 0) + 1; round >= 0; round -= 1) {
-    const key = idempotencyKey({ uid: undoneUid(run), at, direction: 'forward', round });
-    const name = nestedExecutionName({
-      executionName: effectOwnerOf(undone).name,
-      actionName: task.name,
-      key,
-    });
-    const found = await objects.find(run.namespace, { name, key }, undone);
-    if (found.run !== undefined) runs.push(found.run);
-    else if (forward?.outputs?.run?.name === name || mayBeLostWithSite(task, round)) gone = name;
-  }
-  return { runs, ...(gone !== undefined && { gone }) };
-}
-
-function mayHaveChangedResources(run: TerraformRun): boolean {
-  const { phase } = run.status ?? {};
-  return isSuccessfulRunPhase(phase) ? phase === 'applied' : failedTerraformRunEffect(run) !== 'None';
-}
-
-/** Destroys the same targets with the same variables. */
-function buildDestroySpec({ metadata, spec }: TerraformRun): TerraformRunSpec {
-  const { workspaceRef, targets, variables } = spec;
-  return {
-    workspaceRef,
-    type: 'plan_and_apply',
-    isDestroy: true,
-    ...(targets !== undefined && { targets }),
-    ...(variables !== undefined && { variables }),
-    description: `destroys the resources created by run ${metadata.name}`,
-  };
 }
 
 const skipped = (reason: Reason, message: string): NestedState => ({
@@ -146,7 +116,6 @@ async function evaluateDestroy(
   const workspace = await objects.workspace(run.metadata.namespace ?? '', name);
   const inDoubtAddresses = (workspace?.status?.inDoubt ?? []).map(({ address }) => address);
   if (inDoubtAddresses.length === 0) return { kind: 'ended', outcome };
-  const named = `${inDoubtAddresses.slice(0, 3).join(', ')}${inDoubtAddresses.length > 3 ? ` and ${inDoubtAddresses.length - 3} more` : ''}`;
-  const message = `${outcome.message ?? ''}; resources that an earlier apply left in doubt may still exist: ${named}; check them, then run: drover tf resolve ${name}`;
+  const message = `${outcome.message ?? ''}; resources that an earlier apply left in doubt may still exist: ${formatAddresses(inDoubtAddresses)}; check them, then run: drover tf resolve ${name}`;
   return skipped('NotFullyReverted', message);
 }

@@ -3,6 +3,7 @@ import type { DrDeps } from '../types.js';
 export type MirrorDeps = Pick<
   DrDeps,
   | 'caches'
+  | 'describeKeptVariables'
   | 'writer'
   | 'mutex'
   | 'events'

@@ -20,6 +20,7 @@ import { collectValidApprovals, validatePlanReview } from './approvals.js';
 import { toRefusedResult } from './pin.js';
 import { recordUnverifiedRequest, readRunRequests } from './run-requests.js';
 import { checkCanApply, loadPendingPlan } from './permit.js';
+import { refOf } from '../../core/object-ref.js';
 
 /** The inputs for handling one request. */
 interface RequestScope {
@@ -125,12 +126,19 @@ function dispatchRequest(scope: RequestScope, request: IacRequest): Promise<Conf
     case 'cancel':
       return handleCancel(scope, request);
     case 'kill':
-      return handleKill(scope, request.reason);
+      return handleKill(scope, request.reason).then(
+        (outcome) => recordKill(scope, outcome),
+        (error: unknown) => {
+          if (error instanceof ServerRefused) return recordKill(scope, toRefusedResult(error));
+          throw error;
+        },
+      );
     case 'release':
       return handleRelease(scope, request.reason);
     case 'resolve':
+    case 'release-variables':
       return Promise.resolve(
-        toRefusedResult({ reason: 'BadRequest', message: 'resolve applies only to workspaces' }),
+        toRefusedResult({ reason: 'BadRequest', message: `${request.verb} applies only to workspaces` }),
       );
   }
 }
@@ -263,6 +271,20 @@ async function handleKill(scope: RequestScope, reason: string): Promise<Confirme
     afterMs: deps.settings.killAfterMs,
   });
   return { kind: 'kill', user: record.user, reason };
+}
+
+/** Admission cannot know whether a kill comes too soon, so `drover tf kill` waits for this record. */
+async function recordKill(
+  { deps, run, record }: RequestScope,
+  outcome: ConfirmedRequest,
+): Promise<ConfirmedRequest> {
+  const refusal =
+    outcome.kind === 'refused' ? `${outcome.reason}: ${outcome.message}`.slice(0, 1000) : undefined;
+  const lastKill = { request: record.id, refusal };
+  await deps.writer.status(deps.caches.runs, refOf(run), ({ status }) => ({ ...status, lastKill }), {
+    live: true,
+  });
+  return outcome;
 }
 
 /** Accepts a user's statement that no engine is working on the operation anymore (T7.5). */

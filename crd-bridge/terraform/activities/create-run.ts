@@ -77,12 +77,16 @@ export async function createStampedTfRun(
     if (!isAlreadyExists(error)) throw error;
     const key = { apiVersion: TERRAFORM_API, kind: 'TerraformRun', namespace, name };
     const existing = await kube.get<CachedRun>(key);
-    if (existing?.metadata.annotations?.[IAC_ANNOTATIONS.origin] === origin)
+    if (existing !== undefined && identifyOrigin(readRunOrigin(existing)) === identifyOrigin(run.origin))
       return created(existing.metadata.uid ?? '');
     const message = `run "${namespace}/${name}" already exists and was created for another purpose`;
     return { kind: 'refused', reason: 'NameTaken', message };
   }
 }
+
+/** The other fields may differ between two attempts, or between two releases. */
+const identifyOrigin = (origin: RunOrigin | undefined): string =>
+  JSON.stringify(origin ?? {}, ['kind', 'key', 'run', 'trigger', 'at', 'commit']);
 
 /** Returns why a run was created, or undefined if a user created it. */
 export function readRunOrigin({ metadata }: Pick<CachedRun, 'metadata'>): RunOrigin | undefined {

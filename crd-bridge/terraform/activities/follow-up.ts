@@ -7,7 +7,7 @@ import { evaluateApplyResult } from '../../../api/terraform/operation/verdict.js
 import type { RunTrigger } from '../../../api/terraform/schema/run-trigger.js';
 import type { CreatedRun, CreateRun } from '../../../workflows/terraform/contract/bridge.js';
 import type { IacAuthorizer } from '../review/authority.js';
-import { getLiveWorkspace } from '../start/find-workspace.js';
+import { getLiveTfRun, getLiveWorkspace } from '../start/find-workspace.js';
 import { readVerifiedRequester } from '../start/requester.js';
 import { formatCycleMessage, findTriggerCycles, MAX_TRIGGER_DEPTH } from '../triggers/cycles.js';
 import { NO_SERVER } from '../types.js';
@@ -21,6 +21,11 @@ import {
   toSkippedRun,
 } from './create-run.js';
 import { toRefusedResult } from './pin.js';
+import { deriveRunSpec } from '../../../api/terraform/derive-run.js';
+import { isUndoKey } from '../../../api/plan/naming.js';
+import { listOwnVariables } from '../../../api/terraform/kept-variables.js';
+import { TRIGGER_HELD } from '../../../workflows/terraform/contract/bridge.js';
+import { findRecovery } from '../kept/recovery.js';
 
 export async function createFollowUpRun(
   deps: IacDeps,
@@ -33,7 +38,7 @@ export async function createFollowUpRun(
     case 'reconcile':
       return createReconcileRun(deps, run);
     case 'trigger':
-      return fireTrigger(deps, authority, run, create.trigger);
+      return holdTrigger(deps, run, create.trigger) ?? fireTrigger(deps, authority, run, create.trigger);
     case 'drift':
       return toRefusedResult({ reason: 'BadRequest', message: 'a drift check cannot be a follow-up run' });
   }
@@ -42,7 +47,7 @@ export async function createFollowUpRun(
 /** Creates a reconcile run, but only if the server has reserved the slot for recovering this run. */
 export async function createReconcileRun(deps: IacDeps, run: CachedRun): Promise<CreatedRun> {
   const { uid = '', namespace = '', name } = run.metadata;
-  const { workspaceRef, isDestroy } = run.spec;
+  const { workspaceRef } = run.spec;
   if (deps.server === undefined) return toRefusedResult(NO_SERVER);
   const workspace = await getLiveWorkspace(deps, namespace, workspaceRef.name);
   if (workspace === undefined)
@@ -53,22 +58,40 @@ export async function createReconcileRun(deps: IacDeps, run: CachedRun): Promise
       reason: 'NoRecovery',
       message: 'the slot is not reserved for recovering this run',
     });
+  // The cache has only a stub of a finished run.
+  const lost = (await getLiveTfRun(deps, run)) ?? run;
+  const { specs } = (await deps.server.pinOf(uid)) ?? {};
+  const { commit } = (await deps.server.snapshotOf(uid)) ?? {};
+  const variables = specs === undefined ? [] : listOwnVariables(specs);
+  const isSameRepository = specs?.workspace.configuration.git?.url === workspace.spec.configuration.git?.url;
   return createStampedTfRun(deps, {
     namespace,
     name: appendNameSuffix(name, '-reconcile'),
-    spec: {
-      workspaceRef,
-      type: 'plan_and_apply',
-      reconcile: true,
-      ...(isDestroy === true && { isDestroy }),
+    spec: deriveRunSpec(lost.spec, 'reconcile', {
+      variables: variables.length === 0 ? undefined : variables,
+      // The branch may have moved since.
+      vcs: commit !== undefined && isSameRepository ? { ...lost.spec.vcs, commit } : undefined,
       description: `determines the outcome of run ${name}`,
-    },
-    origin: { kind: 'reconcile', run: uid },
+    }),
+    origin: { kind: 'reconcile', run: uid, recovery: specs?.recovery ?? (await findRecovery(deps, lost)) },
     requester: readVerifiedRequester(deps, run) ?? SYSTEM_REQUESTER,
   });
 }
 
-async function fireTrigger(
+/** A DR plan's own actions and undo steps come before the triggers into their workspaces (T14.6). */
+function holdTrigger({ caches }: IacDeps, run: CachedRun, name: string): CreatedRun | undefined {
+  const origin = readRunOrigin(run);
+  const target = caches.triggers.get(run.metadata.namespace, name)?.spec.target.name ?? '';
+  if (origin?.kind !== 'action' || origin.ownWorkspaces?.includes(target) !== true) return undefined;
+  const by = `execution "${origin.execution}"`;
+  return toSkippedRun(
+    isUndoKey(origin.key)
+      ? { reason: 'TargetUndone', message: `${by} also undoes workspace "${target}"` }
+      : { reason: TRIGGER_HELD, message: `a later action of ${by} applies workspace "${target}"` },
+  );
+}
+
+export async function fireTrigger(
   deps: IacDeps,
   authority: IacAuthorizer,
   run: CachedRun,
@@ -101,6 +124,8 @@ async function fireTrigger(
     });
   const origin = readRunOrigin(run);
   const depth = (origin?.kind === 'trigger' ? origin.depth : 0) + 1;
+  const followsDestroy =
+    pin?.isDestroy === true || (origin?.kind === 'trigger' && origin.followsDestroy === true);
   if (depth > MAX_TRIGGER_DEPTH)
     return toSkippedRun({
       reason: 'TooDeep',
@@ -114,7 +139,13 @@ async function fireTrigger(
       type: 'plan_and_apply',
       description: `started by trigger ${name} after run ${namespace}/${run.metadata.name}`,
     },
-    origin: { kind: 'trigger', run: uid, trigger: pinned.uid, depth },
+    origin: {
+      kind: 'trigger',
+      run: uid,
+      trigger: pinned.uid,
+      depth,
+      ...(followsDestroy && { followsDestroy }),
+    },
     requester: readVerifiedRequester(deps, run) ?? SYSTEM_REQUESTER,
   });
 }

@@ -16,6 +16,8 @@ import {
 import { listChangeAcks } from './change-acks.js';
 import { listEmptyStateAcks } from './empty-state.js';
 import { canAutoApply } from './pin-summary.js';
+import { listKeptVariableAcks } from '../kept/acks.js';
+import { readRunOrigin } from './create-run.js';
 
 /**
  * Never permit a plan when the store has an older state than was last observed, because it would repeat completed work
@@ -72,6 +74,7 @@ export async function loadPendingPlan(
       ...(storedPlan === undefined
         ? []
         : listChangeAcks(storedPlan.plan, [pinned, now?.spec], snapshot?.notes)),
+      ...(pin && storedPlan ? listKeptVariableAcks(pin, storedPlan.plan, snapshot?.notes) : []),
     ],
   };
 }
@@ -104,9 +107,30 @@ export async function autoPermitApply(
   if (obstacle !== undefined) return waits(obstacle);
   const [ack] = acks;
   if (ack !== undefined) return waits({ reason: 'Acknowledge', message: ack.why });
+  const cause = await findApprovalCause(server, live, pin, storedPlan);
+  if (cause !== undefined) return waits({ reason: 'ApprovalPending', message: cause });
   const { planDigest } = storedPlan;
   const granted = await server.permit(uid, { planDigest, answers: [] });
   return granted.planDigest === planDigest
     ? { kind: 'permitted' }
     : waits({ reason: 'PlanDigestMismatch', message: 'a different plan of this run was already permitted' });
+}
+
+/** Returns why a plan needs an ordinary approval despite autoApply (T14.6, T14.7). */
+async function findApprovalCause(
+  server: IacServer,
+  run: CachedRun,
+  pin: RunPin,
+  { plan }: StoredPlan,
+): Promise<string | undefined> {
+  const origin = readRunOrigin(run);
+  if (origin?.kind === 'trigger' && origin.followsDestroy === true && plan.add > 0) {
+    const { state } = await server.slot(pin.workspace);
+    if ((state?.resourceCount ?? 0) === 0)
+      return 'a destroy has triggered the run, which would build an empty workspace';
+  }
+  if (pin.specs?.isEmergency !== true || plan.destroy === 0) return undefined;
+  return (await server.snapshotOf(pin.run))?.notes?.fromLastApply === undefined
+    ? undefined
+    : 'the plan destroys resources, and uses the configuration of the last apply because the git host is silent';
 }

@@ -3,11 +3,14 @@ import { pinnedName } from '../../../api/terraform/run-task.js';
 import type { PinSummary } from '../../../workflows/terraform/contract/bridge.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
 import { durationMsOrDefault } from '../kinds/workspace.js';
+import { describeKeptVariableUses } from '../../../api/terraform/kept-variable-texts.js';
+import { MAX_KEPT_VARIABLES } from '../../../api/terraform/schema/kept-variables.js';
 
 /** Summarizes a pin for the run's workflow. Uses only pinned data, so the result is always the same. Pure. */
 export function summarizePin(pin: RunPin): PinSummary {
   const { specs, tasks = [], notifications = [] } = pin;
   const approval = specs?.workspace.approval;
+  const uses = (specs?.kept ?? []).slice(0, MAX_KEPT_VARIABLES);
   return {
     type: pin.type,
     isDestroy: pin.isDestroy,
@@ -35,6 +38,9 @@ export function summarizePin(pin: RunPin): PinSummary {
       .filter(({ enabled }) => enabled)
       .map((target) => ({ name: pinnedName(pin, target), events: target.events as RunEvent[] })),
     triggers: (specs?.triggers ?? []).map(({ name, target }) => ({ name, target })),
+    ...(uses.length > 0 && {
+      kept: { uses, message: `the run ${describeKeptVariableUses(uses).join(', and ')}` },
+    }),
   };
 }
 

@@ -33,6 +33,8 @@ import type { AvailableObjects } from './pinned-tasks.js';
 import { resolveRemoteDataSources } from './remote-data.js';
 import { readBranchStatus } from '../vcs/branch-status.js';
 import { checkStillWanted, isPushRun } from '../vcs/obsolete-runs.js';
+import { pinVariables } from '../kept/pin-variables.js';
+import { readRunOrigin } from './create-run.js';
 
 /** Wraps a refusal as an activity result. */
 export const toRefusedResult = ({ reason, message }: Refusal): TfRefusedAnswer => ({
@@ -66,8 +68,9 @@ export async function pinRun(
   if (workspaceRefusal !== undefined) return toRefusedResult(workspaceRefusal);
   const pin = await buildPin(deps, run, workspace);
   if ('reason' in pin) return toRefusedResult(pin);
+  const specs = pin.specs && { ...pin.specs, ...(await pinVariables(deps, server, run, workspace)) };
   try {
-    return await acceptStoredPin(deps, await server.pin(pin));
+    return await acceptStoredPin(deps, await server.pin({ ...pin, specs }));
   } catch (error) {
     // The server would reject the same pin again, for example because it has too many tasks.
     if (error instanceof ServerRefused && PERMANENT_PIN_REFUSALS.has(error.reason))
@@ -113,6 +116,8 @@ async function checkRun(deps: IacDeps, run: CachedRun): Promise<Refusal | undefi
   if (metadata.deletionTimestamp !== undefined)
     return { reason: 'RunDeleted', message: 'the run is being deleted' };
   if (isTerminalRunPhase(status?.phase)) return { reason: 'RunOver', message: `the run is ${status?.phase}` };
+  const targeted = readRunOrigin(run)?.kind === 'reconcile' ? undefined : checkReconcileTargets(run);
+  if (targeted !== undefined) return targeted;
   if (!deps.settings.isVerified || !deps.isAdmitted(metadata.namespace ?? '')) return undefined;
   const stamp = await createRunStamps(deps.sealer).verify(run);
   switch (stamp.kind) {
@@ -141,6 +146,16 @@ function checkWorkspace(
   if (problems.length > 0) return { reason: 'InvalidSpec', message: describeProblems(problems) };
   return checkPlanOnly(spec, run, metadata.name) ?? checkWorkspaceAccount(spec, settings);
 }
+
+/** Only Drover knows that some targets cover everything that the lost apply may have changed. */
+export const checkReconcileTargets = ({ spec }: Pick<CachedRun, 'spec'>): Refusal | undefined =>
+  spec.reconcile === true && spec.targets !== undefined
+    ? {
+        reason: 'InvalidField',
+        message:
+          'spec.targets: reconcile requires type plan_and_apply and no targets, because it must cover all resources',
+      }
+    : undefined;
 
 /** Rejects a run that applies if the workspace is `planOnly`. */
 export function checkPlanOnly(

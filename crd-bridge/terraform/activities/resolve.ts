@@ -1,4 +1,4 @@
-/** Handles a `resolve` request, in which a user confirms that the workspace matches its state (T8.8, T9.5). */
+/** Handles the manual requests on a workspace (T8.8, T9.5, T14.5). */
 import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import type { RequestOutcome } from '../../../workflows/terraform/contract.js';
@@ -9,17 +9,14 @@ import { detectStateRegression, withSlotStatus } from '../kinds/workspace-sync.j
 import type { IacServer } from '../server.js';
 import { recordUnverifiedRequest } from './run-requests.js';
 import type { IacDeps } from '../types.js';
+import { releaseKeptVariables } from '../kept/kept-variables.js';
+import type { RequestRecord } from '../../core/admission/requests.js';
 
-/**
- * Frees a slot that is reserved for recovery, accepts a store that has an older state, and declines the state of a
- * former workspace.
- */
-export async function handleResolveRequest(
+export async function handleWorkspaceRequest(
   deps: IacDeps,
   server: IacServer,
   { workspace, id }: { workspace: Workspace; id: string },
 ): Promise<RequestOutcome & { request?: 'resolve' }> {
-  const { uid = '' } = workspace.metadata;
   const { allowUnverified } = deps.settings;
   const { requests } = await readRequests(workspace.metadata, {
     rules: WORKSPACE_REQUESTS,
@@ -39,12 +36,32 @@ export async function handleResolveRequest(
     requested,
   );
   const read = parseIacRequest(record.verb, record.text);
-  if (read.kind === 'bad' || read.request.verb !== 'resolve')
+  if (read.kind === 'bad') return { kind: 'refused', reason: 'BadRequest', message: read.message };
+  const { request } = read;
+  if (request.verb === 'resolve')
+    return resolveWorkspace(deps, server, workspace, { record, reason: request.reason });
+  if (request.verb !== 'release-variables')
     return {
       kind: 'refused',
       reason: 'BadRequest',
-      message: read.kind === 'bad' ? read.message : 'only resolve is allowed',
+      message: 'only resolve and release-variables are allowed',
     };
+  const cause = `released by ${record.user}: ${request.reason}`;
+  await releaseKeptVariables(deps, server, workspace, { keys: request.keys, at: record.at, cause });
+  return { kind: 'done', message: cause };
+}
+
+/**
+ * A user confirms that the workspace matches its state. That frees a slot that is reserved for recovery, accepts a store
+ * that has an older state, and declines the state of a former workspace.
+ */
+async function resolveWorkspace(
+  deps: IacDeps,
+  server: IacServer,
+  workspace: Workspace,
+  { record, reason: finding }: { record: RequestRecord; reason: string },
+): Promise<RequestOutcome & { request: 'resolve' }> {
+  const { uid = '' } = workspace.metadata;
   const slot = await server.slot(uid);
   const { held, turn } = slot;
   // A request can be redelivered, so one that predates this recovery must not apply to it.
@@ -62,14 +79,12 @@ export async function handleResolveRequest(
       return rest;
     });
   }
-  const message = isFreed
-    ? `released the slot that was reserved for recovery: ${read.request.reason}`
-    : read.request.reason;
+  const message = isFreed ? `released the slot that was reserved for recovery: ${finding}` : finding;
   deps.events.record(workspace, {
     type: 'Normal',
     reason: 'Resolved',
     action: 'Request',
-    key: id,
+    key: record.id,
     message: `${record.user}: ${message}`,
   });
   return { kind: 'done', message, request: 'resolve' };

@@ -32,7 +32,7 @@ import type { CachedRun, IacDeps } from '../types.js';
 import type { IacServer } from '../server.js';
 import { createDriftRun } from './drift-run.js';
 import { createReconcileRun } from './follow-up.js';
-import { handleResolveRequest } from './resolve.js';
+import { handleWorkspaceRequest } from './resolve.js';
 import { toQueuedRun } from '../start/order.js';
 import { isTfRunWorkflowOpen, tfRunWorkflowId } from '../start/workflow-id.js';
 
@@ -68,7 +68,7 @@ export function createTfWorkspaceBridgeActivities(
     },
     async tfConfirmWorkspaceRequest(envelope): Promise<RequestOutcome & { request?: 'resolve' }> {
       const { workspace, content, server } = await openEnvelope(envelope);
-      return handleResolveRequest(deps, server, { workspace, id: content.id });
+      return handleWorkspaceRequest(deps, server, { workspace, id: content.id });
     },
     async tfConfirmClosed(envelope) {
       const { workspace, content, server } = await openEnvelope(envelope);

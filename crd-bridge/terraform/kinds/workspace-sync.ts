@@ -109,7 +109,15 @@ function recordLateStateEvent({ events }: IacDeps, workspace: Workspace, version
 
 function factsOf({ metadata, spec }: Workspace): WorkspaceFacts {
   const { namespace = '', name } = metadata;
-  return { namespace, name, ...(spec.locked === true && { locked: { reason: lockReason(spec) } }) };
+  const hasSecrets = spec.variables?.some(
+    ({ sensitive, valueFrom }) => sensitive === true || valueFrom?.secretKeyRef !== undefined,
+  );
+  return {
+    namespace,
+    name,
+    ...(spec.locked === true && { locked: { reason: lockReason(spec) } }),
+    ...(hasSecrets === true && { hasSecrets }),
+  };
 }
 
 /** Returns the reason that a terminating workspace cannot be deleted yet, if any (T3.7). */

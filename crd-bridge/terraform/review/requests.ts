@@ -23,6 +23,7 @@ const REQUIRED_VERBS = {
   kill: 'kill',
   release: 'kill',
   resolve: 'unlock',
+  'release-variables': 'apply',
 } as const satisfies Record<Exclude<IacRequest['verb'], 'cancel'>, WorkspaceVerb>;
 
 /** @param isRequester whether the user requested the run */

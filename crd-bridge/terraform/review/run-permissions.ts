@@ -7,7 +7,7 @@ import { verbsForRun } from '../../../api/terraform/workspace-verbs.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import type { Subject } from '../../core/admission/access.js';
-import { checkPlanOnly } from '../activities/pin.js';
+import { checkPlanOnly, checkReconcileTargets } from '../activities/pin.js';
 import { resolveWorkspaceAccount } from '../kinds/account.js';
 import { listUnfinishedRuns } from '../kinds/workspace-sync.js';
 import { isWaitingForTurn } from '../status/run-properties.js';
@@ -71,10 +71,12 @@ export const checkWorkspaceAcceptsRun = (
   runIndex: RunIndex,
   workspace: Workspace,
   run: Pick<TerraformRun, 'spec'>,
+  { isEmergency = false } = {},
 ): Refusal | undefined =>
+  checkReconcileTargets(run) ??
   checkPlanOnly(workspace.spec, run, workspace.metadata.name) ??
   checkDeleted(workspace, run) ??
-  checkQueue(runIndex, workspace);
+  (isEmergency ? undefined : checkQueue(runIndex, workspace));
 
 function checkDeleted({ metadata }: Workspace, { spec }: Pick<TerraformRun, 'spec'>): Refusal | undefined {
   if (metadata.deletionTimestamp === undefined || spec.isDestroy === true) return undefined;

@@ -2,7 +2,7 @@
 import { isObject, parseJson } from '../../../api/core/json.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import type { QueuedRun } from '../../../workflows/terraform/contract.js';
-import { isWaitingForTurn, normalizeRunType } from '../status/run-properties.js';
+import { isEmergencyRun, isWaitingForTurn, normalizeRunType } from '../status/run-properties.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { tfRunWorkflowId } from './workflow-id.js';
 
@@ -21,12 +21,12 @@ export const byCreation = (one: CachedRun, other: CachedRun): number =>
   createdMs(one) - createdMs(other) || (one.metadata.uid ?? '').localeCompare(other.metadata.uid ?? '');
 
 /**
- * Returns the runs that wait for the slot ahead of this one, oldest first. Plan-only and reconcile runs do not queue
- * behind others.
+ * Returns the runs that wait for the slot ahead of this one, oldest first. Plan-only, reconcile and Emergency runs do
+ * not queue behind others.
  */
 export function listRunsAhead({ runIndex }: Pick<IacDeps, 'runIndex'>, run: CachedRun): CachedRun[] {
   const needsSlot = ({ spec }: CachedRun): boolean => normalizeRunType(spec) === 'plan_and_apply';
-  if (!needsSlot(run) || run.spec.reconcile === true) return [];
+  if (!needsSlot(run) || run.spec.reconcile === true || isEmergencyRun(run)) return [];
   return runIndex
     .of(run.metadata.namespace, run.spec.workspaceRef.name)
     .filter(
@@ -46,6 +46,7 @@ export function toQueuedRun({ cluster }: Pick<IacDeps, 'cluster'>, run: CachedRu
     workflowId: tfRunWorkflowId(cluster, run),
     type: normalizeRunType(run.spec),
     isReconcile: run.spec.reconcile === true,
+    ...(isEmergencyRun(run) && { isEmergency: true }),
     createdAt: new Date(createdMs(run)).toISOString(),
   };
 }

@@ -13,6 +13,8 @@ import { findWorkspace } from '../start/find-workspace.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import { normalizeRunType } from './run-properties.js';
+import { digestOfSource } from '../../../api/terraform/source/notes.js';
+import type { IacServer } from '../server.js';
 
 /** The maximum number of drifted addresses in status. */
 const MAX_DRIFTED = 50;
@@ -25,7 +27,8 @@ export async function finalizeEndedRun(deps: IacDeps, run: CachedRun): Promise<v
   if (!isTerminalRunPhase(run.status?.phase) || deps.server === undefined) return;
   const plan = normalizeRunType(run.spec) === 'drift_check' ? await deps.server.planOf(uid) : undefined;
   const workspace = await findWorkspace(deps, namespace, run.spec.workspaceRef.name);
-  if (workspace !== undefined) await updateWorkspaceStatus(deps, workspace, run, plan);
+  const lastFetch = await describeFetch(deps.server, uid);
+  if (workspace !== undefined) await updateWorkspaceStatus(deps, workspace, run, { plan, lastFetch });
   await deps.server.finish(uid);
 }
 
@@ -39,16 +42,28 @@ export async function finalizeDeletedRun(
   if (pin !== undefined && pin.namespace === namespace && pin.runName === name) await server?.finish(uid);
 }
 
+/** Readiness compares an action's variables with those of the workspace's own configuration, without fetching it. */
+async function describeFetch(server: IacServer, uid: string): Promise<WorkspaceStatus['lastFetch']> {
+  const { specs, runName } = (await server.pinOf(uid)) ?? {};
+  if (specs === undefined || runName === undefined) return undefined;
+  const { git, archive } = specs.workspace.configuration;
+  const isOwn =
+    specs.run.configuration === undefined && (specs.run.vcs === undefined || specs.isPush === true);
+  const variables = isOwn && (git ?? archive) ? (await server.snapshotOf(uid))?.notes?.declared : undefined;
+  return variables && { run: runName, source: digestOfSource(specs.workspace), variables };
+}
+
 async function updateWorkspaceStatus(
   deps: IacDeps,
   workspace: Workspace,
   run: CachedRun,
-  plan: StoredPlan | undefined,
+  { plan, lastFetch }: { plan: StoredPlan | undefined; lastFetch: WorkspaceStatus['lastFetch'] },
 ): Promise<void> {
   const at = deps.now().toISOString();
-  await deps.writer.status(deps.caches.workspaces, refOf(workspace), ({ status }) =>
-    workspaceStatusAfterRun(status, run, { at, ...(plan !== undefined && { plan }) }),
-  );
+  await deps.writer.status(deps.caches.workspaces, refOf(workspace), ({ status }) => {
+    const next = workspaceStatusAfterRun(status, run, { at, ...(plan !== undefined && { plan }) });
+    return lastFetch === undefined ? next : { ...(next ?? status), lastFetch };
+  });
 }
 
 type EndedRun = Pick<CachedRun, 'metadata' | 'spec' | 'status'>;
@@ -65,11 +80,15 @@ export function workspaceStatusAfterRun(
   facts: EndFacts,
 ): WorkspaceStatus | undefined {
   const type = normalizeRunType(run.spec);
-  if (type === 'drift_check') return withDrift(status, run, facts);
+  const hasTargets = (run.spec.targets ?? []).length > 0;
+  // A check of some resources can find drift, but says nothing about the others.
+  const addsNothing = facts.plan?.plan.hasChanges !== true || status?.drift?.hasDrift === true;
+  if (type === 'drift_check') return hasTargets && addsNothing ? undefined : withDrift(status, run, facts);
   const { phase, inDoubt = [] } = run.status ?? {};
   if (phase === 'apply_unknown') return { ...status, inDoubt: mergeInDoubt(status?.inDoubt ?? [], inDoubt) };
-  const isFullApply = (run.spec.targets ?? []).length === 0 && type === 'plan_and_apply';
-  if (!isFullApply || (phase !== 'applied' && phase !== 'planned_and_finished')) return undefined;
+  if (type !== 'plan_and_apply' || (phase !== 'applied' && phase !== 'planned_and_finished'))
+    return undefined;
+  if (hasTargets) return run.spec.reconcile === true ? { ...status, inDoubt: undefined } : undefined;
   const { inDoubt: doubted, drift, ...rest } = status ?? {};
   const keepsDoubt = doubted !== undefined && run.spec.reconcile !== true;
   const next: WorkspaceStatus = { ...rest, ...(keepsDoubt && { inDoubt: doubted }) };

@@ -42,6 +42,8 @@ export function mergeTfRunStatus(
     ...extendStageHistory(status, update, at.now),
     ...(update.plan !== undefined && update.plan),
     ...listFieldsOf(update),
+    ...(update.keptVariables !== undefined && { keptVariables: update.keptVariables }),
+    ...(update.warnings !== undefined && { warnings: update.warnings }),
     ...(update.outputs !== undefined && { outputs: limitOutputs(update.outputs) }),
     ...(update.withheldOutputs !== undefined && { withheldOutputs: update.withheldOutputs }),
     ...(at.generation !== undefined && { observedGeneration: at.generation }),

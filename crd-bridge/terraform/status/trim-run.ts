@@ -11,6 +11,7 @@ export function trimRun(run: CachedRun): CachedRun {
   if (!isTerminalRunPhase(run.status?.phase)) return { ...run, metadata };
   const { workspaceRef, type, isDestroy, reconcile, targets } = run.spec;
   const { phase, stage, reason, temporal, startTime, completionTime, changesAdd } = run.status ?? {};
+  const held = (run.status.triggers ?? []).filter(({ status }) => status === 'held');
   const { annotations = {}, ...kept } = metadata;
   return {
     ...run,
@@ -32,6 +33,7 @@ export function trimRun(run: CachedRun): CachedRun {
       ...(startTime !== undefined && { startTime }),
       ...(completionTime !== undefined && { completionTime }),
       ...(changesAdd !== undefined && { changesAdd }),
+      ...(held.length > 0 && { triggers: held }),
     },
     stub: {},
   };

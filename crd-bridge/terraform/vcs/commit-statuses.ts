@@ -16,6 +16,7 @@ import { toBranchName } from '../../../api/terraform/source/git-url.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { isRunOfCommit, normalizeRunType } from '../status/run-properties.js';
 import { listCommentingRuns, listReportingRuns } from './reporting-runs.js';
+import { describeKeptVariableUses } from '../../../api/terraform/kept-variable-texts.js';
 
 type CommitStatus = Pick<CommitStatusRecord, 'state' | 'description'>;
 
@@ -168,6 +169,7 @@ function buildRunTask(
       needsUser:
         status?.phase === 'apply_pending' ||
         (normalizeRunType(spec) === 'plan_only' && findWait(run) !== undefined),
+      notes: comments ? describeKeptVariableUses(status?.keptVariables) : undefined,
       commentOn: comments ? spec.vcs?.pullRequest?.number : undefined,
     }
   );
@@ -194,5 +196,6 @@ export function buildStatusTask(
     token,
     commit,
     ref,
+    mergeRequest: provider === 'gitlab' ? pullRequest?.number : undefined,
   };
 }

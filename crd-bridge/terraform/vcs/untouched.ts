@@ -1,4 +1,7 @@
-/** Gives a passing status to the pull requests that start no run, so that the status can be a required check (T24.14). */
+/**
+ * Gives a passing status to the pull requests that start no run, so that the status can be a required check (T24.14), and
+ * withdraws the plan of an earlier commit from their comment.
+ */
 import type { Revision } from '../../../api/terraform/schema/vcs.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import type { BranchCheck } from '../../../workflows/terraform/contract/vcs.js';
@@ -14,7 +17,12 @@ export function listUntouched(
   workspace: Workspace,
   { handled, proposals, pushes }: BranchCheck,
 ): Revision[] {
-  if (workspace.spec.vcs?.requiredCheck !== true) return [];
+  const { requiredCheck, comment } = workspace.spec.vcs ?? {};
+  if (requiredCheck !== true && comment !== true) return [];
+  const hadRun = ({ pullRequest }: Revision): boolean =>
+    listReportingRuns(deps, workspace).some(
+      ({ spec }) => spec.vcs?.pullRequest?.number === pullRequest?.number,
+    );
   // After its merge, a pull request no longer differs from the branch, but its run's status must stay.
   const hasRun = (commit: string): boolean =>
     pushes.includes(commit) ||
@@ -25,7 +33,7 @@ export function listUntouched(
       (delivery) =>
         delivery.pullRequest !== undefined && handled.some((each) => isSameDelivery(each, delivery)),
     )
-    .filter(({ commit }) => !hasRun(commit))
+    .filter((delivery) => !hasRun(delivery.commit) && (requiredCheck === true || hadRun(delivery)))
     .map(({ isReopened: _, ...revision }) => revision);
 }
 
@@ -39,7 +47,11 @@ export async function reconcileUntouched(deps: IacDeps, workspace: Workspace): P
       revision,
     });
     const status = { state: 'success', description: 'No files of this workspace are changed' } as const;
-    const result = task && (await callGitHost(deps, workspace, { ...task, ...status }));
+    const withdrawsCommentOn =
+      workspace.spec.vcs?.comment === true ? revision.pullRequest?.number : undefined;
+    const isCommentOnly = workspace.spec.vcs?.requiredCheck !== true;
+    const call = task && { ...task, ...status, withdrawsCommentOn, isCommentOnly };
+    const result = call && (await callGitHost(deps, workspace, call));
     if (result?.kind === 'running') {
       if (result.problem !== undefined) recordStatusFailure(deps, workspace, result.problem);
       delays.push(result.requeueMs);

@@ -10,6 +10,7 @@ import type { RunnerIdentity } from '../../../api/terraform/operation/terms.js';
 import { FOLDER_FILES, type RunnerOrder } from '../../../api/terraform/operation/runner-order.js';
 import { statePaths } from './local-backend.js';
 import { OperationRefused } from './refused.js';
+import type { StateCandidate } from './choose-state.js';
 
 export type FolderPaths = Record<
   | keyof typeof FOLDER_FILES
@@ -114,4 +115,16 @@ export async function resolveWorkdir(work: string, workdir: string): Promise<str
     });
   }
   return real;
+}
+
+/** The files in which an apply may have left its state. */
+export function listStatePaths(
+  operation: Parameters<typeof locateStateFiles>[0],
+): Omit<StateCandidate, 'file'>[] {
+  const { file, erroredFile } = locateStateFiles(operation);
+  return [
+    { role: 'main', path: file },
+    { role: 'fallback', path: erroredFile },
+    { role: 'copy', path: operation.paths.state },
+  ];
 }

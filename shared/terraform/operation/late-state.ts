@@ -4,9 +4,10 @@ import type { OperationRecord } from '../../../api/terraform/operation/operation
 import type { FoundState } from '../../../api/terraform/operation/result.js';
 import { evaluateApplyRecord } from '../../../api/terraform/operation/verdict.js';
 import { saveState } from './deliver.js';
-import { folderPaths, locateStateFiles, readRunnerOrder, readTextIfExists } from './folder.js';
-import { withServerClient, type ServerClient } from './server-client.js';
+import { folderPaths, listStatePaths, readRunnerOrder, readTextIfExists } from './folder.js';
+import { withServerClient } from './server-client.js';
 import { lastCompleteState, readStateOnce } from './state-file.js';
+import { chooseState, type StateCandidate } from './choose-state.js';
 
 /**
  * Uploads a state that is newer than the one in the apply's record, for example because its file was unreadable.
@@ -20,35 +21,24 @@ export async function saveLateState(folder: string, record: OperationRecord): Pr
   // Without these files, the engine never started, or an earlier removal was interrupted.
   if (digestBefore === undefined || (await readTextIfExists(paths.order)) === undefined) return;
   const order = await readRunnerOrder(paths);
-  const { file, erroredFile } = locateStateFiles({ paths, order });
+  const candidates: StateCandidate[] = [];
+  const problems: string[] = [];
+  const noteProblem = (path: string) => (error: unknown) => {
+    problems.push(`${path} may hold an unsaved state: ${errorMessage(error)}`);
+  };
+  // A file that cannot be read does not hold back the others.
+  for (const { role, path } of listStatePaths({ paths, order }))
+    await readStateOnce(path).then((file) => candidates.push({ role, path, file }), noteProblem(path));
   const reported = lastCompleteState(findReportedState(record) ?? { kind: 'none' });
-  const saved = { digests: [digestBefore, reported?.digest], serial: reported?.facts.serial ?? 0 };
-  await withServerClient(order, (client) => saveNewerStates(client, [erroredFile, file, paths.state], saved));
+  const chosen = chooseState(reported, candidates);
+  if (chosen.kind === 'chosen' && ![digestBefore, reported?.digest].includes(chosen.file.digest))
+    await withServerClient(order, (client) => saveState(client, chosen.file, chosen.path)).catch(
+      noteProblem(chosen.path),
+    );
+  if (problems.length > 0) throw new Error(problems.join('; '));
 }
 
 function findReportedState(record: OperationRecord): FoundState | undefined {
   if (record.state === 'ended') return record.result.state;
   return record.state === 'lost' ? record.found?.state : undefined;
-}
-
-/** A file that fails does not hold back the others. */
-async function saveNewerStates(
-  client: ServerClient,
-  newestFirst: string[],
-  saved: { digests: (string | undefined)[]; serial: number },
-): Promise<void> {
-  // The engine's fallback file can be newer than a state with the same serial.
-  let minSerial = saved.serial;
-  const problems: string[] = [];
-  for (const path of newestFirst) {
-    try {
-      const found = await readStateOnce(path);
-      if (found.kind !== 'whole' || found.facts.serial < minSerial) continue;
-      if (!saved.digests.includes(found.digest)) await saveState(client, found, path);
-      minSerial = found.facts.serial + 1;
-    } catch (error) {
-      problems.push(`${path} may hold an unsaved state: ${errorMessage(error)}`);
-    }
-  }
-  if (problems.length > 0) throw new Error(problems.join('; '));
 }

@@ -22,12 +22,13 @@ import {
   type RunnerOrder,
   type RunnerTimes,
 } from '../../../api/terraform/operation/runner-order.js';
-import { collectSecretValues } from '../../../api/terraform/sensitive-values.js';
+import { collectMaskedTexts } from '../../../api/terraform/sensitive-values.js';
 import { withLock } from '../../../runtime/file-lock.js';
 import { endSession } from './process-session.js';
 import { deliverOutcome, finishIfStored, retryDelivery, type OperationDelivery } from './deliver.js';
 import {
   folderPaths,
+  listStatePaths,
   locateStateFiles,
   readRunnerOrder,
   readTextIfExists,
@@ -143,7 +144,7 @@ export async function salvage({ folder, client, log }: SalvageOptions): Promise<
 async function loadRedactor(paths: FolderPaths): Promise<(text: string) => string> {
   const secrets = createSecretRedactor();
   const variables = parseJson((await readTextIfExists(paths.variablesJson)) ?? '[]');
-  for (const text of collectSecretValues(Array.isArray(variables) ? (variables as Variable[]) : []))
+  for (const text of collectMaskedTexts(Array.isArray(variables) ? (variables as Variable[]) : []))
     secrets.add(text);
   return secrets.redact;
 }
@@ -299,15 +300,14 @@ async function recoverResultState(
 ): Promise<string | undefined> {
   const digest = state && lastCompleteState(state)?.digest;
   if (digest === undefined) return orphan.paths.state;
-  const { file, erroredFile } = locateStateFiles(orphan);
-  for (const path of [file, erroredFile, orphan.paths.state]) {
+  for (const { path } of listStatePaths(orphan)) {
     const found = await readStateFile(path);
     if (found.kind === 'whole' && found.digest === digest) return path;
   }
   const isStored = await retryDelivery(orphan, 'the state has not been saved yet', () =>
     finishIfStored(orphan.client, digest),
   );
-  return isStored ? file : undefined;
+  return isStored ? orphan.paths.state : undefined;
 }
 
 async function buildResult(

@@ -10,10 +10,11 @@ import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { FoundState } from '../../../api/terraform/operation/result.js';
 import type { Digest } from '../../../api/terraform/operation/terms.js';
-import { validateStateUpdate, type StateFacts } from '../../../api/terraform/state/state.js';
+import type { StateFacts } from '../../../api/terraform/state/state.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import { syncFolder } from '../../../runtime/terraform/durable-files.js';
 import { readStateFile, type StateFile } from './state-file.js';
+import { chooseState, type KnownState } from './choose-state.js';
 
 /** A complete version of the state, and whether the server has it. */
 interface StateVersion {
@@ -55,22 +56,22 @@ const LARGE_STATE_BYTES = 1 << 20;
 
 /** Starts mirroring a state file. */
 export function mirrorState(options: StateMirrorOptions): StateMirror {
-  const { file, erroredFile, kept, before, store, pollMs, onProblem } = options;
-  let last = findInheritedVersion(options);
+  const { file, erroredFile, kept, inherited, store, pollMs, onProblem } = options;
+  const before: KnownState | undefined = options.before && {
+    ...options.before,
+    mayBeFallback: inherited !== undefined,
+  };
+  let last: StateVersion | undefined;
+  const findNewVersion = (path: string, found: StateFile): StateVersion | undefined => {
+    const chosen = chooseState(last ?? before, [{ role: 'copy', path, file: found }]);
+    const isNew = chosen.kind === 'chosen' && chosen.file.digest !== (last ?? before)?.digest;
+    return isNew ? { ...factsOf(chosen.file), isStored: false } : undefined;
+  };
+  last = inherited && findNewVersion(kept, inherited);
   let seen = '';
   const over = new AbortController();
   const pause = (ms: number): Promise<unknown> => sleepUnlessAborted(ms, over.signal);
   let lastProblem = '';
-
-  /** Reads a state file. A state that is not allowed to replace the previous one is reported as torn. */
-  async function readAndValidate(path: string): Promise<StateFile> {
-    const found = await readStateFile(path);
-    if (path !== erroredFile && isTiedInRecovery(found, options))
-      return { kind: 'torn', problem: 'the server already has another state with its serial' };
-    const refusal =
-      found.kind === 'whole' ? validateStateUpdate(found.facts, last?.facts ?? before?.facts) : undefined;
-    return refusal === undefined ? found : { kind: 'torn', problem: refusal.message };
-  }
 
   /** Copies a file and reads the copy. A complete version replaces the kept file, unless it is unchanged. */
   async function copyAndRead(path: string): Promise<StateFile> {
@@ -82,11 +83,11 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { kind: 'none' };
       throw error;
     }
-    const found = await readAndValidate(copy);
-    if (found.kind !== 'whole') return found;
-    if (found.digest === (last ?? before)?.digest) return found;
+    const found = await readStateFile(copy);
+    const version = findNewVersion(copy, found);
+    if (version === undefined) return found;
     await rename(copy, kept);
-    last = { digest: found.digest, facts: found.facts, isStored: false };
+    last = version;
     return found;
   }
 
@@ -129,35 +130,20 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
       await stop();
       await rm(`${kept}.copy`, { force: true }).catch((error: unknown) => onProblem(errorMessage(error)));
       // The files no longer change. Read them in place, because a full disk has no space for a copy.
-      const found = await readAndValidate(file);
-      const errored = await readAndValidate(erroredFile);
-      // The fallback file wins a tie, because the engine writes it last and may not have raised the serial.
-      if (errored.kind === 'whole' && (found.kind !== 'whole' || errored.facts.serial >= found.facts.serial))
-        return { state: errored, path: erroredFile };
-      if (found.kind === 'whole') return { state: found, path: file };
-      if (found.kind === 'none' && last === undefined && before === undefined)
-        return { state: found, path: file };
-      const problem = found.kind === 'none' ? 'the file is missing' : found.problem;
+      const chosen = chooseState(last ?? before, [
+        { role: 'main', path: file, file: await readStateFile(file) },
+        { role: 'fallback', path: erroredFile, file: await readStateFile(erroredFile) },
+      ]);
+      if (chosen.kind === 'chosen') return { state: chosen.file, path: chosen.path };
+      if (chosen.problem === undefined && (last ?? before) === undefined)
+        return { state: { kind: 'none' }, path: file };
+      const { problem = 'the file is missing' } = chosen;
       return {
         state: { kind: 'torn', problem, ...(last !== undefined && { last: factsOf(last) }) },
         path: kept,
       };
     },
   };
-}
-
-/** In a recovery, `before` may be this apply's own fallback file, which is newer than other states with its serial. */
-function isTiedInRecovery(found: StateFile, { inherited, before }: StateMirrorOptions): boolean {
-  if (inherited === undefined || found.kind !== 'whole') return false;
-  return found.facts.serial === before?.facts.serial && found.digest !== before.digest;
-}
-
-function findInheritedVersion(options: StateMirrorOptions): StateVersion | undefined {
-  const { inherited, before } = options;
-  if (inherited?.kind !== 'whole' || inherited.digest === before?.digest) return undefined;
-  const isSuperseded =
-    validateStateUpdate(inherited.facts, before?.facts) !== undefined || isTiedInRecovery(inherited, options);
-  return isSuperseded ? undefined : { ...factsOf(inherited), isStored: false };
 }
 
 type StateSummary = Pick<StateVersion, 'digest' | 'facts'>;

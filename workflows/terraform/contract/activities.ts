@@ -35,6 +35,7 @@ export type FetchAnswer =
       vcs?: TfRunUpdate['vcs'];
       /** Describes the files of the repository that the run does not get. */
       omitted?: string;
+      warnings?: TfRunUpdate['warnings'];
     }
   | TfRefusedAnswer;
 

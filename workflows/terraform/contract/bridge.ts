@@ -18,6 +18,7 @@ import type {
   TfSettleResult,
 } from '../contract.js';
 import type { TfRefusedAnswer } from './activities.js';
+import type { TfRunUpdate } from './updates.js';
 
 /** The parts of the pin that the run workflow needs. It contains no variable values or tokens. */
 export interface PinSummary {
@@ -42,6 +43,8 @@ export interface PinSummary {
   inDoubt?: string[];
   /** The digest of the workspace's known drift. Only different drift triggers a notification (T13.3). */
   knownDrift?: string;
+  /** The kept variables that concern the run, and a sentence about them (T14.5). */
+  kept?: { uses: NonNullable<TfRunUpdate['keptVariables']>; message: string };
 }
 
 /**
@@ -93,11 +96,25 @@ export type CreateRun =
   | { kind: 'trigger'; trigger: string }
   | { kind: 'drift'; at: string };
 
+/** The reason of a `skipped` trigger that the bridge may still fire after the run has ended (T14.6). */
+export const TRIGGER_HELD = 'TriggerHeld';
+
 /** The result of creating a run. */
 export type CreatedRun =
   | { kind: 'created'; name: string; uid: string; target: string }
   | { kind: 'skipped'; reason: string; message: string }
   | TfRefusedAnswer;
+
+/** Returns the fields that a trigger's entry in status gets. */
+export function describeFiredTrigger(
+  created: CreatedRun,
+): Partial<NonNullable<TfRunUpdate['triggers']>[number]> {
+  if (created.kind === 'created')
+    return { status: 'triggered', target: created.target, targetRun: created.name };
+  const { kind, reason, message } = created;
+  const status = reason === TRIGGER_HELD ? 'held' : kind === 'skipped' ? 'skipped' : 'failed';
+  return { status, errorMessage: `${reason}: ${message}` };
+}
 
 /** The bridge's activities for runs. `object` is the calling run. */
 export interface TfRunBridgeActivities {

@@ -47,7 +47,7 @@ export interface TfRunUpdate {
   triggers?: {
     name: string;
     target: string;
-    status: 'pending' | 'triggered' | 'skipped' | 'failed';
+    status: 'pending' | 'held' | 'triggered' | 'skipped' | 'failed';
     targetRun?: string;
     temporarilyDisabled?: boolean;
     disabledBy?: string;
@@ -74,6 +74,15 @@ export interface TfRunUpdate {
   /** The result of a drift check. `digest` distinguishes one drift from another. */
   drift?: { hasDrift: boolean; driftCount: number; digest: string; resources: string[] };
   inDoubt?: Pick<InDoubt, 'address' | 'action' | 'id'>[];
+  keptVariables?: {
+    key: string;
+    variableType?: 'terraform' | 'environment';
+    execution: string;
+    plan: string;
+    run: string;
+    use: 'Used' | 'Omitted' | 'Replaced' | 'Undone';
+  }[];
+  warnings?: { reason: 'UndeclaredVariable' | 'LastAppliedConfiguration'; message: string }[];
   outputs?: Record<string, string>;
   withheldOutputs?: WithheldOutput[];
   /** The `StateSaved` condition. False while an apply's state is being finalized. */

@@ -61,6 +61,13 @@ export interface CommitStatusTask extends VcsTaskBase {
   needsUser?: boolean;
   /** The pull request whose comment shows the run's result. */
   commentOn?: number | undefined;
+  /** Phrases about the run's kept variables, for that comment. */
+  notes?: string[] | undefined;
+  /** The pull request that no longer changes the workspace. If it has a comment, the description replaces the plan. */
+  withdrawsCommentOn?: number | undefined;
+  isCommentOnly?: boolean;
+  /** The GitLab merge request whose pipeline the status joins. */
+  mergeRequest?: number | undefined;
 }
 
 /** The reason for which an unfinished status was not replaced by another. It is no fault. */

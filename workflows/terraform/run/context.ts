@@ -92,10 +92,14 @@ export function pinOf({ state }: TfRunContext): PinSummary {
 }
 
 export function cancelledEnd({ state }: TfRunContext): RunEnd {
-  const { requestedBy, reason } = state.cancel ?? {};
+  const { requestedBy, reason, via } = state.cancel ?? {};
   const by = requestedBy === undefined ? '' : ` by ${requestedBy}`;
   const why = reason === undefined ? '' : `: ${reason}`;
-  return { phase: 'cancelled', reason: 'Cancelled', message: `cancelled${by}${why}` };
+  return {
+    phase: 'cancelled',
+    reason: via === 'Preemption' ? 'Preempted' : 'Cancelled',
+    message: `cancelled${by}${why}`,
+  };
 }
 
 export const failedEnd = ({ reason, message }: { reason: string; message: string }): RunEnd => ({

@@ -1,6 +1,6 @@
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import type { RunEvent } from '../contract.js';
-import type { TfRunBridgeActivities } from '../contract/bridge.js';
+import { describeFiredTrigger, type TfRunBridgeActivities } from '../contract/bridge.js';
 import type { TfRunContext } from './context.js';
 import type { RunEnd } from './phases.js';
 import { callStageTasks } from './tasks.js';
@@ -67,19 +67,7 @@ async function fireTriggers({ input, status }: TfRunContext, { phase }: RunEnd):
       object: input.object,
       create: { kind: 'trigger', trigger: trigger.name },
     });
-    if (created.kind === 'created')
-      fired.push({
-        ...trigger,
-        status: 'triggered' as const,
-        target: created.target,
-        targetRun: created.name,
-      });
-    else
-      fired.push({
-        ...trigger,
-        status: created.kind === 'skipped' ? ('skipped' as const) : ('failed' as const),
-        errorMessage: `${created.reason}: ${created.message}`,
-      });
+    fired.push({ ...trigger, ...describeFiredTrigger(created) });
   }
   status.set('triggers', fired);
 }

@@ -25,6 +25,9 @@ export async function fetchInputs(run: TfRunContext): Promise<RunEnd | undefined
     if (fetched.vcs !== undefined) status.set('vcs', fetched.vcs);
     if (fetched.omitted !== undefined)
       status.note({ key: 'omitted', type: 'Warning', reason: 'FilesOmitted', message: fetched.omitted });
+    if (fetched.warnings !== undefined) status.set('warnings', fetched.warnings);
+    for (const warning of fetched.warnings ?? [])
+      status.note({ key: warning.reason, type: 'Warning', ...warning });
     return undefined;
   } catch (error) {
     if (isCancellation(error)) return cancelledEnd(run);
@@ -86,6 +89,8 @@ function evaluatePlanEnd(
         inDoubtCreated: findInDoubtCreations(plan.facts, pinOf(run).inDoubt ?? []),
       };
       publishPlan(run, plan);
+      if (end.outputs !== undefined) run.status.set('outputs', end.outputs);
+      if (end.withheldOutputs !== undefined) run.status.set('withheldOutputs', end.withheldOutputs);
       return undefined;
     }
   }

@@ -59,7 +59,11 @@ export async function takeTurn(run: TfRunContext): Promise<RunEnd | undefined> {
   const pinned = await bridge.tfPin({ object: input.object });
   if (pinned.kind === 'refused') return refusedEnd(pinned);
   state.pin = pinned.pin;
-  const { type, triggers } = pinned.pin;
+  const { type, triggers, kept } = pinned.pin;
+  if (kept !== undefined) {
+    status.set('keptVariables', kept.uses);
+    status.note({ key: 'kept', type: 'Normal', reason: 'KeptVariables', message: kept.message });
+  }
   if (type === 'plan_and_apply' && triggers.length > 0)
     status.set(
       'triggers',

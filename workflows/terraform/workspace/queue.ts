@@ -25,9 +25,10 @@ export const EMPTY_RUN_QUEUE: RunQueue = { planning: [], waiting: [] };
 /** Whether a run needs the slot. Other runs only plan, and may do so concurrently. */
 const needsSlot = ({ type }: Pick<QueuedRun, 'type'>): boolean => type === 'plan_and_apply';
 
-/** Orders reconcile runs first, then by creation time, then by UID. */
+/** Orders reconcile runs first and Emergency runs next, then by creation time, then by UID. */
 export function compareQueuedRuns(a: QueuedRun, b: QueuedRun): number {
   if (a.isReconcile !== b.isReconcile) return a.isReconcile ? -1 : 1;
+  if (a.isEmergency !== b.isEmergency) return a.isEmergency === true ? -1 : 1;
   if (a.createdAt !== b.createdAt) return a.createdAt < b.createdAt ? -1 : 1;
   return a.run < b.run ? -1 : a.run > b.run ? 1 : 0;
 }

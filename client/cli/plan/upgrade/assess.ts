@@ -12,7 +12,7 @@ import { EVIDENCE_CHANGE } from './evidence.js';
 import { JOURNAL_CHANGE } from './journal.js';
 import { OPERATIONS_CHANGE } from './operations.js';
 import { PLACEMENTS_CHANGE, WAITS_CHANGE } from './placements.js';
-import { WORKSPACES_CHANGE } from './workspaces.js';
+import { VARIABLES_CHANGE, WORKSPACES_CHANGE } from './workspaces.js';
 
 /** The observed state of the installation. */
 export interface UpgradeState {
@@ -32,6 +32,7 @@ export interface UpgradeState {
   evidence?: readonly string[];
   /** From `listWorkspaceFeaturesInUse`. */
   workspaces?: readonly string[];
+  keptVariables?: readonly string[];
   /** From `listJournalsInUse`. */
   journals?: readonly string[];
 }
@@ -123,6 +124,7 @@ function findFeaturesInUse({
   placementWorkflows = [],
   evidence = [],
   workspaces = [],
+  keptVariables = [],
   journals = [],
 }: UpgradeState): UpgradeBlocker[] {
   const features = [
@@ -156,6 +158,12 @@ function findFeaturesInUse({
       uses: workspaces,
       harm: 'an older release ignores these settings, and may destroy resources',
       advice: 'remove these settings, and put a generated configuration into files',
+    },
+    {
+      ...VARIABLES_CHANGE,
+      uses: keptVariables,
+      harm: 'an older release ignores them, so the next run may destroy what a recovery has built',
+      advice: 'put their values into spec.variables',
     },
     {
       ...JOURNAL_CHANGE,

@@ -1,4 +1,4 @@
-/** Finds the Terraform objects whose settings release 0.2.0 would ignore. */
+/** Finds the Terraform objects whose settings an earlier release would ignore. */
 import { TERRAFORM_API } from '../../../../api/terraform/annotations.js';
 import type { NotificationTarget } from '../../../../api/terraform/schema/notification-target.js';
 import type { RunTask } from '../../../../api/terraform/schema/run-task.js';
@@ -33,3 +33,10 @@ export async function listWorkspaceFeaturesInUse(kube: Pick<KubeClient, 'list'>)
   ]);
   return found.flat();
 }
+
+export const VARIABLES_CHANGE = { id: 'variables', since: '0.4.0' } as const;
+
+export const listWorkspacesWithKeptVariables = async (kube: Pick<KubeClient, 'list'>): Promise<string[]> =>
+  (await listIfServed<Workspace>(kube, { apiVersion: TERRAFORM_API, kind: 'Workspace' }))
+    .filter(({ status }) => status?.keptVariables !== undefined)
+    .map(({ metadata }) => `Workspace ${metadata.namespace}/${metadata.name} keeps variables`);

@@ -23,7 +23,7 @@ import { listEvidenceInUse } from '../upgrade/evidence.js';
 import { JOURNAL_CHANGE, listJournalsInUse } from '../upgrade/journal.js';
 import { listOperationsInUse } from '../upgrade/operations.js';
 import { listPlacementFeaturesInUse, listPlacementWorkflowOwners } from '../upgrade/placements.js';
-import { listWorkspaceFeaturesInUse } from '../upgrade/workspaces.js';
+import { listWorkspaceFeaturesInUse, listWorkspacesWithKeptVariables } from '../upgrade/workspaces.js';
 
 /** Options of `drover upgrade`. */
 export interface UpgradeOptions {
@@ -79,6 +79,7 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
         placements: await listPlacementFeaturesInUse(kube),
         placementWorkflows: await listPlacementWorkflowOwners(kube),
         workspaces: await listWorkspaceFeaturesInUse(kube),
+        keptVariables: await listWorkspacesWithKeptVariables(kube),
         journals:
           compareReleases(target, JOURNAL_CHANGE.since) < 0 ? await listJournalsInUse(kube, namespaces) : [],
       }),

@@ -9,6 +9,11 @@ const parseVersionNumber = (text: string): number => {
   return value;
 };
 
+const REPLACE_LINEAGE = [
+  '--replace-lineage',
+  'allow a state of another lineage; the current one stays as a version',
+] as const;
+
 /** `drover tf state pull|push|versions|diff|rollback|unlock WORKSPACE`. */
 export function addTfState(tf: Command, perform: CommandRunner): void {
   const state = tf
@@ -55,8 +60,12 @@ export function addTfState(tf: Command, perform: CommandRunner): void {
     add(
       'push',
       'upload a state from a file',
-      'Upload a state file as the latest version while holding the workspace lock. It must have the same lineage as the current state and a higher serial.',
-      (command) => command.requiredOption('--file <file>', 'state file to upload').addOption(yesOption()),
+      'Upload a state file as the latest version while holding the workspace lock. It must have the same lineage as the current state and a higher serial, unless you pass --replace-lineage.',
+      (command) =>
+        command
+          .requiredOption('--file <file>', 'state file to upload')
+          .option(...REPLACE_LINEAGE)
+          .addOption(yesOption()),
     ),
     [
       [
@@ -95,6 +104,7 @@ export function addTfState(tf: Command, perform: CommandRunner): void {
       (command) =>
         command
           .requiredOption('--to <n>', 'version number to roll back to', parseVersionNumber)
+          .option(...REPLACE_LINEAGE)
           .addOption(yesOption()),
     ),
     [['tf state rollback network --to 4', 'show the changes, ask for confirmation and roll back']],

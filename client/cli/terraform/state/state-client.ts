@@ -20,6 +20,14 @@ export interface StateVersion {
   rollbackOf?: number;
 }
 
+interface StoreOptions {
+  replaceLineage?: boolean;
+  adopt?: string;
+}
+
+const toQuery = ({ replaceLineage, adopt }: StoreOptions = {}): string =>
+  `${replaceLineage === true ? '&replaceLineage' : ''}${adopt === undefined ? '' : `&adopt=${adopt}`}`;
+
 export interface WorkspaceStateClient {
   slot(): Promise<SlotView>;
   /** Lists the versions, newest first. */
@@ -28,8 +36,9 @@ export interface WorkspaceStateClient {
   read(version?: number): Promise<Buffer>;
   /** Runs `work` while holding the workspace lock, and always releases the lock afterward. */
   withLock<T>(operation: string, work: (lock: string) => Promise<T>): Promise<T>;
-  store(lock: string, bytes: Buffer): Promise<void>;
-  rollBack(lock: string, version: number): Promise<StateVersion>;
+  /** @param options.adopt the UID of the workspace that the state comes from */
+  store(lock: string, bytes: Buffer, options?: StoreOptions): Promise<void>;
+  rollBack(lock: string, version: number, options?: StoreOptions): Promise<StateVersion>;
   /** @param id if absent, removes any lock that is not held by a run */
   unlock(id: string | undefined): Promise<void>;
 }
@@ -85,13 +94,16 @@ export function createWorkspaceStateClient(
         await unlock(id);
       }
     },
-    async store(lock, bytes) {
-      const response = await client.request('POST', `${path}?ID=${lock}`, { bytes });
+    async store(lock, bytes, options) {
+      const response = await client.request('POST', `${path}?ID=${lock}${toQuery(options)}`, { bytes });
       if (response.status >= 300)
         throw new CliError(`the state was not stored: ${serverErrorMessage(response)}`);
     },
-    async rollBack(lock, version) {
-      const response = await client.request('POST', `${path}/rollback?version=${version}&ID=${lock}`);
+    async rollBack(lock, version, options) {
+      const response = await client.request(
+        'POST',
+        `${path}/rollback?version=${version}&ID=${lock}${toQuery(options)}`,
+      );
       return requireServerSuccess(response).body as unknown as StateVersion;
     },
     unlock,

@@ -77,7 +77,7 @@ export async function adoptWorkspaceState(
       options.yes === true,
     );
     const bytes = await former.read(state.version);
-    await own.withLock('adopt', (lock) => own.store(lock, bytes));
+    await own.withLock('adopt', (lock) => own.store(lock, bytes, { adopt: from }));
     context.terminal.note(`workspace ${namespace}/${name} adopted the state of ${from}`);
     await recordAdoption(cluster, name, from);
     return EXIT.ok;

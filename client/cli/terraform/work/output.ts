@@ -1,6 +1,6 @@
 import { JSON_STRING, parseJsonExactly } from '../../../../api/terraform/json/values.js';
 import { escapeControls } from '../../../../api/terraform/plans/text.js';
-import type { StateOutput, WorkspaceOutputs } from '../../../../api/terraform/review.js';
+import type { WorkspaceOutputs } from '../../../../api/terraform/review.js';
 import { STATES_PATH } from '../../../../api/terraform/run-pin.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
@@ -12,6 +12,8 @@ import { getTf, parseTfName } from '../objects.js';
 import { formatWithheldOutput, WITHHELD_REASONS } from '../render/outputs.js';
 import { resolveServerAccess, type ServerOptions } from '../server/access.js';
 import { createTfServerClient, requireServerSuccess } from '../server/client.js';
+
+type StateOutput = WorkspaceOutputs['outputs'][number];
 
 /** Options of `drover tf output`. */
 export interface TfOutputOptions extends ServerOptions {

@@ -18,6 +18,8 @@ import { generateTfRunName } from '../run-name.js';
 import { watchTfRun } from '../watch/watch-run.js';
 import { formatTfRunType } from '../../../../api/terraform/run-summary.js';
 import { hasTfRunEnded } from '../plan-summary.js';
+import { deriveRunSpec } from '../../../../api/terraform/derive-run.js';
+import { formatVariableNames } from '../../../../api/terraform/kept-variable-texts.js';
 
 /** Options of `drover tf run` and `drover tf plan`. */
 export interface RunOptions {
@@ -62,18 +64,10 @@ export async function repeatTfRun(
   const cluster = await context.openCluster();
   const run = await getTf({ ...cluster, formatCommand: context.formatCommand }, 'TerraformRun', name);
   if (!hasTfRunEnded(run)) throw new CliError(`run "${name}" has not ended; wait for it, or cancel it first`);
-  const { type = 'plan_and_apply', vcs } = run.spec;
-  // Its commit may have been overtaken, and a repetition is not meant as a rollback.
-  const needsReview = type === 'plan_and_apply' && vcs !== undefined;
   return createAndWatch(
     context,
     cluster,
-    {
-      ...run.spec,
-      type,
-      description: options.reason ?? run.spec.description,
-      ...(needsReview && { autoApply: false }),
-    },
+    deriveRunSpec(run.spec, 'rerun', { description: options.reason }),
     options,
   );
 }
@@ -178,6 +172,9 @@ function buildConfirmation(
       ...(spec.vcs === undefined ? [] : [['commit', spec.vcs.commit] as const]),
       ...(spec.targets === undefined ? [] : [['targets', spec.targets.join(', ')] as const]),
       ...(spec.replace === undefined ? [] : [['replace', spec.replace.join(', ')] as const]),
+      ...(status?.keptVariables ?? []).map(
+        (one) => ['keeps', `${formatVariableNames([one])} of execution "${one.execution}"`] as const,
+      ),
       ...(spec.configuration === undefined
         ? []
         : [['files', Object.keys(spec.configuration.files ?? {}).join(', ')] as const]),

@@ -24,6 +24,7 @@ export interface StateOptions extends ServerOptions {
   from?: number;
   to?: number;
   id?: string;
+  replaceLineage?: boolean;
   yes?: boolean;
   output?: OutputFormat;
 }
@@ -85,7 +86,7 @@ async function push(command: StateCommandContext): Promise<void> {
   if (changes === undefined)
     throw new CliError(`${file} is not a state file: expected JSON with "version": 4`);
   await confirm(command, 'Store this state?', [['file', `${file}, ${bytes.length} bytes`]], changes);
-  await states.withLock('push', (lock) => states.store(lock, bytes));
+  await states.withLock('push', (lock) => states.store(lock, bytes, options));
   context.terminal.note('stored');
 }
 
@@ -155,7 +156,7 @@ async function rollback(command: StateCommandContext): Promise<void> {
   await confirm(command, `Roll back to version ${to}?`, [['to', `version ${to}`]], changes, [
     'only the state is rolled back: resources created since then remain, and the next plan may create them again',
   ]);
-  const created = await states.withLock('rollback', (lock) => states.rollBack(lock, to));
+  const created = await states.withLock('rollback', (lock) => states.rollBack(lock, to, options));
   context.terminal.note(
     `rolled back to version ${to}, stored as version ${created.version} with serial ${created.serial}`,
   );
@@ -204,7 +205,10 @@ async function confirm(
         ...changes.slice(0, MAX_SHOWN).map((change) => ['', formatChange(change)] as const),
         ...(omitted > 0 ? [['', `and ${omitted} more`] as const] : []),
       ],
-      warnings,
+      warnings:
+        options.replaceLineage === true
+          ? [...warnings, 'a state of another lineage may replace the current one, which stays as a version']
+          : warnings,
     },
     options.yes === true,
   );

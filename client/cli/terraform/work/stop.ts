@@ -6,6 +6,8 @@ import { getTf, parseTfName } from '../objects.js';
 import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
 import { confirmAndSubmitTfRequest } from '../request.js';
 import { watchAfterTfRequest } from '../watch/watch-run.js';
+import { pollUntil } from '../../../../runtime/poll.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 
 /** Options of `drover tf cancel`, `kill` and `release`. */
 export interface StopOptions {
@@ -39,7 +41,7 @@ export async function stopTfRun(
     );
   const argument =
     verb === 'cancel' ? (options.interrupt === true ? 'interrupt' : 'true') : oneLine(options.reason ?? '');
-  await confirmAndSubmitTfRequest(
+  const written = await confirmAndSubmitTfRequest(
     context,
     cluster,
     {
@@ -65,7 +67,32 @@ export async function stopTfRun(
       yes: options.yes === true,
     },
   );
+  if (verb === 'kill') await requireKillAccepted(context, cluster, written as TerraformRun);
   return watchAfterTfRequest(context, cluster, run, options);
+}
+
+const ANSWER_SECONDS = 30;
+
+/** @throws CliError if the bridge refuses the kill, or does not answer */
+async function requireKillAccepted(
+  { formatCommand, terminal }: CommandContext,
+  { kube, namespace }: ClusterConnection,
+  { metadata: { name }, status: before }: TerraformRun,
+): Promise<void> {
+  const isAnswered = (run: TerraformRun): boolean =>
+    run.status?.lastKill?.request !== before?.lastKill?.request;
+  terminal.note('waiting for the bridge to accept it');
+  const run = await pollUntil(
+    () => getTf({ kube, namespace, formatCommand }, 'TerraformRun', name),
+    (now) => isAnswered(now) || hasTfRunEnded(now),
+    { timeoutMs: ANSWER_SECONDS * 1000, everyMs: 250 },
+  );
+  const refusal = isAnswered(run) ? run.status?.lastKill?.refusal : undefined;
+  if (refusal !== undefined) throw new CliError(`the kill was refused: ${oneLine(refusal)}`);
+  if (!isAnswered(run) && !hasTfRunEnded(run))
+    throw new CliError(`the kill was not confirmed within ${ANSWER_SECONDS} s, and may still take effect`, {
+      hints: [`check the run: ${formatCommand(`tf describe ${name}`)}`],
+    });
 }
 
 function buildWarnings(verb: Verb, { metadata, status }: TerraformRun, { interrupt }: StopOptions): string[] {
@@ -81,7 +108,7 @@ function buildWarnings(verb: Verb, { metadata, status }: TerraformRun, { interru
     case 'kill':
       return [
         'the outcome of operations in progress will be lost: the run will end as apply_unknown and must be reconciled',
-        'a kill that comes too soon after the interrupt (one minute by default) is refused with the Event InterruptFirst, and must be repeated',
+        'a kill that comes too soon after the interrupt (one minute by default) is refused, and must be repeated',
       ];
     case 'release':
       return [

@@ -12,7 +12,7 @@ import { readPinnedRun } from '../runs/plans.js';
 import { runRoutePattern } from '../runs/routes.js';
 import { createWorkspaceRouter } from '../state/workspace-route.js';
 import { readPlanText } from './plan-text.js';
-import { readSecretLists } from './secrets.js';
+import { areSecretsUnknown, readSecretLists } from './secrets.js';
 
 interface RunOfWorkspace {
   run: string;
@@ -49,6 +49,10 @@ export function reviewRoutes(context: ServerContext): Route[] {
         store.versions.read(workspace, newest),
         await readSecretLists(store, workspace),
       );
+      if (await areSecretsUnknown(store, workspace))
+        return jsonResponse({
+          outputs: outputs.map((one) => ('json' in one ? { name: one.name, withheld: 'NotChecked' } : one)),
+        } satisfies WorkspaceOutputs);
       return jsonResponse({ outputs } satisfies WorkspaceOutputs);
     }),
   ];

@@ -2,16 +2,26 @@
 import { listScalarTexts } from '../../../../api/terraform/json/values.js';
 import { parseOperationId, type Variable } from '../../../../api/terraform/operation/terms.js';
 import { createSecretMask, type SecretMask } from '../../../../api/terraform/secret-mask.js';
-import { readOutputSecrets } from '../../../../api/terraform/state/outputs.js';
+import { readOutputSecrets, readOutputTexts } from '../../../../api/terraform/state/outputs.js';
 import {
   listSensitiveTexts,
   readStateResources,
   type StateResource,
 } from '../../../../api/terraform/state/resources.js';
-import { collectSecretValues, toMaskedEntries } from '../../../../api/terraform/sensitive-values.js';
+import {
+  collectMaskedTexts,
+  collectSecretValues,
+  MIN_PART_LENGTH,
+  toMaskedEntries,
+} from '../../../../api/terraform/sensitive-values.js';
 import type { StateStore } from '../../store/state-store.js';
 import { readJsonContent } from '../json-contents.js';
 import { findRunArtefact, readPinnedRun, readRunSnapshot } from '../runs/plans.js';
+import type { RunPin } from '../../../../api/terraform/run-pin.js';
+import type { EarlierRuns } from '../../../../api/terraform/source/notes.js';
+import { findOutcome } from '../state/kept-variables.js';
+import { isDeepStrictEqual } from 'node:util';
+import { listOwnVariables } from '../../../../api/terraform/kept-variables.js';
 
 /**
  * Lists the runs whose secrets the latest state may contain: the last apply, and the apply that wrote the state. They
@@ -30,14 +40,61 @@ export async function listRunsOfState(
   return [...(lastApply === undefined ? [] : [lastApply]), ...(hasAuthor ? [author] : [])];
 }
 
-/** Returns the lists of the latest state's runs and, if given, of another run (T5.5). */
+/**
+ * Returns what the latest state may contain: the lists of its runs, and the secrets that the workspace has had (T5.5).
+ *
+ * @param run its own list already has those of the latter that the state contains
+ */
 export async function readSecretLists(
   store: StateStore,
   workspace: string,
   run?: string,
 ): Promise<Variable[]> {
   const runs = new Set([...(run === undefined ? [] : [run]), ...(await listRunsOfState(store, workspace))]);
-  return (await Promise.all([...runs].map((each) => readSecretList(store, workspace, each)))).flat();
+  const lists = await Promise.all([...runs].map((each) => readSecretList(store, workspace, each)));
+  const known = run === undefined ? await store.notes.read<Variable[]>(workspace, 'secrets') : undefined;
+  return [...(known ?? []), ...lists.flat()];
+}
+
+/** A state that a user has pushed may contain the workspace's secrets before any run has read them. */
+export async function areSecretsUnknown({ slots, notes }: StateStore, workspace: string): Promise<boolean> {
+  const { hasSecrets, lastApply } = await slots.slot(workspace);
+  return (
+    hasSecrets === true && lastApply === undefined && (await notes.read(workspace, 'secrets')) === undefined
+  );
+}
+
+/** Bounds the cost of searching a state. A secret that the state contains is listed by every run, so it stays. */
+const MAX_EARLIER_SECRETS = 100;
+
+/** Adds a run's secrets to those that the workspace has had, and removes those that the run has as ordinary values. */
+export async function rememberSecrets(
+  store: StateStore,
+  { run, workspace, type, specs }: RunPin,
+): Promise<void> {
+  // A user who may only plan must not change what is shown.
+  const hasOwnInput =
+    specs !== undefined &&
+    ((specs.run.configuration ?? specs.run.vcs?.pullRequest) !== undefined ||
+      listOwnVariables(specs).length > 0);
+  if (type !== 'plan_and_apply' && hasOwnInput) return;
+  const list = await readSecretList(store, workspace, run);
+  const current = list.filter(({ sensitive, variableType }) => sensitive && variableType !== 'git');
+  const listed = new Set(list.map(({ value }) => value));
+  await store.notes.update<Variable[]>(workspace, 'secrets', (known) => {
+    const earlier = (known ?? []).filter(
+      ({ value, variableType }) =>
+        !listed.has(value) && value.length >= MIN_PART_LENGTH && variableType !== 'environment',
+    );
+    const next = [...earlier.slice(-MAX_EARLIER_SECRETS), ...current];
+    return isDeepStrictEqual(next, known) ? undefined : next;
+  });
+}
+
+export async function adoptSecrets(store: StateStore, workspace: string, from: string): Promise<void> {
+  const adopted = (await readSecretLists(store, from)).filter(({ sensitive }) => sensitive);
+  if (adopted.length > 0)
+    await store.notes.update<Variable[]>(workspace, 'secrets', (known = []) => [...known, ...adopted]);
 }
 
 async function readSecretList(store: StateStore, workspace: string, run: string): Promise<Variable[]> {
@@ -62,7 +119,7 @@ export async function buildSecretMask(
   run?: string,
 ): Promise<SecretMask> {
   const mask = createSecretMask();
-  for (const text of collectSecretValues(await readSecretLists(store, workspace, run))) mask.addSecret(text);
+  for (const text of collectMaskedTexts(await readSecretLists(store, workspace, run))) mask.addSecret(text);
   await visitResources(store, workspace, (resource) => {
     for (const text of listSensitiveTexts(resource)) mask.addSensitiveValue(text);
   });
@@ -70,19 +127,42 @@ export async function buildSecretMask(
 }
 
 /** A runner gets the state anyway, so it learns nothing from the secrets that the state contains. */
-export async function listFormerSecrets(store: StateStore, workspace: string): Promise<string[]> {
-  // They are passed on once. Otherwise a value that is no secret any more would be masked for good.
+export async function listFormerSecrets(
+  store: StateStore,
+  workspace: string,
+): Promise<Pick<EarlierRuns, 'secrets' | 'secretParts'>> {
+  const { lastApply } = await store.slots.slot(workspace);
+  const isSettled =
+    lastApply !== undefined && findOutcome(await store.operations.ofRun(lastApply)) === 'applied';
+  // A short value, such as "admin", would otherwise be masked for as long as any attribute contains it.
   const lists = (await readSecretLists(store, workspace)).filter(
-    ({ variableType }) => variableType !== 'former',
+    ({ variableType, value }) => !isSettled || variableType !== 'former' || value.length >= MIN_PART_LENGTH,
   );
-  const secrets = collectSecretValues(lists);
-  const found = new Set<string>();
-  if (secrets.length === 0) return [];
-  await visitResources(store, workspace, ({ address, attributes }) => {
-    const text = [address, ...listScalarTexts(attributes)].join('\0');
-    for (const secret of secrets) if (text.includes(secret)) found.add(secret);
-  });
-  return [...found];
+  const found = await findInState(store, workspace, collectMaskedTexts(lists));
+  const credentials = new Set(collectSecretValues(lists));
+  return {
+    secrets: found.filter((text) => credentials.has(text)),
+    secretParts: found.filter((text) => !credentials.has(text)),
+  };
+}
+
+async function findInState(
+  store: StateStore,
+  workspace: string,
+  texts: readonly string[],
+): Promise<string[]> {
+  const newest = texts.length === 0 ? undefined : await store.versions.newest(workspace);
+  if (newest === undefined) return [];
+  const missing = new Set(texts);
+  const search = (parts: readonly string[]): void => {
+    const joined = parts.join('\0');
+    for (const text of missing) if (joined.includes(text)) missing.delete(text);
+  };
+  search(await readOutputTexts(store.versions.read(workspace, newest)));
+  await visitResources(store, workspace, ({ address, attributes }) =>
+    search([address, ...listScalarTexts(attributes)]),
+  );
+  return texts.filter((text) => !missing.has(text));
 }
 
 async function visitResources(

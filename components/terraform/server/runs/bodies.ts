@@ -120,6 +120,9 @@ export const workspaceBody: z.ZodType<WorkspaceFacts> = z.object({
   namespace: name,
   name,
   locked: z.object({ reason: text }).optional(),
+  hasSecrets: z.boolean().optional(),
 });
 
 export const freeBody: z.ZodType<{ turn: number }> = z.object({ turn });
+
+export const addressesBody = z.object({ addresses: z.array(text) });

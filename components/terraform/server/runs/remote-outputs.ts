@@ -6,8 +6,9 @@ import { collectSecretValues } from '../../../../api/terraform/sensitive-values.
 import type { StateStore } from '../../store/state-store.js';
 import { RequestRefused } from '../http/refusal.js';
 import type { RouteResponse } from '../http/route.js';
-import { readSecretLists } from '../review/secrets.js';
+import { areSecretsUnknown, readSecretLists } from '../review/secrets.js';
 import { scanStoredState } from '../state-reading.js';
+import { readOutputTexts } from '../../../../api/terraform/state/outputs.js';
 
 /**
  * Returns the outputs object of the source workspace's latest final state. It is extracted as a byte range, so no other
@@ -35,11 +36,13 @@ export async function readRemoteOutputs(
 }
 
 /** Only the worker learns all of them. It passes on those that the outputs contain. */
-export const readRemoteSecrets = async (
-  store: StateStore,
-  pin: RunPin,
-  dataName: string,
-): Promise<string[]> => collectSecretValues(await readSecretLists(store, requireSource(pin, dataName)));
+export async function readRemoteSecrets(store: StateStore, pin: RunPin, dataName: string): Promise<string[]> {
+  const source = requireSource(pin, dataName);
+  const newest = (await areSecretsUnknown(store, source)) ? await store.versions.newest(source) : undefined;
+  return newest === undefined
+    ? collectSecretValues(await readSecretLists(store, source))
+    : readOutputTexts(store.versions.read(source, newest));
+}
 
 function requireSource({ run, specs }: Pick<RunPin, 'run' | 'specs'>, dataName: string): string {
   const source = specs?.remoteData.find((each) => each.dataName === dataName)?.workspace;

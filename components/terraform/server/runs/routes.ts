@@ -24,6 +24,8 @@ import { findRunArtefact, findStoredPlan, readPinnedRun, readRunSnapshot, type P
 import { findFormerWorkspace } from '../state/former-workspace.js';
 import { describeEarlierRuns, recordReachedCommit } from './earlier-runs.js';
 import { readPlanExcerpt } from '../review/plan-text.js';
+import { recordKeptVariables } from '../state/kept-variables.js';
+import { rememberSecrets } from '../review/secrets.js';
 
 const MAX_PIN_BYTES = 4 * 1024 ** 2;
 const MAX_SMALL_BYTES = 256 * 1024;
@@ -86,9 +88,9 @@ export function runRoutes(context: ServerContext): Route[] {
       requirePurpose(caller, 'worker');
       return jsonResponse({ secrets: await readRemoteSecrets(store, pin, parts[0] ?? '') });
     }),
-    route('GET', 'earlier', async ({ caller, workspace }) => {
+    route('GET', 'earlier', async ({ caller, pin }) => {
       requirePurpose(caller, 'worker');
-      return jsonResponse(await describeEarlierRuns(store, workspace));
+      return jsonResponse(await describeEarlierRuns(store, pin));
     }),
     route('POST', 'snapshot', (call) => postSnapshot(context, call)),
     route('GET', 'snapshot', async ({ run, caller, pin }) => {
@@ -137,6 +139,7 @@ export function runRoutes(context: ServerContext): Route[] {
       const { turn } = await readJsonBody(request, { schema: releaseBody, maxBytes: MAX_SMALL_BYTES });
       await recordInventory(context, pin);
       await recordReachedCommit(store, pin);
+      await recordKeptVariables(store, pin);
       const row = await slots.release(workspace, { run, turn, decide: decideSlotEnd });
       return jsonResponse(await buildSlotView(context, workspace, row));
     }),
@@ -194,6 +197,7 @@ async function postSnapshot({ store }: ServerContext, call: RunRequest): Promise
     if ((await findRunArtefact(store, run, name))?.digest !== digest)
       throw new RequestRefused('NotStored', `run ${run} has no ${name} with digest ${digest}`);
   }
+  await rememberSecrets(store, call.pin);
   const lockFile = await inheritLockFile(store, call);
   const newest = await store.versions.newest(workspace);
   const { lineage = '', serial = 0 } = newest?.facts ?? {};

@@ -11,13 +11,17 @@ import { parseBody, readWholeBody, streamBody, readJsonBody, verifyMd5 } from '.
 import { RequestRefused } from '../http/refusal.js';
 import { jsonResponse, type RouteResponse, type Route } from '../http/route.js';
 import { recordInventory } from '../inventory/record.js';
-import { freeBody, workspaceBody } from '../runs/bodies.js';
+import { addressesBody, freeBody, workspaceBody } from '../runs/bodies.js';
 import { readPinnedRun } from '../runs/plans.js';
 import { buildSlotView } from '../runs/routes.js';
 import { decideSlotEnd } from '../runs/slot-end.js';
 import { storeCompleteState, scanStoredState, replaceSerial } from '../state-reading.js';
 import { describeLockHolder, lockBody } from './lock-info.js';
 import { createWorkspaceRouter, type WorkspaceRequest } from './workspace-route.js';
+import { adoptKeptVariables, keptVariableRoutes, recordKeptVariables } from './kept-variables.js';
+import { adoptSecrets } from '../review/secrets.js';
+import { readStateResources } from '../../../../api/terraform/state/resources.js';
+import { shortenAddress } from '../../../../api/terraform/plans/facts.js';
 
 const MAX_SMALL_BYTES = 64 * 1024;
 
@@ -27,6 +31,8 @@ export function stateRoutes(context: ServerContext): Route[] {
   const route = createWorkspaceRouter(context);
 
   return [
+    ...keptVariableRoutes(context),
+    route('POST', 'contains', (call) => findAddresses(context, call)),
     route('GET', '', async ({ workspace, row, caller }) => {
       if (caller.purpose !== 'worker') await authorizeUser(context, caller, row, 'get');
       return stateResponse(context, workspace, await versions.newest(workspace));
@@ -55,13 +61,14 @@ export function stateRoutes(context: ServerContext): Route[] {
     }),
     route('PUT', 'workspace', async ({ workspace, caller, request }) => {
       requirePurpose(caller, 'bridge');
-      const { namespace, name, locked } = await readJsonBody(request, {
+      const { namespace, name, locked, hasSecrets } = await readJsonBody(request, {
         schema: workspaceBody,
         maxBytes: MAX_SMALL_BYTES,
       });
       await store.namesakes.note(workspace, { namespace, name });
       const row = await slots.describe(workspace, {
         object: { namespace, name },
+        hasSecrets,
         ...(locked !== undefined && { locked }),
       });
       return jsonResponse(await buildSlotView(context, workspace, row));
@@ -73,8 +80,11 @@ export function stateRoutes(context: ServerContext): Route[] {
     route('POST', 'free', async ({ workspace, row: { held, lastApply }, caller, request }) => {
       requirePurpose(caller, 'bridge');
       const { turn } = await readJsonBody(request, { schema: freeBody, maxBytes: MAX_SMALL_BYTES });
-      if (held?.kind === 'run' && held.holder === lastApply)
-        await recordInventory(context, (await readPinnedRun(store, lastApply)).pin);
+      if (held?.kind === 'run' && held.holder === lastApply) {
+        const { pin } = await readPinnedRun(store, lastApply);
+        await recordInventory(context, pin);
+        await recordKeptVariables(store, pin);
+      }
       return jsonResponse(
         await buildSlotView(context, workspace, await slots.free(workspace, { turn, decide: decideSlotEnd })),
       );
@@ -145,6 +155,8 @@ async function postState(
 ): Promise<RouteResponse> {
   const user = await authorizeUser(context, caller, row, 'update');
   const lockId = requireLockId(query);
+  const from = query.get('adopt');
+  if (from !== null) await adopt(context, { workspace, row, caller }, { from, lockId });
   const md5 = request.headers['content-md5'];
   const source = verifyMd5(streamBody(request, MAX_STATE_BYTES), typeof md5 === 'string' ? md5 : undefined);
   const state = await storeCompleteState(context.store.contents, workspace, source).catch(
@@ -155,12 +167,52 @@ async function postState(
       throw isBodyError ? new RequestRefused('StateRefused', error.message) : error;
     },
   );
-  const version = await context.store.versions.addByUser(workspace, { lock: lockId, user }, state);
+  const version = await context.store.versions.addByUser(
+    workspace,
+    { lock: lockId, user, replacesLineage: query.has('replaceLineage') },
+    state,
+  );
   context.log.info(
     { workspace, user, version: version.n, serial: version.facts.serial },
     'a user stored a state',
   );
   return jsonResponse({});
+}
+
+/** Copies what belongs to a former workspace's state. It comes first, so that the state is never there without it. */
+async function adopt(
+  context: ServerContext,
+  { workspace, row, caller }: Pick<WorkspaceRequest, 'workspace' | 'row' | 'caller'>,
+  { from, lockId }: { from: string; lockId: string },
+): Promise<void> {
+  const { store } = context;
+  if (!/^[0-9a-f-]{36}$/.test(from) || row.final !== undefined || row.held?.holder !== lockId)
+    throw new RequestRefused(
+      'BadRequest',
+      'adopt needs the UID of a workspace, the lock, and no stored state',
+    );
+  await authorizeUser(context, caller, await store.slots.slot(from), 'get');
+  await adoptSecrets(store, workspace, from);
+  await adoptKeptVariables(store, workspace, from);
+}
+
+/** Returns those of the given addresses that are in the latest state (T14.6). */
+async function findAddresses(
+  { store: { versions } }: ServerContext,
+  { workspace, caller, request }: WorkspaceRequest,
+): Promise<RouteResponse> {
+  requirePurpose(caller, 'bridge');
+  const { addresses } = await readJsonBody(request, {
+    schema: addressesBody,
+    maxBytes: 64 * MAX_SMALL_BYTES,
+  });
+  const newest = await versions.newest(workspace);
+  const found = new Set<string>();
+  if (newest !== undefined)
+    await readStateResources(versions.read(workspace, newest), ({ address }) =>
+      found.add(shortenAddress(address)),
+    );
+  return jsonResponse({ addresses: addresses.filter((address) => found.has(address)) });
 }
 
 function requireLockId(query: URLSearchParams): string {
@@ -212,7 +264,11 @@ async function rollBack(
   const { serial } = await scanStoredState(versions.read(workspace, old));
   const bytes = replaceSerial(versions.read(workspace, old), serial, newest.facts.serial + 1);
   const state = await storeCompleteState(contents, workspace, bytes);
-  const version = await versions.addByUser(workspace, { lock: lockId, user, rollbackOf: old.n }, state);
+  const version = await versions.addByUser(
+    workspace,
+    { lock: lockId, user, rollbackOf: old.n, replacesLineage: query.has('replaceLineage') },
+    state,
+  );
   context.log.info({ workspace, user, to: old.n, version: version.n }, 'a user rolled back the state');
   return jsonResponse(versionView(version));
 }

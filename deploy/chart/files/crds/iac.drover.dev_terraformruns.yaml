@@ -90,8 +90,8 @@ spec:
                   message: "configuration is only for type plan_only: an apply always uses the workspace's configuration"
                 - rule: "!has(self.isDestroy) || !self.isDestroy || !has(self.type) || self.type != 'drift_check'"
                   message: isDestroy cannot be used with type drift_check
-                - rule: "!has(self.reconcile) || !self.reconcile || ((!has(self.type) || self.type == 'plan_and_apply') && !has(self.targets))"
-                  message: reconcile requires type plan_and_apply and no targets, because it must cover all resources
+                - rule: "!has(self.reconcile) || !self.reconcile || !has(self.type) || self.type == 'plan_and_apply'"
+                  message: reconcile requires type plan_and_apply
                 - rule: "!has(self.refreshOnly) || !self.refreshOnly || !(has(self.replace) || (has(self.isDestroy) && self.isDestroy) || (has(self.reconcile) && self.reconcile) || (has(self.type) && self.type == 'drift_check'))"
                   message: refreshOnly cannot be used with replace, isDestroy, reconcile or type drift_check
                 - rule: "!has(self.autoApply) || !self.autoApply"
@@ -840,9 +840,10 @@ spec:
                         maxLength: 317
                         type: string
                       status:
-                        description: Outcome of the trigger.
+                        description: Outcome of the trigger. It is held while a later action of a DR plan may apply its target.
                         enum:
                           - pending
+                          - held
                           - triggered
                           - skipped
                           - failed
@@ -863,7 +864,7 @@ spec:
                         type: string
                         format: date-time
                       errorMessage:
-                        description: Why the trigger failed or was skipped.
+                        description: Why the trigger is held, failed or was skipped.
                         maxLength: 1000
                         type: string
                     required:
@@ -941,6 +942,95 @@ spec:
                     required:
                       - address
                       - action
+                keptVariables:
+                  description: The workspace's kept variables when the run left the queue. At most 200 are listed.
+                  maxItems: 200
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      key:
+                        description: Name of the variable.
+                        maxLength: 253
+                        type: string
+                      variableType:
+                        description: Type of the variable.
+                        enum:
+                          - terraform
+                          - environment
+                        type: string
+                      execution:
+                        description: The DRPlanExecution that applied the value.
+                        maxLength: 253
+                        type: string
+                      plan:
+                        description: The DRPlan of that execution.
+                        maxLength: 253
+                        type: string
+                      run:
+                        description: The run whose spec has the value.
+                        maxLength: 253
+                        type: string
+                      since:
+                        description: When the value was applied.
+                        type: string
+                        format: date-time
+                      disputedBy:
+                        description: A failed or targeted run that has applied another value to some resources.
+                        maxLength: 253
+                        type: string
+                      use:
+                        description: Whether the run uses the value, omits it for a pull request, sets its own, or undoes it.
+                        enum:
+                          - Used
+                          - Omitted
+                          - Replaced
+                          - Undone
+                        type: string
+                      appliedBy:
+                        description: The last run outside that plan which has applied the value without targets.
+                        maxLength: 253
+                        type: string
+                    required:
+                      - key
+                      - execution
+                      - plan
+                      - run
+                      - use
+                warnings:
+                  description: Warnings about the run's inputs.
+                  maxItems: 10
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      reason:
+                        description: Kind of the warning.
+                        enum:
+                          - UndeclaredVariable
+                          - LastAppliedConfiguration
+                        type: string
+                      message:
+                        description: What happened, and what to do.
+                        maxLength: 1000
+                        type: string
+                    required:
+                      - reason
+                      - message
+                lastKill:
+                  description: Result of the last request to kill the engine.
+                  type: object
+                  properties:
+                    request:
+                      description: ID of the request.
+                      maxLength: 253
+                      type: string
+                    refusal:
+                      description: Why it was refused. Absent if it was accepted.
+                      maxLength: 1000
+                      type: string
+                  required:
+                    - request
                 host:
                   description: Host or Job that runs or ran the engine.
                   maxLength: 253

@@ -1,0 +1,35 @@
+/** How status, comments and commands describe kept variables (T14.5). */
+import type { KeptVariableUse } from './schema/kept-variables.js';
+
+const USES: Record<KeptVariableUse['use'], string> = {
+  Used: 'uses',
+  Omitted: 'is of a pull request, so it lacks the secret or environment',
+  Replaced: 'sets another value for',
+  Undone: 'undoes',
+};
+
+/** Returns phrases such as `uses variable "active" of execution "failover-1"`. */
+export function describeKeptVariableUses(uses: readonly KeptVariableUse[] = []): string[] {
+  const groups = new Map<string, KeptVariableUse[]>();
+  for (const one of uses) {
+    const group = `${one.use} ${one.execution}`;
+    groups.set(group, [...(groups.get(group) ?? []), one]);
+  }
+  return [...groups.values()].flatMap(([first, ...rest]) =>
+    first === undefined
+      ? []
+      : `${USES[first.use]} ${formatVariableNames([first, ...rest])} of execution "${first.execution}"`,
+  );
+}
+
+export const formatVariableNames = (variables: readonly { key: string }[]): string =>
+  `variable${variables.length === 1 ? '' : 's'} ${variables.map(({ key }) => JSON.stringify(key)).join(', ')}`;
+
+export const formatReleaseCommand = (
+  { name, namespace = 'default' }: { name: string; namespace?: string | undefined },
+  variables: readonly { key: string }[],
+): string =>
+  `drover tf release-variables ${name} -n ${namespace} ${variables.map(({ key }) => `--key ${key}`).join(' ')} --reason TEXT`;
+
+export const describeUndeclared = (keys: readonly string[]): string =>
+  `the configuration does not declare ${formatVariableNames(keys.map((key) => ({ key })))}, so the value has no effect; correct the name, or declare it`;

@@ -1,0 +1,80 @@
+import { expect, it } from 'vitest';
+import {
+  keepAfterRun,
+  listChangedInWorkspace,
+  listInEffect,
+  resolveKeptVariables,
+  type AppliedRun,
+  type KeptVariable,
+} from './kept-variables.js';
+
+const active = (value: string) => [{ key: 'active', value }];
+const run = (more: object) =>
+  ({ name: 'run', outcome: 'applied', variables: [], workspaceVariables: [], ...more }) as AppliedRun;
+const of = (plan: string) => ({ plan, execution: { name: `${plan}-1` } });
+const action = (plan: string, value: string, more = {}) =>
+  run({ variables: active(value), recovery: { ...of(plan), role: 'apply', keepsVariables: true }, ...more });
+const undo = (plan: string, more = {}, isWhole = true) =>
+  run({ recovery: { ...of(plan), role: 'undo', variables: ['active'], isWhole }, ...more });
+const play = (runs: AppliedRun[]) => runs.reduce<KeptVariable[]>(keepAfterRun, []);
+const over = action('over', 'true');
+
+it.each([
+  ['an apply', [over], 'true'],
+  ['an action without changes', [action('over', 'true', { outcome: 'unchanged' })], 'true'],
+  ['a failed apply', [action('over', 'true', { outcome: 'partial' })], 'true'],
+  ['an action that opts out', [run({ ...over, recovery: { ...over.recovery, keepsVariables: false } })], ''],
+  ['an action that destroys', [action('over', 'true', { isDestroy: true })], ''],
+  ['a push', [over, run({})], 'true'],
+  ['a manual run with the same value', [over, run({ variables: active('true') })], 'true'],
+  ['a manual run with another value', [over, run({ variables: active('false') })], ''],
+  [
+    'that value in the environment',
+    [over, run({ variables: [{ key: 'TF_VAR_active', value: 'no', variableType: 'environment' }] })],
+    '',
+  ],
+  ['that value with targets', [over, run({ variables: active('false'), hasTargets: true })], 'true?'],
+  [
+    'targets that it does not change',
+    [over, run({ variables: active('false'), hasTargets: true, outcome: 'unchanged' })],
+    'true',
+  ],
+  ['an undo', [over, undo('over')], ''],
+  ['a destroy with the same value', [over, undo('over', { variables: active('true'), isDestroy: true })], ''],
+  ['a rollback with the same value', [over, undo('over', { variables: active('true') })], 'true'],
+  ['a failed undo', [over, undo('over', { outcome: 'partial' })], 'true?'],
+  ['a failed undo and a whole apply', [over, undo('over', { outcome: 'partial' }), run({})], 'true'],
+  ['an undo with fewer targets', [over, undo('over', { hasTargets: true }, false)], 'true?'],
+  ['two attempts and one undo', [over, action('over', 'again'), undo('over')], ''],
+  ['two plans', [over, action('back', 'false')], 'false'],
+  ['the undo of the later plan', [over, action('back', 'false'), undo('back')], 'true'],
+  ['the undo of the earlier plan', [over, action('back', 'false'), undo('over')], 'false'],
+  ['another value after two plans', [over, action('back', 'false'), run({ variables: active('x') })], ''],
+])('after %s, keeps what was applied last [T14.5]', (_, runs, kept) => {
+  const shown = listInEffect(play(runs)).map(
+    ({ variable, disputedBy }) => `${variable.value}${disputedBy ? '?' : ''}`,
+  );
+  expect(shown.join()).toBe(kept);
+});
+
+it("ends with a change of the workspace's own value, and of no other", () => {
+  const kept = play([action('over', 'true', { workspaceVariables: active('false') })]);
+  expect(listChangedInWorkspace(kept, [...active('false'), { key: 'size', value: '3' }])).toEqual([]);
+  expect(listChangedInWorkspace(kept, active('no'))).toEqual(kept);
+  expect(listChangedInWorkspace(kept, [])).toEqual(kept);
+});
+
+it('gives a pull request neither secrets nor environment variables', () => {
+  const variables = [
+    ...active('true'),
+    { key: 'password', value: 'x', sensitive: true },
+    { key: 'token', valueFrom: { secretKeyRef: { name: 's', key: 'k' } } },
+    { key: 'REGION', value: 'south', variableType: 'environment' },
+  ];
+  const { inherited, uses } = resolveKeptVariables(play([run({ ...over, variables })]), {
+    variables: [],
+    isPullRequest: true,
+  });
+  expect(inherited).toEqual(active('true'));
+  expect(uses.map(({ use }) => use)).toEqual(['Used', 'Omitted', 'Omitted', 'Omitted']);
+});

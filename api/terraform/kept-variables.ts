@@ -1,0 +1,164 @@
+/**
+ * The variables that a workspace keeps after a recovery has applied them (T14.5). drover-server stores them beside the
+ * state and updates them before a run releases the slot, so the next run always starts from what was applied last. Pure.
+ */
+import { canonicalJson } from '../core/json.js';
+import type { VariableSpec } from './schema/common.js';
+import type { KeptVariableUse } from './schema/kept-variables.js';
+import type { PinnedSpecs } from './pinned-specs.js';
+
+/** The part that a run plays in a DR plan. */
+export type Recovery = { plan: string; execution: { name: string; uid: string } } & (
+  | { role: 'apply'; keepsVariables: boolean }
+  /** `variables` has the IDs of the undone action's variables. `isWhole`: the undo covers all targets of that action. */
+  | { role: 'undo'; variables: string[]; isWhole: boolean }
+);
+
+/** In a list of these, the last entry of a variable is in effect. An undo uncovers the one before it. */
+export interface KeptVariable extends Pick<Recovery, 'plan' | 'execution'> {
+  variable: VariableSpec;
+  run: string;
+  since: string;
+  /** What the workspace set at that time. A user who changes it ends this entry. */
+  workspaceValue: string;
+  /** A run that has applied another value to a part of the resources, because it failed or had targets. */
+  disputedBy?: string | undefined;
+  /** The last run outside the plan that has applied this value to the whole configuration. */
+  appliedBy?: string | undefined;
+}
+
+/** The response of `GET /state/v1/<workspace>/kept`. */
+export interface KeptVariables {
+  variables: KeptVariable[];
+  /** The UID of the last apply, if an earlier release ran it and its variables are not recorded. */
+  unrecorded?: string | undefined;
+}
+
+/** `TF_VAR_name` sets the same input as the variable `name`. */
+export const variableIdOf = ({ key, variableType }: Pick<VariableSpec, 'key' | 'variableType'>): string =>
+  variableType !== 'environment' ? key : key.startsWith('TF_VAR_') ? key.slice('TF_VAR_'.length) : `$${key}`;
+
+const idOf = ({ variable }: KeptVariable): string => variableIdOf(variable);
+export const keptEntryIdOf = (entry: KeptVariable): string => `${entry.run}/${idOf(entry)}`;
+
+const findVariable = (variables: readonly VariableSpec[], id: string): VariableSpec | undefined =>
+  variables.find((variable) => variableIdOf(variable) === id);
+
+const valueOf = (variable: VariableSpec | undefined): string =>
+  canonicalJson([variable?.value ?? null, variable?.valueFrom ?? null]);
+
+export const listInEffect = (kept: readonly KeptVariable[]): KeptVariable[] => [
+  ...new Map(kept.map((entry) => [idOf(entry), entry])).values(),
+];
+
+export const listChangedInWorkspace = (
+  kept: readonly KeptVariable[],
+  workspace: readonly VariableSpec[] = [],
+): KeptVariable[] =>
+  kept.filter((entry) => entry.workspaceValue !== valueOf(findVariable(workspace, idOf(entry))));
+
+const isUndoneBy = (entry: KeptVariable, recovery: Recovery | undefined): boolean =>
+  recovery?.role === 'undo' && recovery.plan === entry.plan && recovery.variables.includes(idOf(entry));
+
+/** The author of a pull request chooses the code that would receive them. */
+const isUnsafeForPullRequest = ({ variableType, sensitive, valueFrom }: VariableSpec): boolean =>
+  variableType === 'environment' || sensitive === true || valueFrom?.secretKeyRef !== undefined;
+
+/** Returns the variables that a run gets in addition to its own, and what it does with each kept one. */
+export function resolveKeptVariables(
+  kept: readonly KeptVariable[],
+  run: { variables: readonly VariableSpec[]; recovery: Recovery | undefined; isPullRequest: boolean },
+): { inherited: VariableSpec[]; uses: KeptVariableUse[] } {
+  const findUse = (entry: KeptVariable): KeptVariableUse['use'] | undefined => {
+    if (isUndoneBy(entry, run.recovery)) return 'Undone';
+    const own = findVariable(run.variables, idOf(entry));
+    if (own !== undefined) return valueOf(own) === valueOf(entry.variable) ? undefined : 'Replaced';
+    return run.isPullRequest && isUnsafeForPullRequest(entry.variable) ? 'Omitted' : 'Used';
+  };
+  const entries = [
+    ...kept.filter((entry) => isUndoneBy(entry, run.recovery)),
+    ...listInEffect(kept.filter((entry) => !isUndoneBy(entry, run.recovery))),
+  ];
+  return {
+    inherited: entries.filter((entry) => findUse(entry) === 'Used').map(({ variable }) => variable),
+    uses: entries.flatMap((entry) => {
+      const use = findUse(entry);
+      return use === undefined ? [] : { ...summarizeKeptVariable(entry), use, appliedBy: entry.appliedBy };
+    }),
+  };
+}
+
+/** Returns the variables of a pinned run without the kept ones. */
+export const listOwnVariables = ({ run, kept = [] }: Pick<PinnedSpecs, 'run' | 'kept'>): VariableSpec[] =>
+  (run.variables ?? []).filter(
+    (variable) => !kept.some((one) => one.use === 'Used' && variableIdOf(one) === variableIdOf(variable)),
+  );
+
+/** Leaves out the value, which may be sensitive. */
+export const summarizeKeptVariable = ({
+  variable: { key, variableType },
+  execution,
+  plan,
+  run,
+  since,
+  disputedBy,
+}: KeptVariable): Omit<KeptVariableUse, 'use'> => ({
+  key,
+  variableType,
+  execution: execution.name,
+  plan,
+  run,
+  since,
+  disputedBy,
+});
+
+/** A run that has started an apply, or found nothing to change. */
+export interface AppliedRun {
+  name: string;
+  at: string;
+  outcome: 'applied' | 'unchanged' | 'partial';
+  isDestroy: boolean;
+  hasTargets: boolean;
+  /** Its own variables that the configuration declares. */
+  variables: readonly VariableSpec[];
+  workspaceVariables: readonly VariableSpec[];
+  recovery: Recovery | undefined;
+}
+
+export function keepAfterRun(kept: readonly KeptVariable[], run: AppliedRun): KeptVariable[] {
+  const { recovery } = run;
+  if (recovery?.role !== 'apply' || !recovery.keepsVariables || run.isDestroy)
+    return kept.flatMap((entry) => updateEntry(entry, run) ?? []);
+  const { plan, execution } = recovery;
+  const others = kept.flatMap((entry) => {
+    if (findVariable(run.variables, idOf(entry)) === undefined) return updateEntry(entry, run) ?? [];
+    // A plan's undo must not uncover the value of its own earlier attempt.
+    return entry.plan === plan ? [] : entry;
+  });
+  const added = run.variables.map((variable): KeptVariable => ({
+    variable,
+    plan,
+    execution,
+    run: run.name,
+    since: run.at,
+    workspaceValue: valueOf(findVariable(run.workspaceVariables, variableIdOf(variable))),
+    appliedBy: kept.findLast((entry) => idOf(entry) === variableIdOf(variable))?.appliedBy,
+  }));
+  return [...others, ...added];
+}
+
+/** @returns undefined if the run ends the entry */
+function updateEntry(entry: KeptVariable, run: AppliedRun): KeptVariable | undefined {
+  const { name, outcome, isDestroy, hasTargets, recovery } = run;
+  const own = findVariable(run.variables, idOf(entry));
+  const isSame = own !== undefined && valueOf(own) === valueOf(entry.variable);
+  const isUndone = isUndoneBy(entry, recovery) && (isDestroy || !isSame);
+  // Its targets may not depend on the variable at all.
+  if (outcome === 'unchanged' && hasTargets && !(isUndone && isDestroy)) return entry;
+  const isWhole = isUndone && recovery?.role === 'undo' ? recovery.isWhole : !hasTargets;
+  const isComplete = isWhole && outcome !== 'partial';
+  if (isUndone || (own !== undefined && !isSame))
+    return isComplete ? undefined : { ...entry, disputedBy: name };
+  const hasSpread = !hasTargets && outcome !== 'unchanged' && recovery?.plan !== entry.plan;
+  return { ...entry, ...(isComplete && { disputedBy: undefined }), ...(hasSpread && { appliedBy: name }) };
+}

@@ -1,0 +1,131 @@
+/** Tells the Terraform controllers what a run means to its DR plan (T14.5 to T14.7). */
+import { isTerminalItem } from '../../../api/core/phase.js';
+import { runWorkflowId } from '../../../api/plan/naming.js';
+import { isRollbackHook } from '../../../api/plan/order/hooks.js';
+import { listNestingLevels } from '../../../api/plan/runs/relations.js';
+import { workflowSpecOf } from '../../../api/plan/snapshot/references.js';
+import type { ActionAddress } from '../../../api/plan/snapshot/run.js';
+import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { RenderError, renderString } from '../../../api/plan/template/render.js';
+import type { Action, DRPlanExecution } from '../../../api/plan/types.js';
+import { positionOf } from '../../../api/plan/undo/undo.js';
+import type { ActionOrigin } from '../../../api/terraform/annotations.js';
+import { variableIdOf, type Recovery } from '../../../api/terraform/kept-variables.js';
+import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
+import { listChainUids, rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
+import { readRunOrigin } from '../../terraform/activities/create-run.js';
+import type { NestedDeps } from './objects.js';
+
+/** What a run is created for: an action, or the undo of one, which may have had runs and variables. */
+export type RunPurpose =
+  | { kind: 'action'; action: Action }
+  | { kind: 'undo'; undone: Pick<TerraformRunSpec, 'variables' | 'targets'> };
+
+export async function buildActionOrigin(
+  deps: NestedDeps,
+  { task, parent }: { task: ActionTask; parent: DRPlanExecution },
+  { key, spec, purpose }: { key: string; spec: TerraformRunSpec; purpose: RunPurpose },
+): Promise<ActionOrigin> {
+  const { run, at } = task;
+  const { namespace, name, uid } = run;
+  const runId = runWorkflowId({ cluster: deps.cluster, namespace, name, uid });
+  const ownWorkspaces =
+    purpose.kind === 'undo'
+      ? listUndoneWorkspaces(deps, task)
+      : listLaterWorkspaces(await deps.snapshots.read(run.snapshot), task, parent);
+  return {
+    kind: 'action',
+    key,
+    execution: name,
+    // Rollbacks and their hooks run in a different workflow than the stage.
+    tells: [stageWorkflowId(runId, at.stage), rollbackWorkflowId(runId, at.stage)],
+    recovery: describeRecovery(task, spec, purpose),
+    urgency: run.runMode !== 'Emergency' ? undefined : preempts(deps, parent) ? 'preempt' : 'emergency',
+    ...(purpose.kind === 'action' && {
+      hasUndo: purpose.action.rollback !== undefined || purpose.action.terraform?.undo === 'Destroy',
+    }),
+    ...(ownWorkspaces.length > 0 && { ownWorkspaces }),
+  };
+}
+
+const preempts = ({ caches }: NestedDeps, parent: DRPlanExecution): boolean =>
+  parent.spec.preempt === true ||
+  listNestingLevels<DRPlanExecution>(caches.graph, parent).some(({ outer }) => outer?.spec.preempt === true);
+
+function describeRecovery({ run }: ActionTask, { targets }: TerraformRunSpec, purpose: RunPurpose): Recovery {
+  const of = { plan: run.plan.name, execution: { name: run.name, uid: run.uid } };
+  if (purpose.kind === 'action') {
+    const { action } = purpose;
+    return {
+      ...of,
+      role: 'apply',
+      keepsVariables: action.terraform?.keepVariables !== false && !isRollbackHook(action),
+    };
+  }
+  const { undone } = purpose;
+  const isWhole =
+    targets === undefined || (undone.targets?.every((target) => targets.includes(target)) ?? false);
+  return { ...of, role: 'undo', variables: (undone.variables ?? []).map(variableIdOf), isWhole };
+}
+
+/** The runs of the actions that this revert or rollback undoes. Those of an earlier release do not say if they are. */
+export const listUndoneRuns = (
+  { actionRuns }: Pick<NestedDeps, 'actionRuns'>,
+  { run }: ActionTask,
+): TerraformRun[] =>
+  listChainUids(run.target ?? run)
+    .flatMap((uid) => actionRuns.listOwnedBy(uid))
+    .filter((one) => {
+      const origin = readRunOrigin(one);
+      return origin?.kind === 'action' && origin.recovery?.role !== 'undo' && origin.hasUndo !== false;
+    });
+
+const listUndoneWorkspaces = (deps: NestedDeps, task: ActionTask): string[] => [
+  ...new Set(listUndoneRuns(deps, task).map(({ spec }) => spec.workspaceRef.name)),
+];
+
+/** Status may lag behind. An action that is listed by mistake only delays a trigger until the execution ends. */
+function listLaterWorkspaces(snapshot: Snapshot, task: ActionTask, { status }: DRPlanExecution): string[] {
+  const isLater = (at: ActionAddress): boolean => {
+    const { phase = 'Pending' } =
+      status?.stageStatuses?.[at.stage]?.workflowExecutions?.[at.workflow]?.actionStatuses?.[at.action] ?? {};
+    return positionOf(at) !== positionOf(task.at) && phase !== 'Running' && !isTerminalItem(phase);
+  };
+  const names = snapshot.plan.spec.stages.flatMap(({ workflows }, stage) =>
+    workflows.flatMap((reference, workflow) =>
+      (workflowSpecOf(snapshot, reference)?.actions ?? []).flatMap((one, action) => {
+        const at = { stage, workflow, action };
+        return appliesWholeWorkspace(one) && isLater(at)
+          ? (renderWorkspaceName(snapshot, task, at) ?? [])
+          : [];
+      }),
+    ),
+  );
+  return [...new Set(names)];
+}
+
+const appliesWholeWorkspace = (action: Action): boolean =>
+  action.terraform !== undefined &&
+  action.terraform.runType !== 'plan_only' &&
+  (action.terraform.targets ?? []).length === 0 &&
+  !isRollbackHook(action);
+
+/** Returns undefined if the name depends on a step that has not run. */
+function renderWorkspaceName(snapshot: Snapshot, { run }: ActionTask, at: ActionAddress): string | undefined {
+  const { action, params } = resolveBody(snapshot, at);
+  const scope = {
+    params,
+    outputs: {},
+    planName: run.plan.name,
+    executionName: run.name,
+    operation: run.operation,
+  };
+  try {
+    return renderString(action.terraform?.workspaceRef.name ?? '', scope);
+  } catch (error) {
+    if (error instanceof RenderError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,31 @@
+/** Asks before a kept variable has an effect that its recovery did not intend (T14.5). Pure. */
+import { formatReleaseCommand, formatVariableNames } from '../../../api/terraform/kept-variable-texts.js';
+import type { PlanFacts } from '../../../api/terraform/plans/facts.js';
+import type { RunPin } from '../../../api/terraform/run-pin.js';
+import type { SourceNotes } from '../../../api/terraform/source/notes.js';
+import type { PendingPlan } from '../activities/approvals.js';
+
+export function listKeptVariableAcks(
+  { specs, namespace, workspaceName: name }: RunPin,
+  { change, destroy }: Pick<PlanFacts, 'change' | 'destroy'>,
+  { undeclared = [] }: SourceNotes = {},
+): PendingPlan['acks'] {
+  const used = (specs?.kept ?? []).filter(
+    ({ use, plan }) => use === 'Used' && plan !== specs?.recovery?.plan,
+  );
+  const doubts = used.flatMap((one) => {
+    const what = `${formatVariableNames([one])} of execution "${one.execution}"`;
+    if (one.disputedBy !== undefined)
+      return {
+        ...one,
+        why: `the plan uses ${what}, but run "${one.disputedBy}" has partly applied another value`,
+      };
+    return undeclared.includes(one.key) && change + destroy > 0
+      ? { ...one, why: `the configuration no longer declares ${what}, so the plan may undo that recovery` }
+      : [];
+  });
+  const [first] = doubts;
+  if (first === undefined) return [];
+  const why = `${first.why}; if the value is obsolete, run: ${formatReleaseCommand({ name, namespace }, doubts)}`;
+  return [{ word: 'KeptVariable', why }];
+}

@@ -1,0 +1,100 @@
+/** Fires a held trigger if its execution ends without the action for which it was held (T14.6). */
+import { isTerminalExecution } from '../../../api/core/phase.js';
+import { isUndoKey } from '../../../api/plan/naming.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { describeFiredTrigger, type CreatedRun } from '../../../workflows/terraform/contract/bridge.js';
+import { enqueueOn, getCachedObject, type Controller } from '../../core/controller.js';
+import { keyOf, refOf } from '../../core/object-ref.js';
+import { readRunOrigin, toSkippedRun } from '../activities/create-run.js';
+import { fireTrigger } from '../activities/follow-up.js';
+import { readOwningExecution } from '../kept/recovery.js';
+import type { IacAuthorizer } from '../review/authority.js';
+import { normalizeRunType } from '../status/run-properties.js';
+import type { CachedRun, IacDeps } from '../types.js';
+
+const POLL = { minMs: 1000, maxMs: 30_000 };
+
+const listHeld = ({ status }: CachedRun): { name: string; target: string }[] =>
+  isTerminalRunPhase(status?.phase) ? (status.triggers ?? []).filter((one) => one.status === 'held') : [];
+
+export function createHeldTriggerController(
+  deps: IacDeps,
+  authority: IacAuthorizer,
+  mayAct: () => boolean,
+): Controller {
+  const { runs } = deps.caches;
+  const keysOf = (run: CachedRun): string[] => (listHeld(run).length > 0 ? [keyOf(run)] : []);
+
+  async function reconcile(run: CachedRun): Promise<number | undefined> {
+    const owner = await readOwningExecution(deps, run);
+    const isOver = owner === undefined || isTerminalExecution(owner.status?.phase);
+    let isWaiting = false;
+    for (const { name, target } of listHeld(run)) {
+      const result =
+        findReplacement(deps, run, target) ??
+        (isOver && mayAct() ? await fireTrigger(deps, authority, run, name) : undefined);
+      if (result === undefined) isWaiting = true;
+      else await writeResult(deps, run, name, result);
+    }
+    const ageMs = deps.now().getTime() - Date.parse(run.status?.completionTime ?? '');
+    return isWaiting ? Math.min(Math.max(ageMs / 10 || 0, POLL.minMs), POLL.maxMs) : undefined;
+  }
+
+  return {
+    name: 'HeldTriggers',
+    cache: runs,
+    reconciler: {
+      async reconcile(key) {
+        const run = getCachedObject(runs, key);
+        return run === undefined || listHeld(run).length === 0 ? undefined : reconcile(run);
+      },
+      watches: [enqueueOn(runs, ({ object }) => keysOf(object))],
+      resyncKeys: () => runs.list().flatMap(keysOf),
+    },
+  };
+}
+
+/** The trigger is obsolete once an action has run its whole target, or its source is being undone. */
+function findReplacement({ runIndex }: IacDeps, source: CachedRun, target: string): CreatedRun | undefined {
+  const since = Date.parse(source.status?.completionTime ?? '');
+  const findLater = (workspace: string, isUndo: boolean): CachedRun | undefined =>
+    runIndex.of(source.metadata.namespace, workspace).find((run) => {
+      const origin = readRunOrigin(run);
+      return (
+        origin?.kind === 'action' &&
+        isUndoKey(origin.key) === isUndo &&
+        normalizeRunType(run.spec) === 'plan_and_apply' &&
+        (isUndo || run.spec.targets === undefined) &&
+        Date.parse(run.status?.startTime ?? '') >= since
+      );
+    });
+  const action = findLater(target, false);
+  if (action !== undefined)
+    return toSkippedRun({ reason: 'RunByAction', message: `run "${action.metadata.name}" takes its place` });
+  const undo = findLater(source.spec.workspaceRef.name, true);
+  return (
+    undo && toSkippedRun({ reason: 'SourceUndone', message: `run "${undo.metadata.name}" undoes this run` })
+  );
+}
+
+async function writeResult(
+  { writer, caches }: IacDeps,
+  run: CachedRun,
+  name: string,
+  result: CreatedRun,
+): Promise<void> {
+  await writer.status(
+    caches.runs,
+    refOf(run),
+    ({ status }) => ({
+      ...status,
+      triggers: status?.triggers?.map((one) =>
+        one.name === name && one.status === 'held'
+          ? { ...one, errorMessage: undefined, ...describeFiredTrigger(result) }
+          : one,
+      ),
+    }),
+    // The cache keeps only a stub of a finished run.
+    { live: true },
+  );
+}
