@@ -88,6 +88,7 @@ describe.each(UPGRADES)(
       await system.finish(upgraded(), release.version);
       // The bridge replaces a failed workflow of a long-lived object, so a correct result alone proves too little.
       const now = await listWorkflows(upgraded().dataDir);
+      expectHere(now).not.toEqual([]);
       for (const type of system.waitingWorkflows) {
         const runIds = waiting.filter((each) => each.type === type).map(({ runId }) => runId);
         expectHere(runIds, `${type} was waiting`).not.toEqual([]);

@@ -45,7 +45,7 @@ async function send(task: Partial<CommitStatusTask>, status = 201, body = '{}') 
         method: request.method,
         url: request.url,
         ...request.headers,
-        body: JSON.parse(sent) as unknown,
+        body: sent === '' ? undefined : (JSON.parse(sent) as unknown),
       };
       response.writeHead(status).end(body);
     });
@@ -118,3 +118,16 @@ it.each([
     });
   },
 );
+
+const pipeline = { id: 41, sha: 'c', ref: 'refs/merge-requests/7/head', project_id: 1 };
+it.each([
+  ['its own', pipeline, { ref: pipeline.ref, pipeline_id: 41 }],
+  ['of merged results', { ...pipeline, sha: 'merge' }, { ref: 'topic' }],
+  ['in a fork', { ...pipeline, project_id: 2 }, { ref: 'topic' }],
+  ['missing', null, { ref: 'topic' }],
+])("joins GitLab's head pipeline only if that is of the commit: %s [T24.7]", async (_, head, located) => {
+  const task = { provider: 'gitlab', state: 'success', ref: 'topic', mergeRequest: 7 } as const;
+  const { received } = await send(task, 200, JSON.stringify({ project_id: 1, head_pipeline: head }));
+  const status = { state: 'success', context: 'drover/iac/net', description: 'a "text"' };
+  expect(received).toHaveProperty('body', { ...status, ...located });
+});

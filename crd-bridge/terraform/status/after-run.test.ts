@@ -45,6 +45,13 @@ it('changes stay in doubt when the reconcile run adds more [T8.9]', () => {
 });
 
 describe('workspace drift [T13.3]', () => {
+  it('is found by a check with targets, but not cleared by one', () => {
+    const targeted = run({ type: 'drift_check', targets: ['a.b'] }, { phase: 'success', completionTime: at });
+    const found = workspaceStatusAfterRun(undefined, targeted, { at, plan: plan(['a.b']) });
+    expect(driftedOf(found)).toBe('True');
+    expect(workspaceStatusAfterRun(found, targeted, { at, plan: plan([]) })).toBeUndefined();
+  });
+
   it("is set from a check's findings, with a digest that does not depend on their order", () => {
     const found = workspaceStatusAfterRun(undefined, check({ phase: 'success' }), {
       at,

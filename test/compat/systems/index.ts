@@ -5,6 +5,7 @@ import { plan } from './plan.js';
 import type { SystemScenario } from './system.js';
 import { taskFlow } from './task-flow.js';
 import { terraform } from './terraform.js';
+import { terraformRecovery } from './terraform-recovery.js';
 
 /** Systems that share one local environment. */
 export interface Environment {
@@ -19,7 +20,14 @@ const environmentOf = (...systems: SystemScenario[]): Environment => ({
   systems,
 });
 
-export const MAIN_ENVIRONMENT = environmentOf(plan, operations, terraform, taskFlow, placement);
+export const MAIN_ENVIRONMENT = environmentOf(
+  plan,
+  operations,
+  terraform,
+  terraformRecovery,
+  taskFlow,
+  placement,
+);
 
 /** Separate, because the simulator of `--placement` marks the hubs of `--hubs` as unavailable: they renew no lease. */
 export const MIGRATION_ENVIRONMENT = environmentOf(migration);

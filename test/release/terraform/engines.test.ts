@@ -174,8 +174,8 @@ describe('a runner that stops sending heartbeats', () => {
 
   it('has its frozen engine killed only after an interrupt [T15.3]', async () => {
     const { run } = await startAndFreeze('engine.json');
-    await iac.annotate('TerraformRun', run, { 'iac.drover.dev/kill': 'too early' });
-    await iac.event(run, 'InterruptFirst');
+    const early = await drover('tf', 'kill', run, '--reason', 'soon', '--yes', '-n', stack.namespace);
+    expect(early).toMatchObject({ code: 3, err: expect.stringContaining('InterruptFirst') });
     await tf('cancel', run, '--interrupt', '--yes');
     await iac.event(run, 'RequestDone');
     await sleep(KILL_AFTER_MS);
