@@ -203,7 +203,11 @@ async function runRepetition(
     withFreshSystem: async () => ({ ...bench, system: await repetition.renew() }),
     async withSecondSystem(use) {
       const second = await repetition.openSecond();
-      return use({ ...bench, system: second }).finally(() => second.close());
+      try {
+        return await use({ ...bench, system: second });
+      } finally {
+        await second.close();
+      }
     },
     note: (text) => notes.add(text),
   };

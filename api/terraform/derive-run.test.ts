@@ -4,7 +4,7 @@ import { runSpecSchema } from './schema/run.js';
 
 const fields = Object.keys(runSpecSchema.shape);
 const full = Object.fromEntries(fields.map((field) => [field, 'original']));
-const listCopied = (derivation) =>
+const listCopied = (derivation: Parameters<typeof deriveRunSpec>[1]) =>
   Object.entries(deriveRunSpec(full, derivation))
     .flatMap(([field, value]) => (value === 'original' ? field : []))
     .sort();

@@ -27,7 +27,7 @@ async function createBusyWorkspace() {
 
 async function checkReadiness(actions: Action[]) {
   const name = unique('plan');
-  await site.stack.simplePlan(name, actions, { readiness: {} });
+  await site.stack.simplePlan(name, actions, { plan: { readiness: {} } });
   const { out, err } = await dr.cli('ready', name, '--now');
   return (out + err).replaceAll(/\s+/g, ' ');
 }

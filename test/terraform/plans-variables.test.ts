@@ -30,7 +30,15 @@ describe.concurrent('kept variables [T14.5]', () => {
     const site = await tf.workspace(STANDBY);
     const over = await dr.run([failover(site)]);
     await untilKept(site);
-    const reverted = await dr.cli('revert', over.metadata.name, '--skip-all', '--reason', 'we stay', '--yes');
+    const reverted = await dr.cli(
+      'revert',
+      over.metadata.name,
+      '--skip-all',
+      '--reason',
+      'we stay',
+      '--yes',
+      '--watch',
+    );
     const [, command = ''] =
       /drover (tf release-variables .*?) --reason TEXT/.exec(reverted.out + reverted.err) ?? [];
     expect(command, reverted.out + reverted.err).toContain('--key active');
@@ -186,7 +194,7 @@ describe.concurrent('a reconcile run [T4.7] [T8.8]', () => {
       'net_vpc.a': "'terraform_data.web[0]'",
     });
     expect(steps).toContain('Import successful');
-    expect(await dr.readIds(site)).toMatchObject({ web: 'vpc-1' });
+    expect(await dr.readIds(site), steps).toMatchObject({ web: 'vpc-1' });
     const { status } = await tf.untilWorkspace(
       site,
       (now) => now.status?.lock?.kind !== 'recovery' && now.status?.state !== 'needs_reconcile',

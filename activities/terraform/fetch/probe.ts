@@ -40,7 +40,9 @@ export async function probeRepository(
       throw error;
     }
   };
-  return withBoundedSignal(signal, PROBE_SECONDS * 1000, ask).finally(() =>
-    rm(folder, { recursive: true, force: true }),
-  );
+  try {
+    return await withBoundedSignal(signal, PROBE_SECONDS * 1000, ask);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
 }

@@ -11,8 +11,8 @@ export function addTfReleaseVariables(tf: Command, perform: CommandRunner): void
       "A workspace keeps the variables that a DR plan has applied, until their undo. Release them to return to the workspace's own values. This starts no run, but the next one may destroy what the recovery has built.",
     )
     .argument('<workspace>', 'name of the workspace')
-    .option('--key <name>', 'release only this variable (repeatable)', (key: string, keys: string[] = []) => [
-      ...keys,
+    .option('--key <name>', 'release only this variable (repeatable)', (key: string, keys?: string[]) => [
+      ...(keys ?? []),
       key,
     ])
     .requiredOption('--reason <text>', 'why the values are no longer needed')
