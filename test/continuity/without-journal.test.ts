@@ -85,7 +85,8 @@ it('claims the journal once it answers, and restores the history without merging
   expect(out).toContain('drover continue open-1');
   expect(out).toContain('DRTrigger default/weekly is suspended');
   expect(err).toContain('left out: DRPlanExecution default/named-1: another execution has this name');
-  expect((await b.get('named-1')).status).toEqual(own.status);
+  // Its condition Journaled changes as the journal catches up.
+  expect((await b.get('named-1')).status).toEqual({ ...own.status, conditions: expect.any(Array) });
   expect((await b.getPlan('both')).status.executedBy.name).toBe('both-2');
   await expect(b.start('both', { ...continuing('both-1'), skipActions: ['both'] })).rejects.toThrow('both-2');
   await expect(b.start('done')).rejects.toThrow('was executed by "done-1"');

@@ -33,7 +33,7 @@ const firstRunOf = (execution: DRPlanExecution) => actionAt(execution, 0, 0, 0)?
 const triggerOf = (run: string) =>
   poll(
     async () => (await tf.get<TerraformRun>('TerraformRun', run))?.status?.triggers?.[0] ?? {},
-    ({ status = 'pending' }) => !['pending', 'held'].includes(status),
+    ({ status }) => ![undefined, 'pending', 'held'].includes(status),
   ) as Promise<{ status: string; targetRun: string; errorMessage?: string }>;
 
 describe.concurrent('a trigger [T14.6]', () => {

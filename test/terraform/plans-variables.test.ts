@@ -209,7 +209,7 @@ async function runDocumentedRecovery({ namespace }: Stack, cwd: string, names: R
   const page = await readFile('docs/terraform/troubleshooting.md', 'utf8');
   const [, block = ''] = /## Recover from an unknown apply outcome[^]*?```sh\n([^]*?)```/.exec(page) ?? [];
   const script = block.replaceAll(/network-x7k2p|network|net_vpc\.a/g, (name) => names[name] ?? name);
-  const cli = `node ${resolve('dist/programs/drover.js')} --data-dir ${servers.dataDir} -n ${namespace}`;
+  const cli = `node ${resolve('bin/drover.js')} --data-dir ${servers.dataDir} -n ${namespace}`;
   // Nobody answers the prompts. A cancelled run and a plan that awaits approval have exit codes of their own.
   const prelude = `drover() { case $2 in env) ${cli} "$@";; *) ${cli} "$@" --yes || test $? = ${EXIT.waits} -o $2 = cancel;; esac; }`;
   const { stdout, stderr } = await promisify(execFile)('bash', ['-ec', `${prelude}\n${script}`], { cwd });
