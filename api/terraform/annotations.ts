@@ -19,6 +19,8 @@ export const IAC_ANNOTATIONS = {
   admission: `${TERRAFORM_GROUP}/admission`,
   /** Set on runs by the bridge: why the run was created, as JSON ({@link RunOrigin}). */
   origin: `${TERRAFORM_GROUP}/origin`,
+  /** Set on runs by the CLI: the name of the run that this one repeats (T14.5). */
+  rerunOf: `${TERRAFORM_GROUP}/rerun-of`,
   /** Set on workspaces by the CLI: when it last changed the state or its lock. The change makes the bridge reconcile. */
   stateChangedAt: `${TERRAFORM_GROUP}/state-changed-at`,
   /** Allows an object to be deleted even if its workflow is unreachable or still running. */
@@ -32,6 +34,12 @@ export const IAC_FINALIZERS = {
   workspace: `${TERRAFORM_GROUP}/workspace`,
 } as const;
 
+/** The revert or rollback whose undo has started a chain of triggers, and the workspaces that it undoes (T14.6). */
+export interface RevertScope {
+  execution: string;
+  workspaces: string[];
+}
+
 /** Why the bridge created a run. */
 export type RunOrigin =
   | { kind: 'reconcile'; run: string; recovery?: Recovery | undefined }
@@ -39,7 +47,14 @@ export type RunOrigin =
    * `depth` is the number of triggers between this run and one that a user requested. `followsDestroy` is set if that
    * run destroyed.
    */
-  | { kind: 'trigger'; run: string; trigger: string; depth: number; followsDestroy?: true }
+  | {
+      kind: 'trigger';
+      run: string;
+      trigger: string;
+      depth: number;
+      followsDestroy?: true;
+      revert?: RevertScope | undefined;
+    }
   | { kind: 'drift'; at: string }
   /** A push or a pull request. `spec.vcs` describes it. */
   | { kind: 'vcs'; commit: string }

@@ -25,6 +25,7 @@ it.each([
   ['a failed apply', [action('over', 'true', { outcome: 'partial' })], 'true'],
   ['an action that opts out', [run({ ...over, recovery: { ...over.recovery, keepsVariables: false } })], ''],
   ['an action that destroys', [action('over', 'true', { isDestroy: true })], ''],
+  ['a whole destroy', [over, run({ isDestroy: true })], ''],
   ['a push', [over, run({})], 'true'],
   ['a manual run with the same value', [over, run({ variables: active('true') })], 'true'],
   ['a manual run with another value', [over, run({ variables: active('false') })], ''],
@@ -77,4 +78,13 @@ it('gives a pull request neither secrets nor environment variables', () => {
   });
   expect(inherited).toEqual(active('true'));
   expect(uses.map(({ use }) => use)).toEqual(['Used', 'Omitted', 'Omitted', 'Omitted']);
+});
+
+it('outlives a new name of the ConfigMap that the workspace reads, but not a new key [T14.5]', () => {
+  const from = (name: string, key: string) => [
+    { key: 'active', valueFrom: { configMapKeyRef: { name, key } } },
+  ];
+  const kept = play([action('over', 'true', { workspaceVariables: from('vars-a1', 'active') })]);
+  expect(listChangedInWorkspace(kept, from('vars-b2', 'active'))).toEqual([]);
+  expect(listChangedInWorkspace(kept, from('vars-a1', 'standby'))).toEqual(kept);
 });

@@ -47,6 +47,12 @@ const findVariable = (variables: readonly VariableSpec[], id: string): VariableS
 const valueOf = (variable: VariableSpec | undefined): string =>
   canonicalJson([variable?.value ?? null, variable?.valueFrom ?? null]);
 
+/** A generated ConfigMap or Secret gets a new name with every release, which says nothing about this value. */
+function declaredValueOf(variable: VariableSpec | undefined): string {
+  const { secretKeyRef, configMapKeyRef } = variable?.valueFrom ?? {};
+  return canonicalJson([variable?.value ?? null, secretKeyRef?.key ?? null, configMapKeyRef?.key ?? null]);
+}
+
 export const listInEffect = (kept: readonly KeptVariable[]): KeptVariable[] => [
   ...new Map(kept.map((entry) => [idOf(entry), entry])).values(),
 ];
@@ -55,7 +61,7 @@ export const listChangedInWorkspace = (
   kept: readonly KeptVariable[],
   workspace: readonly VariableSpec[] = [],
 ): KeptVariable[] =>
-  kept.filter((entry) => entry.workspaceValue !== valueOf(findVariable(workspace, idOf(entry))));
+  kept.filter((entry) => entry.workspaceValue !== declaredValueOf(findVariable(workspace, idOf(entry))));
 
 const isUndoneBy = (entry: KeptVariable, recovery: Recovery | undefined): boolean =>
   recovery?.role === 'undo' && recovery.plan === entry.plan && recovery.variables.includes(idOf(entry));
@@ -127,6 +133,8 @@ export interface AppliedRun {
 
 export function keepAfterRun(kept: readonly KeptVariable[], run: AppliedRun): KeptVariable[] {
   const { recovery } = run;
+  // Nothing is left to protect, and the next run would rebuild it.
+  if (run.isDestroy && !run.hasTargets && run.outcome !== 'partial') return [];
   if (recovery?.role !== 'apply' || !recovery.keepsVariables || run.isDestroy)
     return kept.flatMap((entry) => updateEntry(entry, run) ?? []);
   const { plan, execution } = recovery;
@@ -141,7 +149,7 @@ export function keepAfterRun(kept: readonly KeptVariable[], run: AppliedRun): Ke
     execution,
     run: run.name,
     since: run.at,
-    workspaceValue: valueOf(findVariable(run.workspaceVariables, variableIdOf(variable))),
+    workspaceValue: declaredValueOf(findVariable(run.workspaceVariables, variableIdOf(variable))),
     appliedBy: kept.findLast((entry) => idOf(entry) === variableIdOf(variable))?.appliedBy,
   }));
   return [...others, ...added];

@@ -89,7 +89,16 @@ it('with a silent git host, only an Emergency run uses the last apply, and asks 
     await createGitProject(site, { 'main.tf': STANDBY }),
   ];
   await Promise.all([whole.apply(), targeted.apply({ targets: ['terraform_data.net'] })]);
+  const edited = await createGitProject(
+    site,
+    { 'main.tf': 'resource "terraform_data" "net" {}' },
+    { vcs: { paths: ['**'] } },
+  );
+  await edited.apply();
+  expect((await site.tf.ended(await edited.push({ 'main.tf': STANDBY }))).phase).toBe('planned_and_finished');
   await site.https.close();
+  await dr.run([failover(edited.name)], EMERGENCY);
+  expect(await dr.listResources(edited.name)).toEqual(['db', 'net']);
   const failures = [dr.start([failover(whole.name)]), dr.start([failover(targeted.name)], EMERGENCY)];
   for (const execution of failures)
     expect((await site.stack.ended(await execution)).status?.message).toContain('FetchFailed');

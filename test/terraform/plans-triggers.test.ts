@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import { actionAt, condition, openStack, poll, unique, type Stack } from '../support/stack.js';
-import { createRecoveryHelpers, terraform } from './support/recoveries.js';
+import { createRecoveryHelpers, failover, STANDBY, terraform } from './support/recoveries.js';
 import { createWorkspaceHelpers, type WorkspaceHelpers } from './support/workspaces.js';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
 
@@ -20,12 +20,30 @@ async function createPair() {
     await tf.workspace('resource "terraform_data" "net" {}'),
     await tf.workspace('resource "terraform_data" "app" {}'),
   ];
+  await link(net, app);
+  return { net, app };
+}
+async function link(source: string, target: string) {
   const name = unique('trigger');
-  await tf.create('RunTrigger', name, { source: { name: net }, target: { name: app } });
+  await tf.create('RunTrigger', name, { source: { name: source }, target: { name: target } });
   await poll(
     () => tf.get('RunTrigger', name),
     (trigger) => condition(trigger, 'Ready')?.status === 'True',
   );
+}
+async function createReader() {
+  const net = await tf.workspace(`${STANDBY}\noutput "db" { value = var.active ? "south" : "north" }`, {
+    outputsSharing: 'all',
+  });
+  await tf.ended(await tf.start(net));
+  const app = await tf.workspace(
+    `variable "size" { default = 1 }
+    resource "terraform_data" "app" { input = data.terraform_remote_state.net.outputs.db }
+    output "uses" { value = terraform_data.app.output }`,
+    { remoteData: [{ dataName: 'net', sourceWorkspace: net }] },
+  );
+  await tf.ended(await tf.start(app));
+  await link(net, app);
   return { net, app };
 }
 const destroyOnUndo = (workspace: string, more = {}) => terraform(workspace, { undo: 'Destroy' }, more);
@@ -59,6 +77,52 @@ describe.concurrent('a trigger [T14.6]', () => {
     const revert = await dr.revert(over);
     expect(condition(revert, 'FullyReverted')?.status).toBe('False');
     expect(actionAt(revert, 0, 0, 0)?.message).toContain('not undone: terraform_data.app');
+  });
+
+  it('repeats a plain rollback after the outputs that it reads are undone', async () => {
+    const { net, app } = await createReader();
+    const revert = await dr.revert(
+      await dr.run([failover(net), terraform(app, {}, { rollback: terraform(app) })]),
+    );
+    expect((await dr.cli('tf', 'output', app)).out).toContain('north');
+    expect(condition(revert, 'FullyReverted')?.status).toBe('True');
+  });
+
+  it('does not repeat a rollback with variables, whose workspace is listed as not undone', async () => {
+    const { net, app } = await createReader();
+    const rollback = terraform(app, { variables: [{ key: 'size', value: '0' }] });
+    const revert = await dr.revert(await dr.run([failover(net), terraform(app, {}, { rollback })]));
+    expect(condition(revert, 'FullyReverted')?.status).toBe('False');
+    expect(actionAt(revert, 0, 0, 0)?.message).toContain(
+      `workspace "${app}" was undone before these outputs changed`,
+    );
+  });
+
+  it('does not rebuild an undone workspace through a chain', async () => {
+    const net = await tf.workspace(STANDBY);
+    const middle = await tf.workspace('resource "terraform_data" "m" { input = timestamp() }');
+    const app = await tf.workspace('resource "terraform_data" "app" { input = timestamp() }');
+    await tf.ended(await tf.start(middle));
+    await Promise.all([link(net, middle), link(middle, app)]);
+    const over = await dr.run([failover(net), destroyOnUndo(app)]);
+    await tf.ended((await triggerOf((await triggerOf(firstRunOf(over))).targetRun)).targetRun);
+    const revert = await dr.revert(over);
+    const second = await triggerOf((await triggerOf(firstRunOf(revert))).targetRun);
+    expect(second.errorMessage).toContain('TargetUndone');
+    expect(await dr.listResources(app)).toEqual([]);
+  });
+
+  it('whose run has been pruned is not counted as undone', async () => {
+    const { net } = await createPair();
+    const over = await dr.run([destroyOnUndo(net)]);
+    const { targetRun } = await triggerOf(firstRunOf(over));
+    await tf.ended(targetRun);
+    await tf.delete('TerraformRun', targetRun);
+    await poll(
+      () => tf.get('TerraformRun', targetRun),
+      (run) => run === undefined,
+    );
+    expect(actionAt(await dr.revert(over), 0, 0, 0)?.message).toContain('that run no longer exists');
   });
 
   it('of a destroy does not rebuild an empty workspace without approval', async () => {

@@ -7,7 +7,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { actionAt, condition, openStack, type Stack } from '../support/stack.js';
+import { actionAt, condition, openStack, unique, type Stack } from '../support/stack.js';
 import { getRejectionMessage } from './support/iac-objects.js';
 import { active, createRecoveryHelpers, failover, STANDBY, terraform } from './support/recoveries.js';
 import { createWorkspaceHelpers, type WorkspaceHelpers } from './support/workspaces.js';
@@ -51,6 +51,19 @@ describe.concurrent('kept variables [T14.5]', () => {
     expect(await dr.cli(...command.split(' '), '--reason', 'done', '--yes')).toMatchObject({ code: 0 });
     await apply(site);
     expect(await dr.listResources(site)).toEqual(['net']);
+  });
+
+  it('come from the rerun of a failed action too', async () => {
+    const name = unique('late');
+    const folder = await mkdtemp(join(tmpdir(), 'drover-rerun-'));
+    const site = await tf.workspace(`${STANDBY}\noutput "late" { value = file("${folder}/${name}") }`);
+    const over = await stack.ended(await dr.start([failover(site)]));
+    await writeFile(join(folder, name), 'here');
+    const run = actionAt(over, 0, 0, 0)?.outputs?.run?.name ?? '';
+    expect(await dr.cli('tf', 'rerun', run, '--yes')).toMatchObject({ code: 0 });
+    expect(await apply(site)).toMatchObject({ phase: 'planned_and_finished' });
+    expect(await dr.listResources(site)).toEqual(['db', 'net']);
+    await rm(folder, { recursive: true });
   });
 
   it('end when a user changes the variable, also if it is changed back', async () => {

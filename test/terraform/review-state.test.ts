@@ -67,19 +67,37 @@ describe.concurrent('a secret [T5.5]', () => {
   });
 
   it('stays masked after a push, and outputs wait for a run that has read it', async () => {
-    const [from, to] = [
-      await createWithSecret(URL_OUTPUT, 'pushed-canary'),
-      await createWithSecret(URL_OUTPUT, 'pushed-canary'),
-    ];
-    await env.apply(from.name);
-    const file = join(folder, from.name);
-    await env.out('state', 'pull', from.name, '--file', file);
-    await env.out('state', 'push', to.name, '--file', file, '--yes');
+    const to = await createWithSecret(URL_OUTPUT, 'pushed-canary');
+    await pushInto(to.name, 'pushed-canary');
     expect(await env.out('output', to.name)).toContain('url = (withheld: no run');
     const run = await env.start(to.name);
     expect((await env.ended(run)).phase).toBe('planned_and_finished');
     expect(await env.out('output', to.name)).toContain('size = 3');
     expect(await readAll(to.name, run)).not.toContain('pushed-canary');
+  });
+
+  async function pushInto(to: string, value: string) {
+    const from = await createWithSecret(URL_OUTPUT, value);
+    await env.apply(from.name);
+    const file = join(folder, from.name);
+    await env.out('state', 'pull', from.name, '--file', file);
+    await env.out('state', 'push', to, '--file', file, '--yes');
+  }
+
+  it('stays masked if it was rotated between the last plan and a push', async () => {
+    const to = await createWithSecret(URL_OUTPUT, 'earlier-canary');
+    await env.ended(await env.start(to.name, { type: 'plan_only' }));
+    await to.rotate('later-canary');
+    await pushInto(to.name, 'later-canary');
+    expect(await env.out('output', to.name)).toContain('url = (withheld: no run');
+  });
+
+  it('stays masked in a run that overrides it', async () => {
+    const to = await createWithSecret(URL_OUTPUT, 'overridden-canary');
+    await pushInto(to.name, 'overridden-canary');
+    const run = await env.start(to.name, { type: 'plan_only', variables: variablesOf({ secret: 'other' }) });
+    expect((await env.ended(run)).phase).toBe('success');
+    expect(await readAll(to.name, run)).not.toContain('overridden-canary');
   });
 
   it('stays masked through failed rotations', async () => {

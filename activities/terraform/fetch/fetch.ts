@@ -28,7 +28,12 @@ import { buildRemoteData } from './remote-data.js';
 import { findStateFile, readRootModule } from './root-module.js';
 import { formatPaths } from './select-files.js';
 import type { SourceEntry } from './source.js';
-import { listMaskedEntries, resolveRunVariables, serializeVariables } from './variables.js';
+import {
+  listMaskedEntries,
+  resolveRunVariables,
+  serializeVariables,
+  withOverriddenSecrets,
+} from './variables.js';
 import { fetchSourceOrStandIn } from './stand-in.js';
 import { listDeclaredVariables, listUndeclared } from '../../../api/terraform/variables.js';
 import { describeUndeclared } from '../../../api/terraform/kept-variable-texts.js';
@@ -137,7 +142,12 @@ async function fetchAll(server: IacServer, context: SourceContext): Promise<Fetc
   ];
   const variables = serializeVariables([
     ...own,
-    ...listMaskedEntries(own, remote.outputs, earlier, root.files),
+    ...listMaskedEntries(
+      own,
+      remote.outputs,
+      await withOverriddenSecrets(earlier, specs, reader),
+      root.files,
+    ),
   ]);
   const { digest, isOurs } = await server.storeArchive(run, archive);
   const snapshot = await server.makeSnapshot(run, {

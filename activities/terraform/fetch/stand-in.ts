@@ -46,7 +46,7 @@ async function readLastApply(
       !path.split('/').includes(REMOTE_DATA_FOLDER) && !/drover_remote_data_[^/]+\.tf\.json$/.test(path),
   );
   const { omitted, unreadable, converts } = notes;
-  const fromLastApply = `the git host is silent, so the run uses commit ${commit.slice(0, 12)} from the last apply, run "${name}" (${cause})`;
+  const fromLastApply = `the git host is silent, so the run uses commit ${commit.slice(0, 12)} of run "${name}", the last that matched the state (${cause})`;
   return {
     entries,
     allPaths: entries.map(({ path }) => path),

@@ -9,10 +9,12 @@ import {
   collectMaskedTexts,
   toFormerParts,
   toMaskedEntries,
+  collectSecretValues,
 } from '../../../api/terraform/sensitive-values.js';
 import type { OutputTexts } from '../../../api/terraform/state/outputs.js';
 import type { EarlierRuns } from '../../../api/terraform/source/notes.js';
 import type { ConfigFile } from '../../../api/terraform/source/config-scan.js';
+import type { PinnedSpecs } from '../../../api/terraform/pinned-specs.js';
 
 /**
  * Resolves and sorts the workspace's variables. A run variable overrides the workspace variable with the same type and
@@ -30,6 +32,29 @@ export async function resolveRunVariables(
   for (const [, spec] of [...chosen].sort(([a], [b]) => (a < b ? -1 : 1)))
     variables.push(await resolveVariable(spec, reader));
   return variables;
+}
+
+/** The state may contain a secret of the workspace that this run overrides. Its Secret need not exist any more. */
+export async function withOverriddenSecrets(
+  earlier: Partial<EarlierRuns> | undefined,
+  { workspace, run }: PinnedSpecs,
+  reader: AccountReader,
+): Promise<Partial<EarlierRuns>> {
+  const own = new Set(run.variables?.map(nameOf));
+  const overridden: Variable[] = [];
+  for (const spec of (workspace.variables ?? []).filter((one) => own.has(nameOf(one)))) {
+    try {
+      overridden.push(await resolveVariable(spec, reader));
+    } catch (error) {
+      if (!(error instanceof OperationRefused)) throw error;
+    }
+  }
+  const secrets = collectSecretValues(overridden);
+  const parts = collectMaskedTexts(overridden).filter((text) => !secrets.includes(text));
+  return {
+    secrets: [...(earlier?.secrets ?? []), ...secrets],
+    secretParts: [...(earlier?.secretParts ?? []), ...parts],
+  };
 }
 
 /**

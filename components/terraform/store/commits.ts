@@ -1,5 +1,5 @@
 /** The commits that a workspace's state has most recently reached (T24.11). */
-import type { Transact } from './documents.js';
+import type { Transact, WorkspaceDocuments } from './documents.js';
 
 interface CommitRow {
   run: string;
@@ -19,6 +19,12 @@ export interface CommitStore {
 const KEY = 'commits';
 /** As many runs can wait ahead of a push. */
 const KEPT = 100;
+
+/** The last run that found or left all resources as its files describe them. */
+export const readLastCompleteRun = async (documents: WorkspaceDocuments): Promise<string | undefined> =>
+  (await documents.get<CommitRow[]>(KEY))?.findLast(
+    ({ isComplete, commit }) => isComplete && commit !== undefined,
+  )?.run;
 
 export const createCommitStore = (transact: Transact, now: () => Date): CommitStore => ({
   append: (workspace, reached) =>

@@ -7,6 +7,7 @@ import { dropArtefact } from './runs.js';
 import { dropTasks } from './tasks.js';
 import { listStateVersions, removeStateVersion } from './versions.js';
 import { sweepNotices } from './notices.js';
+import { readLastCompleteRun } from './commits.js';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const TEMP_MS = DAY_MS;
@@ -52,12 +53,13 @@ async function sweepVersions(documents: WorkspaceDocuments, now: number): Promis
 }
 
 async function sweepRuns(documents: WorkspaceDocuments, now: number): Promise<void> {
-  const { lastApply } = await documents.workspaceRow();
+  const needed = [(await documents.workspaceRow()).lastApply, await readLastCompleteRun(documents)];
   for (const { key, row } of await documents.list<PinRow>('pin')) {
     const { run, endedAt, isGone } = row;
     if (isGone === true || endedAt === undefined) continue;
-    if (Date.parse(endedAt) < now - LARGE_FILES_MS) await dropLargeFiles(documents, run, run === lastApply);
-    if (run === lastApply || Date.parse(endedAt) >= now - RUN_MS) continue;
+    if (Date.parse(endedAt) < now - LARGE_FILES_MS)
+      await dropLargeFiles(documents, run, needed.includes(run));
+    if (needed.includes(run) || Date.parse(endedAt) >= now - RUN_MS) continue;
     await deleteRunData(documents, run);
     // Leave a tombstone so that the run is never pinned again.
     await documents.put(key, { ...row, pin: null, isGone: true });
@@ -66,17 +68,13 @@ async function sweepRuns(documents: WorkspaceDocuments, now: number): Promise<vo
 
 /**
  * A week of copies of a large repository would fill the store, and its commit names the same files. An Emergency run may
- * need those of the last apply (T14.7).
+ * need those that the state matches (T14.7).
  */
-async function dropLargeFiles(
-  documents: WorkspaceDocuments,
-  run: string,
-  isLastApply: boolean,
-): Promise<void> {
+async function dropLargeFiles(documents: WorkspaceDocuments, run: string, isNeeded: boolean): Promise<void> {
   const archive = await documents.get<ArtifactRow>(`artefact/${run}/archive`);
   if (archive === undefined || archive.bytes <= LARGE_BYTES) return;
   await dropArtefact(documents, `artefact/${run}/planDirectory`);
-  if (!isLastApply) await dropArtefact(documents, `artefact/${run}/archive`);
+  if (!isNeeded) await dropArtefact(documents, `artefact/${run}/archive`);
 }
 
 async function deleteRunData(documents: WorkspaceDocuments, run: string): Promise<void> {

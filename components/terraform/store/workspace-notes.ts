@@ -2,7 +2,7 @@
 import type { Transact } from './documents.js';
 import type { WorkspaceRow } from './rows.js';
 
-type NoteName = 'kept' | 'secrets';
+type NoteName = 'kept' | 'secrets' | 'secretsReadAt';
 
 export interface WorkspaceNoteStore {
   read<T>(workspace: string, name: NoteName): Promise<T | undefined>;

@@ -7,6 +7,8 @@ import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { findCondition } from '../../core/status/conditions.js';
 import type { NestedRunObjects } from './run-objects.js';
 import { formatTerraformRun, mayHaveChangedResources, nestedRunRef } from './run-outcome.js';
+import { canonicalJson } from '../../../api/core/json.js';
+import { TARGET_UNDONE } from '../../../workflows/terraform/contract/bridge.js';
 
 /** `run` is undefined if it has been deleted. */
 interface TriggeredRun {
@@ -38,7 +40,7 @@ export async function withLeftovers(
   if (outcome.phase !== 'Succeeded') return { kind: 'ended', outcome };
   const triggered = await listOthersTriggered(objects, of);
   // The undo has fired the same triggers, and their runs may take those changes back.
-  const again = triggered.length === 0 ? [] : await listTriggered(objects, [of.undo]);
+  const again = await listTriggered(objects, [of.undo]);
   const busy = again.find(({ run }) => run !== undefined && isProgressing(run))?.run;
   if (busy !== undefined && !of.stop)
     return {
@@ -49,6 +51,7 @@ export async function withLeftovers(
   const left = [
     ...(await describeOutsideTargets(objects, of)),
     ...(await Promise.all(triggered.map((one) => describeTriggered(objects, one, again)))).flat(),
+    ...(await describeStaleReaders(objects, of, again)),
   ];
   if (left.length === 0) return { kind: 'ended', outcome };
   const message = `${outcome.message ?? ''}; not undone: ${left.join('; ')}`;
@@ -106,10 +109,11 @@ async function describeTriggered(
   if (run !== undefined && !mayHaveChangedResources(run)) return [];
   const workspace = await objects.workspace(namespace, name);
   if (workspace === undefined || workspace.status?.stateVersion?.resourceCount === 0) return [];
-  const created = run === undefined ? [] : listCreated(run);
+  if (run === undefined) return [`whatever ${what} changed, because that run no longer exists`];
+  const created = listCreated(run);
   const left = created.length === 0 ? [] : await objects.findInState(workspace, created);
   if (left.length > 0) return [`${formatAddresses(left)}, which ${what} created`];
-  const { changesChange = 1, changesDestroy = 0, resourcesLeftOut = 0 } = run?.status ?? {};
+  const { changesChange = 1, changesDestroy = 0, resourcesLeftOut = 0 } = run.status ?? {};
   const hasRunAgain = again.some(
     (one) =>
       one.namespace === namespace && one.workspace === name && isSuccessfulRunPhase(one.run?.status?.phase),
@@ -117,6 +121,35 @@ async function describeTriggered(
   return hasRunAgain || changesChange + changesDestroy + resourcesLeftOut === 0
     ? []
     : [`the changes of ${what}`];
+}
+
+/** Finds the workspaces that this revert undid earlier, and that have not run since this undo changed their inputs. */
+async function describeStaleReaders(
+  objects: NestedRunObjects,
+  { task, undo, forward }: Undo,
+  again: readonly TriggeredRun[],
+): Promise<string[]> {
+  const [before, now] = [forward[0]?.status, undo.status];
+  if (
+    canonicalJson(before?.outputs ?? {}) === canonicalJson(now?.outputs ?? {}) &&
+    !now?.withheldOutputs?.length
+  )
+    return [];
+  const targets = [undo, ...again.flatMap(({ run }) => run ?? [])]
+    .flatMap(({ status }) => status?.triggers ?? [])
+    .filter(({ errorMessage, targetRun }) =>
+      targetRun === undefined
+        ? errorMessage?.includes(TARGET_UNDONE)
+        : !isSuccessfulRunPhase(again.find(({ name }) => name === targetRun)?.run?.status?.phase),
+    );
+  const described: string[] = [];
+  for (const { target } of targets) {
+    const [namespace = '', name = ''] = target.split('/');
+    if (!objects.listUndos(task).some(({ spec }) => spec.workspaceRef.name === name)) continue;
+    if (((await objects.workspace(namespace, name))?.status?.stateVersion?.resourceCount ?? 0) > 0)
+      described.push(`workspace "${name}" was undone before these outputs changed; run it again`);
+  }
+  return described;
 }
 
 /** A targeted apply also creates the dependencies of its targets, but a targeted destroy leaves them. */

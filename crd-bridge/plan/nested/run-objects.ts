@@ -16,6 +16,7 @@ import { readLiveExecution } from '../executions.js';
 import type { NestedDeps } from './objects.js';
 import { checkParentExecution, executionGone } from './objects.js';
 import { findVerifiedRequester } from './permission.js';
+import { revertScopeOf } from '../../terraform/triggers/hold.js';
 
 /** A request to create a TerraformRun. */
 export interface NestedRunRequest {
@@ -44,6 +45,8 @@ export interface NestedRunObjects {
   findInState(workspace: Workspace, addresses: string[]): Promise<string[]>;
   /** The cached runs of all actions that the task's revert or rollback undoes. */
   listUndone(task: ActionTask): TerraformRun[];
+  /** The cached undo runs that the task's revert or rollback has created so far. */
+  listUndos(task: ActionTask): TerraformRun[];
   /** Whether the task's execution, or the one that it reverts, is a drill. */
   isOfDrill(task: ActionTask): Promise<boolean>;
   warn(task: ActionTask, warning: Refusal): void;
@@ -100,6 +103,7 @@ export function createNestedRunObjects(deps: NestedDeps): NestedRunObjects {
     read: (namespace, name) => actionRuns.find(namespace, name),
     findInState: (workspace, addresses) => actionRuns.findInState(workspace, addresses),
     listUndone: (task) => listUndoneRuns(deps, task),
+    listUndos: ({ run }) => actionRuns.listOwnedBy(run.uid).filter((one) => revertScopeOf(one) !== undefined),
     isOfDrill: async ({ run }) => (await deps.snapshots.read(run.snapshot)).runMode === 'Drill',
     warn({ run: { namespace, name, uid }, at }, { reason, message }) {
       const execution = {

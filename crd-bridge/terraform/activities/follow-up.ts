@@ -22,10 +22,9 @@ import {
 } from './create-run.js';
 import { toRefusedResult } from './pin.js';
 import { deriveRunSpec } from '../../../api/terraform/derive-run.js';
-import { isUndoKey } from '../../../api/plan/naming.js';
 import { listOwnVariables } from '../../../api/terraform/kept-variables.js';
-import { TRIGGER_HELD } from '../../../workflows/terraform/contract/bridge.js';
 import { findRecovery } from '../kept/recovery.js';
+import { holdTrigger, revertScopeOf } from '../triggers/hold.js';
 
 export async function createFollowUpRun(
   deps: IacDeps,
@@ -38,7 +37,9 @@ export async function createFollowUpRun(
     case 'reconcile':
       return createReconcileRun(deps, run);
     case 'trigger':
-      return holdTrigger(deps, run, create.trigger) ?? fireTrigger(deps, authority, run, create.trigger);
+      return (
+        (await holdTrigger(deps, run, create.trigger)) ?? fireTrigger(deps, authority, run, create.trigger)
+      );
     case 'drift':
       return toRefusedResult({ reason: 'BadRequest', message: 'a drift check cannot be a follow-up run' });
   }
@@ -76,19 +77,6 @@ export async function createReconcileRun(deps: IacDeps, run: CachedRun): Promise
     origin: { kind: 'reconcile', run: uid, recovery: specs?.recovery ?? (await findRecovery(deps, lost)) },
     requester: readVerifiedRequester(deps, run) ?? SYSTEM_REQUESTER,
   });
-}
-
-/** A DR plan's own actions and undo steps come before the triggers into their workspaces (T14.6). */
-function holdTrigger({ caches }: IacDeps, run: CachedRun, name: string): CreatedRun | undefined {
-  const origin = readRunOrigin(run);
-  const target = caches.triggers.get(run.metadata.namespace, name)?.spec.target.name ?? '';
-  if (origin?.kind !== 'action' || origin.ownWorkspaces?.includes(target) !== true) return undefined;
-  const by = `execution "${origin.execution}"`;
-  return toSkippedRun(
-    isUndoKey(origin.key)
-      ? { reason: 'TargetUndone', message: `${by} also undoes workspace "${target}"` }
-      : { reason: TRIGGER_HELD, message: `a later action of ${by} applies workspace "${target}"` },
-  );
 }
 
 export async function fireTrigger(
@@ -145,6 +133,7 @@ export async function fireTrigger(
       trigger: pinned.uid,
       depth,
       ...(followsDestroy && { followsDestroy }),
+      revert: target.namespace === namespace ? revertScopeOf(run) : undefined,
     },
     requester: readVerifiedRequester(deps, run) ?? SYSTEM_REQUESTER,
   });

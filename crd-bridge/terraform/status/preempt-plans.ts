@@ -15,9 +15,14 @@ function findPreemptor(run: CachedRun): string | undefined {
   return waits && origin?.kind === 'action' && origin.urgency === 'preempt' ? origin.execution : undefined;
 }
 
-/** The plan of a reconcile run stands for an unknown outcome, which no run may pass. */
+/** The plan of a reconcile run stands for an unknown outcome, which no run may pass. A fetch may hang on a silent host. */
 const canBeDiscarded = (run: CachedRun): boolean =>
-  run.status?.phase === 'apply_pending' && run.spec.reconcile !== true && !isEmergencyRun(run);
+  (run.status?.phase === 'apply_pending' ||
+    (run.status?.stage === 'fetching' &&
+      normalizeRunType(run.spec) === 'plan_and_apply' &&
+      run.status.phase === 'running')) &&
+  run.spec.reconcile !== true &&
+  !isEmergencyRun(run);
 
 export function createPreemptionController(deps: IacDeps): Controller {
   const { workspaces, runs } = deps.caches;
@@ -40,7 +45,7 @@ export function createPreemptionController(deps: IacDeps): Controller {
     await deps.runs.signalCancel(tfRunWorkflowId(deps.cluster, pending), {
       via: 'Preemption',
       requestedBy: `Emergency execution "${execution}"`,
-      reason: `the plan awaited approval and held the workspace; to plan again, run: drover tf rerun ${name} -n ${namespace}`,
+      reason: `the ${pending.status?.phase === 'apply_pending' ? 'plan awaited approval' : 'run was fetching its files'} and held the workspace; to plan again, run: drover tf rerun ${name} -n ${namespace}`,
     });
     return undefined;
   }

@@ -221,3 +221,6 @@ export interface QueuedRunReview {
   /** The targets of its events until it is pinned. */
   notifications?: PinSummary['notifications'] | undefined;
 }
+
+/** Why a trigger does not fire into a workspace that the same revert undoes (T14.6). */
+export const TARGET_UNDONE = 'TargetUndone';

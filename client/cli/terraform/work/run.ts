@@ -20,6 +20,7 @@ import { formatTfRunType } from '../../../../api/terraform/run-summary.js';
 import { hasTfRunEnded } from '../plan-summary.js';
 import { deriveRunSpec } from '../../../../api/terraform/derive-run.js';
 import { formatVariableNames } from '../../../../api/terraform/kept-variable-texts.js';
+import { IAC_ANNOTATIONS } from '../../../../api/terraform/annotations.js';
 
 /** Options of `drover tf run` and `drover tf plan`. */
 export interface RunOptions {
@@ -69,6 +70,7 @@ export async function repeatTfRun(
     cluster,
     deriveRunSpec(run.spec, 'rerun', { description: options.reason }),
     options,
+    { [IAC_ANNOTATIONS.rerunOf]: run.metadata.annotations?.[IAC_ANNOTATIONS.rerunOf] ?? name },
   );
 }
 
@@ -82,6 +84,7 @@ async function createAndWatch(
   cluster: ClusterConnection,
   spec: TerraformRunSpec,
   options: RunOptions,
+  annotations?: Record<string, string>,
 ): Promise<number> {
   const workspaceName = spec.workspaceRef.name;
   const { kube, namespace } = cluster;
@@ -93,7 +96,7 @@ async function createAndWatch(
   const name = options.name ?? generateTfRunName(workspaceName);
   const { terminal } = context;
   await confirmAction(terminal, buildConfirmation(cluster, workspace, { name, spec }), options.yes === true);
-  const object = { ...RUN_TYPE, metadata: { name, namespace }, spec };
+  const object = { ...RUN_TYPE, metadata: { name, namespace, annotations }, spec };
   const created = await kube.create<TerraformRun>(object satisfies KubeObject, {
     fieldManager: FIELD_MANAGER,
   });

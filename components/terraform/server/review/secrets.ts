@@ -22,6 +22,7 @@ import type { EarlierRuns } from '../../../../api/terraform/source/notes.js';
 import { findOutcome } from '../state/kept-variables.js';
 import { isDeepStrictEqual } from 'node:util';
 import { listOwnVariables } from '../../../../api/terraform/kept-variables.js';
+import type { VersionRow } from '../../store/rows.js';
 
 /**
  * Lists the runs whose secrets the latest state may contain: the last apply, and the apply that wrote the state. They
@@ -56,12 +57,18 @@ export async function readSecretLists(
   return [...(known ?? []), ...lists.flat()];
 }
 
-/** A state that a user has pushed may contain the workspace's secrets before any run has read them. */
-export async function areSecretsUnknown({ slots, notes }: StateStore, workspace: string): Promise<boolean> {
-  const { hasSecrets, lastApply } = await slots.slot(workspace);
-  return (
-    hasSecrets === true && lastApply === undefined && (await notes.read(workspace, 'secrets')) === undefined
-  );
+const identify = (version: VersionRow | undefined): string =>
+  `${version?.facts.lineage}/${version?.facts.serial}`;
+
+/** A state that a user has written may contain a secret of the workspace that no run has read yet. */
+export async function areSecretsUnknown(
+  { slots, notes, versions }: StateStore,
+  workspace: string,
+): Promise<boolean> {
+  if ((await slots.slot(workspace)).hasSecrets !== true) return false;
+  const newest = await versions.newest(workspace);
+  const isWrittenByUser = newest !== undefined && 'user' in newest.by && newest.rollbackOf === undefined;
+  return isWrittenByUser && (await notes.read(workspace, 'secretsReadAt')) !== identify(newest);
 }
 
 /** Bounds the cost of searching a state. A secret that the state contains is listed by every run, so it stays. */
@@ -78,6 +85,7 @@ export async function rememberSecrets(
     ((specs.run.configuration ?? specs.run.vcs?.pullRequest) !== undefined ||
       listOwnVariables(specs).length > 0);
   if (type !== 'plan_and_apply' && hasOwnInput) return;
+  const version = identify(await store.versions.newest(workspace));
   const list = await readSecretList(store, workspace, run);
   const current = list.filter(({ sensitive, variableType }) => sensitive && variableType !== 'git');
   const listed = new Set(list.map(({ value }) => value));
@@ -89,12 +97,18 @@ export async function rememberSecrets(
     const next = [...earlier.slice(-MAX_EARLIER_SECRETS), ...current];
     return isDeepStrictEqual(next, known) ? undefined : next;
   });
+  await store.notes.update<string>(workspace, 'secretsReadAt', (at) =>
+    at === version ? undefined : version,
+  );
 }
 
 export async function adoptSecrets(store: StateStore, workspace: string, from: string): Promise<void> {
   const adopted = (await readSecretLists(store, from)).filter(({ sensitive }) => sensitive);
   if (adopted.length > 0)
     await store.notes.update<Variable[]>(workspace, 'secrets', (known = []) => [...known, ...adopted]);
+  if (await areSecretsUnknown(store, from)) return;
+  const version = identify(await store.versions.newest(from));
+  await store.notes.update<string>(workspace, 'secretsReadAt', () => version);
 }
 
 async function readSecretList(store: StateStore, workspace: string, run: string): Promise<Variable[]> {

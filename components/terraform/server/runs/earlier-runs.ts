@@ -29,7 +29,13 @@ export async function describeEarlierRuns(store: StateStore, pin: RunPin): Promi
   const recorded = await store.commits.list(workspace);
   const secrets = await listFormerSecrets(store, workspace);
   const snapshot = run === undefined ? undefined : await readRunSnapshot(store, run);
-  if (run === undefined || snapshot?.commit === undefined) return { reached: recorded, ...secrets };
+  const later = recorded.filter(({ at }) => at > (snapshot?.at ?? ''));
+  const newest = later.findLast(({ isComplete, commit }) => isComplete && commit !== undefined)?.run ?? run;
+  const standIn =
+    pin.specs?.isEmergency === true && newest !== undefined
+      ? await describeStandIn(store, newest, pin)
+      : undefined;
+  if (run === undefined || snapshot?.commit === undefined) return { reached: recorded, ...secrets, standIn };
   const { commit, notes, at } = snapshot;
   // It has no record if release 0.2.0 ran it, or if a user freed its slot.
   const unrecorded: ReachedCommit[] = recorded.some((one) => one.run === run || one.at > at)
@@ -37,27 +43,28 @@ export async function describeEarlierRuns(store: StateStore, pin: RunPin): Promi
     : [{ run, commit, at, isComplete: false }];
   // A plan without changes shows that converting is harmless, and an apply with targets does not.
   const matched = unrecorded.length === 0 ? recorded.findLast(({ isComplete }) => isComplete) : undefined;
-  const name = pin.specs?.isEmergency === true ? await findStandIn(store, run, pin) : undefined;
-  return {
-    reached: [...recorded, ...unrecorded],
-    lastApply: matched ?? { notes },
-    ...secrets,
-    standIn:
-      name === undefined ? undefined : { run, name, commit, commitMessage: snapshot.commitMessage, notes },
-  };
+  return { reached: [...recorded, ...unrecorded], lastApply: matched ?? { notes }, ...secrets, standIn };
 }
 
-/** Returns the name of the last apply if all resources match its files, and those are the workspace's own (T14.7). */
-async function findStandIn(store: StateStore, lastApply: string, pin: RunPin): Promise<string | undefined> {
-  const { pin: last } = await readPinnedRun(store, lastApply);
+/**
+ * Describes a run whose files are the workspace's own, and match all resources (T14.7). A plan without changes counts,
+ * because that is what an edit of a dormant standby has.
+ */
+async function describeStandIn(store: StateStore, run: string, pin: RunPin): Promise<EarlierRuns['standIn']> {
+  const snapshot = await readRunSnapshot(store, run);
+  if (snapshot?.commit === undefined) return undefined;
+  const { commit, commitMessage, notes } = snapshot;
+  const { pin: last } = await readPinnedRun(store, run);
   const sourceOf = ({ specs, workdir, options }: RunPin): string => {
     const { url = '', ref = '' } = specs?.workspace.configuration.git ?? {};
     return JSON.stringify([url, ref, workdir, options?.varFiles]);
   };
-  const isOwn =
-    sourceOf(last) === sourceOf(pin) && (last.specs?.run.vcs === undefined || last.specs.isPush === true);
+  const { vcs, reconcile } = last.specs?.run ?? {};
+  const isOfBranch =
+    vcs === undefined || last.specs?.isPush === true || (reconcile === true && notes?.isOffBranch !== true);
   const isWhole = last.targets.length === 0 && last.options?.refreshOnly !== true;
-  if (!isOwn || !isWhole || findRunOutcome(await store.operations.ofRun(lastApply)) !== 'applied')
-    return undefined;
-  return (await findRunArtefact(store, lastApply, 'archive')) && last.runName;
+  const matches = isSuccessfulRunPhase(findRunOutcome(await store.operations.ofRun(run)));
+  if (sourceOf(last) !== sourceOf(pin) || !isOfBranch || !isWhole || !matches) return undefined;
+  const archive = await findRunArtefact(store, run, 'archive');
+  return archive && { run, name: last.runName, commit, commitMessage, notes };
 }
