@@ -144,7 +144,9 @@ async function describeStaleReaders(
     );
   const described: string[] = [];
   for (const { target } of targets) {
-    const [namespace = '', name = ''] = target.split('/');
+    // The target has its namespace only if it was triggered, or is in another one.
+    const [name = '', namespace = task.run.namespace] = target.split('/').toReversed();
+    if (namespace !== task.run.namespace) continue;
     if (!objects.listUndos(task).some(({ spec }) => spec.workspaceRef.name === name)) continue;
     if (((await objects.workspace(namespace, name))?.status?.stateVersion?.resourceCount ?? 0) > 0)
       described.push(`workspace "${name}" was undone before these outputs changed; run it again`);
