@@ -171,6 +171,7 @@ const findingsSchema = z.object({
   managedClusters: names,
   clusterErrors: emptyAsOptional(z.record(z.string(), z.string())),
   clustersWithWorks: names,
+  addonsLeft: names,
   // Each cluster can have its own KlusterletConfig, and the hub has a global one.
   klusterletSettings: emptyAsOptional(z.array(z.string().max(4096)).max(MAX_MIGRATION_CLUSTERS + 1)),
   failedClusters: names,

@@ -53,6 +53,8 @@ export interface StageFindings {
   clusterErrors?: Record<string, string>;
   /** Validating on the source: the clusters that have ManifestWorks of their own. Only Drover's agent checks. */
   clustersWithWorks?: string[];
+  /** The add-ons to which some of those ManifestWorks belong. */
+  addonsLeft?: string[];
   /** Validating on the source: describes each KlusterletConfig that the clusters use. Only Drover's agent checks. */
   klusterletSettings?: string[];
   failedClusters?: string[];

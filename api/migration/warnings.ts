@@ -43,16 +43,21 @@ export function buildSettingsWarnings(
 export function buildWorksWarnings(
   clusters: readonly string[] | undefined,
   target: string,
+  addons: readonly string[] = [],
 ): { reason: string; message: string }[] {
   if (clusters?.length === 0) return [];
   const cause =
     clusters === undefined
       ? "the source's agent does not report whether the clusters have ManifestWorks of your own, which are not migrated"
       : `the ManifestWorks of ${formatFirstFive(clusters.toSorted())} are not migrated`;
+  const enabling =
+    addons.length === 0
+      ? ''
+      : `. For those of the add-ons ${formatFirstFive(addons.toSorted())}, create the ManagedClusterAddOn there, unless ${target} installs it by itself`;
   return [
     {
       reason: WORKS_STAY_BEHIND,
-      message: `${cause}; create them on ${target} within an hour, or the work agent removes the resources that they applied`,
+      message: `${cause}; create them on ${target} within an hour, or the work agent removes the resources that they applied${enabling}`,
     },
   ];
 }

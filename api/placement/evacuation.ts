@@ -6,6 +6,7 @@ import { isRunningTest, recordedPlanOf, type PlacementAction } from './recorded-
 import { outlineOf } from './steps.js';
 import type { DRPlacementControl } from './types.js';
 import { findPrimaryOutage, readPlacementWaits } from './waits.js';
+import { findFailoverRisk, type CopyRisk } from './copy-risk.js';
 
 export interface Evacuation {
   from: string;
@@ -86,14 +87,15 @@ function findObstacle(
     : undefined;
 }
 
-/** Whether a cleanup or a deletion needs this cluster (P12.3). */
-export const awaitsCluster = (control: DRPlacementControl, cluster: string): boolean =>
-  control.metadata.deletionTimestamp === undefined
-    ? readPlacementWaits(control).some(
-        ({ step, subjects }) =>
-          outlineOf(step).cleansOldPrimary !== undefined && subjects?.includes(cluster) === true,
-      ) && primaryClusterOf(control) !== cluster
-    : recordedPlanOf(control)?.clusters.includes(cluster) === true;
+/** Whether a cleanup or a deletion needs this cluster, whatever it waits for (P12.3). */
+export function awaitsCluster(control: DRPlacementControl, cluster: string): boolean {
+  if (recordedPlanOf(control)?.clusters.includes(cluster) !== true) return false;
+  if (control.metadata.deletionTimestamp !== undefined) return true;
+  return (
+    primaryClusterOf(control) !== cluster &&
+    readPlacementWaits(control).some(({ step }) => outlineOf(step).cleansOldPrimary !== undefined)
+  );
+}
 
 const EVACUATION_STAGES = ['queued', 'restoring', 'available', 'stuck'] as const;
 
@@ -109,8 +111,18 @@ export function countEvacuationStages(all: readonly { stage: EvacuationStage }[]
 export const formatEvacuationTotals = (totals: EvacuationTotals): string =>
   EVACUATION_STAGES.map((stage) => `${totals[stage]} ${stage}`).join(', ');
 
+/** Counts the applications that started without all their data, as a continuation of the totals. */
+export function formatMissingData(risks: readonly (CopyRisk | undefined)[]): string {
+  const count = (kind: CopyRisk['kind'], label: string): string => {
+    const { length } = risks.filter((risk) => risk?.kind === kind);
+    return length === 0 ? '' : `, ${length} ${label}`;
+  };
+  return count('NoClaims', 'without data') + count('Incomplete', 'with incomplete data');
+}
+
 export type EvacuationProgress =
-  | { stage: 'queued' | 'restoring' | 'available' }
+  | { stage: 'queued' | 'restoring' }
+  | { stage: 'available'; /** The copy that a failover started from. */ risk?: CopyRisk | undefined }
   | { stage: 'stuck'; message: string };
 
 /** An application is stuck if its move has failed, has exceeded a time limit, or needs a user. */
@@ -124,7 +136,7 @@ export function evacuationProgressOf(
   if (state.kind === 'done')
     return findPrimaryOutage(control)
       ? { stage: 'stuck', message: `${move.cluster} is unavailable too` }
-      : { stage: 'available' };
+      : { stage: 'available', risk: findFailoverRisk(control, move) };
   if (control.status?.observedGeneration !== control.metadata.generation) return { stage: 'queued' };
   return state.isStuck || readPlacementWaits(control).length > 0
     ? { stage: 'stuck', message: state.message }

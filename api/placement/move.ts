@@ -2,8 +2,9 @@
 import { findRamenCondition, primaryClusterOf, isDrpcIdle } from './control.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from './names.js';
 import { recordedPlanOf, type PlacementAction, isRunningTest } from './recorded-plan.js';
-import type { DRPlacementControl, DrpcSpec, RamenCondition } from './types.js';
+import type { DRPlacementControl, DrpcSpec } from './types.js';
 import { findSpecRefusal } from './waits.js';
+import { describeMoveRisk, findCopyRisk } from './copy-risk.js';
 
 /** The move that a spec requests. Without an action, the application stays where it was deployed. */
 export interface PlacementMove {
@@ -54,7 +55,7 @@ export const buildMovePatch = ({
 
 /**
  * The annotation that lets a move continue without the claims that cannot be restored (P27.4). It belongs in the patch
- * that requests the move, if the spec lacks it. Undefined if the application has arrived.
+ * that requests the move, if the spec lacks it. Undefined if the application has arrived, and no loss is left to accept.
  */
 export function buildLossAcceptance(
   control: DRPlacementControl,
@@ -65,7 +66,8 @@ export function buildLossAcceptance(
   });
   const { generation = 0 } = control.metadata;
   if (!requestsMove(control.spec, move)) return accept(generation + 1);
-  if (moveStateOf(control, move, 'Available').kind !== 'moving') return undefined;
+  const keepsSource = findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary';
+  if (!keepsSource && moveStateOf(control, move, 'Available').kind !== 'moving') return undefined;
   const plan = recordedPlanOf(control);
   const isRunning =
     plan?.done === undefined &&
@@ -73,6 +75,22 @@ export function buildLossAcceptance(
     plan.action === move.action &&
     plan.dryRun === move.dryRun;
   return accept(isRunning ? plan.generation : generation);
+}
+
+/** The annotation with which a failover does not wait for a whole copy (P29.2). Undefined if it is not needed. */
+export function buildEmergencyMark(
+  control: DRPlacementControl,
+  move: PlacementMove,
+): Record<string, string> | undefined {
+  const { generation = 0, annotations } = control.metadata;
+  const isRequested = requestsMove(control.spec, move);
+  const marked = String(isRequested ? generation : generation + 1);
+  const isNeeded =
+    move.action === 'Failover' &&
+    !move.dryRun &&
+    annotations?.[PLACEMENT_ANNOTATIONS.emergency] !== marked &&
+    (!isRequested || findRamenCondition(control, 'Stuck')?.reason === 'CopyIncomplete');
+  return isNeeded ? { [PLACEMENT_ANNOTATIONS.emergency]: marked } : undefined;
 }
 
 /** Returns the last completed move. Requesting it again ends a test failover (P8.3). */
@@ -151,11 +169,19 @@ export function checkCanMoveBack(control: DRPlacementControl, forward: Placement
   };
 }
 
-/** The condition that makes a move doubtful in advance. */
-export const findUnmetCondition = (control: DRPlacementControl): RamenCondition | undefined =>
-  ['PeerReady', 'Protected']
+/** Why a move is doubtful in advance. */
+export function describeDoubt(control: DRPlacementControl, move: PlacementMove): string | undefined {
+  const risk = findCopyRisk(control);
+  if (risk !== undefined && risk.kind !== 'Unknown') return describeMoveRisk(risk, move);
+  const unmet = ['PeerReady', 'Protected']
     .map((type) => findRamenCondition(control, type))
     .find((condition) => condition?.status !== 'True');
+  return unmet && `it is not ${unmet.type}: ${unmet.message ?? unmet.reason}`;
+}
+
+/** The warning for a relocation, which changes a field that manifests declare (P29.6). */
+export const describeDeclaredCluster = (cluster: string): string =>
+  `if Git or a manifest declares spec.preferredCluster, set it to ${cluster} there too; applying the old value moves the application back`;
 
 /** Whether the requested end of a test needs a user, because its primary cluster is lost (P8.3). */
 export const isEndOfTestStuck = (control: DRPlacementControl): boolean =>

@@ -61,6 +61,8 @@ export const PLACEMENT_ANNOTATIONS = {
   token: `${GROUP}/token`,
   /** Set by users: a whole number. Applications with a higher one move first (P11.4). */
   priority: `${GROUP}/priority`,
+  /** Set by an Emergency run: the generation whose failover does not wait for a whole copy (P29.2). */
+  emergency: `${GROUP}/emergency`,
   /** Manual requests from users. */
   resolve: `${GROUP}/resolve`,
   abandon: `${GROUP}/abandon`,

@@ -2,6 +2,7 @@
 import { isObject, parseJson } from '../core/json.js';
 import { PLACEMENT_ANNOTATIONS } from './names.js';
 import { MAX_TOKEN_NUMBER } from './token.js';
+import type { CopyOrigin, PeerCopy } from './peer-copy.js';
 
 const SEQUENCE_NAMES = [
   'deploy',
@@ -43,6 +44,10 @@ export interface RecordedPlan {
   /** The Placement's decisions when the plan started. */
   decision: { current: string | null; retained: string[] };
   before: PlanBefore;
+  /** What a move found when it began, unless the copy was current (P29.3). */
+  copy?: PeerCopy;
+  /** In `revert` and `failoverHome`: when the peer was seen to be demoted, which restarts a copy that may have been syncing. */
+  demotedAt?: string | undefined;
   /** RFC 3339. */
   startedAt: string;
   /** How the plan ended; unset while it is running. `Turned` means reversed midway. */
@@ -57,6 +62,7 @@ export interface PlanBefore {
   lastGroupSyncTime?: string;
   /** The primary's VolumeReplicationGroup. */
   vrgUid?: string;
+  copyOrigin?: CopyOrigin;
 }
 
 const MAX_PLAN_TEXT = 2048;

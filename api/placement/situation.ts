@@ -2,6 +2,7 @@
 import type { RecordedPlan } from './recorded-plan.js';
 import type { PlacementStepName } from './steps.js';
 import { outlineOf } from './steps.js';
+import { targetCopyOf } from './peer-copy.js';
 
 export interface PlacementPosition {
   /** The running plan and its step. */
@@ -37,6 +38,11 @@ export function describeSituation({
   const peer = plan.clusters.find((cluster) => cluster !== target) ?? target;
   const noReplica = (cluster: string): string =>
     `It cannot fail over until ${cluster} is ready and has synced`;
+  if (outlineOf(step).cleansOldPrimary === 'demote' && targetCopyOf(plan)?.kind === 'Incomplete')
+    return {
+      where: runsOn(target),
+      risk: `Its data there is incomplete, and the only whole copy is on ${peer}`,
+    };
   if (outlineOf(step).followsPlacing) return { where: runsOn(target), risk: noReplica(peer) };
   switch (plan.sequence) {
     case 'deploy':

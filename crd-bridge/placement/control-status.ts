@@ -27,13 +27,17 @@ import {
   type RamenConditionUpdates,
 } from './conditions.js';
 import { describeSpentSnapshots } from '../../api/placement/volsync.js';
+import { COPY_AT_RISK, toCopyRisk } from '../../api/placement/copy-risk.js';
+import { describePeerCopy, type PeerCopy } from '../../api/placement/peer-copy.js';
+import { observePeerCopy } from './peer-copy.js';
 
+const OCCASIONAL = ['PrimaryUnreachable', COPY_AT_RISK];
 const MAX_PVCS = 1000;
 const MAX_SKEW_MS = 60_000;
 
 /**
  * Sets conditions on a status. All five are always present and in order, because one of Ramen's printer columns reads
- * the second (P1.2). PrimaryUnreachable follows them while it is True.
+ * the second (P1.2). The others follow them while they are True.
  */
 export function setDrpcConditions(
   status: DrpcStatus | undefined,
@@ -52,7 +56,7 @@ export function setDrpcConditions(
     ...status,
     conditions: DRPC_CONDITIONS.map(
       (type) => conditions.find((one) => one.type === type) ?? initialCondition(type),
-    ).concat(conditions.filter(({ type, status: is }) => type === 'PrimaryUnreachable' && is === 'True')),
+    ).concat(conditions.filter(({ type, status: is }) => OCCASIONAL.includes(type) && is === 'True')),
   };
 }
 
@@ -88,10 +92,11 @@ const BEING_DELETED = 'The DRPlacementControl is being deleted.';
 /** Adds what the bridge knows better than the workflow: the protection, and a deletion that waits for a plan (P10.7). */
 export function applyObservedStatus(
   control: DRPlacementControl,
-  caches: Pick<PlacementCaches, 'managed' | 'views'>,
+  caches: Pick<PlacementCaches, 'controls' | 'managed' | 'views'>,
   now: string,
 ): DrpcStatus {
   const primary = primaryClusterOf(control);
+  const copy = observePeerCopy(control, caches, Date.parse(now))?.copy;
   // A move away from the cluster needs no reminder, and must not cost another write.
   const isDown =
     primary !== undefined &&
@@ -103,8 +108,8 @@ export function applyObservedStatus(
     message: `${primary} is unavailable`,
   } as const;
   const status = setDrpcConditions(
-    applyProtectionStatus(control, caches, now),
-    { PrimaryUnreachable: outage },
+    applyProtectionStatus(control, caches, { copy, now }),
+    { PrimaryUnreachable: outage, ...reportCopy(control, copy) },
     now,
   );
   if (control.metadata.deletionTimestamp === undefined) return status;
@@ -118,11 +123,25 @@ export function applyObservedStatus(
   return { ...status, conditions: status.conditions?.map(withDeletion) };
 }
 
+/** Without a result, such as during a fresh read, the last finding stands. */
+function reportCopy(control: DRPlacementControl, copy: PeerCopy | undefined): RamenConditionUpdates {
+  const isMoot = control.status?.phase === 'Deleting' || isLeaving(control, primaryClusterOf(control) ?? '');
+  if (copy === undefined && !isMoot) return {};
+  const risk = isMoot ? undefined : toCopyRisk(copy);
+  return {
+    [COPY_AT_RISK]: {
+      status: risk ? 'True' : 'False',
+      reason: risk?.kind ?? 'Current',
+      message: risk?.message ?? '',
+    },
+  };
+}
+
 /** Sets the Protected condition, resourceConditions and the last sync from the view of the primary cluster (P10.5). */
 function applyProtectionStatus(
   control: DRPlacementControl,
   caches: Pick<PlacementCaches, 'managed' | 'views'>,
-  now: string,
+  { copy, now }: { copy: PeerCopy | undefined; now: string },
 ): DrpcStatus {
   const { metadata, status } = control;
   // Use the same generation as Available, so that `kubectl wait` does not mistake the previous primary's protection for
@@ -161,8 +180,20 @@ function applyProtectionStatus(
   if (spent !== undefined)
     return { ...withProtected('False', 'Progressing', spent), ...statusFromVrg(vrg, control) };
   const { ok, reason, message } = evaluateVrgProtection(vrg, { isAsync: vrg.spec.sync === undefined });
+  if (ok && copy !== undefined && copy.kind !== 'Current') {
+    const [is, why] = PROTECTION_BY_COPY[copy.kind];
+    return { ...withProtected(is, why, describePeerCopy(copy)), ...statusFromVrg(vrg, control) };
+  }
   return { ...withProtected(ok ? 'True' : 'False', reason, message), ...statusFromVrg(vrg, control) };
 }
+
+/** The reasons are Ramen's. */
+const PROTECTION_BY_COPY = {
+  Incomplete: ['False', 'Progressing'],
+  NoClaims: ['False', 'Progressing'],
+  Old: ['False', 'Error'],
+  Unknown: ['Unknown', 'Unknown'],
+} as const;
 
 const NOTHING_SYNCED: DrpcStatus = {
   resourceConditions: undefined,

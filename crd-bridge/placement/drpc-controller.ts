@@ -36,6 +36,9 @@ import {
 import { createDrpcRequestHandler, type DrpcRequestHandler } from './requests.js';
 import { createDrpcReview } from './review.js';
 import { getCachedPlacement } from './cached-placement.js';
+import { observePeerCopy } from './peer-copy.js';
+
+const MAX_REQUEUE_MS = 86_400_000;
 
 export function createDrpcController(deps: PlacementControllerDeps): Controller {
   const { caches, writer } = deps;
@@ -55,7 +58,11 @@ export function createDrpcController(deps: PlacementControllerDeps): Controller 
       );
       const requeueMs = await requests.around(control, reconcile);
       await clearProblem(deps, control);
-      return requeueMs;
+      // A primary that has stopped syncing changes no view.
+      const { oldAt } = observePeerCopy(control, caches, Date.now()) ?? {};
+      return oldAt === undefined
+        ? requeueMs
+        : Math.min(requeueMs ?? MAX_REQUEUE_MS, oldAt - Date.now() + 1000);
     },
     watches: [
       pacing,

@@ -1,7 +1,7 @@
 /**
  * Admission of DRPlacementControls (P1.5, P1.8, P2). It fails open, because the workflow validates every spec again.
  */
-import { ANNOTATIONS } from '../../api/core/group.js';
+import { ANNOTATIONS, FIELD_MANAGER } from '../../api/core/group.js';
 import type { Refusal } from '../../api/core/refusal.js';
 import { primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
 import {
@@ -28,6 +28,7 @@ import type { PlacementCaches } from './caches.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { DRPC_REQUEST_RULES } from './requests.js';
 import { getCachedPlacement, listCachedDecisions } from './cached-placement.js';
+import { describeMove, moveOf } from '../../api/placement/move.js';
 
 /** While Ramen's hub operator is running, every request is allowed unchanged. */
 export const createDrpcReview = (deps: PlacementControllerDeps): KindReview => ({
@@ -39,16 +40,36 @@ export const createDrpcReview = (deps: PlacementControllerDeps): KindReview => (
  * Rejects problems that only a spec change can fix. A problem that another object can fix is a warning, because that
  * object may be applied next.
  */
-function validate({ caches }: PlacementControllerDeps, { object }: ReviewRequest): ReviewResponse {
+function validate({ caches }: PlacementControllerDeps, request: ReviewRequest): ReviewResponse {
+  const { object } = request;
   if (object === undefined) return allowedResponse();
   // The API server has checked it against the schema.
   const control = object as unknown as DRPlacementControl;
   const context = buildValidationContext(caches, control);
   const [refusal] = validateDrpcRequest(control, context);
   if (refusal?.kind === 'refused') return forbiddenResponse(refusal);
-  return allowedResponse(
-    validateDrpcSpec(control, context).flatMap(({ kind, message }) => (kind === 'awaited' ? [] : message)),
-  );
+  return allowedResponse([
+    ...validateDrpcSpec(control, context).flatMap(({ kind, message }) => (kind === 'awaited' ? [] : message)),
+    ...warnOfImpliedMove(control, request),
+  ]);
+}
+
+/** The action stays in the spec after a move, so applying an old manifest can start the next one (P29.6). */
+function warnOfImpliedMove(
+  control: DRPlacementControl,
+  { oldObject, fieldManager }: ReviewRequest,
+): string[] {
+  const before = oldObject as unknown as DRPlacementControl | undefined;
+  if (before === undefined || fieldManager === FIELD_MANAGER) return [];
+  const [move, last] = [moveOf(control.spec), moveOf(before.spec)];
+  const isOfPlan =
+    control.metadata.annotations?.[ANNOTATIONS.key] !== before.metadata.annotations?.[ANNOTATIONS.key];
+  if (isOfPlan || move.action === undefined || move.action !== last.action || move.cluster === last.cluster)
+    return [];
+  const field = move.action === 'Relocate' ? 'preferredCluster' : 'failoverCluster';
+  return [
+    `this edit starts ${describeMove(move)}, because spec.action is still ${move.action}; to stay, keep spec.${field}: ${last.cluster}, also in Git`,
+  ];
 }
 
 function buildValidationContext(caches: PlacementCaches, control: DRPlacementControl): DrpcValidationContext {

@@ -28,7 +28,7 @@ const AREAS = [
   ['upgrades', inFolders('release/upgrade')],
   ['real-node', inFolders('release/real-node')],
   ['package', inFolders('release')],
-  ['placement-moves', /^test\/placement\/(actions|crowd|drill|evacuation|loss|stuck)[.-]/],
+  ['placement-moves', /^test\/placement\/(actions|copies|crowd|drill|evacuation|loss|stuck)[.-]/],
   ['placement-objects', ofSystem('placement')[1]],
   ...['task-flow', 'migration'].map(ofSystem),
   [

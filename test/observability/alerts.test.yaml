@@ -507,6 +507,8 @@ tests:
     input_series:
       - series: 'drover_placement_stuck{reason="NotFenced", instance="b1"}'
         values: '2x20'
+      - series: 'drover_placement_stuck{reason="SourceStillPrimary", instance="b1"}'
+        values: '0x4 1x15'
       - series: 'ramen_policy_schedule_interval_seconds{policyname="regional", instance="b1"}'
         values: '60x20'
       - series: 'ramen_policy_schedule_interval_seconds{policyname="regional", instance="b2"}'
@@ -534,6 +536,16 @@ tests:
               summary: 'A placement is stuck: NotFenced'
               description: The Stuck condition is True for 2 of the DRPlacementControls. It has the cause and the fix.
               runbook_url: docs/operate/runbooks.md#droverplacementstuck
+      - alertname: DroverSourceStillPrimary
+        eval_time: 2m
+      - alertname: DroverSourceStillPrimary
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: A failover started from an incomplete copy, and its source is still primary
+              description: 1 of the applications run on incomplete data. The old primary has the only whole copy.
+              runbook_url: docs/operate/runbooks.md#droversourcestillprimary
       - alertname: DroverVolumeSyncLate
         eval_time: 3m
       - alertname: DroverVolumeSyncLate

@@ -250,3 +250,31 @@ async function allowListing(namespace: string): Promise<void> {
     roleRef: { apiGroup, kind: 'ClusterRole', name: namespace },
   });
 }
+
+it(
+  'does not wait for a whole copy in an Emergency run, and reports that [P29.2] [P29.5]',
+  LONG_TIMEOUT,
+  async () => {
+    const app = await new TestApplication(env, 'urgent').deploy();
+    await env.east.updateSettings({ resyncDelay: 600_000 });
+    await app.failOver('west');
+    await app.until(({ status }) => status?.phase === 'FailedOver' && status.progression === 'Completed');
+    await app.waitForCondition('CopyAtRisk', 'Incomplete');
+    const placement = { from: 'west', namespace: app.namespace };
+    const plan = await createPlan([app], [move('Failover', app, { placement })]);
+    expect((await plan.cli('preflight', 'plan')).out).toContain('is incomplete');
+    await plan.run({ runMode: 'Emergency', reason: 'west is flooded' });
+    expect(await plan.ended('run')).toMatchObject([
+      {
+        phase: 'Succeeded',
+        reason: 'WithoutData',
+        message: expect.stringContaining('1 with incomplete data'),
+      },
+    ]);
+    await app.waitForCondition('Stuck', 'SourceStillPrimary');
+    await env.reset();
+    await app.failOver('west');
+    await app.waitUntilIdleOn('west');
+    await app.remove();
+  },
+);

@@ -44,7 +44,7 @@ export async function validateByEvents(run: CloudEventsRun): Promise<MigrationFa
     span,
   );
   if (source.failure !== undefined) return toFailure(source, 'ClusterValidateFailed');
-  ledger.warn(buildWorksWarnings(source.report?.clustersWithWorks, input.spec.to));
+  ledger.warn(buildWorksWarnings(source.report?.clustersWithWorks, input.spec.to, source.report?.addonsLeft));
   ledger.warn(buildSettingsWarnings(source.report?.klusterletSettings, input.spec.to));
   const clusters = placement === undefined ? listed : (source.report?.managedClusters ?? []);
   const target = await requestFromAgent(run, { role: 'target', stage: 'Validating', clusters }, span);

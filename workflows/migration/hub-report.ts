@@ -13,6 +13,7 @@ export function isHubReport(value: unknown): value is HubReport {
   const { eventId, errMessage = '', managedClusters = [], failedClusters = [], clusterErrors = {} } = value;
   return (
     (value.clustersWithWorks === undefined || isStringArray(value.clustersWithWorks)) &&
+    (value.addonsLeft === undefined || isStringArray(value.addonsLeft)) &&
     (value.klusterletSettings === undefined || isStringArray(value.klusterletSettings)) &&
     isObject(clusterErrors) &&
     [[eventId, errMessage], managedClusters, failedClusters, Object.values(clusterErrors)].every(

@@ -104,7 +104,9 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
   const freshReads = freshReadsForRequest(state, desired);
   const isPending = desired.generation > state.handled;
   const both =
-    running === undefined || followsSource(state, running) ? [...clusters] : listUnadoptedClusters(placement);
+    running === undefined || freshReads.length > 0 || followsSource(state, running)
+      ? [...clusters]
+      : listUnadoptedClusters(placement);
   const listsStoredClaims = findStoreListing(placement, freshReads.length > 0);
   const all = [...new Set([...(planned?.clusters ?? []), ...freshReads, ...both])];
   const isBrief =

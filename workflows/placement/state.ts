@@ -11,6 +11,7 @@ import type {
   WriteToken,
 } from './contract.js';
 import type { PlacementSequenceName, StuckReason } from './terms.js';
+import type { PeerCopy } from '../../api/placement/peer-copy.js';
 
 /** The action that a spec requests. */
 export interface PlacementIntent {
@@ -156,6 +157,8 @@ export interface PlacementState {
   skippedClaims?: { generation: number; claims: string[] };
   /** The generation whose move may lose any claim that cannot be restored. */
   lossAcceptedFor?: number;
+  /** The request that F1 or R1 has found without a usable copy (P29.2). */
+  heldCopy?: { generation: number; copy: PeerCopy; isSkipped?: true };
   /** Set from the first VolSync claim on. */
   volSync?: VolSyncMemory;
   /** The cluster from which objects were last copied to the peer, when the next copy is due, and its failure (P18.7). */

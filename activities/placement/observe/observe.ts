@@ -249,6 +249,7 @@ function drpcFacts(drpc: DRPlacementControl): DrpcFacts {
     return found === undefined ? undefined : { status: found.status, reason: found.reason };
   };
   const [available, peerReady] = [condition('Available'), condition('PeerReady')];
+  const primary = status?.resourceConditions?.resourceMeta;
   return {
     generation: metadata.generation ?? 0,
     isStatusStale: findRamenCondition({ status }, 'Progressing')?.observedGeneration === undefined,
@@ -265,6 +266,8 @@ function drpcFacts(drpc: DRPlacementControl): DrpcFacts {
       progression: status?.progression,
       preferredDecision: status?.preferredDecision?.clusterName,
       lastGroupSyncTime: status?.lastGroupSyncTime,
+      protectsClaims: primary && (primary.protectedpvcs ?? []).length > 0,
+      isEmergency: text(PLACEMENT_ANNOTATIONS.emergency) === String(metadata.generation) || undefined,
     }),
     conditions: omitUndefined({ Available: available, PeerReady: peerReady }),
   };

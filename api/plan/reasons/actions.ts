@@ -239,6 +239,10 @@ export const SYSTEM_ACTIONS = {
       'The configuration does not declare a variable that the Terraform action sets, so its value has no effect.',
       'Correct its name in the action, or declare it.',
     ],
+    WithoutData: [
+      'A failover has started an application from an incomplete copy, or without any, because no claim was protected.',
+      'The old primary keeps its volumes. Run `drover placement describe` on the applications that the message names.',
+    ],
     NotAllMoved: [
       'Some applications of an evacuation, or of its undo, did not move.',
       'Fix those that the message names, then retry the action or revert again.',

@@ -34,9 +34,14 @@ function toStep(item: Item, place: Pick<ViewStep, 'id' | 'parent' | 'level' | 'n
     phase,
     tone:
       (phase === 'Skipped' && NOTABLE_SKIPS.has(reason)) ||
-      ['NoEvidence', 'OtherPod', 'ShellMissing', 'UndeclaredVariable', 'LastAppliedConfiguration'].includes(
-        reason ?? '',
-      )
+      [
+        'NoEvidence',
+        'OtherPod',
+        'ShellMissing',
+        'UndeclaredVariable',
+        'LastAppliedConfiguration',
+        'WithoutData',
+      ].includes(reason ?? '')
         ? 'warning'
         : toneOfPhase(phase),
     start: item.startTime,

@@ -7,6 +7,7 @@ import { describeSituation } from '../../../api/placement/situation.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
 import { findPlanPosition } from '../../../api/placement/view/steps.js';
 import { findPrimaryOutage } from '../../../api/placement/waits.js';
+import { findCopyRisk } from '../../../api/placement/copy-risk.js';
 
 export function listSituationFacts(control: DRPlacementControl, isMetro: boolean): ViewFact[] {
   const { deletionTimestamp } = control.metadata;
@@ -24,6 +25,7 @@ export function listSituationFacts(control: DRPlacementControl, isMetro: boolean
   return toFacts({
     Now: isUncertain ? `Unverified. The application was last placed on ${primary ?? 'no cluster'}` : where,
     'Down since': outage?.since,
+    "Peer's copy": findCopyRisk(control)?.message,
     'At risk': risk ?? describeIdleRisk(control, outage !== undefined && !isMetro),
     'Deleting since': deletionTimestamp,
   });

@@ -33,6 +33,8 @@ export interface ReviewRequest {
   /** Extra user information from the API server's authenticators, which authorizers may use. */
   userExtra?: Record<string, string[]>;
   namespace: string;
+  /** The client's own claim, so it may decide only about warnings. */
+  fieldManager?: string;
   object?: ReviewedObject;
   oldObject?: ReviewedObject;
 }
@@ -80,7 +82,7 @@ const MAX_WARNINGS = 15;
  */
 export function parseAdmissionReview(value: unknown): ReviewRequest | string {
   if (!isObject(value) || !isObject(value.request)) return 'not an AdmissionReview: it has no request';
-  const { uid, kind, operation, userInfo, namespace, object, oldObject } = value.request;
+  const { uid, kind, operation, userInfo, namespace, object, oldObject, options } = value.request;
   if (typeof uid !== 'string') return 'request.uid is not a string';
   if (!isObject(kind) || typeof kind.kind !== 'string') return 'request.kind.kind is not a string';
   if (typeof operation !== 'string') return 'request.operation is not a string';
@@ -104,6 +106,8 @@ export function parseAdmissionReview(value: unknown): ReviewRequest | string {
     ...(userUid !== undefined && { userUid }),
     ...(userExtra !== undefined && { userExtra }),
     namespace: typeof namespace === 'string' ? namespace : '',
+    ...(isObject(options) &&
+      typeof options.fieldManager === 'string' && { fieldManager: options.fieldManager }),
     ...(typeof readObjects.object === 'object' && { object: readObjects.object }),
     ...(typeof readObjects.oldObject === 'object' && { oldObject: readObjects.oldObject }),
   };

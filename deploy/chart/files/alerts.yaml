@@ -279,6 +279,13 @@ groups:
           summary: 'A placement is stuck: {{ $labels.reason }}'
           description: The Stuck condition is True for {{ $value }} of the DRPlacementControls. It has the cause and the fix.
           runbook_url: docs/operate/runbooks.md#droverplacementstuck
+      - alert: DroverSourceStillPrimary
+        expr: max(drover_placement_stuck{reason="SourceStillPrimary"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: A failover started from an incomplete copy, and its source is still primary
+          description: '{{ $value }} of the applications run on incomplete data. The old primary has the only whole copy.'
+          runbook_url: docs/operate/runbooks.md#droversourcestillprimary
       - alert: DroverVolumeSyncLate
         expr: |-
           (time() - max by (obj_namespace, obj_name, policyname) (ramen_last_sync_timestamp_seconds > 0))

@@ -40,7 +40,7 @@ Faults: ${PLACEMENT_FAULT_NAMES.join(', ')}.`,
       isDurable: true,
       timeoutMs: values.patience * 1000,
       // Every sync loads three API servers. Without a delay, a demotion would finish before its step is reached.
-      settings: { timeScale: 1 / 5, write: 1000, demoteDelay: 4000 },
+      settings: { timeScale: 1 / 5, write: 1000, demoteDelay: 4000, resyncDelay: 15_000 },
     });
     try {
       const { injected, moves, violations } = await runPlacementSession(env, {

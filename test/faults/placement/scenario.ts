@@ -2,7 +2,7 @@
  * The scenario that one application runs while faults are injected. Invariants and volume data are checked after every
  * move.
  */
-import { findRamenCondition } from '../../../api/placement/control.js';
+import { findRamenCondition, isDrpcIdle, primaryClusterOf } from '../../../api/placement/control.js';
 import { SIM_VOLSYNC_CLASS } from '../../../local/placement/classes.js';
 import type { TestApplication } from '../../placement/support/application.js';
 import {
@@ -11,6 +11,7 @@ import {
   type SimClusterName,
 } from '../../placement/support/environment.js';
 import type { Random } from '../random.js';
+import type { DRPlacementControl } from '../../../api/placement/types.js';
 
 /** @returns the cluster that must be the primary afterwards */
 type Move = (app: TestApplication, primary: SimClusterName, peer: SimClusterName) => Promise<SimClusterName>;
@@ -42,12 +43,33 @@ const MOVES: Record<string, Move> = {
     await app.patch({ spec: { action, failoverCluster, dryRun: null } });
     return primary;
   },
+  async 'quick failback'(app, primary, peer) {
+    await app.failOver(peer);
+    await app.until((now) => isDrpcIdle(now) && primaryClusterOf(now) === peer);
+    return failOverDuringResync(app, peer, primary);
+  },
+  async 'test, revert and fail over'(app, primary, peer) {
+    await MOVES['test and revert']?.(app, primary, peer);
+    await app.until(isDrpcIdle);
+    return failOverDuringResync(app, primary, peer);
+  },
   async 'test and promote'(app, _primary, peer) {
     await app.test(peer);
     await app.failOver(peer);
     return peer;
   },
 };
+
+/** Accepts no loss. If a fault lets the failover start from the incomplete copy, it returns to the whole one. */
+async function failOverDuringResync(app: TestApplication, from: SimClusterName, to: SimClusterName) {
+  await app.failOver(to);
+  const isHeld = (now: DRPlacementControl) =>
+    findRamenCondition(now, 'Stuck')?.reason === 'SourceStillPrimary';
+  if (!isHeld(await app.until((now) => isHeld(now) || (isDrpcIdle(now) && primaryClusterOf(now) === to))))
+    return to;
+  await app.failOver(from);
+  return from;
+}
 
 export interface PlacementScenario {
   env: PlacementTestEnv;

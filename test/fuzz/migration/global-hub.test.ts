@@ -101,7 +101,10 @@ it.each(['native', 'CloudEvents'])(
     expect(warned).toMatch(
       /WorksStayBehind: the ManifestWorks of b are not migrated; create them on hub-b.*kubectl/s,
     );
-    expect(await migrate(['addon-search'])).toBe('');
+    expect(await migrate(['addon-search-collector-deploy-0', 'addon-work-manager-deploy-0'])).toBe('');
+    expect(await migrate(['addon-volsync-deploy-0'])).toMatch(
+      /of b are not migrated.*add-ons volsync, create/s,
+    );
   },
 );
 

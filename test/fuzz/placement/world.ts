@@ -56,6 +56,8 @@ interface Vrg extends VrgWant {
   rdSpec?: string[];
   volSync?: VolSyncFacts;
   claims?: string[];
+  /** When the peer last received all lines. */
+  syncedAt?: number;
   uid?: string;
 }
 
@@ -75,6 +77,8 @@ export interface ModelCluster {
   lines: number[];
   /** The volume is resyncing from the peer and is incomplete. */
   resyncing: boolean;
+  /** It was promoted during a resync. */
+  isPartial?: boolean;
   /** The cluster has not synced since it became primary. */
   isUnsynced?: boolean;
   /** The VRG agent is removing virtual machines. */
@@ -94,6 +98,13 @@ export interface PlacementWorld {
   pendingFence?: string;
   fenced: Partial<Record<ModelClusterName, boolean>>;
   isMetro: boolean;
+  /** The storage link carries nothing, so that resyncs and syncs stall. */
+  isLinkDown?: boolean;
+  intervalMs?: number;
+  /** The generation that an Emergency run has requested. */
+  emergency?: number;
+  /** The clusters whose whole copy was overwritten while the other's was incomplete. */
+  overwritten: ModelClusterName[];
   annotations: Record<string, string>;
   spec: PlacementDesired;
   generation: number;
@@ -136,6 +147,7 @@ export function createPlacementWorld(spec: Partial<PlacementDesired> = {}): Plac
     activated: true,
     fenced: {},
     isMetro: false,
+    overwritten: [],
     annotations: {},
     spec: { preferredCluster: 'east', digest: 'd', ...spec },
     generation: 1,
@@ -219,8 +231,11 @@ export function reconcileVrg(world: PlacementWorld, name: ModelClusterName): voi
       cluster.pvc = 'none';
       cluster.lines = [];
     }
-    if (cluster.resyncing && !vrg.dryRun)
-      world.violations.push(`P4.4: ${name} was promoted while it copied its peer's data`);
+    if (cluster.resyncing && !vrg.dryRun) {
+      cluster.isPartial = true;
+      if (world.plans.at(-1)?.copy?.kind !== 'Incomplete')
+        world.violations.push(`P4.4: ${name} was promoted while it copied its peer's data`);
+    }
     cluster.resyncing = false;
     if (cluster.pvc === 'none' || vrg.claims === undefined) vrg.claims = [...world.store.claims];
     if (cluster.pvc === 'none') cluster.pvc = 'there';
@@ -233,6 +248,7 @@ export function reconcileVrg(world: PlacementWorld, name: ModelClusterName): voi
     if (!vrg.dryRun) world.store.primary = { cluster: name, at: iso(world) };
     return;
   }
+  delete vrg.syncedAt;
   vrg.prepared = false;
   vrg.synced = false;
   vrg.clusterDataReady = true;
@@ -240,11 +256,21 @@ export function reconcileVrg(world: PlacementWorld, name: ModelClusterName): voi
   const doesResync = vrg.action === 'Failover' || vrg.test === 'true';
   if (doesResync) {
     if (cluster.workload || vrg.dataProtected) return;
+    if (!cluster.resyncing && !cluster.isPartial && peer.isPartial === true) {
+      world.overwritten.push(name);
+      peer.isPartial = false;
+    }
+    cluster.isPartial = false;
     cluster.resyncing = true;
     cluster.pvc = 'none';
     vrg.dataReady = true;
     vrg.state = 'Secondary';
-    if (peer.alive && peer.vrg?.replicationState === 'primary' && peer.vrg.state === 'Primary') {
+    if (
+      peer.alive &&
+      !world.isLinkDown &&
+      peer.vrg?.replicationState === 'primary' &&
+      peer.vrg.state === 'Primary'
+    ) {
       cluster.lines = [...peer.lines];
       cluster.resyncing = false;
       vrg.dataProtected = true;
@@ -254,7 +280,7 @@ export function reconcileVrg(world: PlacementWorld, name: ModelClusterName): voi
   if (cluster.pvc === 'there' || cluster.workload) return;
   // The final writes must reach the peer before the data counts as protected.
   if (vrg.state !== 'Secondary' && vrg.action === 'Relocate') {
-    if (!peer.alive) return;
+    if (!peer.alive || world.isLinkDown) return;
     if (cluster.pvc === 'deleting') peer.lines = [...cluster.lines];
   }
   cluster.pvc = 'none';
@@ -297,7 +323,9 @@ export function writeAndSync(world: PlacementWorld, name: ModelClusterName): voi
   const peer = world.clusters[peerOf(name)];
   const isReplicating =
     peer.alive && peer.vrg?.replicationState === 'secondary' && peer.vrg.state === 'Secondary';
-  if (isReplicating && !vrg.dryRun) peer.lines = [...cluster.lines];
+  if (!isReplicating || vrg.dryRun || peer.resyncing || world.isLinkDown) return;
+  peer.lines = [...cluster.lines];
+  vrg.syncedAt = world.now;
 }
 
 export function refreshView(world: PlacementWorld, name: ModelClusterName): void {
@@ -359,6 +387,7 @@ function toVrgFacts(vrg: Vrg, { pvc, isUnsynced, isCleaningUp }: ModelCluster): 
       vrg.replicationState === 'primary' ? [{ replicationId: 'rep-1', storageProvisioner: 'csi' }] : [],
     holdingPvcs: pvc === 'there' && vrg.replicationState === 'secondary' ? ['data'] : [],
     isCleaningUp,
+    ...(vrg.syncedAt !== undefined && { lastGroupSyncTime: new Date(vrg.syncedAt).toISOString() }),
     stores: ['s3-east', 's3-west'],
     claims: pvc === 'none' ? [] : (vrg.claims ?? []),
     ...(vrg.volSync !== undefined && { volSync: vrg.volSync }),
@@ -419,6 +448,7 @@ function readHubFacts(
       conditions: {},
       awaitedClaims: parseAwaitedClaims(a[PLACEMENT_ANNOTATIONS.claims]),
       ...world.status,
+      ...(world.emergency === generation && { isEmergency: true }),
       ...(a[RECORDED_ANNOTATIONS.plan] !== undefined && { plan: a[RECORDED_ANNOTATIONS.plan] }),
       ...(a[RECORDED_ANNOTATIONS.lastAction] !== undefined && {
         lastAction: a[RECORDED_ANNOTATIONS.lastAction],
@@ -433,7 +463,7 @@ function readHubFacts(
       validated: true,
       isMetro: world.isMetro,
       clusters: ['east', 'west'],
-      schedulingIntervalMs: 0,
+      schedulingIntervalMs: world.intervalMs ?? 0,
       ...(world.volSync !== undefined && { allowsVolSync: true }),
     },
     placement: { uid: 'placement', deleting: false, isMarked: world.placementMarked },

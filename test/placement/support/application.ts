@@ -31,8 +31,8 @@ export class TestApplication {
   readonly #env: PlacementTestEnv;
   /** Lines that a failover or a test failover was allowed to lose. */
   readonly #excused = new Set<string>();
-  /** The cluster whose copy is being discarded, and the lines from it that must still survive. */
-  #givenUp: { site: SimClusterName; kept: Set<string> } | undefined;
+  /** The clusters whose copies are being discarded, and the lines from them that must still survive. */
+  readonly #givenUp = new Map<SimClusterName, Set<string>>();
 
   constructor(env: PlacementTestEnv, prefix: string) {
     this.#env = env;
@@ -134,10 +134,7 @@ export class TestApplication {
 
   /** Until the application is next idle, allows the loss of the other cluster's lines that `site` does not have yet. */
   async allowLossOfLinesNotOn(site: SimClusterName): Promise<void> {
-    this.#givenUp = {
-      site: site === 'east' ? 'west' : 'east',
-      kept: new Set(await this.#read('lines', site)),
-    };
+    this.#givenUp.set(site === 'east' ? 'west' : 'east', new Set(await this.#read('lines', site)));
   }
 
   /**
@@ -185,11 +182,9 @@ export class TestApplication {
     if (images.length !== 1) return [`expected one volume on ${site}, found: ${images.join(', ')}`];
     // Shared storage has one copy.
     if (images[0]?.startsWith('metro.') === true) return [];
-    const givenUp = this.#givenUp;
-    if (givenUp !== undefined)
-      for (const line of await this.#read('written', givenUp.site))
-        if (!givenUp.kept.has(line)) this.#excused.add(line);
-    this.#givenUp = undefined;
+    for (const [other, kept] of this.#givenUp)
+      for (const line of await this.#read('written', other)) if (!kept.has(line)) this.#excused.add(line);
+    this.#givenUp.clear();
     const written = [...(await this.#read('written', 'east')), ...(await this.#read('written', 'west'))];
     const missing = findLostLines(written, [...(await this.#read('lines', site)), ...this.#excused]);
     if (missing.length > 0) return [`${missing.length} lines are lost, starting with "${missing[0]}"`];

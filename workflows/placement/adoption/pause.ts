@@ -16,7 +16,7 @@ import { checkRequestGate } from '../requests/request-gates.js';
 import { findSourceCluster, placementIntentOf } from '../requests/requests.js';
 import { beginPlanInPlace } from '../moves/reverse-plan.js';
 import type { PlacementIntent } from '../state.js';
-import { noteHeldRequest } from '../requests/held-request.js';
+import { buildRequestContext, noteHeldRequest } from '../requests/held-request.js';
 
 /** Reports the reason for the pause in status. */
 export function reportPaused(placement: PlacementContext): void {
@@ -84,7 +84,7 @@ async function failoverAfterPause(placement: PlacementContext, intent: Placement
     `observe ${intent.to}`,
   );
   applyObservation(placement, obs);
-  const context = { state, desired: effects.desired(), obs, retiring: false };
+  const context = { ...buildRequestContext(placement, obs), retiring: false };
   const isAccepted = obs.hub.judgement === undefined || obs.hub.judgement.kind === 'Accepted';
   const home = findSourceCluster(context, intent.to);
   if (
@@ -107,7 +107,7 @@ async function failoverAfterPause(placement: PlacementContext, intent: Placement
   const promotes = isTestCopy && !intent.dryRun && effects.isPatched('placement-promotes-after-pause');
   const gate = checkRequestGate(context, intent, home);
   if (!gate.ok && !promotes) {
-    if (gate.isSkippable === true) noteHeldRequest(placement, intent, gate);
+    if (gate.isSkippable === true || gate.copy !== undefined) noteHeldRequest(placement, intent, gate);
     return false;
   }
   delete state.paused;
@@ -120,7 +120,7 @@ async function failoverAfterPause(placement: PlacementContext, intent: Placement
       `data written on ${home} since the test began will be lost`,
     );
   const sequence = intent.dryRun ? 'test' : 'failover';
-  await beginPlan(placement, { sequence: promotes ? 'promote' : sequence, intent, home });
+  await beginPlan(placement, { sequence: promotes ? 'promote' : sequence, intent, home, copy: gate.copy });
   return true;
 }
 

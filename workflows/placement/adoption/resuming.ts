@@ -21,6 +21,7 @@ import { beginPlanInPlace } from '../moves/reverse-plan.js';
 import type { PlacementPause, PlacementState, RunningPlan, PlacementIntent } from '../state.js';
 import { PLACEMENT_SEQUENCES } from '../moves/steps.js';
 import type { PlacementSequenceName } from '../terms.js';
+import { findCopyOrigin } from '../requests/copy-gate.js';
 
 const intentOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): PlacementIntent => ({
   generation,
@@ -239,7 +240,7 @@ async function idleOrComplete(placement: PlacementContext, home: string, phase: 
     startedAt: now,
     done: 'Completed',
     decision: { current: home, retained: [] },
-    before: { phase },
+    before: { phase, copyOrigin: findCopyOrigin({ state, obs }, home) },
   };
   await recordPlacementAnnotations(placement, {
     [RECORDED_ANNOTATIONS.plan]: JSON.stringify(state.last),

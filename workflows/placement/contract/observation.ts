@@ -187,6 +187,10 @@ export interface DrpcFacts {
   progression?: string;
   preferredDecision?: string;
   lastGroupSyncTime?: string;
+  /** Whether the primary protected claims when its view last had a result. */
+  protectsClaims?: boolean;
+  /** An Emergency run has requested this generation. */
+  isEmergency?: true;
   conditions: Partial<Record<'Available' | 'PeerReady', { status: string; reason: string }>>;
 }
 

@@ -53,6 +53,8 @@ export interface PlacementCheck {
   freshReads: readonly PlanClusterRole[];
   /** The check also needs the claims in the S3 stores. */
   listsStoredClaims?: 'ifBothRespond' | 'ifDiscovered';
+  /** For a gate that most plans pass without an observation. */
+  appliesTo?: (plan: RunningPlan) => boolean;
   evaluate: (context: PlacementCheckContext) => PlacementCheckResult;
 }
 

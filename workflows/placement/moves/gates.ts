@@ -21,8 +21,9 @@ import {
   vrgWorkOf,
   describeNoClaims,
 } from '../facts.js';
-import { checkStoredClaims } from '../claims.js';
+import { checkStoredClaims, isLossAccepted } from '../claims.js';
 import { describeMissingDestinations } from '../volsync.js';
+import { targetCopyOf } from '../../../api/placement/peer-copy.js';
 
 export const GATES = {
   identifiersKnown: {
@@ -48,6 +49,22 @@ export const GATES = {
     reads: [],
     freshReads: [],
     evaluate: (context) => (isMetro(context) ? oldIsFenced(context) : OK),
+  },
+  wholeCopyIsSpare: {
+    description: 'if {target} started from an incomplete copy, that loss is accepted (P29.3)',
+    reads: [],
+    freshReads: [],
+    appliesTo: ({ record }) => targetCopyOf(record)?.kind === 'Incomplete',
+    evaluate: (context) => {
+      const { plan, state, obs } = context;
+      const old = clusterForRole(plan, 'old');
+      // A new epoch has forgotten the acceptance, but the manifest shows it.
+      const { replicationState, action } = vrgWorkOf(obs, old) ?? {};
+      const isDemoted = replicationState === 'secondary' && action === 'Failover';
+      if (isDemoted || isSkipped(context, 'F8') || isLossAccepted(state, plan.record.generation)) return OK;
+      const seen = `${old} is still primary, because its demotion would overwrite the only whole copy`;
+      return { ok: false, reason: 'SourceStillPrimary', cluster: old, seen };
+    },
   },
   targetStillReady: {
     description: '{old} has applied the secondary manifest and {target} is still Ready (I4)',

@@ -37,11 +37,12 @@ export function atStep(plan: RunningPlan, index: number, now: number): RunningPl
   if (name === undefined) return { ...plan, index, part: 'end', write: 0, since: now };
   if (isOmitted(name, plan)) return atStep(plan, index + 1, now);
   const step = placementStepOf(name);
+  const gate = step.gate && gateOf(step.gate);
   const entry = { step: name, summary: stepSummaryOf(name, plan), startedAt: new Date(now).toISOString() };
   return {
     ...plan,
     index,
-    part: step.gate === undefined ? 'write' : 'gate',
+    part: gate === undefined || gate.appliesTo?.(plan) === false ? 'write' : 'gate',
     write: 0,
     since: now,
     steps: [...plan.steps, entry],

@@ -7,7 +7,7 @@ import { conflictRowOf } from '../requests/conflicts.js';
 import { observeProtectedClaims } from '../claims.js';
 import { foundVrgOf, findPrimaryVrg } from '../facts.js';
 import { atStep, knownDecision, stepNameOf } from './plan.js';
-import type { RunningPlan, PlacementStatusFields, PlacementIntent } from '../state.js';
+import type { RunningPlan, PlacementState, PlacementStatusFields, PlacementIntent } from '../state.js';
 import { planStepsOf, outlineOf } from '../../../api/placement/steps.js';
 import type { PlacementStepName } from './steps.js';
 import { statusAtMoment } from '../status/status.js';
@@ -16,6 +16,8 @@ import type { PlacementSequenceName } from '../terms.js';
 import { goDuration } from '../status/waits.js';
 import { isFailoverSkipped } from '../requests/request-gates.js';
 import { cleanupClusterOf } from '../../../api/placement/situation.js';
+import { findCopyOrigin, isCopySkipped } from '../requests/copy-gate.js';
+import { describePeerCopy, targetCopyOf, type PeerCopy } from '../../../api/placement/peer-copy.js';
 
 /** The number of ended plans kept for the `progress` query. */
 const MAX_PAST = 10;
@@ -29,17 +31,25 @@ const isDroppable = (plan: RunningPlan, isCleared: boolean): boolean => {
   return row === 'F1–F3' || row === 'R1–R2' || row === 'R2 with VolSync' || row === 'Test F1–F3';
 };
 
+interface NewPlan {
+  sequence: PlacementSequenceName;
+  intent: PlacementIntent;
+  home: string;
+  copy?: PeerCopy | undefined;
+}
+
 /**
  * Begins a plan. A running plan is replaced, and is remembered for as long as the new one can still be dropped (I5).
  */
 export async function beginPlan(
   placement: PlacementContext,
-  { sequence, intent, home }: { sequence: PlacementSequenceName; intent: PlacementIntent; home: string },
+  { sequence, intent, home, copy }: NewPlan,
 ): Promise<void> {
   const { state, effects } = placement;
   const { running } = state;
   const clusters = state.clusters ?? [home, intent.to];
   const now = effects.now();
+  const copyOrigin = findCopyOrigin({ state, obs: placement.obs }, home);
   if (running !== undefined) await supersede(placement, running);
   const isNew = running === undefined || !isDroppable(running, isDecisionGone(placement, running));
   const before = running === undefined || isNew ? snapshotForDrop(placement) : running.before;
@@ -55,16 +65,16 @@ export async function beginPlan(
       clusters,
       before:
         running === undefined || isNew || running.record.before.phase === ''
-          ? beforeOf(placement, before.shown)
+          ? { ...beforeOf(placement, before.shown), ...(copyOrigin && { copyOrigin }) }
           : running.record.before,
+      ...(copy && { copy }),
     },
     sequence,
     index: 0,
     part: 'write',
     write: 0,
     since: now,
-    // The user who skipped F1 has already accepted the loss of claims without a snapshot.
-    skipped: isFailoverSkipped(state, intent) ? ['F6'] : [],
+    skipped: listAcceptedSteps(state, intent),
     claimed: [],
     steps: [],
     before,
@@ -73,11 +83,26 @@ export async function beginPlan(
   state.settled = intent;
   state.handled = Math.max(state.handled, intent.generation);
   delete placement.request;
+  delete state.heldCopy;
+  if (sequence === 'failover') warnOfCopy(placement, targetCopyOf(plan.record));
   state.shown = { ...state.shown, actionStartTime: new Date(now).toISOString() };
   delete state.shown.actionDuration;
   enterStep(placement, atStep(plan, 0, now));
   // Only now is the source known, and it may not answer again.
   if (placement.obs !== undefined) observeProtectedClaims({ state, obs: placement.obs });
+}
+
+/** The user who skipped F1 has already accepted the loss that these steps would ask about. */
+function listAcceptedSteps(state: PlacementState, intent: PlacementIntent): PlacementStepName[] {
+  if (isFailoverSkipped(state, intent)) return ['F6', 'F8'];
+  return isCopySkipped(state, intent.generation) ? ['F8'] : [];
+}
+
+/** An unknown age is usual for a lost cluster, and F2 reports the last sync. */
+function warnOfCopy(placement: PlacementContext, copy: PeerCopy | undefined): void {
+  if (copy === undefined || copy.kind === 'Unknown') return;
+  const reason = copy.kind === 'NoClaims' ? 'WithoutData' : `Copy${copy.kind}`;
+  queuePlacementEvent(placement, 'Warning', reason, `the failover goes on, but ${describePeerCopy(copy)}`);
 }
 
 const snapshotForDrop = ({ state: { shown, settled } }: PlacementContext): RunningPlan['before'] => ({

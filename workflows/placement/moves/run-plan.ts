@@ -237,7 +237,9 @@ function handleProof(placement: PlacementContext, before: RunningPlan, after: Ru
   const { state, obs } = placement;
   const name = stepNameOf(before);
   const { home, target, dryRun } = before.record;
-  state.running = after;
+  const isDemoted =
+    ['revert', 'failoverHome'].includes(before.sequence) && outlineOf(name).makesPeerReady === true;
+  state.running = isDemoted ? { ...after, record: { ...after.record, demotedAt: obs?.at } } : after;
   clearWait(placement);
   if (outlineOf(name).restoresTarget && obs !== undefined) {
     reportRestoredClaims(placement, before, obs);

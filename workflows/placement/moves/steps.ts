@@ -80,6 +80,7 @@ const PRIMARY: VrgWant = {
 const SECONDARY: VrgWant = { ...PRIMARY, replicationState: 'secondary' };
 
 export const FAILOVER_PRIMARY: VrgWant = { ...PRIMARY, action: 'Failover' };
+export const FAILOVER_SECONDARY: VrgWant = { ...SECONDARY, action: 'Failover' };
 
 const RECEIVE_ON_OLD = [{ kind: 'volSyncKey' }, { kind: 'volSync', on: 'old', change: 'receive' }] as const;
 
@@ -87,7 +88,8 @@ const FAILED_OVER_TAIL = {
   F8: {
     ...PLACEMENT_OUTLINE.F8,
     shows: [{ at: 'enter', progression: 'Cleaning Up' }],
-    writes: [{ kind: 'vrg', on: 'old', want: { ...SECONDARY, action: 'Failover' } }],
+    gate: 'wholeCopyIsSpare',
+    writes: [{ kind: 'vrg', on: 'old', want: FAILOVER_SECONDARY }],
     proof: 'oldShowsSecondary',
     bound: 'none',
     stuck: 'WorkNotApplied',

@@ -3,7 +3,7 @@ import type { PlacementContext } from '../context-types.js';
 import { queuePlacementEvent, noteRefusal } from '../context.js';
 import { writePlacementObject } from '../writes.js';
 import type { PlacementObservation } from '../contract/observation.js';
-import { noteHeldRequest } from './held-request.js';
+import { buildRequestContext, noteHeldCopy, noteHeldRequest } from './held-request.js';
 import { findGuardedTest, passesRevertGate } from './revert-gate.js';
 import { currentCheckOf } from '../moves/plan.js';
 import { beginPlan, BEGIN_EVENT_REASONS, promoteOrRevertTest } from '../moves/planning.js';
@@ -20,21 +20,24 @@ export async function evaluateRequest(
 ): Promise<boolean> {
   const { state, effects } = placement;
   const desired = effects.desired();
-  const retiring = effects.retiring() !== undefined;
+  const context = buildRequestContext(placement, obs);
   const isPending = desired.generation > state.handled;
   // If the hub has a newer generation than the bridge has sent, wait for the bridge to send it.
   const isCurrent =
     placement.evaluatedGeneration === desired.generation &&
     obs.hub.judgement?.generation === desired.generation;
-  if (isPending && isCurrent && isAccepted(placement, obs))
-    await applyDecision(placement, decidePlacementRequest({ state, desired, obs, retiring }), obs);
-  else {
+  if (isPending && isCurrent && isAccepted(placement, obs)) {
+    const decision = decidePlacementRequest(context);
+    if (decision.kind === 'wait' && decision.wait.asksSource === true) {
+      noteHeldCopy(state, desired.generation, decision.wait);
+      return false;
+    }
+    await applyDecision(placement, decision, obs);
+  } else {
     if (isPending && isCurrent) withdrawRequest(placement);
     const decision = decidePlacementRequest({
-      state,
+      ...context,
       desired: { ...desired, generation: state.handled },
-      obs,
-      retiring,
     });
     if (decision.kind !== 'handled') await applyDecision(placement, decision, obs);
   }

@@ -1,15 +1,33 @@
-/** A request that waits for its gate or for the running plan (P9.3, P19.9). */
+/** A request that waits for its gate or for the running plan (P9.3, P19.9, P29.2). */
 import type { PlacementContext } from '../context-types.js';
-import type { RequestGateResult } from './request-gates.js';
-import type { PlacementIntent } from '../state.js';
+import type { PlacementRequestContext, RequestGateResult } from './request-gates.js';
+import type { PlacementIntent, PlacementState } from '../state.js';
+import type { PlacementObservation } from '../contract/observation.js';
+
+export const buildRequestContext = (
+  { state, effects }: PlacementContext,
+  obs: PlacementObservation,
+): PlacementRequestContext => ({
+  state,
+  desired: effects.desired(),
+  obs,
+  retiring: effects.retiring() !== undefined,
+  checksCopy: () => effects.isPatched('placement-checks-copy'),
+});
+
+export function noteHeldCopy(state: PlacementState, generation: number, { copy }: RequestGateResult): void {
+  if (copy !== undefined) state.heldCopy = { generation, copy };
+}
 
 /** Records the waiting request for status. */
 export function noteHeldRequest(
   placement: PlacementContext,
   { generation, action, to, dryRun }: PlacementIntent,
-  { reason, cluster, seen, claims, isSkippable }: RequestGateResult & { ok: false },
+  gate: RequestGateResult & { ok: false },
 ): NonNullable<PlacementContext['request']> {
   const { effects, state, name, request } = placement;
+  const { reason, cluster, seen, claims, isSkippable, copy } = gate;
+  noteHeldCopy(state, generation, gate);
   const same = request?.generation === generation ? request : undefined;
   if (isSkippable === true && state.volSync !== undefined) state.volSync.held = { generation };
   placement.request = {
@@ -22,6 +40,10 @@ export function noteHeldRequest(
     claims,
     since: same?.since ?? effects.now(),
     ...(same?.told !== undefined && { told: same.told }),
+    ...(copy !== undefined &&
+      action === 'Failover' && {
+        advice: `${cluster} is healthy, so wait for the sync, or move without a loss: \`drover placement relocate ${name.name} ${to} -n ${name.namespace}\`. \`drover placement failover ${name.name} ${to} --accept-loss -n ${name.namespace}\` starts from the incomplete copy, and discards the whole one`,
+      }),
     ...(isSkippable === true && {
       advice: `wait for the next sync if the other cluster is running; otherwise \`drover placement resolve ${name.name} ${state.plan}/F1/skip -n ${name.namespace}\` restores every claim that has a snapshot on ${to}, and starts the application with the others empty or incomplete`,
     }),

@@ -8,8 +8,9 @@ import { RECORDED_ANNOTATIONS, stepNameOf } from '../moves/plan.js';
 import { skipClaims } from '../claims.js';
 import { archivePlan } from '../moves/planning.js';
 import { clusterForRole } from '../moves/checks.js';
-import { placementStepOf } from '../moves/steps.js';
+import { FAILOVER_SECONDARY, placementStepOf } from '../moves/steps.js';
 import { isOverrulable } from '../status/wait-records.js';
+import { writePlacementObject } from '../writes.js';
 
 const MAX_REQUEST_IDS = 50;
 const MAX_AGE_MS = 3_600_000;
@@ -86,9 +87,11 @@ export function validatePlacementManualRequest(
 
 /** Whether the step waits for a reason that the user may overrule, although it cannot be skipped otherwise. */
 function isSkipAdvised(state: PlacementState, plan: number, step: string): boolean {
-  const { stuck, volSync, observed, handled } = state;
-  if (step === REQUEST_GATES.failover)
-    return plan === state.plan && volSync?.held?.generation === observed && observed > handled;
+  const { stuck, volSync, heldCopy, observed, handled } = state;
+  const isHeld = (held: { generation: number } | undefined): boolean =>
+    plan === state.plan && held?.generation === observed && observed > handled;
+  if (step === REQUEST_GATES.failover) return isHeld(volSync?.held) || isHeld(heldCopy);
+  if (step === REQUEST_GATES.relocate && isHeld(heldCopy)) return true;
   return isOverrulable(stuck?.reason) && stuck?.step === step && stuck.plan === plan;
 }
 
@@ -126,6 +129,11 @@ function retryOrSkip(
     placement.mustAdopt = true;
     return;
   }
+  const isGate = step === REQUEST_GATES.failover || step === REQUEST_GATES.relocate;
+  if (isGate && state.heldCopy?.generation === state.observed && stuck?.reason !== 'NoClaimsProtected') {
+    state.heldCopy.isSkipped = true;
+    if (step === REQUEST_GATES.relocate) return;
+  }
   if (step === REQUEST_GATES.failover) {
     if (state.volSync?.held !== undefined) state.volSync.held.isSkipped = true;
     return;
@@ -152,6 +160,13 @@ async function abandon(placement: PlacementContext, what: string): Promise<void>
   }
   if (effects.retiring() !== undefined && !state.abandoned.includes(what)) state.abandoned.push(what);
   if (!isCleaningUp(state, what)) return;
+  // Abandoning gives up the whole copy too. Without this manifest, the cluster would stay primary if it returned.
+  if (state.stuck?.reason === 'SourceStillPrimary')
+    await writePlacementObject(
+      placement,
+      { kind: 'vrg', cluster: what, want: FAILOVER_SECONDARY },
+      `demote ${what}`,
+    );
   state.abandonedInCleanup = { plan: state.plan, cluster: what };
   await abandonPlan(placement, `${what} was abandoned; it will be cleaned up if it reconnects`);
 }

@@ -23,17 +23,21 @@ import {
 } from '../volsync.js';
 import type { Desired } from '../../core/contract-entity.js';
 import type { PlacementDesired } from '../contract.js';
+import { checkFailoverCopy, checkRelocationCopy, describeUntestableCopy } from './copy-gate.js';
+import type { PeerCopy } from '../../../api/placement/peer-copy.js';
 
 export interface PlacementRequestContext {
   state: PlacementState;
   desired: Desired<PlacementDesired>;
   obs: PlacementObservation;
   retiring: boolean;
+  /** False while a history from before P29 is replayed. */
+  checksCopy: () => boolean;
 }
 
 /** Whether a request may begin (F1, R1, P8.1). */
 export type RequestGateResult =
-  | { ok: true }
+  | { ok: true; copy?: PeerCopy | undefined }
   | {
       ok: false;
       reason: StuckReason;
@@ -43,6 +47,10 @@ export type RequestGateResult =
       /** The claims that a skip gives up. */
       claims?: string[];
       /** The user may skip this wait (P19.9). */ isSkippable?: true;
+      /** The request waits for this copy, which the user may skip too (P29.2). */
+      copy?: PeerCopy;
+      /** The result stands only if a fresh read of the source confirms it. */
+      asksSource?: true;
     };
 
 /** The gate of a request: F1, R1, and P8.1 for a test. */
@@ -58,10 +66,13 @@ export function checkRequestGate(
       const target = failoverGate(context, intent.to);
       if (!target.ok) return target;
       const copies = volSyncGate(context, home, intent);
-      return copies.ok && intent.dryRun ? testGate(context, home) : copies;
+      if (!copies.ok) return copies;
+      return intent.dryRun ? testGate(context, home, intent) : checkFailoverCopy(context, home, intent);
     }
-    case 'Relocate':
-      return relocateGate(context, home, intent);
+    case 'Relocate': {
+      const clusters = relocateGate(context, home, intent);
+      return clusters.ok ? checkRelocationCopy(context, home, intent) : clusters;
+    }
   }
 }
 
@@ -183,7 +194,12 @@ function relocateGate(
 }
 
 /** P8.1: the source is primary, protected and recently synced. */
-function testGate({ obs }: PlacementRequestContext, home: string): RequestGateResult {
+function testGate(
+  context: PlacementRequestContext,
+  home: string,
+  intent: PlacementIntent,
+): RequestGateResult {
+  const { obs } = context;
   const vrg = foundVrgOf(obs, home)?.vrg;
   const answer = clusterAnswerOf(obs, home);
   const refuse = (reason: StuckReason, seen: string): RequestGateResult => ({
@@ -196,10 +212,6 @@ function testGate({ obs }: PlacementRequestContext, home: string): RequestGateRe
     return refuse('ClusterUnreachable', describeClusterAnswer(answer));
   if (!isVrgPrimary(answer)) return refuse('DataNotProtected', describeClusterAnswer(answer));
   if (!vrg.protected.ok) return refuse('DataNotProtected', vrg.protected.message);
-  const interval = obs.hub.policy?.schedulingIntervalMs ?? 0;
-  const synced = Date.parse(vrg.lastGroupSyncTime ?? '');
-  // Without a schedule, the age of the last sync does not matter.
-  if (interval > 0 && !(Date.parse(obs.at) - synced <= 3 * interval))
-    return refuse('DataNotProtected', `the last sync was at ${vrg.lastGroupSyncTime ?? 'an unknown time'}`);
-  return { ok: true };
+  const seen = describeUntestableCopy(context, home, intent);
+  return seen === undefined ? { ok: true } : refuse('DataNotProtected', seen);
 }

@@ -9,12 +9,19 @@ import { stepNameOf } from '../moves/plan.js';
 import type { PlacementState, RunningPlan, PlacementIntent } from '../state.js';
 import type { PlacementSequenceName } from '../terms.js';
 import { checkRequestGate, type PlacementRequestContext, type RequestGateResult } from './request-gates.js';
+import type { PeerCopy } from '../../../api/placement/peer-copy.js';
 
 export type PlacementRequestDecision =
   /** The request is already done or in progress. */
   | { kind: 'handled'; settled?: PlacementIntent }
   /** A new plan replaces the running one, if any. */
-  | { kind: 'begin'; sequence: PlacementSequenceName; intent: PlacementIntent; home: string }
+  | {
+      kind: 'begin';
+      sequence: PlacementSequenceName;
+      intent: PlacementIntent;
+      home: string;
+      copy?: PeerCopy | undefined;
+    }
   | { kind: 'drop' }
   | { kind: 'turn'; intent: PlacementIntent }
   | { kind: 'back' }
@@ -73,7 +80,7 @@ export function freshReadsForRequest(state: PlacementState, desired: Desired<Pla
       return [];
     case 'Failover':
       if (running === undefined && intent.to === state.home) return [];
-      return intent.dryRun ? [...clusters] : [intent.to];
+      return intent.dryRun || state.heldCopy?.generation === intent.generation ? [...clusters] : [intent.to];
     case 'Relocate':
       return intent.to === state.home ? [] : [...clusters];
   }
@@ -148,7 +155,7 @@ function beginIfGatePasses(
   home: string,
 ): PlacementRequestDecision {
   const result = checkRequestGate(context, intent, home);
-  if (result.ok) return { kind: 'begin', sequence, intent, home };
+  if (result.ok) return { kind: 'begin', sequence, intent, home, copy: result.copy };
   return { kind: 'wait', intent, wait: result, ...(result.provision === true && { provision: intent.to }) };
 }
 

@@ -36,6 +36,9 @@ const AWAITED: Partial<Record<StuckReason, string>> = {
   VolumesInUse: '{cluster} has released its volumes',
   DataNotProtected: 'the data of {cluster} is replicated',
   NoClaimsProtected: 'a claim is protected',
+  CopyIncomplete: '{cluster} has completed a sync',
+  CopyOld: '{cluster} has completed a sync',
+  SourceStillPrimary: 'you accept the loss or fail back to {cluster}',
   RestorePending: '{cluster} has restored the volumes',
   ClaimsNotStored: 'the S3 store has every protected claim',
   ClaimsMissing: '{cluster} has every protected claim',
@@ -45,7 +48,7 @@ const AWAITED: Partial<Record<StuckReason, string>> = {
 };
 
 /** Waits that do not end unless the user acts, so their advice is shown before they count as stuck. */
-const NEEDS_USER: ReadonlySet<StuckReason> = new Set(['NotFenced']);
+const NEEDS_USER: ReadonlySet<StuckReason> = new Set(['NotFenced', 'CopyOld']);
 
 export function situationOf({
   state: { running, home },
@@ -121,6 +124,14 @@ export function findFix(
     return `the fence is already requested, and \`kubectl describe drcluster ${cluster}\` shows its progress; if you have cut ${cluster} off from the storage yourself, run \`kubectl patch drcluster ${cluster} --type merge -p '{"spec":{"clusterFence":"ManuallyFenced"}}'\``;
   if (reason === 'ClusterUnreachable' && cluster !== '')
     return `restore ${cluster}, and the operation resumes${describeWayOut(placement, wait, drover)}`;
+  if (
+    reason === 'Rejected' &&
+    state.running !== undefined &&
+    outlineOf(step).cleansOldPrimary !== undefined
+  ) {
+    const old = cleanupClusterOf(state.running.record);
+    return `correct what the hub names; if ${old} is detached for good, run ${drover(`abandon ${name.name} ${old}`)}`;
+  }
   const vrgNamespace = state.vrgNamespace ?? name.namespace;
   const names = { ...name, cluster, step, plan, vrgNamespace, work: vrgWorkName(name.name, vrgNamespace) };
   const command = stuckCommandFor(reason, names);

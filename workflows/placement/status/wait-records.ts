@@ -9,14 +9,17 @@ const toTime = (ms: number): string => new Date(ms).toISOString();
 
 /** The user may accept the loss that these waits prevent, and time does not end them. */
 export const isOverrulable = (reason: string | undefined): boolean =>
-  ['NoClaimsProtected', 'SnapshotMissing', 'ClaimsNotStored', 'ClaimsMissing'].includes(reason ?? '');
+  ['NoClaimsProtected', 'SnapshotMissing', 'ClaimsNotStored', 'ClaimsMissing', 'SourceStillPrimary'].includes(
+    reason ?? '',
+  );
 
 export function toWaitRecord(
   { state: { running } }: PlacementContext,
   { reason, step, plan, since, cluster }: PlacementWait,
 ): WaitRecord {
   const requests = running && stepNameOf(running) === step ? listStepRequests(running.record, step) : [];
-  if (isOverrulable(reason)) requests.push(`${plan}/${step}/skip`);
+  if (isOverrulable(reason) || (step === REQUEST_GATES.relocate && reason.startsWith('Copy')))
+    requests.push(`${plan}/${step}/skip`);
   return { reason, step, since: toTime(since), subjects: cluster ? [cluster] : [], requests };
 }
 

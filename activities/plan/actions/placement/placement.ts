@@ -11,11 +11,10 @@ import {
   lastMoveOf,
   moveOf,
   moveStateOf,
-  buildLossAcceptance,
   buildMovePatch,
   checkCanMoveBack,
   describeMove,
-  findUnmetCondition,
+  describeDoubt,
   type PlacementMove,
   isEndOfTestStuck,
 } from '../../../../api/placement/move.js';
@@ -34,12 +33,15 @@ import { openPlacementControl, type PlacementControlHandle, type PlacementWatchR
 import { createEvacuationHandler } from './evacuation/handler.js';
 import { findUnavailableClusters } from './evacuation/hub.js';
 import {
+  buildMoveAnnotations,
+  WITHOUT_DATA,
   describeKeptTest,
   isTestMove,
   NOT_IN_A_DRILL,
   waitConditionOf,
   type PlacementHandler,
 } from './settings.js';
+import { findFailoverRisk, lacksData } from '../../../../api/placement/copy-risk.js';
 
 /** A shared watch may need a moment to show the version that caused a conflict. */
 const CONFLICT_PAUSE_MS = 200;
@@ -94,15 +96,6 @@ const isRehearsedRelocate = ({ action, dryRun }: PlacementMove): boolean => acti
 const isAlreadyOnTarget = (control: DRPlacementControl, move: PlacementMove): boolean =>
   isDrpcIdle(control) && primaryClusterOf(control) === move.cluster && !move.dryRun;
 
-/** A test must show what a real move would lose, so it accepts nothing (P27.4). */
-const lossAcceptanceOf = (
-  { attempt, move }: MoveAttempt,
-  control: DRPlacementControl,
-): Record<string, string> | undefined =>
-  attempt.action.placement?.acceptLoss === true && !move.dryRun
-    ? buildLossAcceptance(control, move)
-    : undefined;
-
 function checkPolicy({ attempt, object }: MoveAttempt): Refusal | undefined {
   const message = attempt.policy.refuseObject({ ...object.key, metadata: object.key }, 'Patch');
   return message === undefined ? undefined : { reason: 'PolicyRefused', message };
@@ -146,7 +139,7 @@ async function run(moveAttempt: MoveAttempt): Promise<AttemptResult> {
       outputs: { placement },
     };
   }
-  const annotations = lossAcceptanceOf(moveAttempt, control);
+  const annotations = buildMoveAnnotations(attempt, control, move);
   if (!object.hasRequested(control) && !requestsMove(control.spec, move)) {
     const refusal = checkMoveAllowed(moveAttempt, control);
     if (refusal !== undefined) return refusalResult(refusal);
@@ -164,12 +157,17 @@ async function run(moveAttempt: MoveAttempt): Promise<AttemptResult> {
 function toAttemptResult(moveAttempt: MoveAttempt, watched: PlacementWatchResult): AttemptResult {
   const outputs = outputsOf(moveAttempt, watched.control);
   switch (watched.kind) {
-    case 'done':
+    case 'done': {
+      const { object, move } = moveAttempt;
+      const risk = findFailoverRisk(watched.control, move);
+      const message = `${object.name} ${move.dryRun ? 'is being tested' : 'is running'} on ${move.cluster}`;
       return {
         kind: 'succeeded',
         outputs,
-        message: `${moveAttempt.object.name} ${moveAttempt.move.dryRun ? 'is being tested' : 'is running'} on ${moveAttempt.move.cluster}`,
+        message: risk === undefined ? message : `${message}; ${risk.message}`,
+        ...(lacksData(risk) && { reason: WITHOUT_DATA }),
       };
+    }
     case 'interrupted':
       return { kind: 'interrupted', outputs, effect: 'Done' };
     case 'failed':
@@ -318,16 +316,16 @@ async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding
   if (refusal !== undefined) return problemFinding(refusal);
   await object.requestMove(control, move, {
     dryRun: true,
-    annotations: lossAcceptanceOf(moveAttempt, control),
+    annotations: buildMoveAnnotations(moveAttempt.attempt, control, move),
   });
-  const lacking = findUnmetCondition(control);
-  return lacking === undefined
+  const doubt = describeDoubt(control, move);
+  return doubt === undefined
     ? ok(
         `${object.name} would accept ${describeMove(move)}; last sync ${control.status?.lastGroupSyncTime ?? 'not known'}`,
       )
     : {
         level: 'warning',
         reason: 'NotChecked',
-        message: `${object.name} is not ${lacking.type}: ${lacking.message ?? lacking.reason}`,
+        message: `${object.name}: ${doubt}`,
       };
 }

@@ -1,7 +1,13 @@
 /** What the move of one application and an evacuation have in common. */
-import type { MoveWaitCondition } from '../../../../api/placement/move.js';
+import {
+  buildEmergencyMark,
+  buildLossAcceptance,
+  type MoveWaitCondition,
+  type PlacementMove,
+} from '../../../../api/placement/move.js';
 import type { PlacementAction } from '../../../../api/placement/recorded-plan.js';
 import type { Attempt, Handler } from '../../attempt/handler.js';
+import type { DRPlacementControl } from '../../../../api/placement/types.js';
 
 export type PlacementHandler = Handler & Required<Pick<Handler, 'capture' | 'inspect'>>;
 
@@ -16,3 +22,18 @@ export const isTestMove = ({ action, task }: Attempt): boolean =>
 
 export const waitConditionOf = (attempt: Attempt, action: PlacementAction | undefined): MoveWaitCondition =>
   attempt.action.placement?.until ?? (action === 'Failover' ? 'Available' : 'Completed');
+
+/** What a request carries besides its move. A test must show what a real move would lose, so it accepts nothing (P27.4). */
+export function buildMoveAnnotations(
+  { action, task }: Attempt,
+  control: DRPlacementControl,
+  move: PlacementMove,
+): Record<string, string> | undefined {
+  if (move.dryRun) return undefined;
+  const acceptance = action.placement?.acceptLoss === true ? buildLossAcceptance(control, move) : undefined;
+  const mark = task.run.runMode === 'Emergency' ? buildEmergencyMark(control, move) : undefined;
+  return (acceptance ?? mark) && { ...acceptance, ...mark };
+}
+
+/** The reason of an action that has started an application without all its data (P29.5). */
+export const WITHOUT_DATA = 'WithoutData';

@@ -87,8 +87,10 @@ function addMoveCommand(
   else
     addSelection(command, TARGET).option(
       '--accept-loss',
-      'continue without the claims that the target cannot restore',
+      'continue from an incomplete copy, and without the claims that the target cannot restore',
     );
+  if (verb === 'failover')
+    command.option('--strict', 'watch, and exit with 1 if an application starts without all its data');
   if (verb === 'test') command.argument('<cluster>', TARGET);
   addWatchOptions(command)
     .addOption(untilOption())

@@ -5,6 +5,7 @@ import {
   lastMoveOf,
   buildLossAcceptance,
   buildMovePatch,
+  describeDeclaredCluster,
   describeMove,
   type PlacementMove,
   type MoveWaitCondition,
@@ -21,6 +22,7 @@ import { drpcConfirmationFacts, loadDrpc, type LoadedDrpc } from '../control.js'
 import { readAvailability } from './evacuation/selection.js';
 import { watchLoadedDrpc } from './watch.js';
 import { buildChangeCause } from '../../core/change-cause.js';
+import { describeMoveRisk, findCopyRisk } from '../../../../api/placement/copy-risk.js';
 
 /** The hub notices that a cluster is down only after five missed heartbeats. */
 function describeAvailability(isAvailable: boolean | undefined): string {
@@ -37,9 +39,11 @@ export interface PlacementMoveOptions {
   reason?: string;
   yes?: boolean;
   acceptLoss?: boolean;
+  strict?: boolean;
 }
 
-export const LOSS_WARNING = 'claims that the target cannot restore start empty, and their data is lost';
+export const LOSS_WARNING =
+  'claims that the target cannot restore start empty, an incomplete copy replaces the whole one, and their data is lost';
 
 /** Shows the consequences of a move, asks for confirmation and writes the move to the spec. */
 export async function movePlacement(
@@ -71,8 +75,8 @@ export async function movePlacement(
     });
   } else terminal.note(`${name} already requests ${describeMove(wanted)}`);
   const until = options.until ?? (verb === 'revert-test' ? 'Completed' : undefined);
-  if (options.watch === true || options.until !== undefined)
-    return watchLoadedDrpc(context, { ...loaded, control }, { until });
+  if (options.watch === true || options.until !== undefined || options.strict === true)
+    return watchLoadedDrpc(context, { ...loaded, control }, { until, strict: options.strict });
   terminal.note(`to watch it: ${formatCommand(`placement watch ${name}`)}`);
   return EXIT.ok;
 }
@@ -137,8 +141,9 @@ async function buildIntent(
   context: CommandContext,
   loaded: LoadedDrpc,
   verb: MoveVerb,
-  { cluster }: PlacementMove,
+  move: PlacementMove,
 ): Promise<ConfirmationPrompt> {
+  const { cluster } = move;
   const { control, hub, key } = loaded;
   const home = primaryClusterOf(control) ?? '';
   const clusters = recordedPlanOf(control)?.clusters ?? [cluster];
@@ -148,6 +153,7 @@ async function buildIntent(
   const needed = verb === 'failover' || verb === 'promote' ? [cluster] : clusters;
   const synced = control.status?.lastGroupSyncTime;
   const peer = findRamenCondition(control, 'PeerReady');
+  const risk = cluster === home || verb === 'promote' ? undefined : findCopyRisk(control);
   const isLeaving = verb === 'failover' && cluster !== home;
   return {
     question: QUESTIONS[verb](key.name, cluster),
@@ -167,8 +173,9 @@ async function buildIntent(
             `check spec.pvcSelector: the move will wait for your confirmation before it removes the application from ${home}`,
           ]
         : []),
-      ...(isLeaving && synced === undefined
-        ? [`unless both clusters share storage, the copy on ${cluster} may be stale or incomplete`]
+      ...(risk === undefined ? [] : [oneLine(describeMoveRisk(risk, move))]),
+      ...(verb === 'relocate' && control.spec.preferredCluster !== cluster
+        ? [describeDeclaredCluster(cluster)]
         : []),
       ...needed
         .filter((name) => availability.get(name) === false)

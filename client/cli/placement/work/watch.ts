@@ -14,6 +14,7 @@ import { limitWatch } from '../../core/watch-limit.js';
 import { oneLine } from '../../core/render/text.js';
 import { formatDrpcPhase, type LoadedDrpc } from '../control.js';
 import { startPlacementProgressPrinter } from './lines.js';
+import { findFailoverRisk, lacksData } from '../../../../api/placement/copy-risk.js';
 
 /** Such a plan never reaches the progression Completed. */
 const hasAbandonedCleanup = (control: DRPlacementControl): boolean =>
@@ -23,7 +24,7 @@ const hasAbandonedCleanup = (control: DRPlacementControl): boolean =>
 export async function watchLoadedDrpc(
   context: CommandContext,
   { hub, key, control }: LoadedDrpc,
-  options: WatchFlags & { endsWhenAbandoned?: boolean },
+  options: WatchFlags & { endsWhenAbandoned?: boolean; strict?: boolean | undefined },
 ): Promise<number> {
   const { output, untilEnd = false } = options;
   const {
@@ -73,7 +74,9 @@ export async function watchLoadedDrpc(
           ? `is being tested on ${move.cluster}`
           : `runs on ${primaryClusterOf(object) ?? ''}`;
         print(`${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${formatDrpcPhase(object)}`);
-        return await end(object, EXIT.ok);
+        const risk = findFailoverRisk(object, move);
+        if (risk !== undefined) print(style.warn(`! ${oneLine(risk.message)}`));
+        return await end(object, options.strict === true && lacksData(risk) ? EXIT.runFailed : EXIT.ok);
       }
       const isGate = Object.values<string>(REQUEST_GATES).includes(step);
       const cause = state.isStuck ? findRamenCondition(object, 'Stuck')?.reason : '';

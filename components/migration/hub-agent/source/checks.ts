@@ -27,6 +27,7 @@ import {
   listKlusterletConfigUses,
   type KlusterletConfigUse,
 } from './klusterlet-settings.js';
+import { addonOfWork, isRecreatedAddon } from './addons.js';
 
 export interface SourceValidation {
   clusters: string[];
@@ -35,6 +36,8 @@ export interface SourceValidation {
   objections: ValidationObjection[];
   /** The clusters that have ManifestWorks that the target does not recreate. */
   clustersWithWorks: string[];
+  /** The add-ons to which some of those ManifestWorks belong. */
+  addonsLeft: string[];
   /** Describes each KlusterletConfig that the clusters use. */
   klusterletSettings: string[];
 }
@@ -63,6 +66,7 @@ export async function checkSourceHub(
       claims: {},
       objections: [selected],
       clustersWithWorks: [],
+      addonsLeft: [],
       klusterletSettings: [],
     };
   const findings: Omit<SourceValidation, 'klusterletSettings'> = {
@@ -70,6 +74,7 @@ export async function checkSourceHub(
     claims: {},
     objections: [],
     clustersWithWorks: [],
+    addonsLeft: [],
   };
   if ((await ifInstalled(context.kube.list(HUB_KINDS.klusterletConfig, { limit: 1 }))) === undefined)
     findings.objections.push({
@@ -95,9 +100,12 @@ export async function checkSourceHub(
       metadataOnly: true,
     }))
       works.push(work.metadata.name);
-    // The target recreates the ManifestWorks for the klusterlet and the add-ons.
-    if (works.some((work) => !work.startsWith(klusterletWorkName(name)) && !work.startsWith('addon-')))
-      findings.clustersWithWorks.push(name);
+    const addons = works
+      .flatMap((work) => addonOfWork(work) ?? [])
+      .filter((addon) => !isRecreatedAddon(addon));
+    const isOwn = (work: string): boolean => !work.startsWith(klusterletWorkName(name)) && !addonOfWork(work);
+    if (addons.length > 0 || works.some(isOwn)) findings.clustersWithWorks.push(name);
+    findings.addonsLeft = [...new Set([...findings.addonsLeft, ...addons])];
     const bytes = movedObjectsSize(
       toPortableObjects({ cluster, addonConfig: await readAddonConfig(context, name) }),
     );

@@ -29,12 +29,12 @@ export const SOURCE_STEPS: StepHandlers<Omit<SourceSteps, 'hello'>, HubTaskConte
   async validateSource(context, { spec }) {
     if (digestMigrationSpec(spec) !== context.run.specDigest)
       throw new MigrationRejectedError('the spec does not match the signed token');
-    const { clusters, clustersWithWorks, klusterletSettings, ...findings } = await checkSourceHub(
+    const { clusters, clustersWithWorks, addonsLeft, klusterletSettings, ...findings } = await checkSourceHub(
       context,
       spec,
     );
     const warnings = [
-      ...buildWorksWarnings(clustersWithWorks, spec.to),
+      ...buildWorksWarnings(clustersWithWorks, spec.to, addonsLeft),
       ...buildSettingsWarnings(klusterletSettings, spec.to),
     ];
     return { ...findings, warnings, selected: signHubStatement(context, 'selected', clusters) };

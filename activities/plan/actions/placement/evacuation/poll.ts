@@ -12,6 +12,8 @@ import {
   isUnderway,
   type ApplicationProgress,
 } from './progress.js';
+import { lacksData } from '../../../../../api/placement/copy-risk.js';
+import { WITHOUT_DATA } from '../settings.js';
 
 /** Reads the applications and sends what is due. A refusal ends the action. */
 type Reconcile = () => Promise<ApplicationProgress[] | Refusal>;
@@ -78,6 +80,11 @@ export function concludeMoves(
     };
   if (ending !== 'finished') return { ...failed, reason: ending.reason, message: ending.message };
   return all?.every(isAvailable) === true
-    ? { kind: 'succeeded', outputs, message }
+    ? {
+        kind: 'succeeded',
+        outputs,
+        message,
+        ...(all.some(({ risk }) => lacksData(risk)) && { reason: WITHOUT_DATA }),
+      }
     : { ...failed, reason: 'NotAllMoved', message };
 }

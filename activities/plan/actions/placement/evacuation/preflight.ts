@@ -1,6 +1,6 @@
 /** Sends the requests of an evacuation as dry runs (P28.8). */
 import { countOf } from '../../../../../api/core/text.js';
-import { findUnmetCondition } from '../../../../../api/placement/move.js';
+import { describeDoubt } from '../../../../../api/placement/move.js';
 import type { PlacementAction } from '../../../../../api/placement/recorded-plan.js';
 import {
   describePlacementScope,
@@ -51,8 +51,9 @@ export async function preflightEvacuation(
 function warnIfUnprotected(one: ApplicationProgress): ApplicationProgress {
   // No peer is ready during a test, and the warning about the promotion matters more.
   if (one.promotesTest === true) return one;
-  const unmet = one.stage === 'queued' && one.request ? findUnmetCondition(one.request.control) : undefined;
-  return unmet ? { ...one, warning: `it is not ${unmet.type}: ${unmet.message ?? unmet.reason}` } : one;
+  const warning =
+    one.stage === 'queued' && one.request && describeDoubt(one.request.control, one.request.move);
+  return warning ? { ...one, warning } : one;
 }
 
 /** Only warns while some application can move, because a gate must not hold back the others. */

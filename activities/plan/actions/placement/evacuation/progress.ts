@@ -4,6 +4,7 @@ import {
   countEvacuationStages,
   evacuationProgressOf,
   formatEvacuationTotals,
+  formatMissingData,
   type EvacuationStage,
   type EvacuationTotals,
 } from '../../../../../api/placement/evacuation.js';
@@ -14,6 +15,7 @@ import {
   type PlacementMove,
 } from '../../../../../api/placement/move.js';
 import type { DRPlacementControl } from '../../../../../api/placement/types.js';
+import type { CopyRisk } from '../../../../../api/placement/copy-risk.js';
 
 export interface MoveRequest {
   control: DRPlacementControl;
@@ -30,6 +32,7 @@ export interface MoveProgress {
   /** What is still to be sent. */
   request?: MoveRequest;
   promotesTest?: boolean;
+  risk?: CopyRisk | undefined;
 }
 
 export interface ApplicationProgress extends MoveProgress {
@@ -74,7 +77,8 @@ export function countProgress(all: readonly MoveProgress[]): EvacuationTotals & 
 export function describeProgress(all: readonly ApplicationProgress[]): string {
   const totals = countProgress(all);
   const leftOut = totals.leftOut === 0 ? '' : `, ${totals.leftOut} left out`;
-  return [formatEvacuationTotals(totals) + leftOut, ...describeProblems(all)].join('; ');
+  const missing = formatMissingData(all.map(({ risk }) => risk));
+  return [formatEvacuationTotals(totals) + leftOut + missing, ...describeProblems(all)].join('; ');
 }
 
 /** Gives the applications that are only slow a message, so that a final report names them too. */

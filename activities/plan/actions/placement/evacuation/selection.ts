@@ -2,7 +2,6 @@
 import { findRamenCondition, isDrpcPaused } from '../../../../../api/placement/control.js';
 import { planEvacuation, type EvacuationEntry } from '../../../../../api/placement/evacuation.js';
 import {
-  buildLossAcceptance,
   describeMove,
   moveOf,
   type MoveWaitCondition,
@@ -19,7 +18,7 @@ import type { DRPlacementControl } from '../../../../../api/placement/types.js';
 import { renderSelector } from '../../../../../api/plan/template/render-selector.js';
 import { renderString } from '../../../../../api/plan/template/render.js';
 import type { Attempt } from '../../../attempt/handler.js';
-import { isTestMove, waitConditionOf } from '../settings.js';
+import { buildMoveAnnotations, isTestMove, waitConditionOf } from '../settings.js';
 import type { PlacementsByName } from './hub.js';
 import type { JournalEntries } from './journal.js';
 import {
@@ -30,6 +29,7 @@ import {
   type ApplicationProgress,
   type MoveProgress,
 } from './progress.js';
+import type { CopyRisk } from '../../../../../api/placement/copy-risk.js';
 
 export interface EvacuationSelection {
   action: PlacementAction;
@@ -37,11 +37,11 @@ export interface EvacuationSelection {
   scope: PlacementScope;
   until: MoveWaitCondition;
   isTest: boolean;
-  acceptsLoss: boolean;
+  annotate: (control: DRPlacementControl, move: PlacementMove) => Record<string, string> | undefined;
 }
 
 export function renderEvacuationSelection(attempt: Attempt, action: PlacementAction): EvacuationSelection {
-  const { from = '', namespace = '', allNamespaces, selector, acceptLoss } = attempt.action.placement ?? {};
+  const { from = '', namespace = '', allNamespaces, selector } = attempt.action.placement ?? {};
   const { scope, task } = attempt;
   const isTest = isTestMove(attempt);
   return {
@@ -53,8 +53,7 @@ export function renderEvacuationSelection(attempt: Attempt, action: PlacementAct
     },
     until: waitConditionOf(attempt, action),
     isTest,
-    // A test must show what a real move would lose (P27.4).
-    acceptsLoss: acceptLoss === true && !isTest,
+    annotate: (control, move) => buildMoveAnnotations(attempt, control, move),
   };
 }
 
@@ -85,9 +84,17 @@ export function evaluateSelection(
   return [...progress].map(([name, one]) => {
     const control = controls.get(name);
     const promotion = one.promotesTest === true ? describePromotion(selection) : undefined;
-    return { ...one, name, warning: promotion ?? (control && describeBadPriority(control)) };
+    return {
+      ...one,
+      name,
+      warning: promotion ?? describeRisk(one.risk) ?? (control && describeBadPriority(control)),
+    };
   });
 }
+
+/** The age of a lost cluster's copies is always unknown, and each would have a message of its own. */
+const describeRisk = (risk: CopyRisk | undefined): string | undefined =>
+  risk?.kind === 'Unknown' ? undefined : risk?.message;
 
 const describePromotion = ({ from }: EvacuationSelection): string =>
   `the failover promotes its test copy, because ${from} is unavailable; what ${from} wrote since its last sync before the test is lost`;
@@ -131,7 +138,7 @@ function queueMove(
   move: PlacementMove,
   selection: EvacuationSelection,
 ): MoveProgress {
-  const annotations = selection.acceptsLoss ? buildLossAcceptance(control, move) : undefined;
+  const annotations = selection.annotate(control, move);
   return { stage: 'queued', request: { control, move, annotations } };
 }
 
@@ -152,15 +159,15 @@ function isInTest(control: DRPlacementControl): boolean {
   return control.spec.dryRun === true || (isRunning && (plan.dryRun || plan.sequence === 'revert'));
 }
 
-/** A stuck move gets the acceptance again, because a user may have requested it, and a new epoch forgets it. */
+/** A stuck move gets its annotations again, because a user may have requested it, and a new epoch forgets them. */
 function follow(
   control: DRPlacementControl,
   wanted: PlacementMove,
-  { until, acceptsLoss }: EvacuationSelection,
+  { until, annotate }: EvacuationSelection,
 ): MoveProgress {
   const progress = followMove(control, wanted, until);
-  if (!acceptsLoss || progress.stage !== 'stuck' || progress.hasFailed === true) return progress;
+  if (progress.stage !== 'stuck' || progress.hasFailed === true) return progress;
   const move = moveOf(control.spec);
-  const annotations = buildLossAcceptance(control, move);
+  const annotations = annotate(control, move);
   return { ...progress, request: annotations && { control, move, annotations } };
 }

@@ -20,6 +20,8 @@ import { buildHubFact } from '../../control.js';
 import { LOSS_WARNING, requestMove, type PlacementMoveOptions } from '../move.js';
 import { selectPlacements, sendToEach, type PlacementSelection } from './selection.js';
 import { watchEvacuation, type WatchedPlacement } from './watch.js';
+import { describeMoveRisk, findCopyRisk } from '../../../../../api/placement/copy-risk.js';
+import { describeDeclaredCluster } from '../../../../../api/placement/move.js';
 
 type EvacuateOptions = PlacementMoveOptions & SelectionOptions & { action: PlacementAction };
 
@@ -48,6 +50,7 @@ export async function evacuateCluster(context: CommandContext, options: Evacuate
   const code = await watchEvacuation(context, selection, {
     placements: sent,
     formatTotals: formatEvacuationTotals,
+    strict: options.strict,
     hint: 'the moves continue; repeat this command to watch them',
   });
   const started = new Set(sent.map(({ control }) => placementNameOf(control)));
@@ -81,15 +84,22 @@ const renderEntries = (entries: readonly EvacuationEntry[], now: number): string
 
 function buildPrompt(
   { hub, scope, available }: PlacementSelection,
-  moves: readonly EvacuationEntry[],
+  moves: readonly Extract<EvacuationEntry, { kind: 'move' }>[],
   { from, action, acceptLoss }: EvacuateOptions,
 ): ConfirmationPrompt {
   const count = countOf(moves.length, 'application');
   const isFailover = action === 'Failover';
-  const warnings = moves.flatMap(({ control }) => {
-    const problem = describeBadPriority(control);
-    return problem === undefined ? [] : oneLine(`${placementNameOf(control)}: ${problem}`);
+  const warnings = moves.flatMap(({ control, move }) => {
+    const risk = findCopyRisk(control);
+    // The table shows the last sync, which is all that is known of a lost cluster.
+    const problems = [
+      describeBadPriority(control),
+      risk && risk.kind !== 'Unknown' && describeMoveRisk(risk, move),
+    ];
+    return problems.flatMap((problem) => (problem ? oneLine(`${placementNameOf(control)}: ${problem}`) : []));
   });
+  if (!isFailover && moves.some(({ control }) => control.spec.preferredCluster === from))
+    warnings.push(describeDeclaredCluster('the peer'));
   if (isFailover && available.includes(from))
     warnings.push(
       `the hub still considers ${from} available; if it is healthy, a relocate would lose no data`,

@@ -4,6 +4,7 @@ import {
   countEvacuationStages,
   type EvacuationProgress,
   type EvacuationTotals,
+  formatMissingData,
 } from '../../../../../api/placement/evacuation.js';
 import { DRPC } from '../../../../../api/placement/names.js';
 import { placementNameOf } from '../../../../../api/placement/selection.js';
@@ -18,6 +19,7 @@ import type { Style } from '../../../core/render/style.js';
 import { clipLine, oneLine } from '../../../core/render/text.js';
 import { limitWatch } from '../../../core/watch-limit.js';
 import type { PlacementSelection } from './selection.js';
+import { lacksData } from '../../../../../api/placement/copy-risk.js';
 
 const DRAW_EVERY_MS = 500;
 /** A request that ends a wait, such as an accepted loss, takes a moment to reach status. */
@@ -36,6 +38,9 @@ interface Frame {
   totals: string;
   problems: string[];
   isMoving: boolean;
+  /** The applications that started from an old or incomplete copy, or from none. */
+  warnings: string[];
+  isDataMissing: boolean;
 }
 
 export interface WatchedPlacement {
@@ -49,6 +54,8 @@ interface Watched {
   formatTotals: (totals: EvacuationTotals) => string;
   /** Shown if the watch ends before the work does. */
   hint: string;
+  /** Missing data is a failure. */
+  strict?: boolean | undefined;
 }
 
 export async function watchEvacuation(
@@ -66,9 +73,10 @@ export async function watchEvacuation(
   limit.signal.addEventListener('abort', () => ended.abort(), { once: true });
   const tasks = [followControls(selection, snapshot, signal), showFrames(context, render, signal)];
   await Promise.all(tasks.map((task) => task.finally(() => ended.abort()))).finally(() => limit.dispose());
-  const { totals, problems, isMoving } = render();
-  for (const line of [...problems, totals]) out(line);
-  if (!isMoving && problems.length === 0) return EXIT.ok;
+  const { totals, problems, isMoving, warnings, isDataMissing } = render();
+  for (const line of [...warnings, ...problems, totals]) out(line);
+  if (!isMoving && problems.length === 0)
+    return watched.strict === true && isDataMissing ? EXIT.runFailed : EXIT.ok;
   const code = limit.wasReached() ? limit.reportStop() : EXIT.waits;
   note(watched.hint);
   return code;
@@ -144,14 +152,22 @@ function renderFrame(
   }));
   const counts = countEvacuationStages(all);
   const problems = outage === undefined ? [] : [style.warn(`the hub is unreachable: ${oneLine(outage)}`)];
-  for (const one of all)
-    if (one.stage === 'stuck')
-      problems.push(`${style.warn('!')} ${placementNameOf(one.control)}: ${oneLine(one.message)}`);
+  const toLine = (control: DRPlacementControl, message: string): string =>
+    `${style.warn('!')} ${placementNameOf(control)}: ${oneLine(message)}`;
+  for (const one of all) if (one.stage === 'stuck') problems.push(toLine(one.control, one.message));
+  // The table before the prompt has the last sync of a lost cluster's applications.
+  const risks = all.flatMap((one) =>
+    one.stage === 'available' && one.risk && one.risk.kind !== 'Unknown'
+      ? { ...one.risk, control: one.control }
+      : [],
+  );
   const [full, empty] = style.unicode ? ['█', '░'] : ['#', '.'];
   const filled = Math.floor((BAR_WIDTH * counts.available) / all.length);
   const bar = style.good(full.repeat(filled)) + style.dim(empty.repeat(BAR_WIDTH - filled));
   return {
-    totals: `${bar}  ${formatTotals(counts)}`,
+    totals: `${bar}  ${formatTotals(counts)}${formatMissingData(risks)}`,
+    warnings: risks.map(({ control, message }) => toLine(control, message)),
+    isDataMissing: risks.some(lacksData),
     problems,
     isMoving: counts.queued + counts.restoring > 0,
   };

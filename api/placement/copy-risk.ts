@@ -1,0 +1,51 @@
+/** Reads the state of the peer's copy from a DRPlacementControl, for prompts, preflight and reports (P29.5). Pure. */
+import { findRamenCondition } from './control.js';
+import type { PlacementMove } from './move.js';
+import { describePeerCopy, targetCopyOf, type PeerCopy } from './peer-copy.js';
+import { recordedPlanOf } from './recorded-plan.js';
+import type { DRPlacementControl } from './types.js';
+
+/** Present while the copy is anything but current. Its reason is the copy's kind. */
+export const COPY_AT_RISK = 'CopyAtRisk';
+
+export interface CopyRisk {
+  kind: Exclude<PeerCopy['kind'], 'Current'>;
+  message: string;
+}
+
+export const toCopyRisk = (copy: PeerCopy | undefined): CopyRisk | undefined =>
+  copy === undefined || copy.kind === 'Current'
+    ? undefined
+    : { kind: copy.kind, message: describePeerCopy(copy) };
+
+/** What a move that is requested now would find. */
+export function findCopyRisk(control: DRPlacementControl): CopyRisk | undefined {
+  const { reason, message = '' } = findRamenCondition(control, COPY_AT_RISK) ?? {};
+  return reason === undefined ? undefined : { kind: reason as CopyRisk['kind'], message };
+}
+
+/** What the failover to this cluster found when it began. */
+export function findFailoverRisk(
+  control: DRPlacementControl,
+  { cluster }: PlacementMove,
+): CopyRisk | undefined {
+  const plan = recordedPlanOf(control);
+  return plan?.sequence === 'failover' && plan.target === cluster
+    ? toCopyRisk(targetCopyOf(plan))
+    : undefined;
+}
+
+/** Whether the application starts without some or all of the data that it had. */
+export const lacksData = (risk: CopyRisk | undefined): boolean =>
+  risk?.kind === 'NoClaims' || risk?.kind === 'Incomplete';
+
+/** Adds what the move does about the risk. */
+export function describeMoveRisk({ kind, message }: CopyRisk, { action, dryRun }: PlacementMove): string {
+  if (kind === 'Unknown') return message;
+  if (dryRun) return `${message}; the test waits`;
+  if (action === 'Relocate') return `${message}; the relocation waits, and the application keeps running`;
+  if (kind === 'NoClaims') return `${message}; it starts there without data`;
+  return kind === 'Incomplete'
+    ? `${message}; the failover waits while the primary is healthy, and a relocation would lose nothing`
+    : message;
+}

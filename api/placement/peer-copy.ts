@@ -1,0 +1,106 @@
+/**
+ * What the peer's copy of an application's volumes is worth (P29). Pure. A Secondary's conditions are the same during a
+ * resync as after it, so all evidence comes from the primary.
+ */
+import { formatDuration } from '../core/duration.js';
+import type { RecordedPlan } from './recorded-plan.js';
+
+/** The last event that replaced the peer's copy. Only a relocation leaves a whole one. */
+export interface CopyOrigin {
+  cause: 'failover' | 'test' | 'relocation' | 'relocation with VolSync';
+  /** Absent while it is still going on. */
+  at?: string | undefined;
+}
+
+export interface CopyEvidence {
+  /** The cluster that holds the copy. */
+  cluster: string;
+  /** Between syncs: 0 without a schedule, and undefined for Metro. */
+  intervalMs: number | undefined;
+  /** The primary's last known report. */
+  report: { hasClaims: boolean; lastSync?: string | undefined } | undefined;
+  /** When the primary was last known to stand by that report. Undefined if it does not answer. */
+  answeredAt: number | undefined;
+  origin: CopyOrigin | undefined;
+}
+
+export type PeerCopy = { cluster: string } & (
+  | { kind: 'Current'; lastSync?: string }
+  | { kind: 'Old'; lastSync: string; ageMs?: number | undefined }
+  | { kind: 'Incomplete'; cause: CopyOrigin['cause'] | 'deployment' }
+  | { kind: 'NoClaims' }
+  | { kind: 'Unknown'; lastSync?: string; isInFuture?: true }
+);
+
+/** The number of intervals after which a copy is old. */
+export const OLD_AFTER_INTERVALS = 3;
+const MAX_SKEW_MS = 60_000;
+
+export function assessPeerCopy({ cluster, intervalMs, report, answeredAt, origin }: CopyEvidence): PeerCopy {
+  if (report?.hasClaims === false) return { cluster, kind: 'NoClaims' };
+  if (intervalMs === undefined) return { cluster, kind: 'Current' };
+  if (report === undefined) return { cluster, kind: 'Unknown' };
+  const lastSync = findLastWholeSync(report.lastSync, origin);
+  if (lastSync === undefined) return { cluster, kind: 'Incomplete', cause: origin?.cause ?? 'deployment' };
+  if (answeredAt === undefined) return { cluster, kind: 'Unknown', lastSync };
+  const ageMs = answeredAt - Date.parse(lastSync);
+  if (ageMs < -MAX_SKEW_MS) return { cluster, kind: 'Unknown', lastSync, isInFuture: true };
+  return intervalMs > 0 && ageMs > OLD_AFTER_INTERVALS * intervalMs
+    ? { cluster, kind: 'Old', lastSync, ageMs: Math.round(ageMs / 1000) * 1000 }
+    : { cluster, kind: 'Current', lastSync };
+}
+
+function findLastWholeSync(reported: string | undefined, origin: CopyOrigin | undefined): string | undefined {
+  const since = origin === undefined ? 0 : Date.parse(origin.at ?? '');
+  if (Date.parse(reported ?? '') > since) return reported;
+  return origin?.cause === 'relocation' ? origin.at : undefined;
+}
+
+/**
+ * @param plan the running plan, or else the last one
+ * @param primary the cluster whose peer is meant. A move replaces no copy until it has left its source.
+ */
+export function copyOriginOf(plan: RecordedPlan | undefined, primary: string): CopyOrigin | undefined {
+  if (plan === undefined || plan.done === 'Dropped') return plan?.before.copyOrigin;
+  const { sequence, home, target, startedAt: at } = plan;
+  if (sequence === 'test') return { cause: 'test' };
+  const demotedAt = plan.demotedAt ?? (plan.done && at);
+  if (sequence === 'revert') return { cause: 'test', at: demotedAt };
+  if (sequence === 'failoverHome') return { cause: 'failover', at: demotedAt };
+  // The record of an adoption names the last action, but has moved nothing.
+  if (target !== primary || home === target) return plan.before.copyOrigin;
+  if (sequence === 'failover' || sequence === 'promote') return { cause: 'failover', at };
+  // The source of a relocation keeps its volumes, but VolSync restores only from a snapshot, which needs a sync.
+  return { cause: plan.volSync ? 'relocation with VolSync' : 'relocation', at };
+}
+
+/** For a lasting message. One that counted the age would cost a write at each poll. */
+export const withoutAge = (copy: PeerCopy): PeerCopy =>
+  copy.kind === 'Old' ? { ...copy, ageMs: undefined } : copy;
+
+/** A sentence without a final period. */
+export function describePeerCopy(copy: PeerCopy): string {
+  const subject = `the copy on ${copy.cluster}`;
+  switch (copy.kind) {
+    case 'Current':
+      return `${subject} is current`;
+    case 'Old': {
+      const age = copy.ageMs === undefined ? 'more than three intervals' : formatDuration(copy.ageMs);
+      return `${subject} is ${age} old: the last sync was at ${copy.lastSync}`;
+    }
+    case 'Incomplete':
+      return `${subject} is incomplete: no sync has completed since the ${copy.cause}`;
+    case 'NoClaims':
+      return `${copy.cluster} has none of the application's data, because spec.pvcSelector selects no claim`;
+    case 'Unknown':
+      if (copy.lastSync === undefined)
+        return `the age of ${subject} is unknown: the primary has not reported`;
+      return copy.isInFuture
+        ? `the age of ${subject} is unknown: the last sync, at ${copy.lastSync}, lies in the future; check the clocks`
+        : `the age of ${subject} is unknown: the primary does not answer, and last reported a sync at ${copy.lastSync}`;
+  }
+}
+
+/** The copy that a plan moves to. A reversal carries the copy of the plan that it reverses, which is its source's. */
+export const targetCopyOf = (plan: RecordedPlan | undefined): PeerCopy | undefined =>
+  plan?.copy?.cluster === plan?.target ? plan?.copy : undefined;

@@ -1,0 +1,67 @@
+/** Assesses the peer's copy from the bridge's caches (P29.4). */
+import { primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
+import {
+  isManagedClusterAvailable,
+  isVrg,
+  objectsInList,
+  viewState,
+} from '../../api/placement/managed-objects.js';
+import { RAMEN_ANNOTATIONS, vrgViewName } from '../../api/placement/names.js';
+import {
+  assessPeerCopy,
+  copyOriginOf,
+  OLD_AFTER_INTERVALS,
+  type PeerCopy,
+  withoutAge,
+} from '../../api/placement/peer-copy.js';
+import { schedulingIntervalMs } from '../../api/placement/policy.js';
+import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
+import type { DRPlacementControl } from '../../api/placement/types.js';
+import type { PlacementCaches } from './caches.js';
+
+/** A view does not say when it was last read. Its agent reads it every 30 s, and writes five views a second (P3.6). */
+const viewLagMs = (views: number): number => Math.max(30_000, views * 200);
+
+export interface ObservedCopy {
+  copy: PeerCopy;
+  /** When a current copy becomes old, unless it is synced. */
+  oldAt?: number;
+}
+
+/** Undefined unless the view of the primary has a result, even if that is from before an outage. */
+export function observePeerCopy(
+  control: DRPlacementControl,
+  { managed, views, controls }: Pick<PlacementCaches, 'controls' | 'managed' | 'views'>,
+  now: number,
+): ObservedCopy | undefined {
+  const [primary = '', plan] = [primaryClusterOf(control), recordedPlanOf(control)];
+  const cluster = plan?.clusters.find((each) => each !== primary);
+  const view = views.get(primary, vrgViewName(control.metadata.name, vrgNamespaceOf(control)));
+  const vrg = view?.status?.result;
+  if (cluster === undefined || view === undefined || !isVrg(vrg)) return undefined;
+  const { metadata, spec, status } = vrg;
+  const isOwn = metadata.annotations?.[RAMEN_ANNOTATIONS.drpcUid] === control.metadata.uid;
+  if (!isOwn || spec.replicationState !== 'primary' || status?.state !== 'Primary') return undefined;
+  const isAnswering =
+    viewState(view) === 'found' && isManagedClusterAvailable(managed.get(undefined, primary));
+  const intervalMs =
+    spec.sync === undefined ? schedulingIntervalMs({ spec: { drClusters: [], ...spec.async } }) : undefined;
+  const assess = (answeredAt: number): PeerCopy =>
+    assessPeerCopy({
+      cluster,
+      intervalMs,
+      report: {
+        hasClaims: objectsInList(status.protectedPVCs).length > 0,
+        lastSync: status.lastGroupSyncTime,
+      },
+      answeredAt: isAnswering ? answeredAt : undefined,
+      origin: copyOriginOf(plan, primary),
+    });
+  const copy = assess(now);
+  if ((copy.kind !== 'Old' && copy.kind !== 'Current') || copy.lastSync === undefined || !intervalMs)
+    return { copy };
+  const limit = Date.parse(copy.lastSync) + OLD_AFTER_INTERVALS * intervalMs;
+  if (copy.kind === 'Current') return { copy, oldAt: limit };
+  const oldAt = limit + viewLagMs(controls.list().length);
+  return now < oldAt ? { copy: assess(limit), oldAt } : { copy: withoutAge(copy) };
+}

@@ -1,0 +1,237 @@
+/** Moves while the peer's copy is incomplete or old (P29). */
+import { describe, expect, it } from 'vitest';
+import { createRandom } from '../../faults/random.js';
+import { dumpDriverState, type PlacementDriver } from './driver.js';
+import {
+  DEPLOY_SPEC,
+  driverAfter,
+  failoverSpec,
+  hasAllLines,
+  healthyOn,
+  relocateSpec,
+  runUntilStable,
+  sendRequest,
+  summarizePlacement,
+  testFailoverSpec,
+} from './scenarios.js';
+import { CLUSTERS, restoreHub, tick } from './world.js';
+
+const reconcileFor = async (driver: PlacementDriver, times = 60) => {
+  for (let n = 0; n < times; n += 1) await driver.reconcile();
+};
+const stuckOf = ({ placement }: PlacementDriver) =>
+  `${placement.state.stuck?.step} ${placement.state.stuck?.reason}`;
+const skip = (driver: PlacementDriver, step: string) =>
+  sendRequest(driver, { verb: 'skip', plan: driver.placement.state.plan, step });
+
+/** The application runs on west, and east is in the middle of its resync. */
+async function duringResync() {
+  const driver = await driverAfter();
+  driver.world.isLinkDown = true;
+  driver.setSpec(failoverSpec('west'));
+  await runUntilStable(driver);
+  expect(driver.world.clusters.east.resyncing).toBe(true);
+  return driver;
+}
+
+async function failedBackFromDeadWest() {
+  const driver = await duringResync();
+  driver.world.clusters.west.alive = false;
+  driver.setSpec(failoverSpec('east'));
+  await reconcileFor(driver);
+  driver.world.clusters.west.alive = true;
+  driver.world.isLinkDown = false;
+  await reconcileFor(driver);
+  return driver;
+}
+
+describe('a failover to an incomplete copy [P29.2]', () => {
+  it('waits while its source is healthy, and goes on after the sync', async () => {
+    const driver = await duringResync();
+    driver.setSpec(failoverSpec('east'));
+    await reconcileFor(driver);
+    expect(stuckOf(driver)).toBe('F1 CopyIncomplete');
+    expect(driver.placement.state.stuck?.explanation).toContain('drover placement relocate app east');
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn('west'));
+    driver.world.isLinkDown = false;
+    await runUntilStable(driver);
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn('east'));
+    expect(driver.world.overwritten).toEqual([]);
+  });
+
+  it.each(['skip', 'acceptLoss'])('goes on and cleans up after %s', async (how) => {
+    const driver = await duringResync();
+    driver.setSpec(failoverSpec('east'));
+    await reconcileFor(driver);
+    if (how === 'skip') skip(driver, 'F1');
+    else sendRequest(driver, { verb: 'acceptLoss', generation: driver.world.generation });
+    await runUntilStable(driver);
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn('east'));
+    expect(driver.world.overwritten).toEqual(['west']);
+  });
+
+  it('does not wait for a source that the hub still considers available', async () => {
+    const driver = await duringResync();
+    driver.world.clusters.west.alive = false;
+    driver.beforeEffect = () => {
+      tick(driver.world);
+      driver.world.clusters.west.available = true;
+    };
+    driver.setSpec(failoverSpec('east'));
+    await reconcileFor(driver);
+    expect(stuckOf(driver)).toBe('F8 SourceStillPrimary');
+    expect(driver.events.join()).not.toContain('(step F1');
+  });
+
+  it('does not wait in an Emergency run, but keeps the source', async () => {
+    const driver = await duringResync();
+    driver.setSpec(failoverSpec('east'));
+    driver.world.emergency = driver.world.generation;
+    await reconcileFor(driver);
+    expect(stuckOf(driver)).toBe('F8 SourceStillPrimary');
+    expect(driver.events).toContain(
+      'CopyIncomplete: the failover goes on, but the copy on east is incomplete: no sync has completed since the failover',
+    );
+  });
+
+  it('waits after a test until a sync has followed it, also in a new epoch', async () => {
+    const driver = await driverAfter(testFailoverSpec('west'));
+    driver.world.isLinkDown = true;
+    driver.setSpec(DEPLOY_SPEC);
+    await runUntilStable(driver);
+    driver.restart();
+    await runUntilStable(driver);
+    driver.setSpec(failoverSpec('west'));
+    await reconcileFor(driver);
+    expect(driver.placement.state.stuck?.explanation).toContain('no sync has completed since the test');
+  });
+
+  it('does not wait after a relocation, which leaves a whole copy', async () => {
+    const driver = await driverAfter();
+    driver.setSpec(relocateSpec('west'));
+    await driver.until('R6', () => driver.step() === 'R6');
+    driver.world.isLinkDown = true;
+    await runUntilStable(driver);
+    driver.setSpec(failoverSpec('east'));
+    await runUntilStable(driver);
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn('east'));
+  });
+});
+
+describe('a failover that went on from an incomplete copy [P29.3]', () => {
+  it('keeps its source primary, also in a new epoch and on a restored hub', async () => {
+    const driver = await failedBackFromDeadWest();
+    expect(stuckOf(driver)).toBe('F8 SourceStillPrimary');
+    driver.restart();
+    await reconcileFor(driver);
+    expect(stuckOf(driver)).toBe('F8 SourceStillPrimary');
+    restoreHub(driver.world);
+    driver.restart();
+    await reconcileFor(driver);
+    expect(summarizePlacement(driver.world).primaries).toEqual(['east', 'west']);
+  });
+
+  it.each(['skip', 'abandon'])('releases it after %s', async (how) => {
+    const driver = await failedBackFromDeadWest();
+    if (how === 'skip') skip(driver, 'F8');
+    else sendRequest(driver, { verb: 'abandon', what: 'west' });
+    await reconcileFor(driver);
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn('east'));
+  });
+
+  it('fails back to the whole copy without a wait', async () => {
+    const driver = await failedBackFromDeadWest();
+    driver.setSpec(failoverSpec('west'));
+    await runUntilStable(driver);
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn('west'));
+    expect(driver.world.overwritten).toEqual([]);
+  });
+
+  it('holds again if that failback is reversed', async () => {
+    const driver = await failedBackFromDeadWest();
+    driver.world.clusters.west.lazy = true;
+    driver.setSpec(failoverSpec('west'));
+    await driver.until('F5', () => driver.step() === 'F5');
+    driver.world.clusters.west.lazy = false;
+    driver.setSpec(failoverSpec('east'));
+    await reconcileFor(driver);
+    expect(stuckOf(driver)).toBe('F8 SourceStillPrimary');
+  });
+});
+
+describe('an old copy [P29.2]', () => {
+  async function withOldCopy() {
+    const driver = await driverAfter();
+    Object.assign(driver.world, { isLinkDown: true, intervalMs: 60_000, now: driver.world.now + 240_000 });
+    return driver;
+  }
+
+  it('is named by a failover, which goes on', async () => {
+    const driver = await withOldCopy();
+    driver.setSpec(failoverSpec('west'));
+    await runUntilStable(driver);
+    expect(driver.events.join('\n')).toMatch(/CopyOld: .* the copy on west is 4m\w* old/);
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn('west'));
+  });
+
+  it('holds a relocation while the application runs, until the sync', async () => {
+    const driver = await withOldCopy();
+    driver.setSpec(relocateSpec('west'));
+    await reconcileFor(driver);
+    expect(driver.placement.waiting).toMatchObject({ step: 'R1', reason: 'CopyOld' });
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn('east'));
+    driver.world.isLinkDown = false;
+    await runUntilStable(driver);
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn('west'));
+    expect(hasAllLines(driver.world, 'west')).toBe(true);
+  });
+
+  it('lets a user skip that wait', async () => {
+    const driver = await withOldCopy();
+    driver.setSpec(relocateSpec('west'));
+    await reconcileFor(driver, 3);
+    skip(driver, 'R1');
+    await reconcileFor(driver);
+    expect(driver.step()).toBe('R5');
+    expect(driver.placement.state.relocatesWithoutClaims).toBeUndefined();
+  });
+});
+
+const HISTORIES = Number(process.env.DROVER_MODEL_CASES ?? 200);
+
+it(`never discards the only whole copy by itself, in ${HISTORIES} histories [P29.3]`, async () => {
+  let holds = 0;
+  for (let seed = 1; seed <= HISTORIES; seed += 1) {
+    const random = createRandom(seed);
+    const pick = <T>(list: readonly T[]) => list[Math.floor(random.next() * list.length)]!;
+    const driver = await driverAfter();
+    const { world } = driver;
+    const faults = [
+      () => (world.isLinkDown = random.next() < 0.7),
+      () => (world.clusters[pick(CLUSTERS)].alive = false),
+      () => CLUSTERS.forEach((name) => (world.clusters[name].alive = true)),
+      () => driver.setSpec(failoverSpec(pick(CLUSTERS))),
+      () => driver.setSpec(failoverSpec(pick(CLUSTERS))),
+      () => (driver.setSpec(failoverSpec(pick(CLUSTERS))), (world.emergency = world.generation)),
+      () => driver.setSpec(relocateSpec(pick(CLUSTERS))),
+      () => driver.restart(),
+      async () => {
+        const { spec } = world;
+        driver.setSpec(testFailoverSpec(pick(CLUSTERS)));
+        await reconcileFor(driver, 20);
+        world.isLinkDown = true;
+        driver.setSpec(spec);
+      },
+    ];
+    for (let n = 0; n < 20; n += 1) {
+      await Promise.resolve(pick(faults)());
+      await reconcileFor(driver, pick([1, 3, 8, 30]));
+      expect(
+        world.overwritten,
+        `seed ${seed}: ${world.overwritten.length > 0 ? dumpDriverState(driver) : ''}`,
+      ).toEqual([]);
+      if (driver.placement.state.stuck?.reason === 'SourceStillPrimary') holds += 1;
+    }
+  }
+  expect(holds).toBeGreaterThan(HISTORIES / 20);
+});

@@ -1,0 +1,123 @@
+/** Moves to a copy that is incomplete, old or empty, as a user sees them (P29). */
+import { afterEach, beforeAll, expect, it } from 'vitest';
+import { findRamenCondition, isDrpcIdle, primaryClusterOf } from '../../api/placement/control.js';
+import { SIM_KINDS } from '../../local/placement/kinds.js';
+import { droverIn } from '../support/drover-in.js';
+import { TestApplication } from './support/application.js';
+import { findLostLines, type PlacementTestEnv } from './support/environment.js';
+import { sharedPlacementEnv } from './support/shared-environment.js';
+
+let env: PlacementTestEnv;
+beforeAll(async () => {
+  env = await sharedPlacementEnv();
+});
+afterEach(() => env.reset());
+
+const LONG_TIMEOUT = { timeout: 600_000 };
+const cli = ({ namespace }: TestApplication, ...args: string[]) =>
+  droverIn(env.dataDir, 'placement', ...args, '-n', namespace);
+const cutStorageLink = () =>
+  Promise.all([env.east, env.west].map((site) => site.updateSettings({ storagePartition: true })));
+
+async function deployAndFailOverSlowly(name: string) {
+  const app = await new TestApplication(env, name).deploy();
+  await env.east.updateSettings({ resyncDelay: 600_000 });
+  await app.failOver('west');
+  await app.until((now) => isDrpcIdle(now) && primaryClusterOf(now) === 'west');
+  await app.waitForCondition('CopyAtRisk', 'Incomplete');
+  await app.waitForWriteOn('west');
+  return app;
+}
+
+it(
+  'holds a failback during the resync, and warns in the prompt of --from [P29.2] [P29.5]',
+  LONG_TIMEOUT,
+  async () => {
+    const app = await deployAndFailOverSlowly('resync');
+    const { code, out, err } = await cli(app, 'failover', '--from', 'west', '--yes');
+    expect(err).toContain('the copy on east is incomplete: no sync has completed since the failover');
+    expect([code, out]).toEqual([5, expect.stringContaining('drover placement relocate app east')]);
+    const held = await app.get();
+    expect([primaryClusterOf(held!), findRamenCondition(held, 'PeerReady')?.status]).toEqual([
+      'west',
+      'True',
+    ]);
+    await env.reset();
+    await app.waitUntilIdleOn('east');
+    await app.remove();
+  },
+);
+
+it(
+  'keeps the whole copy if its cluster was silent, until the user fails back [P29.3]',
+  LONG_TIMEOUT,
+  async () => {
+    const app = await deployAndFailOverSlowly('silent');
+    const [image = ''] = (await env.west.images()).filter((one) => one.includes(`${app.namespace}.`));
+    const written = await env.west.lines(image);
+    await env.west.updateSettings({ viewDead: true });
+    const { code, out } = await cli(app, 'failover', 'app', 'east', '--strict', '--yes');
+    expect([code, out]).toEqual([1, expect.stringContaining('the copy on east is incomplete')]);
+    await env.reset();
+    expect(await app.waitForCondition('Stuck', 'SourceStillPrimary')).toContain(
+      'the only whole copy is on west',
+    );
+    await app.failOver('west');
+    await app.waitUntilIdleOn('west');
+    expect(findLostLines(written, await env.west.lines(image))).toEqual([]);
+    await app.remove();
+  },
+);
+
+it(
+  'is not Protected from a test until a later sync, and holds a relocation [P29.2] [P29.4]',
+  LONG_TIMEOUT,
+  async () => {
+    const app = await new TestApplication(env, 'tested').deploy();
+    await app.test('west');
+    expect(await app.waitForCondition('Protected', 'False')).toContain('since the test');
+    await cutStorageLink();
+    expect(await cli(app, 'revert-test', 'app', '--watch', '--yes')).toMatchObject({ code: 0 });
+    expect(findRamenCondition(await app.get(), 'Protected')).toMatchObject({ status: 'False' });
+    const { err } = await cli(app, 'relocate', 'app', 'west', '--yes');
+    expect(err).toContain('the relocation waits, and the application keeps running');
+    expect(err).toContain('set it to west there too');
+    await app.waitUntilWaitingAt('R1');
+    await app.waitForWriteOn('east');
+    await env.reset();
+    await app.waitUntilIdleOn('west');
+
+    const warnings: string[] = [];
+    const patch = { spec: { preferredCluster: 'east' } };
+    await env.hub.patch(app.key, patch, {
+      kind: 'merge',
+      dryRun: true,
+      fieldManager: 'argocd',
+      onWarning: (text) => warnings.push(text),
+    });
+    expect(warnings.join()).toContain('this edit starts Relocate to east');
+    await app.remove();
+  },
+);
+
+it('counts and names an application that starts without data [P29.5] [P29.6]', LONG_TIMEOUT, async () => {
+  const app = await new TestApplication(env, 'empty').create({
+    spec: { pvcSelector: { matchLabels: { app: 'other' } } },
+  });
+  await app.until(isDrpcIdle);
+  await app.waitForCondition('CopyAtRisk', 'NoClaims');
+  const { code, out, err } = await cli(app, 'failover', '--from', 'east', '--strict', '--yes');
+  expect(err).toContain('it starts there without data');
+  expect([code, out]).toEqual([
+    1,
+    expect.stringMatching(/app: west has none of .*\n.*1 available, 0 stuck, 1 without data/),
+  ]);
+  await app.waitForEvent('WithoutData');
+  await app.waitForCondition('Stuck', 'NoClaimsProtected');
+  expect(
+    await env.east.kube.get({ ...SIM_KINDS.claim, namespace: app.namespace, name: 'data' }),
+  ).toBeDefined();
+  await cli(app, 'abandon', '--from', 'east', '--yes');
+  await app.waitForEvent('DRPCAbandoned');
+  await app.remove();
+});
