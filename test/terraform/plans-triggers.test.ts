@@ -51,7 +51,7 @@ const firstRunOf = (execution: DRPlanExecution) => actionAt(execution, 0, 0, 0)?
 const triggerOf = (run: string) =>
   poll(
     async () => (await tf.get<TerraformRun>('TerraformRun', run))?.status?.triggers?.[0] ?? {},
-    ({ status }) => ![undefined, 'pending', 'held'].includes(status),
+    ({ status }) => status !== undefined && status !== 'pending' && status !== 'held',
   ) as Promise<{ status: string; targetRun: string; errorMessage?: string }>;
 
 describe.concurrent('a trigger [T14.6]', () => {
