@@ -59,6 +59,11 @@ export interface Workflows {
    * if no worker picks it up in time.
    */
   update(workflowId: string, update: { id: string; name: string; argument: unknown }): Promise<UpdateResult>;
+  /** Sends an Update and waits for its result. Rejects if the workflow is not running, refuses it, or takes too long. */
+  executeUpdate(
+    workflowId: string,
+    update: { name: string; argument: unknown; timeoutMs: number },
+  ): Promise<unknown>;
   /** The input of a run, which any client may have started. Undefined if the run is not found. */
   input(workflowId: string, runId: string): Promise<unknown>;
   /** The result of a workflow that has completed, or completes within the timeout. */
@@ -115,6 +120,12 @@ export function createWorkflows(client: Client): Workflows {
         return { kind: 'failed', message: error.cause?.message ?? error.message };
       }
     },
+    executeUpdate: (workflowId, { name, argument, timeoutMs }) =>
+      call(
+        () =>
+          client.workflow.getHandle(workflowId).executeUpdate<unknown, [unknown]>(name, { args: [argument] }),
+        timeoutMs,
+      ),
     input: (workflowId, runId) => readWorkflowInput(client, { workflowId, runId }),
     result: (workflowId, timeoutMs) => call(() => client.workflow.getHandle(workflowId).result(), timeoutMs),
   };

@@ -67,6 +67,8 @@ export interface PlacementHubClient {
   managedCluster(name: string): Promise<ManagedCluster | undefined>;
   work(cluster: string, name: string): Promise<ManifestWork | undefined>;
   view(cluster: string, name: string): Promise<ManagedClusterView | undefined>;
+  /** The number of all views on a cluster, up to a few seconds ago. */
+  countViews(cluster: string): Promise<number>;
   /** Lists a cluster's ManifestWorks that have the MaintenanceMode label. */
   modeWorks(cluster: string): Promise<ManifestWork[]>;
   /** Returns whether Ramen's hub operator holds its Lease, and when it last renewed it (P1.4). */
@@ -221,6 +223,20 @@ export function createPlacementHubClient(
       getCommon({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }, isManagedClusterAvailable),
     work: (cluster, name) => get(HUB_OBJECT_KEYS.work(cluster, name)),
     view: (cluster, name) => get(HUB_OBJECT_KEYS.view(cluster, name)),
+    countViews: (cluster) =>
+      deps.viewBudget.countViews(cluster, async () => {
+        const options = {
+          namespace: cluster,
+          limit: 1,
+          metadataOnly: true,
+          timeoutMs: CALL_TIMEOUT_MS,
+          signal,
+        };
+        const page = await ignoreMissingCrd(() =>
+          kube.list({ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' }, options),
+        );
+        return (page?.items.length ?? 0) + (page?.metadata.remainingItemCount ?? 0);
+      }),
     modeWorks: (cluster) =>
       deps.share(`modes/${cluster}`, () =>
         common.list<ManifestWork>(

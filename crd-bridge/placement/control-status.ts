@@ -92,7 +92,7 @@ const BEING_DELETED = 'The DRPlacementControl is being deleted.';
 /** Adds what the bridge knows better than the workflow: the protection, and a deletion that waits for a plan (P10.7). */
 export function applyObservedStatus(
   control: DRPlacementControl,
-  caches: Pick<PlacementCaches, 'controls' | 'managed' | 'views'>,
+  caches: Pick<PlacementCaches, 'managed' | 'views'>,
   now: string,
 ): DrpcStatus {
   const primary = primaryClusterOf(control);

@@ -9,13 +9,21 @@ import {
   placementIdPrefix,
   type PlacementDesired,
   type PlacementUpdate,
+  PLACEMENT_TURN_UPDATE,
+  type PlacementTurn,
+  type PlacementTurnEnd,
 } from '../../workflows/placement/contract.js';
 import type { EntityProjection } from '../core/entity/mirror.js';
 import { createEntityController } from '../core/entity/controller.js';
 import type { EntityKind } from '../core/entity/entity.js';
 import { keyOf, refOf } from '../core/object-ref.js';
 import { enqueueOn, type Controller } from '../core/controller.js';
-import { drpcRefreshTriggers, drpcOwnerKeys, enqueueOnAvailabilityChange } from './refresh-triggers.js';
+import {
+  drpcRefreshTriggers,
+  drpcOwnerKeys,
+  enqueueOnAvailabilityChange,
+  hasHastyView,
+} from './refresh-triggers.js';
 import {
   drpcStatusSequence,
   setDrpcConditions,
@@ -24,7 +32,8 @@ import {
 } from './control-status.js';
 import { placementTimesOf, type PlacementControllerDeps } from './deps.js';
 import { createPlacementMetrics } from './metrics.js';
-import { createPlacementPacing, isHubCrowded } from './pacing.js';
+import { createPlacementTurns } from './turns.js';
+import { isHubCrowded } from './urgency.js';
 import {
   placementDigestOf,
   labelForBackup,
@@ -37,43 +46,63 @@ import { createDrpcRequestHandler, type DrpcRequestHandler } from './requests.js
 import { createDrpcReview } from './review.js';
 import { getCachedPlacement } from './cached-placement.js';
 import { observePeerCopy } from './peer-copy.js';
+import { isObject } from '../../api/core/json.js';
 
 const MAX_REQUEUE_MS = 86_400_000;
+/** Only a workflow that no worker can run takes this long. */
+const MAX_TURN_MS = 120_000;
 
 export function createDrpcController(deps: PlacementControllerDeps): Controller {
   const { caches, writer } = deps;
   const requests = createDrpcRequestHandler(deps);
-  const pacing = createPlacementPacing(caches);
+  const turns = createPlacementTurns({ caches, runTurn: (control, turn) => runTurn(deps, control, turn) });
+  async function reconcileAdmitted(
+    control: DRPlacementControl,
+    reconcile: () => Promise<number | undefined>,
+  ): Promise<number | undefined> {
+    await deleteWithPlacement(deps, control);
+    await writer.status(caches.controls, refOf(control), (current) =>
+      drpcStatusSequence(current, Date.now()) === undefined
+        ? undefined
+        : applyObservedStatus(current, caches, new Date().toISOString()),
+    );
+    const requeueMs = await requests.around(control, reconcile);
+    await clearProblem(deps, control);
+    if (hasHastyView(caches, control)) turns.wake(keyOf(control));
+    // A primary that has stopped syncing changes no view.
+    const { oldAt } = observePeerCopy(control, caches, Date.now()) ?? {};
+    return oldAt === undefined ? requeueMs : Math.min(requeueMs ?? MAX_REQUEUE_MS, oldAt - Date.now() + 1000);
+  }
   return createEntityController(deps, {
     cache: caches.controls,
     kind: controlKind(deps, requests),
     projection: controlProjection(deps),
-    async around(control, reconcile) {
-      if (deps.isRamenRunning() || !pacing.admits(control)) return undefined;
-      await deleteWithPlacement(deps, control);
-      await writer.status(caches.controls, refOf(control), (current) =>
-        drpcStatusSequence(current, Date.now()) === undefined
-          ? undefined
-          : applyObservedStatus(current, caches, new Date().toISOString()),
-      );
-      const requeueMs = await requests.around(control, reconcile);
-      await clearProblem(deps, control);
-      // A primary that has stopped syncing changes no view.
-      const { oldAt } = observePeerCopy(control, caches, Date.now()) ?? {};
-      return oldAt === undefined
-        ? requeueMs
-        : Math.min(requeueMs ?? MAX_REQUEUE_MS, oldAt - Date.now() + 1000);
-    },
+    around: async (control, reconcile) =>
+      deps.isRamenRunning() ? undefined : turns.admit(control, () => reconcileAdmitted(control, reconcile)),
     watches: [
-      pacing,
+      turns.requests,
       enqueueWhenRamenStops(deps, caches.controls),
       enqueueOnAvailabilityChange(caches),
       enqueueOn(caches.views, ({ object }) => drpcOwnerKeys(object)),
       enqueueOn(caches.placements, ({ object }) => drpcOwnerKeys(object)),
     ],
-    refreshWatches: drpcRefreshTriggers(deps),
+    refreshWatches: [turns.order(drpcRefreshTriggers(deps))],
     review: () => createDrpcReview(deps),
   });
+}
+
+async function runTurn(
+  { workflows }: PlacementControllerDeps,
+  control: DRPlacementControl,
+  argument: PlacementTurn,
+): Promise<PlacementTurnEnd> {
+  const { workflowId = '' } = parseEpochAnnotation(control.metadata) ?? {};
+  const end = await workflows.executeUpdate(workflowId, {
+    name: PLACEMENT_TURN_UPDATE,
+    argument,
+    timeoutMs: MAX_TURN_MS,
+  });
+  return isObject(end) && typeof end.pollMs === 'number' ? { pollMs: end.pollMs } : {};
 }
 
 function controlKind(

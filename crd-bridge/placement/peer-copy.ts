@@ -18,9 +18,7 @@ import { schedulingIntervalMs } from '../../api/placement/policy.js';
 import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import type { PlacementCaches } from './caches.js';
-
-/** A view does not say when it was last read. Its agent reads it every 30 s, and writes five views a second (P3.6). */
-const viewLagMs = (views: number): number => Math.max(30_000, views * 200);
+import { SLOW_VIEW_SECONDS } from '../../api/placement/crowd.js';
 
 export interface ObservedCopy {
   copy: PeerCopy;
@@ -31,7 +29,7 @@ export interface ObservedCopy {
 /** Undefined unless the view of the primary has a result, even if that is from before an outage. */
 export function observePeerCopy(
   control: DRPlacementControl,
-  { managed, views, controls }: Pick<PlacementCaches, 'controls' | 'managed' | 'views'>,
+  { managed, views }: Pick<PlacementCaches, 'managed' | 'views'>,
   now: number,
 ): ObservedCopy | undefined {
   const [primary = '', plan] = [primaryClusterOf(control), recordedPlanOf(control)];
@@ -62,6 +60,7 @@ export function observePeerCopy(
     return { copy };
   const limit = Date.parse(copy.lastSync) + OLD_AFTER_INTERVALS * intervalMs;
   if (copy.kind === 'Current') return { copy, oldAt: limit };
-  const oldAt = limit + viewLagMs(controls.list().length);
+  // A view does not say when it was last read, only how often.
+  const oldAt = limit + 1000 * Math.max(view.spec.scope.updateIntervalSeconds ?? 0, SLOW_VIEW_SECONDS);
   return now < oldAt ? { copy: assess(limit), oldAt } : { copy: withoutAge(copy) };
 }

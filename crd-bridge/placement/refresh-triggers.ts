@@ -14,6 +14,7 @@ import {
   isVrg,
   objectsInList,
   viewState,
+  vrgInView,
   vrgInWork,
 } from '../../api/placement/managed-objects.js';
 import {
@@ -42,10 +43,11 @@ import { drpcStatusSequence } from './control-status.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { placementDigestOf, enqueueWhenRamenStops } from './ramen-entity.js';
 import { isPlacementRule, type PlacementRule } from '../../api/placement/placement-rule.js';
-import { holdRefreshes } from './held-refreshes.js';
-import { hasNewRequest, mustYieldCleanup, progressOf } from './pacing.js';
+import { hasNewRequest, isFailingOver, isHubCrowded, progressOf } from './urgency.js';
 import { getCachedPlacement } from './cached-placement.js';
 import { claimKeyOf, volSyncClaimsOf } from '../../api/placement/volsync.js';
+import { idleViewSeconds, SLOW_VIEW_SECONDS } from '../../api/placement/crowd.js';
+import { evaluateVrgProtection } from '../../api/placement/protected.js';
 
 /** A view that has been missing for this long is not being recreated. */
 const VIEW_GONE_MS = 5000;
@@ -123,9 +125,8 @@ export function drpcRefreshTriggers(deps: PlacementControllerDeps): WatchHandler
       (control) => isBusy(control) || !appearsConsistent(caches, control),
     ),
     enqueueOnAvailabilityChange(caches, isBusy),
-    ...[viewRefreshTrigger(caches), lostSourceTrigger(caches)].map((trigger) =>
-      holdRefreshes(trigger, (key) => mustYieldCleanup(caches, key)),
-    ),
+    viewRefreshTrigger(caches),
+    lostSourceTrigger(caches),
     onLiveChange(caches.works, (change) => (isOwnWrite(change) ? [] : drpcOwnerKeys(change.object))),
     onLiveChange(caches.decisions, (change) => {
       const { object, previous = object } = change.kind === 'gone' ? { object: change.object } : change;
@@ -257,10 +258,36 @@ function viewRefreshTrigger({ controls, views }: PlacementCaches): WatchHandler 
         const isLate = Date.now() - askedAt > LATE_ANSWER_MS && !(control && hasNewRequest(control));
         if (digest === undefined || (digests.get(key) === digest && !isLate)) return;
         digests.set(key, digest);
-        queue.add(owner);
+        if (!(control && isOnlyRestoring(control, object) && isHubCrowded({ controls }))) queue.add(owner);
       });
     },
   };
+}
+
+/** A promotion that is neither Ready nor failing is not worth a turn. The next poll reports it (P11.6). */
+function isOnlyRestoring(control: DRPlacementControl, view: ManagedClusterView): boolean {
+  const vrg = vrgInView(view);
+  return (
+    isFailingOver(control) &&
+    view.metadata.namespace === control.spec.failoverCluster &&
+    vrg?.spec.replicationState === 'primary' &&
+    evaluateVrgProtection(vrg, { isAsync: false }).reason !== 'Error' &&
+    (vrg.status?.state !== 'Primary' || vrg.status.observedGeneration !== vrg.metadata.generation)
+  );
+}
+
+/** Whether an idle view asks far more of its agent than its share, as it does after its cluster has grown (P3.6). */
+export function hasHastyView({ views }: PlacementCaches, control: DRPlacementControl): boolean {
+  if (!isDrpcIdle(control)) return false;
+  const name = vrgViewName(control.metadata.name, vrgNamespaceOf(control));
+  return (recordedPlanOf(control)?.clusters ?? []).some((cluster) => {
+    const view = views.get(cluster, name);
+    const seconds = view?.spec.scope.updateIntervalSeconds ?? 0;
+    const isSecondary = vrgInView(view)?.spec.replicationState === 'secondary';
+    if (seconds < SLOW_VIEW_SECONDS || seconds >= idleViewSeconds(Infinity, isSecondary)) return false;
+    const { length } = views.list().filter(({ metadata }) => metadata.namespace === cluster);
+    return seconds <= idleViewSeconds(length, isSecondary) / 2;
+  });
 }
 
 /** Returns a digest of the view fields that steps read, or undefined while the view has no result. */

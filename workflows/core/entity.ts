@@ -42,6 +42,10 @@ export interface Entity<S, C, U> {
    * @param also an additional, kind-specific condition that ends the wait
    */
   waitForChange: (ms: number | undefined, also?: () => boolean) => Promise<void>;
+  /** Has the effect of a refresh signal. */
+  refresh: () => void;
+  /** Whether a signal has arrived that no wait has seen yet, including one that is still being verified. */
+  hasNews: () => boolean;
   /** Clears pending refresh signals. Call it before reading the cluster. */
   clearRefreshSignals: () => void;
   /** Builds an envelope for a kind-specific bridge activity. `earlier` lists status updates to write first. */
@@ -110,6 +114,8 @@ export async function openEntity<S, C, U>(
     desired: inbox.desired,
     retiring: inbox.retiring,
     waitForChange: inbox.waitForChange,
+    refresh: inbox.refresh,
+    hasNews: inbox.hasNews,
     clearRefreshSignals: inbox.clearRefreshSignals,
     buildEnvelope,
     touch: mirror.touch,
@@ -145,19 +151,18 @@ function listenForSignals<S>(input: EntityInput<S>) {
   let retire = input.retire;
   let arrived = input.carried?.news === true ? 1 : 0;
   let seen = 0;
+  let verifying = 0;
   let isRefreshPending = false;
   const isRepeat = createRepeatCheck();
   setHandler(defineSignal<[unknown]>(ENTITY_SIGNALS.desired), async (payload) => {
     if (!isObject(payload) || typeof payload.generation !== 'number') return;
     const received = payload as unknown as Desired<S>;
     // Signals can be duplicated or arrive out of order.
-    if (
-      received.generation <= desired.generation ||
-      isRepeat(payload) ||
-      !(await verifySealed(entity, { desired: received }))
-    )
-      return;
-    if (received.generation <= desired.generation) return;
+    if (received.generation <= desired.generation || isRepeat(payload)) return;
+    verifying += 1;
+    const isVerified = await verifySealed(entity, { desired: received });
+    verifying -= 1;
+    if (!isVerified || received.generation <= desired.generation) return;
     desired = received;
     arrived += 1;
   });
@@ -168,10 +173,13 @@ function listenForSignals<S>(input: EntityInput<S>) {
     retire ??= received;
     arrived += 1;
   });
-  setHandler(defineSignal(ENTITY_SIGNALS.look), () => {
+  const refresh = (): void => {
     isRefreshPending = true;
-  });
+  };
+  setHandler(defineSignal(ENTITY_SIGNALS.look), refresh);
   return {
+    refresh,
+    hasNews: () => arrived > seen || isRefreshPending || verifying > 0,
     desired: () => desired,
     retiring: () => retire,
     hasPendingChange: () => arrived > seen || isRefreshPending,

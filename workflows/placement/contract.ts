@@ -39,6 +39,22 @@ export const PLACEMENT_SIGNALS = {
   /** Carries a {@link PlacementResolveRequest}. An update with the same name returns a {@link PlacementResolveOutcome}. */
   resolve: 'resolve',
 } as const;
+/**
+ * An Update of `drPlacement` that returns when the workflow waits again (P11.4). Its argument is a {@link PlacementTurn},
+ * and its result a {@link PlacementTurnEnd}. It needs no seal, because it can do no more than the refresh signal.
+ */
+export const PLACEMENT_TURN_UPDATE = 'turn';
+
+export interface PlacementTurn {
+  /** Whether to read the hub again. A turn that follows a new spec need not ask for that. */
+  refresh: boolean;
+}
+
+export interface PlacementTurnEnd {
+  /** After this time the workflow wants its next turn. Its own timer is only a fallback. */
+  pollMs?: number | undefined;
+}
+
 /** A query of `drPlacement` that takes no argument and returns {@link PlacementProgress}. */
 export const PLACEMENT_PROGRESS_QUERY = 'progress';
 

@@ -49,6 +49,7 @@ import { initialPlacementState } from './state.js';
 import type { PlacementState } from './state.js';
 import { upgradePlacementMessages } from './legacy/upgrade-messages.js';
 import { validatePlacementManualRequest } from './requests/manual-requests.js';
+import { listenForTurns, type PlacementTurns } from './turns.js';
 
 /** The state that one workflow run passes to the next. */
 export interface PlacementCarried {
@@ -205,7 +206,9 @@ function createEffects(
   const { identity } = entity;
   const reporter = startPlacementReporter(entity, createSearchAttributeUpdater(entity, getPlacement));
   const flush = (): void => void reporter.flush();
+  const turns = listenForTurns(entity);
   const onFailing = (failure: string | undefined): void => {
+    turns.setIdle(failure !== undefined);
     const placement = getPlacement();
     if (placement !== undefined) reportFailingActivity(placement, failure);
     flush();
@@ -265,11 +268,15 @@ function createEffects(
       reporter.note(update);
       if (isWaiting) flush();
     },
-    release: reporter.release,
+    release() {
+      turns.setIdle(true);
+      return reporter.release();
+    },
     async wait(ms) {
       flush();
       isWaiting = true;
-      await entity.waitForChange(ms, () => manualRequests.length > 0);
+      await entity.waitForChange(turns.beginWait(ms), () => manualRequests.length > 0);
+      turns.endWait();
       isWaiting = false;
     },
     checkpoint: (state, ended) =>
@@ -277,6 +284,7 @@ function createEffects(
         state,
         words: manualRequests,
         reporter,
+        turns,
         ended,
         sent: getPlacement()?.sent,
       }),
@@ -294,8 +302,9 @@ async function continueAsNewIfDue(
     words: manualRequests,
     sent,
     reporter,
+    turns,
     ended,
-  }: PlacementCarried & { reporter: PlacementReporter; ended: boolean },
+  }: PlacementCarried & { reporter: PlacementReporter; turns: PlacementTurns; ended: boolean },
 ): Promise<void> {
   const { historyLength } = workflowInfo();
   const { maxEvents = DEFAULT_MAX_EVENTS } = entity.desired().spec;
@@ -305,6 +314,7 @@ async function continueAsNewIfDue(
   // A cancellation during the flush adds an Event.
   do await reporter.flush();
   while (reporter.isBusy());
+  turns.setIdle(true);
   // Pass the same array, not a copy, so that requests that arrive until the run ends are carried too.
   await entity.continueAsNew({ state, words: manualRequests, sent });
 }

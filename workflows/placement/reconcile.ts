@@ -43,6 +43,7 @@ import { pollAfter, slowPollAfter } from './status/waits.js';
 import { handlePlacementManualRequest } from './requests/manual-requests.js';
 import { maintainVolSync, volSyncDueAt } from './upkeep/volsync-upkeep.js';
 import { maintainPeerCopies } from './upkeep/peer-copies.js';
+import { findTrustedTarget } from './moves/short-path.js';
 
 /** Runs one reconcile. Returns true once the placement has been deleted. */
 export async function reconcilePlacement(placement: PlacementContext): Promise<boolean> {
@@ -126,6 +127,7 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
         ...(running === undefined ? clustersMissingVrg(placement) : []),
       ]),
     ],
+    trusted: findTrustedTarget(placement),
     awaited: { ...expectedTokensOf(state, all), ...planned?.awaited },
     ...viewPaceFor(placement, { read: all, isAsking: freshReads.length > 0 }),
     listsStoredClaims,

@@ -14,6 +14,8 @@ import { isMissingNamespace } from '../hub-errors.js';
 import type { PlacementHubClient } from '../hub.js';
 import { toClusterAnswer } from './cluster-answer.js';
 import { buildVrgView, reconcileView, recreateView } from './views.js';
+import { idleViewSeconds } from '../../../api/placement/crowd.js';
+import { isSecondaryProven } from '../../../workflows/placement/facts.js';
 
 /** How long to wait for the result of a new view. In a crowd, the agent has a queue. */
 const FRESH_MS = { alone: 5000, crowded: 30_000 };
@@ -57,8 +59,13 @@ async function readView(query: ClusterQuery): Promise<ClusterReading> {
   const isAvailable = isManagedClusterAvailable(managed);
   const pace = isAvailable && !task.slowed?.includes(cluster) ? task.pace : 'slow';
   // An unavailable cluster would not answer a new view, so keep the old one for users to inspect.
-  if (isAvailable && (task.fresh === 'both' || task.fresh.includes(cluster))) {
+  const isAsked = isAvailable && (task.fresh === 'both' || task.fresh.includes(cluster));
+  if (isAsked && task.judge !== undefined) hub.viewBudget.noteRequest(cluster, scene.names.view);
+  const mayTrust = task.trusted === cluster && isCrowded(query) && hub.viewBudget.hasJustAnswered(cluster);
+  const found = isAsked && !mayTrust ? undefined : await hub.view(cluster, scene.names.view);
+  if (isAsked && !isSecondaryProven(toClusterAnswer(managed, found, reading))) {
     const renewed = await renewView(query, pace === 'fast');
+    if (renewed !== undefined && viewState(renewed) === 'found') hub.viewBudget.noteAnswer(cluster);
     // The cluster may have become unavailable in the meantime.
     return {
       answer: toClusterAnswer(await hub.managedCluster(cluster), renewed, { ...reading, isNew: true }),
@@ -66,9 +73,8 @@ async function readView(query: ClusterQuery): Promise<ClusterReading> {
       pendingView: renewed && viewState(renewed) === 'processing' ? renewed.metadata.uid : undefined,
     };
   }
-  const found = await hub.view(cluster, scene.names.view);
   const isFast = pace !== 'slow' && isStillAwaited(query, toClusterAnswer(managed, found, reading));
-  const current = await reconcileView(hub, buildPacedView(query, isFast, found), found);
+  const current = await reconcileView(hub, await buildPacedView(query, isFast, found), found);
   return { answer: toClusterAnswer(managed, current, reading), vrg: vrgInView(current) };
 }
 
@@ -82,9 +88,9 @@ function isStillAwaited(query: ClusterQuery, answer: ClusterAnswer): boolean {
   return !(task.slowedOnceReady === cluster && isPromoted(answer) && isCrowded(query));
 }
 
-function renewView(query: ClusterQuery, isFast: boolean): Promise<ManagedClusterView | undefined> {
+async function renewView(query: ClusterQuery, isFast: boolean): Promise<ManagedClusterView | undefined> {
   const { hub, cluster, task, signal } = query;
-  const view = buildPacedView(query, isFast);
+  const view = await buildPacedView(query, isFast);
   // Only new requests wait long, because the bridge limits their number. The source of a failover is probably down.
   const { action, failoverCluster } = task.authority.desired.spec;
   const isRequest =
@@ -98,22 +104,24 @@ function renewView(query: ClusterQuery, isFast: boolean): Promise<ManagedCluster
 
 export async function slowDownView(query: ClusterQuery): Promise<void> {
   const { hub, scene, cluster } = query;
-  const view = buildPacedView(query, false);
   const found = await hub.view(cluster, scene.names.view);
+  const view = await buildPacedView(query, false, found);
   if (found !== undefined) await reconcileView(hub, view, found);
 }
 
 const isCrowded = ({ hub, scene }: ClusterQuery): boolean => hub.viewBudget.isCrowded(scene.clusters);
 
-function buildPacedView(
+async function buildPacedView(
   { hub, scene: { names }, cluster }: ClusterQuery,
   isFast: boolean,
   found?: ManagedClusterView,
-): KubeObject {
+): Promise<KubeObject> {
   const current = found?.spec.scope.updateIntervalSeconds;
+  const isSecondary = vrgInView(found)?.spec.replicationState === 'secondary';
+  const idle = isFast ? undefined : idleViewSeconds(await hub.countViews(cluster), isSecondary);
   return buildVrgView(
     cluster,
     names,
-    hub.viewBudget.intervalFor({ cluster, name: names.view, isFast, current }),
+    hub.viewBudget.intervalFor({ cluster, name: names.view, isFast, current, idle }),
   );
 }

@@ -46,6 +46,8 @@ export interface ObserveTask {
    * view is read, and a missing view is created.
    */
   fresh: string[] | 'both';
+  /** In a crowd, the view of this cluster need not be recreated if it confirms Secondary with the awaited token (P11.6). */
+  trusted?: string | undefined;
   /** The UIDs of views that an earlier fresh read left unanswered, by cluster. They are not recreated. */
   pendingViews?: Record<string, string>;
   /** The token that each cluster's VRG is expected to carry. A result with this token or a higher one is fresh. */
@@ -55,9 +57,9 @@ export interface ObserveTask {
    * primary (P3.6).
    */
   pace: 'fast' | 'slow' | 'untilProtected';
-  /** Clusters whose views are set to 30 s, whatever the pace and whether or not they are read. */
+  /** Clusters whose views are slowed down, whatever the pace and whether or not they are read. */
   slowed?: string[];
-  /** In a crowd, this cluster's view is set to 30 s as soon as it shows the awaited manifest in the state Primary. */
+  /** In a crowd, this cluster's view is slowed down as soon as it shows the awaited manifest in the state Primary. */
   slowedOnceReady?: string;
   /** Requests validation of the spec (P2). If the application was deployed before, P2.2 and P2.5 are lenient. */
   judge?: { deployed: boolean; home?: string };

@@ -53,3 +53,16 @@ export const mustAskSource = (placement: PlacementContext, plan: RunningPlan): b
   placement.state.sourceQuery === 'skipped' &&
   currentCheckOf(plan) === PROOFS.oldShowsSecondary &&
   placement.effects.now() - plan.since >= slowPollAfter(0, placementTimesFor(placement));
+
+/** The target of a plain failover, whose Secondary this epoch has confirmed itself. */
+export function findTrustedTarget({ state, effects, obs }: PlacementContext): string | undefined {
+  const { action, failoverCluster, dryRun, isDiscovered } = effects.desired().spec;
+  const isPlain =
+    action === 'Failover' &&
+    dryRun !== true &&
+    isDiscovered !== true &&
+    (state.volSync ?? state.running) === undefined &&
+    state.past[0]?.done === 'Completed' &&
+    obs?.hub.policy?.isMetro === false;
+  return isPlain ? failoverCluster : undefined;
+}

@@ -1,0 +1,43 @@
+/** What a placement is doing, as far as that decides when it gets the hub's time (P11.4, P11.6). Pure. */
+import { findRamenCondition, primaryClusterOf } from '../../api/placement/control.js';
+import { CROWD_SIZE } from '../../api/placement/crowd.js';
+import { moveOf } from '../../api/placement/move.js';
+import { priorityOf } from '../../api/placement/priority.js';
+import { outlineOf } from '../../api/placement/steps.js';
+import type { DRPlacementControl } from '../../api/placement/types.js';
+import type { PlacementCaches } from './caches.js';
+
+export const progressOf = (control: DRPlacementControl): string | undefined =>
+  findRamenCondition(control, 'Progressing')?.reason;
+
+/** Whether the workflow has yet to report on the latest spec of an idle placement. */
+export const hasNewRequest = (control: DRPlacementControl): boolean =>
+  ['Idle', 'Drift'].includes(progressOf(control) ?? '') &&
+  (control.status?.observedGeneration ?? 0) < (control.metadata.generation ?? 0);
+
+export const isFailingOver = (control: DRPlacementControl): boolean => {
+  const { action, cluster, dryRun } = moveOf(control.spec);
+  return action === 'Failover' && !dryRun && cluster !== primaryClusterOf(control);
+};
+
+/** A move that only waits, for a user or a lost cluster, costs nothing. */
+const isMoving = (control: DRPlacementControl): boolean =>
+  hasNewRequest(control) ||
+  (/^[FRS]\d/.test(progressOf(control) ?? '') && findRamenCondition(control, 'Stuck')?.status !== 'True');
+
+export const isHubCrowded = ({ controls }: Pick<PlacementCaches, 'controls'>): boolean =>
+  controls.list().filter(isMoving).length >= CROWD_SIZE;
+
+/** An application that is down comes first, then one that is moving, and then cleanup and upkeep. */
+function classOf(control: DRPlacementControl): number {
+  if (isFailingOver(control)) return 0;
+  const isPlaced = outlineOf(progressOf(control)).followsPlacing === true;
+  return isMoving(control) && !isPlaced ? 1 : 2;
+}
+
+/** Lower sorts first. Within a priority, what has begun is finished before more begins. */
+export const rankOf = (control: DRPlacementControl): readonly number[] => [
+  classOf(control),
+  -priorityOf(control),
+  Number(hasNewRequest(control)),
+];
