@@ -28,7 +28,7 @@ function openHub() {
       controls: { list: () => [...controls.values()], get: (_: string, name: string) => controls.get(name) },
       views: { get: (cluster: string) => (silent.has(cluster) ? { metadata: {} } : undefined) },
     },
-    runTurn: ({ metadata }) =>
+    runTurn: ({ metadata }: DRPlacementControl) =>
       new Promise((end, fail) => (begun.push(metadata.name), running.set(metadata.name, { end, fail }))),
   } as unknown as TurnDeps);
   const queueOf = (add: (name: string) => unknown) => ({

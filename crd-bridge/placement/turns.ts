@@ -138,9 +138,9 @@ export function createPlacementTurns({ caches, runTurn }: TurnDeps): PlacementTu
     }),
     async admit(control, deliver) {
       const key = keyOf(control);
-      if (needsAdmission(control)) return void wake(key);
-      const { onDelivered } = running.get(key) ?? {};
-      return deliver().finally(onDelivered);
+      if (!needsAdmission(control)) return deliver().finally(running.get(key)?.onDelivered);
+      wake(key);
+      return undefined;
     },
   };
 }

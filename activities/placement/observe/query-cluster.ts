@@ -15,7 +15,6 @@ import type { PlacementHubClient } from '../hub.js';
 import { toClusterAnswer } from './cluster-answer.js';
 import { buildVrgView, reconcileView, recreateView } from './views.js';
 import { idleViewSeconds } from '../../../api/placement/crowd.js';
-import { isSecondaryProven } from '../../../workflows/placement/facts.js';
 
 /** How long to wait for the result of a new view. In a crowd, the agent has a queue. */
 const FRESH_MS = { alone: 5000, crowded: 30_000 };
@@ -63,7 +62,7 @@ async function readView(query: ClusterQuery): Promise<ClusterReading> {
   if (isAsked && task.judge !== undefined) hub.viewBudget.noteRequest(cluster, scene.names.view);
   const mayTrust = task.trusted === cluster && isCrowded(query) && hub.viewBudget.hasJustAnswered(cluster);
   const found = isAsked && !mayTrust ? undefined : await hub.view(cluster, scene.names.view);
-  if (isAsked && !isSecondaryProven(toClusterAnswer(managed, found, reading))) {
+  if (isAsked && !showsAwaitedSecondary(toClusterAnswer(managed, found, reading))) {
     const renewed = await renewView(query, pace === 'fast');
     if (renewed !== undefined && viewState(renewed) === 'found') hub.viewBudget.noteAnswer(cluster);
     // The cluster may have become unavailable in the meantime.
@@ -77,6 +76,13 @@ async function readView(query: ClusterQuery): Promise<ClusterReading> {
   const current = await reconcileView(hub, await buildPacedView(query, isFast, found), found);
   return { answer: toClusterAnswer(managed, current, reading), vrg: vrgInView(current) };
 }
+
+/** Only decides whether to ask. The workflow decides whether Secondary is confirmed. */
+const showsAwaitedSecondary = (answer: ClusterAnswer): boolean =>
+  answer.kind === 'Found' &&
+  answer.fresh &&
+  answer.vrg.state === 'Secondary' &&
+  answer.vrg.observedGeneration === answer.vrg.generation;
 
 /** Only a hint for the pace. The workflow decides whether the restore is proven. */
 const isPromoted = (answer: ClusterAnswer): boolean =>
