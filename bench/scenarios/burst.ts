@@ -9,13 +9,15 @@ export const burstScenario: Scenario = {
   sizes: {
     executions: { value: 5000, meaning: 'executions, each with its own plan' },
     workflows: { value: 500, meaning: 'workflows that the plans share' },
+    stages: { value: 1, meaning: 'stages of each plan' },
+    actions: { value: 1, meaning: 'actions of each stage' },
   },
   fresh: true,
   once: true,
   async run(bench) {
     const count = bench.size('executions');
     const planned = await prepareRuns(bench, {
-      shape: { stages: 1, actions: 1 },
+      shape: { stages: bench.size('stages'), actions: bench.size('actions') },
       count,
       variants: Math.min(count, bench.size('workflows')),
     });
@@ -27,7 +29,7 @@ export const burstScenario: Scenario = {
         begun = performance.now();
         return executeRuns(bench, planned, {
           parallel: 24,
-          limitMs: 120_000 + count * 500,
+          limitMs: 120_000 + count * 500 * bench.size('stages') * bench.size('actions'),
           text: `draining ${count}`,
           tolerant: true,
         });

@@ -12,6 +12,7 @@ import { readProcessUsage } from '../lib/processes.js';
 import { withProgressStep } from '../lib/progress.js';
 import { median, sum } from '../lib/statistics.js';
 import { startRamenHub } from '../peers/ramen-hub.js';
+import { meterEvacuation } from '../lib/evacuation-costs.js';
 
 /** How many applications have a higher priority than the others. */
 const URGENT = 10;
@@ -153,13 +154,17 @@ async function loseSite({ bench, hub, many }: Contest, name: 'east' | 'west'): P
 
 /** Requests the failovers in order of priority, as `drover placement failover --from` does. */
 async function measureAll(contest: Contest, source: 'alive' | 'dead', cluster: string): Promise<Figure[]> {
-  const { bench, failovers, many, pids } = contest;
+  const { bench, hub, failovers, many, pids } = contest;
+  const meter = 'worker' in pids ? await meterEvacuation(bench, hub, many) : undefined;
   const readCosts = await meterHubCosts(bench.system, pids);
   const since = performance.now();
   const request = (names: string[], priority?: number) =>
     Promise.all(names.map((name) => failovers.request(name, { cluster, since, priority })));
   const all = [...(await request(many.slice(0, URGENT), 1)), ...(await request(many.slice(URGENT)))];
+  const isDecided = new AbortController();
+  const plans = meter?.runPlans(isDecided.signal);
   const decisions = await Promise.all(all.map(({ decided }) => decided));
+  isDecided.abort();
   const untilDecided = await readCosts();
   // The cleanup of a dead cluster never completes.
   const ends = await Promise.all(all.map((one) => (source === 'alive' ? one.completed() : one.available())));
@@ -188,6 +193,8 @@ async function measureAll(contest: Contest, source: 'alive' | 'dead', cluster: s
     each('writes each', costs.writes - many.length, 'requests'),
     each("writes each with the agents'", costs.writes + costs.agentWrites - many.length, 'requests'),
     each('CPU each', ownCpuOf(contest, costs), 'CPU s'),
+    ...((await plans) ?? []),
+    ...((await meter?.countHistories()) ?? []),
     ...details.filter(({ value }) => value >= MIN_DETAIL).map((one): Figure => ({ ...one, detail: true })),
   ].map((one) => ({ ...one, name: `${source}, ${one.name}` }));
 }
