@@ -245,10 +245,10 @@ describe('the CRDs reject, with a helpful message,', () => {
       /autoApply can only be false here/,
     ],
     [
-      'a reconcile run with targets',
+      'a reconcile run that only plans',
       'TerraformRun',
-      run({ reconcile: true, targets: ['terraform_data.a'] }),
-      /reconcile requires type plan_and_apply and no targets/,
+      run({ reconcile: true, type: 'plan_only' }),
+      /reconcile requires type plan_and_apply/,
     ],
     [
       'a target that is a command-line option',

@@ -48,7 +48,7 @@ export function terraformWaitingState(
     workspace !== undefined && QUEUE_REASONS.has(reason)
       ? describeWorkspaceBlocker(workspace, {
           applies: run.spec.type !== 'plan_only',
-          current: current?.status,
+          current,
         })
       : undefined;
   const needsUser = WAIT_REQUESTS[reason] !== undefined;
