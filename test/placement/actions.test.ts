@@ -257,6 +257,7 @@ it(
   async () => {
     const app = await new TestApplication(env, 'urgent').deploy();
     await env.east.updateSettings({ resyncDelay: 600_000 });
+    await env.west.updateSettings({ timeScale: 10 });
     await app.failOver('west');
     await app.until(({ status }) => status?.phase === 'FailedOver' && status.progression === 'Completed');
     await app.waitForCondition('CopyAtRisk', 'Incomplete');

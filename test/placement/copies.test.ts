@@ -22,6 +22,7 @@ const cutStorageLink = () =>
 async function deployAndFailOverSlowly(name: string) {
   const app = await new TestApplication(env, name).deploy();
   await env.east.updateSettings({ resyncDelay: 600_000 });
+  await env.west.updateSettings({ timeScale: 10 });
   await app.failOver('west');
   await app.until((now) => isDrpcIdle(now) && primaryClusterOf(now) === 'west');
   await app.waitForCondition('CopyAtRisk', 'Incomplete');
