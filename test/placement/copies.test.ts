@@ -118,7 +118,7 @@ it('counts and names an application that starts without data [P29.5] [P29.6]', L
   expect(
     await env.east.kube.get({ ...SIM_KINDS.claim, namespace: app.namespace, name: 'data' }),
   ).toBeDefined();
-  await cli(app, 'abandon', '--from', 'east', '--yes');
-  await app.waitForEvent('DRPCAbandoned');
+  await app.annotate('resolve', '2/F9/skip');
+  await app.until(isDrpcIdle);
   await app.remove();
 });
