@@ -11,7 +11,7 @@ import { shippedArgument } from '../../core/shipped-argument.js';
 import { EVIDENCE_CHANGE } from './evidence.js';
 import { JOURNAL_CHANGE } from './journal.js';
 import { OPERATIONS_CHANGE } from './operations.js';
-import { PLACEMENTS_CHANGE, WAITS_CHANGE } from './placements.js';
+import { PLACEMENTS_CHANGE, TURNS_CHANGE, WAITS_CHANGE } from './placements.js';
 import { VARIABLES_CHANGE, WORKSPACES_CHANGE } from './workspaces.js';
 
 /** The observed state of the installation. */
@@ -141,7 +141,7 @@ function findFeaturesInUse({
       advice: "delete these DRPlacementControls, or hand the hub back to Ramen's hub operator",
     },
     {
-      ...WAITS_CHANGE,
+      ...(compareReleases(target.version, WAITS_CHANGE.since) < 0 ? WAITS_CHANGE : TURNS_CHANGE),
       uses: placementWorkflows.map((owner) => `${owner} has a workflow`),
       harm: 'an older worker cannot replay their workflows, so nothing could fail over or be fenced',
       advice:

@@ -65,4 +65,8 @@ it('refuses a downgrade to 0.2.0 while a placement or DRCluster has a workflow [
   expect(assessUpgrade({ ...state, target: { version: '0.2.0' } }).obstacles).toMatchObject([
     { reason: 'waits' },
   ]);
+  const upgraded = { ...state, programs: [{ version: '0.4.0' }] as never };
+  expect(assessUpgrade({ ...upgraded, target: { version: '0.3.0' } }).obstacles).toMatchObject([
+    { reason: 'turns' },
+  ]);
 });

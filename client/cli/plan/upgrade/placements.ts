@@ -53,6 +53,8 @@ export async function listPlacementFeaturesInUse(kube: Pick<KubeClient, 'list'>)
   });
 }
 
+/** Any workflow run may have taken a turn (P11.4), or the patch `placement-checks-copy`. */
+export const TURNS_CHANGE = { id: 'turns', since: '0.4.0' } as const;
 export const WAITS_CHANGE = { id: 'waits', since: '0.3.0' } as const;
 
 /** Every workflow run of these objects records the patch `placement-compares-fields`. */
