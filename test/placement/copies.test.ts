@@ -43,8 +43,12 @@ it(
       'west',
       'True',
     ]);
+    const [image = ''] = (await env.west.images()).filter((one) => one.includes(`${app.namespace}.`));
+    const written = await env.west.lines(image);
+    await app.allowLossOfLinesNotOn('east');
     await env.reset();
     await app.waitUntilIdleOn('east');
+    expect(findLostLines(written, await env.east.lines(image))).toEqual([]);
     await app.remove();
   },
 );
