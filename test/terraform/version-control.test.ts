@@ -354,7 +354,7 @@ it('one comment has the masked plan, and is updated in place [T24.15]', async ()
   const [other, own, ...more] = await untilComment('too long for a comment');
   expect([other, own.length < 65_536, more]).toEqual([copied, true, []]);
   await project.git('rm', '--quiet', '-r', 'envs/prod');
-  await project.git('checkout', 'HEAD~2', '--', 'envs/prod');
+  await project.git('checkout', 'HEAD~2', '--', 'envs/prod', 'modules');
   await project.commit({ 'README.md': 'only this is left' });
   await project.push('topic');
   expect((await untilComment('No files of this workspace are changed'))[1]).not.toContain('Plan');
