@@ -1,9 +1,9 @@
 /** Reads the state of the peer's copy from a DRPlacementControl, for prompts, preflight and reports (P29.5). Pure. */
 import { findRamenCondition } from './control.js';
-import type { PlacementMove } from './move.js';
-import { describePeerCopy, targetCopyOf, type PeerCopy } from './peer-copy.js';
-import { recordedPlanOf } from './recorded-plan.js';
+import { describePeerCopy, type PeerCopy } from './peer-copy.js';
+import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
 import type { DRPlacementControl } from './types.js';
+import { targetCopyOf } from './recorded-copy.js';
 
 /** Present while the copy is anything but current. Its reason is the copy's kind. */
 export const COPY_AT_RISK = 'CopyAtRisk';
@@ -27,7 +27,7 @@ export function findCopyRisk(control: DRPlacementControl): CopyRisk | undefined 
 /** What the failover to this cluster found when it began. */
 export function findFailoverRisk(
   control: DRPlacementControl,
-  { cluster }: PlacementMove,
+  { cluster }: { cluster: string },
 ): CopyRisk | undefined {
   const plan = recordedPlanOf(control);
   return plan?.sequence === 'failover' && plan.target === cluster
@@ -40,7 +40,10 @@ export const lacksData = (risk: CopyRisk | undefined): boolean =>
   risk?.kind === 'NoClaims' || risk?.kind === 'Incomplete';
 
 /** Adds what the move does about the risk. */
-export function describeMoveRisk({ kind, message }: CopyRisk, { action, dryRun }: PlacementMove): string {
+export function describeMoveRisk(
+  { kind, message }: CopyRisk,
+  { action, dryRun }: { action?: PlacementAction; dryRun: boolean },
+): string {
   if (kind === 'Unknown') return message;
   if (dryRun) return `${message}; the test waits`;
   if (action === 'Relocate') return `${message}; the relocation waits, and the application keeps running`;

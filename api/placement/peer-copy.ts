@@ -3,7 +3,6 @@
  * resync as after it, so all evidence comes from the primary.
  */
 import { formatDuration } from '../core/duration.js';
-import type { RecordedPlan } from './recorded-plan.js';
 
 /** The last event that replaced the peer's copy. Only a relocation leaves a whole one. */
 export interface CopyOrigin {
@@ -56,24 +55,6 @@ function findLastWholeSync(reported: string | undefined, origin: CopyOrigin | un
   return origin?.cause === 'relocation' ? origin.at : undefined;
 }
 
-/**
- * @param plan the running plan, or else the last one
- * @param primary the cluster whose peer is meant. A move replaces no copy until it has left its source.
- */
-export function copyOriginOf(plan: RecordedPlan | undefined, primary: string): CopyOrigin | undefined {
-  if (plan === undefined || plan.done === 'Dropped') return plan?.before.copyOrigin;
-  const { sequence, home, target, startedAt: at } = plan;
-  if (sequence === 'test') return { cause: 'test' };
-  const demotedAt = plan.demotedAt ?? (plan.done && at);
-  if (sequence === 'revert') return { cause: 'test', at: demotedAt };
-  if (sequence === 'failoverHome') return { cause: 'failover', at: demotedAt };
-  // The record of an adoption names the last action, but has moved nothing.
-  if (target !== primary || home === target) return plan.before.copyOrigin;
-  if (sequence === 'failover' || sequence === 'promote') return { cause: 'failover', at };
-  // The source of a relocation keeps its volumes, but VolSync restores only from a snapshot, which needs a sync.
-  return { cause: plan.volSync ? 'relocation with VolSync' : 'relocation', at };
-}
-
 /** For a lasting message. One that counted the age would cost a write at each poll. */
 export const withoutAge = (copy: PeerCopy): PeerCopy =>
   copy.kind === 'Old' ? { ...copy, ageMs: undefined } : copy;
@@ -100,7 +81,3 @@ export function describePeerCopy(copy: PeerCopy): string {
         : `the age of ${subject} is unknown: the primary does not answer, and last reported a sync at ${copy.lastSync}`;
   }
 }
-
-/** The copy that a plan moves to. A reversal carries the copy of the plan that it reverses, which is its source's. */
-export const targetCopyOf = (plan: RecordedPlan | undefined): PeerCopy | undefined =>
-  plan?.copy?.cluster === plan?.target ? plan?.copy : undefined;

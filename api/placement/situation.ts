@@ -2,7 +2,7 @@
 import type { RecordedPlan } from './recorded-plan.js';
 import type { PlacementStepName } from './steps.js';
 import { outlineOf } from './steps.js';
-import { targetCopyOf } from './peer-copy.js';
+import { targetCopyOf } from './recorded-copy.js';
 
 export interface PlacementPosition {
   /** The running plan and its step. */

@@ -29,7 +29,7 @@ export const formatReleaseCommand = (
   { name, namespace = 'default' }: { name: string; namespace?: string | undefined },
   variables: readonly { key: string }[],
 ): string =>
-  `drover tf release-variables ${name} -n ${namespace} ${variables.map(({ key }) => `--key ${key}`).join(' ')} --reason TEXT`;
+  `drover tf release-variables ${name} -n ${namespace} ${variables.map(({ key }) => `--variable ${key}`).join(' ')} --reason TEXT`;
 
 export const describeUndeclared = (keys: readonly string[]): string =>
   `the configuration does not declare ${formatVariableNames(keys.map((key) => ({ key })))}, so the value has no effect; correct the name, or declare it`;

@@ -5,7 +5,6 @@
 import { canonicalJson } from '../core/json.js';
 import type { VariableSpec } from './schema/common.js';
 import type { KeptVariableUse } from './schema/kept-variables.js';
-import type { PinnedSpecs } from './pinned-specs.js';
 
 /** The part that a run plays in a DR plan. */
 export type Recovery = { plan: string; execution: { name: string; uid: string } } & (
@@ -95,7 +94,13 @@ export function resolveKeptVariables(
 }
 
 /** Returns the variables of a pinned run without the kept ones. */
-export const listOwnVariables = ({ run, kept = [] }: Pick<PinnedSpecs, 'run' | 'kept'>): VariableSpec[] =>
+export const listOwnVariables = ({
+  run,
+  kept = [],
+}: {
+  run: { variables?: VariableSpec[] | undefined };
+  kept?: KeptVariableUse[] | undefined;
+}): VariableSpec[] =>
   (run.variables ?? []).filter(
     (variable) => !kept.some((one) => one.use === 'Used' && variableIdOf(one) === variableIdOf(variable)),
   );

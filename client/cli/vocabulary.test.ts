@@ -67,6 +67,7 @@ const FLAGS: Record<string, RegExp> = {
   '--refresh-only': /only the state/,
   '--repeat <action>': /run this .*action/,
   '--replace <address>': /force replacement/,
+  '--replace-lineage': /another lineage/,
   '--run-mode <mode>': /run mode|type of run/,
   '--selector <labels>': /by label/,
   '--server <url>': /address of (drover-server|the API server)/,
@@ -234,7 +235,9 @@ describe('the vocabulary of the CLI', () => {
     expect([...lacking('--yes', changing), ...lacking('--reason', changing)]).toEqual([]);
     // These start nothing that has an end.
     expect(lacking('--watch', changing)).toEqual(
-      ['tf lock', 'tf unlock', 'tf resolve', 'flow pause', 'flow protect'].map((path) => `drover ${path}`),
+      ['tf lock', 'tf unlock', 'tf resolve', 'tf release-variables', 'flow pause', 'flow protect'].map(
+        (path) => `drover ${path}`,
+      ),
     );
   });
 

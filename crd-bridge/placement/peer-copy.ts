@@ -9,7 +9,6 @@ import {
 import { RAMEN_ANNOTATIONS, vrgViewName } from '../../api/placement/names.js';
 import {
   assessPeerCopy,
-  copyOriginOf,
   OLD_AFTER_INTERVALS,
   type PeerCopy,
   withoutAge,
@@ -19,6 +18,7 @@ import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import type { PlacementCaches } from './caches.js';
 import { SLOW_VIEW_SECONDS } from '../../api/placement/crowd.js';
+import { copyOriginOf } from '../../api/placement/recorded-copy.js';
 
 export interface ObservedCopy {
   copy: PeerCopy;
@@ -34,9 +34,10 @@ export function observePeerCopy(
 ): ObservedCopy | undefined {
   const [primary = '', plan] = [primaryClusterOf(control), recordedPlanOf(control)];
   const cluster = plan?.clusters.find((each) => each !== primary);
+  if (cluster === undefined) return undefined;
   const view = views.get(primary, vrgViewName(control.metadata.name, vrgNamespaceOf(control)));
   const vrg = view?.status?.result;
-  if (cluster === undefined || view === undefined || !isVrg(vrg)) return undefined;
+  if (view === undefined || !isVrg(vrg)) return undefined;
   const { metadata, spec, status } = vrg;
   const isOwn = metadata.annotations?.[RAMEN_ANNOTATIONS.drpcUid] === control.metadata.uid;
   if (!isOwn || spec.replicationState !== 'primary' || status?.state !== 'Primary') return undefined;

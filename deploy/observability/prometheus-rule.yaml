@@ -314,6 +314,7 @@ spec:
             runbook_url: docs/operate/runbooks.md#droverplacementstuck
         - alert: DroverSourceStillPrimary
           expr: max(drover_placement_stuck{reason="SourceStillPrimary"}) > 0
+          for: 1m
           labels:
             severity: critical
           annotations:

@@ -539,7 +539,7 @@ tests:
       - alertname: DroverSourceStillPrimary
         eval_time: 2m
       - alertname: DroverSourceStillPrimary
-        eval_time: 6m
+        eval_time: 8m
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:

@@ -103,7 +103,7 @@ describe.concurrent('a failover', () => {
   it.for(histories)(
     'survives %s, and its revert leaves what a twin has [T14.5]',
     { timeout: 600_000 },
-    async (history) => {
+    async (history, { expect: expectHere }) => {
       const project = await createGitProject(site, { 'main.tf': STANDBY }, { vcs: { paths: ['**'] } });
       await project.apply();
       const over = await dr.run([failover(project.name)]);
@@ -122,7 +122,7 @@ describe.concurrent('a failover', () => {
       ).spec;
       const twin = await site.tf.workspace('', { configuration, serviceAccountName: 'git' });
       await expectEnd(await site.tf.start(twin), ['applied']);
-      expect(await dr.listResources(project.name)).toEqual(await dr.listResources(twin));
+      expectHere(await dr.listResources(project.name)).toEqual(await dr.listResources(twin));
     },
   );
 });

@@ -41,7 +41,7 @@ describe.concurrent('kept variables [T14.5]', () => {
     );
     const [, command = ''] =
       /drover (tf release-variables .*?) --reason TEXT/.exec(reverted.out + reverted.err) ?? [];
-    expect(command, reverted.out + reverted.err).toContain('--key active');
+    expect(command, reverted.out + reverted.err).toContain('--variable active');
     await stack.kube.delete({ ...over, ...over.metadata });
     expect(await apply(site)).toMatchObject({
       phase: 'planned_and_finished',

@@ -130,16 +130,18 @@ function describeDrift(drift: NonNullable<WorkspaceStatus['drift']>): string {
 }
 
 const toKeptVariableTables = ({ metadata, status: { keptVariables = [] } = {} }: Workspace): ViewTable[] =>
-  toTables({
-    id: 'kept',
-    title: 'Kept variables',
-    columns: ['Variable', 'Execution', 'Run', 'Since', 'Disputed by'],
-    rows: keptVariables.map(({ key, execution, run, since = '', disputedBy }) => ({
-      cells: [key, execution, run, since, disputedBy ?? ''],
-      tone: disputedBy === undefined ? undefined : 'warning',
-    })),
-    note: `Runs use these values until their undo, or until: ${formatReleaseCommand(metadata, keptVariables)}`,
-  });
+  keptVariables.length === 0
+    ? []
+    : toTables({
+        id: 'kept',
+        title: 'Kept variables',
+        columns: ['Variable', 'Execution', 'Run', 'Since', 'Disputed by'],
+        rows: keptVariables.map(({ key, execution, run, since = '', disputedBy }) => ({
+          cells: [key, execution, run, since, disputedBy ?? ''],
+          tone: disputedBy === undefined ? undefined : 'warning',
+        })),
+        note: `Runs use these values until their undo, or until: ${formatReleaseCommand(metadata, keptVariables)}`,
+      });
 
 function toDriftTables({ drift }: WorkspaceStatus): ViewTable[] {
   if (drift?.hasDrift !== true) return [];

@@ -281,6 +281,7 @@ groups:
           runbook_url: docs/operate/runbooks.md#droverplacementstuck
       - alert: DroverSourceStillPrimary
         expr: max(drover_placement_stuck{reason="SourceStillPrimary"}) > 0
+        for: 1m
         labels: { severity: critical }
         annotations:
           summary: A failover started from an incomplete copy, and its source is still primary

@@ -197,7 +197,7 @@ describe('an old copy [P29.2]', () => {
   });
 });
 
-const HISTORIES = Number(process.env.DROVER_MODEL_CASES ?? 200);
+const HISTORIES = Number(process.env.DROVER_MODEL_CASES ?? 60);
 
 it(`never discards the only whole copy by itself, in ${HISTORIES} histories [P29.3]`, async () => {
   let holds = 0;

@@ -23,7 +23,7 @@ import {
 } from '../facts.js';
 import { checkStoredClaims, isLossAccepted } from '../claims.js';
 import { describeMissingDestinations } from '../volsync.js';
-import { targetCopyOf } from '../../../api/placement/peer-copy.js';
+import { targetCopyOf } from '../../../api/placement/recorded-copy.js';
 
 export const GATES = {
   identifiersKnown: {

@@ -17,7 +17,8 @@ import { goDuration } from '../status/waits.js';
 import { isFailoverSkipped } from '../requests/request-gates.js';
 import { cleanupClusterOf } from '../../../api/placement/situation.js';
 import { findCopyOrigin, isCopySkipped } from '../requests/copy-gate.js';
-import { describePeerCopy, targetCopyOf, type PeerCopy } from '../../../api/placement/peer-copy.js';
+import { describePeerCopy, type PeerCopy } from '../../../api/placement/peer-copy.js';
+import { targetCopyOf } from '../../../api/placement/recorded-copy.js';
 
 /** The number of ended plans kept for the `progress` query. */
 const MAX_PAST = 10;

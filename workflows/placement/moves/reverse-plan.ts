@@ -7,6 +7,7 @@ import { vrgWorkOf } from '../facts.js';
 import { RECORDED_ANNOTATIONS, atStep, stepNameOf } from './plan.js';
 import { beginPlan, isDecisionGone, releaseClaims, enterStep, archivePlan, stepIndexOf } from './planning.js';
 import type { RunningPlan, PlacementIntent } from '../state.js';
+import type { RecordedPlan } from '../contract.js';
 
 const IN_PLACE_ACTIONS = {
   deploy: 'Deploy',
@@ -124,11 +125,17 @@ export async function reverseRelocate(placement: PlacementContext, intent: Place
   const { state, effects } = placement;
   const { running } = state;
   if (running === undefined) return;
-  const { home } = running.record;
+  const { home, startedAt, copy, volSync } = running.record;
   const now = effects.now();
+  // The source forgets its last sync when it is promoted again, but the peer keeps its copy (P29.1).
+  const isWhole = copy?.kind !== 'Incomplete' && volSync === undefined;
+  const before: RecordedPlan['before'] = {
+    ...running.record.before,
+    ...(isWhole && { copyOrigin: { cause: 'relocation', at: startedAt } }),
+  };
   const reversed: RunningPlan = {
     ...running,
-    record: { ...running.record, target: home, action: intent.action, generation: intent.generation },
+    record: { ...running.record, before, target: home, action: intent.action, generation: intent.generation },
   };
   state.settled = intent;
   state.handled = Math.max(state.handled, intent.generation);

@@ -1,16 +1,13 @@
 /** The part of F1 and R1 that asks whether the target's copy is usable (P29.2). Pure. */
-import {
-  assessPeerCopy,
-  copyOriginOf,
-  describePeerCopy,
-  withoutAge,
-} from '../../../api/placement/peer-copy.js';
+import { assessPeerCopy, describePeerCopy, withoutAge } from '../../../api/placement/peer-copy.js';
 import type { CopyEvidence, CopyOrigin, PeerCopy } from '../../../api/placement/peer-copy.js';
 import { parseRecordedPlan } from '../../../api/placement/recorded-plan.js';
 import { lastVrgOf, type PlacementObservation } from '../contract/observation.js';
 import { clusterAnswerOf, hasFinalSyncFlag, isVrgPrimary, isVrgReady } from '../facts.js';
 import type { PlacementIntent, PlacementState } from '../state.js';
-import type { PlacementRequestContext, RequestGateResult } from './request-gates.js';
+import { decidedOn } from '../moves/plan.js';
+import { copyOriginOf } from '../../../api/placement/recorded-copy.js';
+import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
 
 type Known = { state: PlacementState; obs: PlacementObservation | undefined };
 
@@ -58,6 +55,9 @@ function assessTargetCopy(
   // A target that is still primary has its own data. If that is incomplete, the plan that promoted it has said so.
   if (isVrgPrimary(clusterAnswerOf(obs, intent.to)))
     return running?.record.copy ?? { cluster: intent.to, kind: 'Current' };
+  // An application that has not started yet has written nothing.
+  const isFirstDeploy = running?.sequence === 'deploy' && running.record.before.phase === '';
+  if (isFirstDeploy && decidedOn(context).length === 0) return { cluster: intent.to, kind: 'Current' };
   const origin = findCopyOrigin(context, source);
   const { report, ...evidence } = collectEvidence(context, source, intent.to);
   const known = heldCopy?.generation === intent.generation ? heldCopy.copy : running?.record.copy;

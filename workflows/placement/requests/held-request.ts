@@ -1,8 +1,8 @@
 /** A request that waits for its gate or for the running plan (P9.3, P19.9, P29.2). */
 import type { PlacementContext } from '../context-types.js';
-import type { PlacementRequestContext, RequestGateResult } from './request-gates.js';
 import type { PlacementIntent, PlacementState } from '../state.js';
 import type { PlacementObservation } from '../contract/observation.js';
+import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
 
 export const buildRequestContext = (
   { state, effects }: PlacementContext,

@@ -1,5 +1,4 @@
 /** The gates that a request passes before its plan begins: F1, R1 and P8.1. Pure. */
-import type { PlacementObservation } from '../contract/observation.js';
 import {
   clusterAnswerOf,
   foundVrgOf,
@@ -21,37 +20,8 @@ import {
   findObsoleteDestinations,
   listClaims,
 } from '../volsync.js';
-import type { Desired } from '../../core/contract-entity.js';
-import type { PlacementDesired } from '../contract.js';
 import { checkFailoverCopy, checkRelocationCopy, describeUntestableCopy } from './copy-gate.js';
-import type { PeerCopy } from '../../../api/placement/peer-copy.js';
-
-export interface PlacementRequestContext {
-  state: PlacementState;
-  desired: Desired<PlacementDesired>;
-  obs: PlacementObservation;
-  retiring: boolean;
-  /** False while a history from before P29 is replayed. */
-  checksCopy: () => boolean;
-}
-
-/** Whether a request may begin (F1, R1, P8.1). */
-export type RequestGateResult =
-  | { ok: true; copy?: PeerCopy | undefined }
-  | {
-      ok: false;
-      reason: StuckReason;
-      cluster: string;
-      seen: string;
-      provision?: true;
-      /** The claims that a skip gives up. */
-      claims?: string[];
-      /** The user may skip this wait (P19.9). */ isSkippable?: true;
-      /** The request waits for this copy, which the user may skip too (P29.2). */
-      copy?: PeerCopy;
-      /** The result stands only if a fresh read of the source confirms it. */
-      asksSource?: true;
-    };
+import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
 
 /** The gate of a request: F1, R1, and P8.1 for a test. */
 export function checkRequestGate(

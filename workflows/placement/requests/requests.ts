@@ -8,8 +8,9 @@ import { otherClusterOf } from '../facts.js';
 import { stepNameOf } from '../moves/plan.js';
 import type { PlacementState, RunningPlan, PlacementIntent } from '../state.js';
 import type { PlacementSequenceName } from '../terms.js';
-import { checkRequestGate, type PlacementRequestContext, type RequestGateResult } from './request-gates.js';
+import { checkRequestGate } from './request-gates.js';
 import type { PeerCopy } from '../../../api/placement/peer-copy.js';
+import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
 
 export type PlacementRequestDecision =
   /** The request is already done or in progress. */

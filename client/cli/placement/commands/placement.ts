@@ -90,7 +90,7 @@ function addMoveCommand(
       'continue from an incomplete copy, and without the claims that the target cannot restore',
     );
   if (verb === 'failover')
-    command.option('--strict', 'watch, and exit with 1 if an application starts without all its data');
+    command.option('--strict', 'watch, and exit with code 1 on warnings of missing data');
   if (verb === 'test') command.argument('<cluster>', TARGET);
   addWatchOptions(command)
     .addOption(untilOption())

@@ -11,10 +11,11 @@ export function addTfReleaseVariables(tf: Command, perform: CommandRunner): void
       "A workspace keeps the variables that a DR plan has applied, until their undo. Release them to return to the workspace's own values. This starts no run, but the next one may destroy what the recovery has built.",
     )
     .argument('<workspace>', 'name of the workspace')
-    .option('--key <name>', 'release only this variable (repeatable)', (key: string, keys?: string[]) => [
-      ...(keys ?? []),
-      key,
-    ])
+    .option(
+      '--variable <name>',
+      'release only this variable (repeatable)',
+      (key: string, keys?: string[]) => [...(keys ?? []), key],
+    )
     .requiredOption('--reason <text>', 'why the values are no longer needed')
     .addOption(yesOption())
     .action((workspace: string, options: ReleaseVariablesOptions, self: Command) =>
@@ -24,7 +25,7 @@ export function addTfReleaseVariables(tf: Command, perform: CommandRunner): void
     );
   addExamples(command, [
     [
-      'tf release-variables site --key active --reason "failed back by hand"',
+      'tf release-variables site --variable active --reason "failed back by hand"',
       "return to the workspace's own value",
     ],
   ]);

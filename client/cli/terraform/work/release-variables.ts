@@ -10,7 +10,7 @@ import { confirmAndSubmitTfRequest } from '../request.js';
 
 /** Options of `drover tf release-variables`. */
 export interface ReleaseVariablesOptions {
-  key?: string[];
+  variable?: string[];
   reason: string;
   yes?: boolean;
 }
@@ -27,8 +27,8 @@ export async function releaseVariables(
   const { formatCommand, terminal } = context;
   const cluster = await context.openCluster();
   const read = (): Promise<Workspace> => getTf({ ...cluster, formatCommand }, 'Workspace', name);
-  const chosen = selectVariables(await read(), options.key);
-  const keys = options.key === undefined ? '' : `keys=${options.key.join(',')} `;
+  const chosen = selectVariables(await read(), options.variable);
+  const keys = options.variable === undefined ? '' : `keys=${options.variable.join(',')} `;
   await confirmAndSubmitTfRequest(
     context,
     cluster,
@@ -73,7 +73,7 @@ function selectVariables(
   const unknown = keys?.find((key) => !kept.some((one) => one.key === key));
   if (unknown !== undefined)
     throw new CliError(
-      `--key is ${JSON.stringify(unknown)}, but workspace "${name}" keeps only ${formatVariableNames(kept)}`,
+      `--variable is ${JSON.stringify(unknown)}, but workspace "${name}" keeps only ${formatVariableNames(kept)}`,
     );
   return kept.filter(({ key }) => keys?.includes(key) ?? true);
 }

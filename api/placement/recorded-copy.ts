@@ -1,0 +1,25 @@
+/** What a recorded plan says about the peer's copy (P29.1, P29.3). Pure. */
+import type { CopyOrigin, PeerCopy } from './peer-copy.js';
+import type { RecordedPlan } from './recorded-plan.js';
+
+/**
+ * @param plan the running plan, or else the last one
+ * @param primary the cluster whose peer is meant. A move replaces no copy until it has left its source.
+ */
+export function copyOriginOf(plan: RecordedPlan | undefined, primary: string): CopyOrigin | undefined {
+  if (plan === undefined || plan.done === 'Dropped') return plan?.before.copyOrigin;
+  const { sequence, home, target, startedAt: at } = plan;
+  if (sequence === 'test') return { cause: 'test' };
+  const demotedAt = plan.demotedAt ?? (plan.done && at);
+  if (sequence === 'revert') return { cause: 'test', at: demotedAt };
+  if (sequence === 'failoverHome') return { cause: 'failover', at: demotedAt };
+  // The record of an adoption names the last action, but has moved nothing.
+  if (target !== primary || home === target) return plan.before.copyOrigin;
+  if (sequence === 'failover' || sequence === 'promote') return { cause: 'failover', at };
+  // The source of a relocation keeps its volumes, but VolSync restores only from a snapshot, which needs a sync.
+  return { cause: plan.volSync ? 'relocation with VolSync' : 'relocation', at };
+}
+
+/** The copy that a plan moves to. A reversal carries the copy of the plan that it reverses, which is its source's. */
+export const targetCopyOf = (plan: RecordedPlan | undefined): PeerCopy | undefined =>
+  plan?.copy?.cluster === plan?.target ? plan?.copy : undefined;
