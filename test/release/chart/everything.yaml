@@ -4425,6 +4425,17 @@ spec:
       for: 1m
       labels:
         severity: critical
+    - alert: DroverSourceStillPrimary
+      annotations:
+        description: '{{ $value }} of the applications run on incomplete data. The old
+          primary has the only whole copy.'
+        runbook_url: docs/operate/runbooks.md#droversourcestillprimary
+        summary: A failover started from an incomplete copy, and its source is still
+          primary
+      expr: max(drover_placement_stuck{reason="SourceStillPrimary"}) > 0
+      for: 1m
+      labels:
+        severity: critical
     - alert: DroverVolumeSyncLate
       annotations:
         description: The last sync is at least three intervals old. A failover would
