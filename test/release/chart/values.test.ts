@@ -57,7 +57,7 @@ describe('the chart', () => {
   it('leaves user and group IDs to OpenShift, and allows its DNS', async () => {
     const render = async (...more: string[]) =>
       (await helm.run(['template', 'drover', CHART, '--values', EVERYTHING_VALUES, ...more])).stdout;
-    const fixedIds = /^\s*(runAsUser|runAsGroup|fsGroup):/m;
+    const fixedIds = /^\s*(runAsUser|runAsGroup|fsGroup): \d/m;
     expect(await render()).toMatch(fixedIds);
     const onOpenShift = await render('--api-versions', 'security.openshift.io/v1');
     expect(onOpenShift).toContain('openshift-dns');

@@ -34,10 +34,10 @@ beforeAll(async () => {
   await restartApiServer();
   stack = await openStack('keycloak');
   site = await startConsole(servers.kubeconfig, { port, 'sign-in': 'oidc', ...keycloak.flags });
-  await stack.create({
+  await stack.kube.create({
     apiVersion: `${RBAC}/v1`,
-    kind: 'RoleBinding',
-    metadata: { namespace: stack.namespace, name: 'on-call' },
+    kind: 'ClusterRoleBinding',
+    metadata: { name: stack.namespace },
     roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: 'drover-operator' },
     subjects: [{ kind: 'User', name: `oidc:${USER.name}` }],
   });
