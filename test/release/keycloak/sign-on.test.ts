@@ -74,7 +74,7 @@ it('signs in, stays live on rotated refresh tokens, and ends when Keycloak revok
 
   await keycloak.endSessions();
   await see(page, 'The identity provider has ended or revoked your session.');
-  expect(site.log()).toMatch(/refused a refresh token.*invalid_grant/);
+  expect(site.log()).toMatch(/invalid_grant.*refused a refresh token/);
 });
 
 it('revokes the refresh token at a sign-out [O10.14]', async () => {
