@@ -6,7 +6,7 @@ import { RAMEN_ANNOTATIONS, vrgWorkName } from '../../api/placement/names.js';
 import type { DRCluster, DRPlacementControl, DRPolicy } from '../../api/placement/types.js';
 import type { ApplicationDestination } from '../../api/placement/validate.js';
 import type { PlacementSite } from '../../workflows/placement/contract/activities.js';
-import { findApplicationDestination, type ApplicationSet } from './application-sets.js';
+import { findApplicationDestination } from './application-sets.js';
 import { drpcObjectNames, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
 import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
 
@@ -63,11 +63,9 @@ export async function readDrpcContext(
 export async function readApplicationDestination(
   hub: PlacementHubClient,
   { metadata, spec }: DRPlacementControl,
+  mayRecall = false,
 ): Promise<ApplicationDestination | undefined> {
-  const sets = await hub.list<ApplicationSet>(
-    { apiVersion: 'argoproj.io/v1alpha1', kind: 'ApplicationSet' },
-    { namespace: metadata.namespace ?? '' },
-  );
+  const sets = await hub.applicationSets(metadata.namespace ?? '', mayRecall);
   return findApplicationDestination(sets, spec.placementRef.name ?? '');
 }
 

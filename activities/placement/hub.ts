@@ -37,6 +37,7 @@ import {
   type PlacementRule,
   type UserPlacement,
 } from '../../api/placement/placement-rule.js';
+import type { ApplicationSet } from './application-sets.js';
 
 type SettingsConfigMap = { data?: Record<string, string> };
 
@@ -69,6 +70,8 @@ export interface PlacementHubClient {
   view(cluster: string, name: string): Promise<ManagedClusterView | undefined>;
   /** The number of all views on a cluster, up to a few seconds ago. */
   countViews(cluster: string): Promise<number>;
+  /** With `mayRecall`, the list may be two seconds old. Otherwise each request of a crowd would list all the others' sets. */
+  applicationSets(namespace: string, mayRecall: boolean): Promise<ApplicationSet[]>;
   /** Lists a cluster's ManifestWorks that have the MaintenanceMode label. */
   modeWorks(cluster: string): Promise<ManifestWork[]>;
   /** Returns whether Ramen's hub operator holds its Lease, and when it last renewed it (P1.4). */
@@ -237,6 +240,12 @@ export function createPlacementHubClient(
         );
         return (page?.items.length ?? 0) + (page?.metadata.remainingItemCount ?? 0);
       }),
+    applicationSets(namespace, mayRecallSets) {
+      const key = `ApplicationSet/${namespace}`;
+      const type = { apiVersion: 'argoproj.io/v1alpha1', kind: 'ApplicationSet' };
+      const read = (): Promise<ApplicationSet[]> => deps.share(key, () => common.list(type, { namespace }));
+      return deps.recent({ key, read, mayRecall: mayRecallSets, isCacheable: () => mayRecallSets });
+    },
     modeWorks: (cluster) =>
       deps.share(`modes/${cluster}`, () =>
         common.list<ManifestWork>(

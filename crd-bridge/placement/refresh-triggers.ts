@@ -43,11 +43,10 @@ import { drpcStatusSequence } from './control-status.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { placementDigestOf, enqueueWhenRamenStops } from './ramen-entity.js';
 import { isPlacementRule, type PlacementRule } from '../../api/placement/placement-rule.js';
-import { hasNewRequest, isFailingOver, isHubCrowded, progressOf } from './urgency.js';
+import { hasNewRequest, progressOf } from './urgency.js';
 import { getCachedPlacement } from './cached-placement.js';
 import { claimKeyOf, volSyncClaimsOf } from '../../api/placement/volsync.js';
 import { idleViewSeconds, SLOW_VIEW_SECONDS } from '../../api/placement/crowd.js';
-import { evaluateVrgProtection } from '../../api/placement/protected.js';
 
 /** A view that has been missing for this long is not being recreated. */
 const VIEW_GONE_MS = 5000;
@@ -258,22 +257,10 @@ function viewRefreshTrigger({ controls, views }: PlacementCaches): WatchHandler 
         const isLate = Date.now() - askedAt > LATE_ANSWER_MS && !(control && hasNewRequest(control));
         if (digest === undefined || (digests.get(key) === digest && !isLate)) return;
         digests.set(key, digest);
-        if (!(control && isOnlyRestoring(control, object) && isHubCrowded({ controls }))) queue.add(owner);
+        queue.add(owner);
       });
     },
   };
-}
-
-/** A promotion that is neither Ready nor failing is not worth a turn. The next poll reports it (P11.6). */
-function isOnlyRestoring(control: DRPlacementControl, view: ManagedClusterView): boolean {
-  const vrg = vrgInView(view);
-  return (
-    isFailingOver(control) &&
-    view.metadata.namespace === control.spec.failoverCluster &&
-    vrg?.spec.replicationState === 'primary' &&
-    evaluateVrgProtection(vrg, { isAsync: false }).reason !== 'Error' &&
-    (vrg.status?.state !== 'Primary' || vrg.status.observedGeneration !== vrg.metadata.generation)
-  );
 }
 
 /** Whether an idle view asks far more of its agent than its share, as it does after its cluster has grown (P3.6). */

@@ -21,12 +21,32 @@ const PLAN = {
 function openHub() {
   const controls = new Map<string, DRPlacementControl>();
   const silent = new Set<string>();
+  /** The state that the views of west show after a promotion. */
+  const west: { state?: string } = {};
+  const vrgOf = (state?: string) => ({
+    kind: 'VolumeReplicationGroup',
+    metadata: { name: 'a' },
+    spec: { replicationState: 'primary' },
+    status: { state },
+  });
   const running = new Map<string, { end: (end: object) => void; fail: (error: Error) => void }>();
   const [begun, signalled]: [string[], string[]] = [[], []];
   const turns = createPlacementTurns({
     caches: {
       controls: { list: () => [...controls.values()], get: (_: string, name: string) => controls.get(name) },
-      views: { get: (cluster: string) => (silent.has(cluster) ? { metadata: {} } : undefined) },
+      works: { get: () => west.state && { spec: { workload: { manifests: [vrgOf()] } } } },
+      views: {
+        get: (cluster: string) =>
+          silent.has(cluster)
+            ? { metadata: {} }
+            : west.state && {
+                metadata: {},
+                status: {
+                  conditions: [{ type: 'Processing', status: 'True', reason: 'GetResourceProcessing' }],
+                  result: vrgOf(west.state),
+                },
+              },
+      },
     },
     runTurn: ({ metadata }: DRPlacementControl) =>
       new Promise((end, fail) => (begun.push(metadata.name), running.set(metadata.name, { end, fail }))),
@@ -67,7 +87,7 @@ function openHub() {
   }
   const addMany = (length: number, options = {}) => Array.from({ length }, (_, n) => add(`a${n}`, options));
   const begunAfter = async (ms: number) => (await vi.advanceTimersByTimeAsync(ms), begun.splice(0));
-  return { controls, silent, running, signalled, delivered, reconcile, add, addMany, begunAfter };
+  return { west, controls, silent, running, signalled, delivered, reconcile, add, addMany, begunAfter };
 }
 
 it('only signals while few placements move [P11.4]', async () => {
@@ -78,7 +98,7 @@ it('only signals while few placements move [P11.4]', async () => {
 });
 
 it('orders by need and priority, and finishes before it begins more [P11.4]', async () => {
-  const { add, addMany, begunAfter, running } = openHub();
+  const { add, addMany, begunAfter, running, controls } = openHub();
   addMany(12);
   expect(await begunAfter(0)).toHaveLength(12);
   add('cleanup', { step: 'F8', priority: '99' });
@@ -91,7 +111,9 @@ it('orders by need and priority, and finishes before it begins more [P11.4]', as
     running.get(`a${n}`)?.end({});
     order.push(...(await begunAfter(1)));
   }
-  expect(order).toEqual(['10', 'ready', '0', '-1', 'test', 'cleanup']);
+  expect(order).toEqual(['10', 'ready', '0', '-1', 'test']);
+  for (let n = 0; n < 7; n += 1) controls.delete(`a${n}`);
+  expect(await begunAfter(300)).toEqual(['cleanup']);
 });
 
 it('gives a cleanup one of five turns after two minutes [P11.4]', async () => {
@@ -110,6 +132,22 @@ it('takes over the poll of a workflow, and signals one that cannot take a turn [
   running.get('a0')?.end({ pollMs: 30_000 });
   running.get('a1')?.fail(new Error('unknown update'));
   expect([await begunAfter(29_000), signalled, await begunAfter(1010)]).toEqual([[], ['a1'], ['a0']]);
+});
+
+it('spends no turn on a restore in progress until its poll is due [P11.6]', async () => {
+  const { add, addMany, begunAfter, running, west } = openHub();
+  addMany(12, { step: 'F5' });
+  await begunAfter(0);
+  for (const name of ['a0', 'a1']) running.get(name)?.end({ pollMs: 30_000 });
+  await begunAfter(1);
+  west.state = 'Secondary';
+  for (const name of ['a0', 'a1']) add(name, { step: 'F5' });
+  expect(await begunAfter(1000)).toEqual([]);
+  west.state = 'Primary';
+  add('a0', { step: 'F5' });
+  expect(await begunAfter(1)).toEqual(['a0']);
+  west.state = 'Secondary';
+  expect(await begunAfter(30_000)).toEqual(['a1']);
 });
 
 it('lets a silent view agent delay no other cluster [P11.4]', async () => {

@@ -13,7 +13,15 @@ import type { PlacementTurn, PlacementTurnEnd } from '../../workflows/placement/
 import { getCachedObject, type WatchHandler } from '../core/controller.js';
 import { keyOf } from '../core/object-ref.js';
 import type { PlacementCaches } from './caches.js';
-import { hasNewRequest, isFailingOver, isHubCrowded, rankOf } from './urgency.js';
+import {
+  hasNewRequest,
+  isEvacuating,
+  isFailingOver,
+  isHubCrowded,
+  isOnlyRestoring,
+  isUpkeep,
+  rankOf,
+} from './urgency.js';
 
 /** Well below a worker's 40 slots, which DR plans need too. */
 const MAX_TURNS = 12;
@@ -24,7 +32,7 @@ const PATIENCE = { ms: 120_000, every: 5 };
 const TICK_MS = 250;
 
 export interface TurnDeps {
-  caches: Pick<PlacementCaches, 'controls' | 'views'>;
+  caches: Pick<PlacementCaches, 'controls' | 'views' | 'works'>;
   /** Resolves when the workflow waits again. Rejects if it is of an earlier release, has ended, or takes too long. */
   runTurn: (control: DRPlacementControl, turn: PlacementTurn) => Promise<PlacementTurnEnd>;
 }
@@ -70,6 +78,11 @@ export function createPlacementTurns({ caches, runTurn }: TurnDeps): PlacementTu
     if (waiting.size === 1 || running.size < MAX_TURNS) schedule(0);
   }
 
+  function poll(key: string): void {
+    polls.delete(key);
+    wake(key);
+  }
+
   function giveTurns(): void {
     // A bridge that has just started also begins with the most urgent.
     for (const control of caches.controls.list().filter(needsAdmission))
@@ -77,13 +90,18 @@ export function createPlacementTurns({ caches, runTurn }: TurnDeps): PlacementTu
     for (const key of admitted.keys()) if (!getCachedObject(caches.controls, key)) admitted.delete(key);
     const isCrowded = waiting.size + running.size >= CROWD_SIZE || isHubCrowded(caches);
     const unanswered = [...running].flatMap(([key, turn]) => findAwaitedAgent(caches, key, turn) ?? []);
+    const isOverdue = ({ since }: { since: number }): boolean => Date.now() - since >= PATIENCE.ms;
     const line = listInOrder(caches, waiting).filter(
       ({ key, control }) => !running.has(key) && !needsBusyAgent(control, unanswered),
     );
-    while (line.length > 0 && running.size - unanswered.length < MAX_TURNS) {
+    const holdsUpkeep = isEvacuating(caches);
+    while (running.size - unanswered.length < MAX_TURNS) {
+      const [first] = line;
+      // A free turn does not mean a free CPU, because most failovers are waiting for their clusters.
+      const isHeld = first === undefined || (holdsUpkeep && isUpkeep(first.control));
+      const overdue = turnsGiven % PATIENCE.every === PATIENCE.every - 1 ? line.findLastIndex(isOverdue) : -1;
+      if (isHeld && overdue < 0 && !(first && isOverdue(first) && running.size === 0)) break;
       turnsGiven += 1;
-      const isOverdue = ({ since }: { since: number }): boolean => Date.now() - since >= PATIENCE.ms;
-      const overdue = turnsGiven % PATIENCE.every === 0 ? line.findLastIndex(isOverdue) : -1;
       for (const { control } of line.splice(Math.max(overdue, 0), 1)) begin(control, isCrowded);
     }
     if (waiting.size > 0) schedule(TICK_MS);
@@ -93,6 +111,8 @@ export function createPlacementTurns({ caches, runTurn }: TurnDeps): PlacementTu
     const key = keyOf(control);
     const isRequest = needsAdmission(control);
     waiting.delete(key);
+    // The poll reports the progress of a restore.
+    if (polls.has(key) && isOnlyRestoring(caches, control)) return;
     clearTimeout(polls.get(key));
     polls.delete(key);
     if (isRequest) admitted.set(key, control.metadata.generation);
@@ -113,7 +133,7 @@ export function createPlacementTurns({ caches, runTurn }: TurnDeps): PlacementTu
           send.request(key);
         });
       const { pollMs } = await runTurn(control, { refresh: !isRequest });
-      if (pollMs !== undefined) polls.set(key, setTimeout(() => wake(key), pollMs).unref());
+      if (pollMs !== undefined) polls.set(key, setTimeout(() => poll(key), pollMs).unref());
     } catch {
       // A signal is durable, and the workflow then polls by itself.
       send.refresh(key);

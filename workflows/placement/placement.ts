@@ -50,6 +50,7 @@ import type { PlacementState } from './state.js';
 import { upgradePlacementMessages } from './legacy/upgrade-messages.js';
 import { validatePlacementManualRequest } from './requests/manual-requests.js';
 import { listenForTurns, type PlacementTurns } from './turns.js';
+import { hasJustPromoted } from './moves/short-path.js';
 
 /** The state that one workflow run passes to the next. */
 export interface PlacementCarried {
@@ -273,7 +274,7 @@ function createEffects(
       return reporter.release();
     },
     async wait(ms) {
-      flush();
+      if (!(turns.isOpen() && ms !== undefined && hasJustPromoted(getPlacement()))) flush();
       isWaiting = true;
       await entity.waitForChange(turns.beginWait(ms), () => manualRequests.length > 0);
       turns.endWait();

@@ -13,6 +13,8 @@ export interface PlacementTurns {
   /** Call it before a wait. Returns the time for the workflow's own timer. */
   beginWait: (ms: number | undefined) => number | undefined;
   endWait: () => void;
+  /** Whether the bridge is waiting for a turn to end. */
+  isOpen: () => boolean;
   /** An activity that keeps failing holds no turn, and neither does a workflow run that is about to end. */
   setIdle: (isIdle: boolean) => void;
 }
@@ -41,6 +43,7 @@ export function listenForTurns(
     endWait() {
       wait = undefined;
     },
+    isOpen: () => open > 0,
     setIdle(value) {
       isIdle = value;
     },

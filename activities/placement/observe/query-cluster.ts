@@ -72,7 +72,10 @@ async function readView(query: ClusterQuery): Promise<ClusterReading> {
       pendingView: renewed && viewState(renewed) === 'processing' ? renewed.metadata.uid : undefined,
     };
   }
-  const isFast = pace !== 'slow' && isStillAwaited(query, toClusterAnswer(managed, found, reading));
+  const shown = toClusterAnswer(managed, found, reading);
+  // The first read after a promotion shows it only if the agent has just answered.
+  if (task.mayRecall && isPromoted(shown) && isTarget(query)) hub.viewBudget.noteAnswer(cluster);
+  const isFast = pace !== 'slow' && isStillAwaited(query, shown);
   const current = await reconcileView(hub, await buildPacedView(query, isFast, found), found);
   return { answer: toClusterAnswer(managed, current, reading), vrg: vrgInView(current) };
 }
@@ -88,10 +91,15 @@ const showsAwaitedSecondary = (answer: ClusterAnswer): boolean =>
 const isPromoted = (answer: ClusterAnswer): boolean =>
   answer.kind === 'Found' && answer.fresh && answer.vrg.state === 'Primary';
 
+const isTarget = ({ task, cluster }: ClusterQuery): boolean =>
+  task.authority.desired.spec.failoverCluster === cluster;
+
 function isStillAwaited(query: ClusterQuery, answer: ClusterAnswer): boolean {
   const { task, cluster } = query;
   if (task.pace === 'untilProtected') return !isCrowded(query) && awaitsProtection(answer);
-  return !(task.slowedOnceReady === cluster && isPromoted(answer) && isCrowded(query));
+  // A failover waits for its source only after it has demoted it.
+  const isSource = task.authority.desired.spec.action === 'Failover' && !isTarget(query);
+  return !((task.slowedOnceReady === cluster || isSource) && isPromoted(answer) && isCrowded(query));
 }
 
 async function renewView(query: ClusterQuery, isFast: boolean): Promise<ManagedClusterView | undefined> {

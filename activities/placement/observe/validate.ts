@@ -55,7 +55,7 @@ export async function validateDrpcOnHub(
       ? []
       : readNeighbors(hub, drpc, names.vrgNamespace),
     readOpsNamespace(hub),
-    readApplicationDestination(hub, drpc),
+    readApplicationDestination(hub, drpc, deployed && hub.viewBudget.isCrowded(scene.clusters)),
   ]);
   const findings = validateDrpcSpec(drpc, {
     isDeployed: deployed,

@@ -14,7 +14,7 @@ const FORGET_MS = 90_000;
 const TOLERANCE = 4;
 
 /** For so long, a request counts toward a crowd, an answer shows that the agent is alive, and a count of views holds. */
-const RECENT_MS = { request: 30_000, answer: 5000, count: 10_000 };
+const RECENT_MS = { request: 30_000, answer: 15_000, count: 10_000 };
 
 export interface ViewBudget {
   /** Notes whether a view is awaited, and returns the interval that it should have. */

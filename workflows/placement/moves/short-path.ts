@@ -66,3 +66,9 @@ export function findTrustedTarget({ state, effects, obs }: PlacementContext): st
     obs?.hub.policy?.isMetro === false;
   return isPlain ? failoverCluster : undefined;
 }
+
+/** In a crowd, the next turn reports the promotion together with its result. */
+export const hasJustPromoted = (placement: PlacementContext | undefined): boolean =>
+  placement?.state.running !== undefined &&
+  outlineOf(stepNameOf(placement.state.running)).failsOver === 'promote' &&
+  placement.waiting === undefined;
