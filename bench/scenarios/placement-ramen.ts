@@ -87,7 +87,7 @@ async function measure(contest: Contest): Promise<Figure[]> {
   const { bench, many } = contest;
   const step = <T>(text: string, work: () => Promise<T>): Promise<T> =>
     withProgressStep(bench.progress, text, work);
-  await step('settling', () => sleep(bench.size('seconds') * 1000));
+  await step('settling', () => Promise.all([waitForSyncs(contest), sleep(bench.size('seconds') * 1000)]));
   const figures = await step('at rest', () => measureRest(contest));
   const hasLiveCase = bench.size('cases') > 1;
   if (hasLiveCase)
@@ -143,10 +143,15 @@ async function measureSingles({ failovers, few }: Contest): Promise<Figure[]> {
   ];
 }
 
+async function waitForSyncs({ hub, few, many }: Contest): Promise<void> {
+  for (const name of [...few, ...many])
+    await hub.controls.until(name, ({ status }) => status?.lastGroupSyncTime !== undefined);
+}
+
 /** Kills a cluster once its applications have synced, and waits until the hub has noticed. */
-async function loseSite({ bench, hub, many }: Contest, name: 'east' | 'west'): Promise<void> {
-  for (const each of many)
-    await hub.controls.until(each, ({ status }) => status?.lastGroupSyncTime !== undefined);
+async function loseSite(contest: Contest, name: 'east' | 'west'): Promise<void> {
+  const { bench, hub } = contest;
+  await waitForSyncs(contest);
   await hub.embedded.killSite(name);
   const key = { ...SIM_KINDS.managedCluster, name };
   while (isManagedClusterAvailable(await bench.system.kube.get<ManagedCluster>(key))) await sleep(1000);

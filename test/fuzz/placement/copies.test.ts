@@ -139,6 +139,23 @@ describe('a failover that went on from an incomplete copy [P29.3]', () => {
     expect(summarizePlacement(driver.world)).toEqual(healthyOn('east'));
   });
 
+  it('releases it if it then reports a sync that had completed unseen', async () => {
+    const driver = await duringResync();
+    const { world } = driver;
+    const { view } = world.clusters.west;
+    world.isLinkDown = false;
+    for (let n = 0; n < 5; n += 1) tick(world);
+    Object.assign(world.clusters.west, { alive: false, view });
+    world.now += 5000;
+    driver.setSpec(failoverSpec('east'));
+    await reconcileFor(driver);
+    expect(stuckOf(driver)).toBe('F8 SourceStillPrimary');
+    world.clusters.west.alive = true;
+    await runUntilStable(driver);
+    expect(summarizePlacement(world)).toEqual(healthyOn('east'));
+    expect(world.overwritten).toEqual([]);
+  });
+
   it('fails back to the whole copy without a wait', async () => {
     const driver = await failedBackFromDeadWest();
     driver.setSpec(failoverSpec('west'));

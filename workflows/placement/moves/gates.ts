@@ -24,6 +24,7 @@ import {
 import { checkStoredClaims, isLossAccepted } from '../claims.js';
 import { describeMissingDestinations } from '../volsync.js';
 import { targetCopyOf } from '../../../api/placement/recorded-copy.js';
+import { assessPeerCopy } from '../../../api/placement/peer-copy.js';
 
 export const GATES = {
   identifiersKnown: {
@@ -52,7 +53,7 @@ export const GATES = {
   },
   wholeCopyIsSpare: {
     description: 'if {target} started from an incomplete copy, that loss is accepted (P29.3)',
-    reads: [],
+    reads: ['old'],
     freshReads: [],
     appliesTo: ({ record }) => targetCopyOf(record)?.kind === 'Incomplete',
     evaluate: (context) => {
@@ -62,6 +63,7 @@ export const GATES = {
       const { replicationState, action } = vrgWorkOf(obs, old) ?? {};
       const isDemoted = replicationState === 'secondary' && action === 'Failover';
       if (isDemoted || isSkipped(context, 'F8') || isLossAccepted(state, plan.record.generation)) return OK;
+      if (hadSyncedBeforePlan(context)) return OK;
       const seen = `${old} is still primary, because its demotion would overwrite the only whole copy`;
       return { ok: false, reason: 'SourceStillPrimary', cluster: old, seen };
     },
@@ -149,4 +151,20 @@ function checkTargetHasClaims(context: PlacementCheckContext): PlacementCheckRes
     foundVrgOf(obs, target)?.vrg.hasNoClaims === true && obs.hub.decision.retained.includes(old);
   if (!isAtRisk || isSkipped(context, 'F9')) return OK;
   return { ok: false, reason: 'NoClaimsProtected', cluster: old, seen: describeNoClaims(obs, target) };
+}
+
+/** The plan may have begun with an old view of a source that was too busy to answer, or down. */
+function hadSyncedBeforePlan({ plan, obs }: PlacementCheckContext): boolean {
+  const { home, target, before, startedAt } = plan.record;
+  const vrg = foundVrgOf(obs, home)?.vrg;
+  if (plan.sequence !== 'failover' || vrg?.replicationState !== 'primary') return false;
+  const copy = assessPeerCopy({
+    cluster: target,
+    intervalMs: 0,
+    report: { hasClaims: true, lastSync: vrg.lastGroupSyncTime },
+    answeredAt: Date.parse(obs.at),
+    origin: before.copyOrigin,
+  });
+  // VolSync keeps syncing after the target has restored its snapshots.
+  return copy.kind === 'Current' && Date.parse(copy.lastSync ?? '') < Date.parse(startedAt);
 }
