@@ -43,12 +43,17 @@ export const lacksData = (risk: CopyRisk | undefined): boolean =>
 export function describeMoveRisk(
   { kind, message }: CopyRisk,
   { action, dryRun }: { action?: PlacementAction; dryRun: boolean },
+  control: DRPlacementControl,
 ): string {
   if (kind === 'Unknown') return message;
   if (dryRun) return `${message}; the test waits`;
   if (action === 'Relocate') return `${message}; the relocation waits, and the application keeps running`;
   if (kind === 'NoClaims') return `${message}; it starts there without data`;
-  return kind === 'Incomplete'
-    ? `${message}; the failover waits while the primary is healthy, and a relocation would lose nothing`
-    : message;
+  if (kind !== 'Incomplete') return message;
+  const plan = recordedPlanOf(control);
+  if (plan !== undefined && findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary')
+    return `${plan.home} has the only whole copy; failing back to it discards what has been written on ${plan.target}`;
+  return plan?.sequence === 'failover' && plan.done === undefined
+    ? `${message}; the failover waits, or keeps both clusters primary until you accept the loss or return to ${plan.target}`
+    : `${message}; the failover waits while the primary is healthy, and a relocation would lose nothing`;
 }

@@ -65,15 +65,17 @@ export function buildLossAcceptance(
     [PLACEMENT_ANNOTATIONS.resolve]: `accept-loss/${generation}`,
   });
   const { generation = 0 } = control.metadata;
-  if (!requestsMove(control.spec, move)) return accept(generation + 1);
   const keepsSource = findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary';
-  if (!keepsSource && moveStateOf(control, move, 'Available').kind !== 'moving') return undefined;
   const plan = recordedPlanOf(control);
   const isRunning =
     plan?.done === undefined &&
     plan?.target === move.cluster &&
     plan.action === move.action &&
     plan.dryRun === move.dryRun;
+  // The plan keeps its generation, also if the spec has been edited since.
+  if (isRunning && keepsSource) return accept(plan.generation);
+  if (!requestsMove(control.spec, move)) return accept(generation + 1);
+  if (!keepsSource && moveStateOf(control, move, 'Available').kind !== 'moving') return undefined;
   return accept(isRunning ? plan.generation : generation);
 }
 
@@ -172,7 +174,7 @@ export function checkCanMoveBack(control: DRPlacementControl, forward: Placement
 /** Why a move is doubtful in advance. */
 export function describeDoubt(control: DRPlacementControl, move: PlacementMove): string | undefined {
   const risk = findCopyRisk(control);
-  if (risk !== undefined && risk.kind !== 'Unknown') return describeMoveRisk(risk, move);
+  if (risk !== undefined && risk.kind !== 'Unknown') return describeMoveRisk(risk, move, control);
   const unmet = ['PeerReady', 'Protected']
     .map((type) => findRamenCondition(control, type))
     .find((condition) => condition?.status !== 'True');

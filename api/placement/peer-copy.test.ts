@@ -22,7 +22,11 @@ it.each([
   ['a sync after a test', { ...synced(5), origin: { cause: 'test', at: ago(10) } }, 'Current'],
   ['a running test', { ...synced(0), origin: { cause: 'test' } }, 'Incomplete'],
   ['a recent relocation', { ...unsynced, origin: { cause: 'relocation', at: ago(10) } }, 'Current'],
-  ['no sync long after a relocation', { ...unsynced, origin: { cause: 'relocation', at: ago(600) } }, 'Old'],
+  [
+    'no sync long after a relocation',
+    { ...unsynced, origin: { cause: 'relocation', at: ago(600) } },
+    'Incomplete',
+  ],
 ])('assesses %s [P29.1]', (_, evidence, kind) => {
   const all = { cluster: 'west', intervalMs: 60_000, answeredAt: NOW, origin: undefined, ...evidence };
   expect(assessPeerCopy(all as CopyEvidence).kind).toBe(kind);

@@ -44,9 +44,11 @@ export function assessPeerCopy({ cluster, intervalMs, report, answeredAt, origin
   if (answeredAt === undefined) return { cluster, kind: 'Unknown', lastSync };
   const ageMs = answeredAt - Date.parse(lastSync);
   if (ageMs < -MAX_SKEW_MS) return { cluster, kind: 'Unknown', lastSync, isInFuture: true };
-  return intervalMs > 0 && ageMs > OLD_AFTER_INTERVALS * intervalMs
-    ? { cluster, kind: 'Old', lastSync, ageMs: Math.round(ageMs / 1000) * 1000 }
-    : { cluster, kind: 'Current', lastSync };
+  if (intervalMs === 0 || ageMs <= OLD_AFTER_INTERVALS * intervalMs)
+    return { cluster, kind: 'Current', lastSync };
+  // The relocation no longer explains the lack of a sync, and a claim that was added since has no copy.
+  if (report.lastSync === undefined) return { cluster, kind: 'Incomplete', cause: 'relocation' };
+  return { cluster, kind: 'Old', lastSync, ageMs: Math.round(ageMs / 1000) * 1000 };
 }
 
 function findLastWholeSync(reported: string | undefined, origin: CopyOrigin | undefined): string | undefined {

@@ -204,7 +204,12 @@ describe('on faulty clusters', LONG_TIMEOUT, () => {
         (decided) => decided.join() === 'east,(west)',
       );
     await env.restartKilled();
-    for (const app of apps) await app.waitUntilIdleOn('east');
+    for (const app of apps) {
+      // Only west has what was written there.
+      await app.waitForCondition('Stuck', 'SourceStillPrimary');
+      await app.annotate('resolve', `accept-loss/${(await app.until(() => true)).metadata.generation}`);
+      await app.waitUntilIdleOn('east');
+    }
     expect(await workloads()).toEqual(running);
     await Promise.all(apps.map((app) => app.remove()));
   });

@@ -59,6 +59,7 @@ export const PATCHES = {
   'placement-short-failover': ['0.3.0', 'A failover combines the writes of several steps.'],
   'placement-keeps-abandoned': ['0.3.0', 'A deletion remembers the clusters that it has abandoned.'],
   'placement-checks-copy': ['0.4.0', "A move waits for the peer's copy, and keeps the only whole one."],
+  'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
 
   // Hub migration
   'migration-reports-every-block': ['0.2.0', 'Every change in why a send fails is reported.'],

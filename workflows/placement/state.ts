@@ -170,7 +170,7 @@ export interface PlacementState {
   /** Clusters that the user has abandoned (P12.3). */
   abandoned: string[];
   /** The old primary that the user abandoned during the cleanup of this plan (P12.3). */
-  abandonedInCleanup?: { plan: number; cluster: string };
+  abandonedInCleanup?: { plan: number; cluster: string; mayBeDetached?: true };
   /** IDs of the most recently received manual requests, used to ignore duplicates. */
   heard?: string[];
   /** When Ramen had last renewed its Lease, as of the adoption. */

@@ -115,6 +115,27 @@ it('cleans up an abandoned old primary when it returns [P12.3]', async () => {
   expect(summarizePlacement(world)).toEqual(healthyOn('west'));
 });
 
+it('repairs nothing on an abandoned cluster that is detached [P12.3]', async () => {
+  const driver = await driverAfter();
+  const { world } = driver;
+  world.clusters.east.alive = false;
+  driver.setSpec(failoverSpec('west'));
+  await driver.until('F8', () => driver.step() === 'F8');
+  await driver.reconcile();
+  driver.words.push({
+    verb: 'abandon',
+    what: 'east',
+    id: 'a',
+    at: new Date(world.now).toISOString(),
+    seal: '',
+  });
+  await runUntilStable(driver);
+  delete world.works.east;
+  for (let n = 0; n < 20; n += 1) await driver.reconcile();
+  expect(world.works.east).toBeUndefined();
+  expect(driver.placement.state.stuck).toBeUndefined();
+});
+
 interface Case {
   spec?: PartialPlacementSpec;
   unreachable?: ModelClusterName[];

@@ -164,6 +164,25 @@ describe('a failover that went on from an incomplete copy [P29.3]', () => {
     expect(driver.world.overwritten).toEqual([]);
   });
 
+  it('keeps the new primary if a failover is reversed after the application has run there', async () => {
+    const driver = await driverAfter();
+    const { world } = driver;
+    world.clusters.east.alive = false;
+    driver.setSpec(failoverSpec('west'));
+    await reconcileFor(driver);
+    driver.setSpec(failoverSpec('east'));
+    await reconcileFor(driver, 5);
+    world.clusters.east.alive = true;
+    await reconcileFor(driver);
+    expect(stuckOf(driver)).toBe('F8 SourceStillPrimary');
+    expect(driver.events.join('\n')).toContain('CopyIncomplete: the failover goes on, but the copy on east');
+    const written = [...world.clusters.west.lines];
+    driver.setSpec(failoverSpec('west'));
+    await runUntilStable(driver);
+    expect(summarizePlacement(world)).toEqual(healthyOn('west'));
+    expect(world.clusters.west.lines).toEqual(expect.arrayContaining(written));
+  });
+
   it('holds again if that failback is reversed', async () => {
     const driver = await failedBackFromDeadWest();
     driver.world.clusters.west.lazy = true;

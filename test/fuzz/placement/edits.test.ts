@@ -11,6 +11,7 @@ import {
   interruptAtEachEffect,
   relocateSpec,
   PLACEMENT_SCENARIOS,
+  runAcceptingReversals,
   runUntilStable,
   summarizePlacement,
   testFailoverSpec,
@@ -147,7 +148,7 @@ async function play(randomEvents: readonly RandomEvent[]): Promise<PlacementDriv
   };
   await driver.until('all random events', () => left.length === 0);
   for (const name of CLUSTERS) world.clusters[name].alive = true;
-  await runUntilStable(driver);
+  await runAcceptingReversals(driver);
   return driver;
 }
 
@@ -162,10 +163,10 @@ it(
         const driver = await play(randomEvents);
         if (driver.step() === 'T1') {
           driver.setSpec(failoverSpec(driver.placement.state.running?.record.target as ModelClusterName));
-          await runUntilStable(driver);
+          await runAcceptingReversals(driver);
         }
         driver.setSpec(relocateSpec(to));
-        await runUntilStable(driver);
+        await runAcceptingReversals(driver);
         const found = summarizePlacement(driver.world);
         // A second failover before the first sync is allowed. The user is warned about the data loss.
         const violations = found.violations.filter((violation) => !violation.includes('while it copied'));

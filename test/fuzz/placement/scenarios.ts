@@ -21,8 +21,9 @@ export const testFailoverSpec = (on: ModelClusterName): PartialPlacementSpec => 
 export const DEPLOY_SPEC: PartialPlacementSpec = { preferredCluster: 'east' };
 
 /** Reconciles until the placement is idle, is running a test failover, or is paused for the user. */
-export async function runUntilStable(driver: PlacementDriver): Promise<void> {
+export async function runUntilStable(driver: PlacementDriver, eachTime?: () => void): Promise<void> {
   const isStable = (): boolean => {
+    eachTime?.();
     const { paused, observed } = driver.placement.state;
     const { released, deleting, generation } = driver.world;
     return deleting
@@ -46,6 +47,14 @@ export async function driverAfter(...specs: PartialPlacementSpec[]): Promise<Pla
   }
   return driver;
 }
+
+/** The user gives up what was written on the target of a failover that they have reversed (P29.3). */
+export const runAcceptingReversals = (driver: PlacementDriver): Promise<void> =>
+  runUntilStable(driver, () => {
+    const { stuck, running } = driver.placement.state;
+    if (stuck?.reason === 'SourceStillPrimary' && running !== undefined && driver.words.length === 0)
+      sendRequest(driver, { verb: 'acceptLoss', generation: running.record.generation });
+  });
 
 export function sendRequest({ words, world }: PlacementDriver, request: PlacementStepRequest): void {
   words.push({
@@ -98,10 +107,10 @@ export async function* interruptAtEachEffect(
       interruptions.push(`${driver.step() ?? 'idle'}, before effect ${nth}: ${what}`);
       interrupt(driver);
     };
-    await runUntilStable(driver);
+    await runAcceptingReversals(driver);
     const [at] = interruptions;
     if (at === undefined) return;
-    await runUntilStable(driver);
+    await runAcceptingReversals(driver);
     yield { driver, at };
   }
 }

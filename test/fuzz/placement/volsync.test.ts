@@ -8,6 +8,7 @@ import {
   healthyOn,
   interruptAtEachEffect,
   relocateSpec,
+  runAcceptingReversals,
   runUntilStable,
   summarizePlacement,
   testFailoverSpec,
@@ -307,13 +308,13 @@ it(
           for (const name of CLUSTERS)
             driver.volSync.sites[name].isStopped &&= world.works[name]?.prepareForFinalSync === true;
         };
-        await runUntilStable(driver);
+        await runAcceptingReversals(driver);
         if (driver.step() === 'T1') {
           driver.setSpec(failoverSpec(driver.placement.state.running?.record.target as ModelClusterName));
-          await runUntilStable(driver);
+          await runAcceptingReversals(driver);
         }
         driver.setSpec(relocateSpec(to));
-        await runUntilStable(driver);
+        await runAcceptingReversals(driver);
         expectProtectedOn(driver, to, 'synced', driver.writes.slice(-30).join('\n'));
       },
     );

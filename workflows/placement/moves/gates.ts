@@ -52,7 +52,7 @@ export const GATES = {
     evaluate: (context) => (isMetro(context) ? oldIsFenced(context) : OK),
   },
   wholeCopyIsSpare: {
-    description: 'if {target} started from an incomplete copy, that loss is accepted (P29.3)',
+    description: 'the loss is accepted, if {target} started from an incomplete copy (P29.3)',
     reads: ['old'],
     freshReads: [],
     appliesTo: ({ record }) => targetCopyOf(record)?.kind === 'Incomplete',

@@ -45,6 +45,21 @@ const collectEvidence = (
   origin: undefined,
 });
 
+/** A target that is still primary has its own data, but nothing that was written since the application left it. */
+function assessPrimaryTarget(context: PlacementRequestContext, source: string, cluster: string): PeerCopy {
+  const { record } = context.state.running ?? {};
+  // Either the target started from an incomplete copy, or this is the way back from one.
+  if (record?.copy?.kind === 'Incomplete') return record.copy;
+  const hasLeft = record?.target === source && context.obs.hub.decision.current === source;
+  const { report, intervalMs } = collectEvidence(context, source, cluster);
+  return hasLeft &&
+    intervalMs !== undefined &&
+    report?.hasClaims !== false &&
+    record.copy?.kind !== 'NoClaims'
+    ? { cluster, kind: 'Incomplete', cause: 'failover' }
+    : (record?.copy ?? { cluster, kind: 'Current' });
+}
+
 function assessTargetCopy(
   context: PlacementRequestContext,
   source: string,
@@ -52,9 +67,7 @@ function assessTargetCopy(
 ): PeerCopy {
   const { state, obs } = context;
   const { running, heldCopy } = state;
-  // A target that is still primary has its own data. If that is incomplete, the plan that promoted it has said so.
-  if (isVrgPrimary(clusterAnswerOf(obs, intent.to)))
-    return running?.record.copy ?? { cluster: intent.to, kind: 'Current' };
+  if (isVrgPrimary(clusterAnswerOf(obs, intent.to))) return assessPrimaryTarget(context, source, intent.to);
   // An application that has not started yet has written nothing.
   const isFirstDeploy = running?.sequence === 'deploy' && running.record.before.phase === '';
   if (isFirstDeploy && decidedOn(context).length === 0) return { cluster: intent.to, kind: 'Current' };

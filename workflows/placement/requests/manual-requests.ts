@@ -168,6 +168,7 @@ async function abandon(placement: PlacementContext, what: string): Promise<void>
       `demote ${what}`,
     );
   state.abandonedInCleanup = { plan: state.plan, cluster: what };
+  if (effects.isPatched('placement-spares-detached')) state.abandonedInCleanup.mayBeDetached = true;
   await abandonPlan(placement, `${what} was abandoned; it will be cleaned up if it reconnects`);
 }
 

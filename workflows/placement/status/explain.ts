@@ -48,7 +48,7 @@ const AWAITED: Partial<Record<StuckReason, string>> = {
 };
 
 /** Waits that do not end unless the user acts, so their advice is shown before they count as stuck. */
-const NEEDS_USER: ReadonlySet<StuckReason> = new Set(['NotFenced', 'CopyOld']);
+const NEEDS_USER: ReadonlySet<StuckReason> = new Set(['NotFenced', 'CopyOld', 'CopyIncomplete']);
 
 export function situationOf({
   state: { running, home },

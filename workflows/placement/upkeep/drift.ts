@@ -22,7 +22,7 @@ export function findPlacementDrift(state: PlacementState, obs: PlacementObservat
   // A spec that was rejected or not yet evaluated must not reach any cluster.
   const followsSpec = state.running === undefined && (obs.hub.drpc?.generation ?? 0) <= state.handled;
   for (const [cluster, written] of Object.entries(state.written)) {
-    if (state.abandoned.includes(cluster)) continue;
+    if (state.abandoned.includes(cluster) || isDetachedForGood(state, obs, cluster)) continue;
     const wrong = describeVrgDrift(written, cluster, obs);
     const isStale = obs.hub.clusters[cluster]?.work?.isCurrent === false && followsSpec;
     if (wrong === undefined && !isStale) continue;
@@ -48,6 +48,17 @@ export function findPlacementDrift(state: PlacementState, obs: PlacementObservat
   }
   return drifts;
 }
+
+/** Detaching a cluster deletes its ManifestWorks. If an abandoned one responds again, it is repaired (P12.3). */
+const isDetachedForGood = (
+  { abandonedInCleanup }: PlacementState,
+  obs: PlacementObservation,
+  cluster: string,
+): boolean =>
+  abandonedInCleanup?.mayBeDetached === true &&
+  abandonedInCleanup.cluster === cluster &&
+  obs.hub.clusters[cluster]?.work === undefined &&
+  !['Found', 'Absent'].includes(clusterAnswerOf(obs, cluster).kind);
 
 /** The cleanup may wait for a lost cluster for ever, and the new primary cannot upload while it lists that store (P12.5). */
 function findLostStoreDrift({ running }: PlacementState, obs: PlacementObservation): PlacementDrift[] {

@@ -173,7 +173,7 @@ async function buildIntent(
             `check spec.pvcSelector: the move will wait for your confirmation before it removes the application from ${home}`,
           ]
         : []),
-      ...(risk === undefined ? [] : [oneLine(describeMoveRisk(risk, move))]),
+      ...(risk === undefined ? [] : [oneLine(describeMoveRisk(risk, move, control))]),
       ...(verb === 'relocate' && control.spec.preferredCluster !== cluster
         ? [describeDeclaredCluster(cluster)]
         : []),

@@ -94,7 +94,7 @@ function buildPrompt(
     // The table shows the last sync, which is all that is known of a lost cluster.
     const problems = [
       describeBadPriority(control),
-      risk && risk.kind !== 'Unknown' && describeMoveRisk(risk, move),
+      risk && risk.kind !== 'Unknown' && describeMoveRisk(risk, move, control),
     ];
     return problems.flatMap((problem) => (problem ? oneLine(`${placementNameOf(control)}: ${problem}`) : []));
   });
