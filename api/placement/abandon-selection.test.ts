@@ -32,4 +32,6 @@ it('selects the cleanup of a detached cluster, whose wait names no cluster [P28.
     'east',
   ]);
   expect(awaitsCluster(waitingAt('F7'), 'east')).toBe(false);
+  const status = { conditions: [{ type: 'Available', status: 'True' }] };
+  expect(awaitsCluster({ ...waitingAt('F7'), status } as DRPlacementControl, 'east')).toBe(true);
 });

@@ -89,10 +89,18 @@ function findObstacle(
 
 /** Whether a cleanup or a deletion needs this cluster, whatever it waits for (P12.3). */
 export function awaitsCluster(control: DRPlacementControl, cluster: string): boolean {
-  if (recordedPlanOf(control)?.clusters.includes(cluster) !== true) return false;
+  const plan = recordedPlanOf(control);
+  if (plan?.clusters.includes(cluster) !== true) return false;
   if (control.metadata.deletionTimestamp !== undefined) return true;
+  if (primaryClusterOf(control) === cluster) return false;
+  // A wait is recorded only once it is stuck, or its cluster is known to be down.
+  const hasArrived =
+    plan.sequence === 'failover' &&
+    plan.done === undefined &&
+    primaryClusterOf(control) === plan.target &&
+    findRamenCondition(control, 'Available')?.status === 'True';
   return (
-    primaryClusterOf(control) !== cluster &&
+    hasArrived ||
     readPlacementWaits(control).some(({ step }) => outlineOf(step).cleansOldPrimary !== undefined)
   );
 }

@@ -301,6 +301,19 @@ function reportOldPrimary(placement: PlacementContext, obs: PlacementObservation
 const VOLSYNC_FINAL_SYNC_ADVICE =
   'check the ReplicationSources on {home} and the ReplicationDestinations on {target}; the final sync of VolSync cannot be skipped, but a Failover to {target} continues from the last completed sync';
 
+const DEMOTED_SOURCE_ADVICE =
+  'a relocation has already demoted {home}, so a failover back cannot start; save the data from its storage system first, and then repeat the failover to {target} with --accept-loss, which overwrites {home}';
+
+function findSpecialAdvice(
+  { state }: PlacementContext,
+  { record }: RunningPlan,
+  reason: string,
+): string | undefined {
+  if (reason === 'FinalSyncPending' && record.volSync === true) return VOLSYNC_FINAL_SYNC_ADVICE;
+  const isDemoted = state.written[record.home]?.replicationState === 'secondary';
+  return reason === 'SourceStillPrimary' && isDemoted ? DEMOTED_SOURCE_ADVICE : undefined;
+}
+
 async function waitStep(
   placement: PlacementContext,
   plan: RunningPlan,
@@ -328,6 +341,7 @@ async function waitStep(
   const hasReturned = placement.waiting?.reason === 'WaitingForOldHome' && verdict.endless !== true;
   const since = hasReturned ? placement.effects.now() : plan.since;
   if (hasReturned) placement.state.running = { ...plan, since };
+  const advice = findSpecialAdvice(placement, plan, verdict.reason);
   await reportAndWait(placement, {
     reason: verdict.reason,
     cluster: verdict.cluster,
@@ -339,8 +353,7 @@ async function waitStep(
     step: name ?? '',
     plan: plan.record.plan,
     ...(verdict.endless === true && { endless: true }),
-    ...(plan.record.volSync === true &&
-      verdict.reason === 'FinalSyncPending' && { advice: fillClusterNames(VOLSYNC_FINAL_SYNC_ADVICE, plan) }),
+    ...(advice !== undefined && { advice: fillClusterNames(advice, plan) }),
   });
   // The content of the S3 stores may change before the next reconcile.
   delete placement.store;
