@@ -22,6 +22,7 @@ import { createConcurrencySlots } from './concurrency-slots.js';
 import type { FlowTiming } from './outline.js';
 import { executeWorkerRequest } from './perform.js';
 import { evaluateStanding } from './standing.js';
+import { assertNotSuperseded } from './superseded.js';
 
 /**
  * How long an attempt may keep running after its signal aborts. Its side effects are fenced from the moment of the
@@ -116,6 +117,7 @@ async function executeCall(
     call.spec === undefined ? parseFlowSpec(definition, object) : { spec: call.spec, problems: [] };
   const reader = createLiveReader(kube, call.object.namespace, signal);
   const context = createReadContext(options, reader, {
+    definition,
     object,
     spec,
     signal,
@@ -135,6 +137,7 @@ async function executeCall(
   const beforeEffect = async (): Promise<void> => {
     signal.throwIfAborted();
     await guard.fence();
+    if (definition.run?.takes !== undefined) await assertNotSuperseded(definition, context);
   };
   const reply = await executeWorkerRequest(call, {
     definition,

@@ -9,6 +9,8 @@ import { isConflict } from '../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';
 import { listPages } from '../../kube/pages.js';
 import type { FlowPosition } from '../../workflows/task-flow/contract.js';
+import { createRequestCheck } from '../../api/task-flow/edit-record.js';
+import type { Definition } from '../../api/task-flow/definition.js';
 
 /** Dependencies shared by all contexts in a process. */
 export interface ContextDependencies {
@@ -58,7 +60,10 @@ export const createLiveReader = (
 export function createReadContext(
   { log, ownerLabel, use }: ContextDependencies,
   reader: NamespaceReader,
-  own: Pick<ReadContext, 'object' | 'spec' | 'status' | 'inherited' | 'signal'>,
+  {
+    definition,
+    ...own
+  }: Pick<ReadContext, 'object' | 'spec' | 'status' | 'inherited' | 'signal'> & { definition: Definition },
 ): ReadContext {
   const { name, namespace = '', uid = '' } = own.object.metadata;
   const line = (level: keyof ReadContext['log']) => (message: string) =>
@@ -66,6 +71,7 @@ export function createReadContext(
   return {
     ...own,
     takenUp: own.inherited,
+    isRequested: createRequestCheck(definition, { ...own.object, spec: own.spec }),
     ...reader,
     name,
     use,

@@ -11,6 +11,7 @@ import { requireBoundedSize, truncateFlowMessage } from './errors.js';
 import { buildFlowOutline } from './outline.js';
 import type { FlowTiming } from './outline.js';
 import { unknownValueOutcome } from './starting-point.js';
+import { updateEditRecord } from '../../api/task-flow/edit-record.js';
 
 type ObservedFields = FlowReply['shown'];
 
@@ -60,7 +61,10 @@ export async function decideNextStep(
         (isOver
           ? { next: 'end', succeeded: status === run?.succeeded }
           : decideInTerminalStatus(definition, context, statusGeneration)),
-      shown,
+      // A creation reads every field, so the record of edits starts again.
+      definition.edits !== undefined && status === initialStatusOf(definition, spec)
+        ? { ...shown, edits: {} }
+        : shown,
     );
   }
   if (isTerminating(object)) return decided({ next: 'end', succeeded: false });
@@ -70,7 +74,9 @@ export async function decideNextStep(
     return decided({ next: 'status', status: run.failed, why: { reason: 'RequestTooOld', message } });
   }
   const observed = await definition.observe(context);
-  const shown = requireBoundedSize('the status from observe', observed.status);
+  const fields = requireBoundedSize('the status from observe', observed.status);
+  const edits = definition.edits && updateEditRecord(definition, { ...object, spec }, observed.facts);
+  const shown = edits === undefined ? fields : { ...fields, edits };
   const choice = definition.select({ status, spec, facts: observed.facts });
   const stay = { next: 'idle', generation: object.metadata.generation ?? 1 } as const;
   if (choice === status) return decided(stay, shown);

@@ -10,6 +10,7 @@ import { decideNextStep, requireKnownStatus, observeForStatus } from './decide.j
 import { requireBoundedSize, truncateFlowMessage } from './errors.js';
 import type { FlowTiming } from './outline.js';
 import { resolveStartingPoint } from './starting-point.js';
+import { findSupersededReply } from './superseded.js';
 
 const MAX_ITEMS = 200;
 
@@ -28,6 +29,8 @@ export async function executeWorkerRequest(
   const { request, notes, interrupted = false } = call;
   const { plan, item = '' }: Partial<FlowPosition> = 'place' in request ? request.place : {};
   const step: Step = { ...context, plan, item, notes, interrupted };
+  const superseded = findSupersededReply(definition, step, request);
+  if (superseded !== undefined) return superseded;
   switch (request.op) {
     case 'open':
       return resolveStartingPoint(definition, context, timing);

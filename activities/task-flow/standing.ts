@@ -7,6 +7,7 @@ import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
 import { getLockHolder, flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
 import type { FlowNotice, ObjectStanding } from '../../workflows/task-flow/contract.js';
 import { truncateFlowMessage } from './errors.js';
+import { violationToProblem } from '../../api/task-flow/read-spec.js';
 
 /** Determines whether work on an object is blocked and, if the object is being deleted, how the deletion proceeds. */
 export async function evaluateStanding(
@@ -15,14 +16,26 @@ export async function evaluateStanding(
   problems: readonly Problem[],
 ): Promise<ObjectStanding> {
   const { deletion, kind, run } = definition;
-  const blocked = findBlockingReason(kind, context.object, problems);
-  if (!isTerminating(context.object)) return { blocked };
+  const paused = findBlockingReason(kind, context.object, problems);
+  if (!isTerminating(context.object)) return { blocked: paused };
+  const blocked = paused ?? (await findDeletionRefusal(definition, context));
   if (run !== undefined && problems.length === 0) return { blocked, deletion: { way: 'finish' } };
   const hasFinalizer =
     deletion !== undefined && context.object.metadata.finalizers?.includes(deletion.finalizer) === true;
   if (!hasFinalizer || (await deletion.skip?.(context)) === true)
     return { blocked, deletion: { way: 'release' } };
   return { blocked, deletion: { way: 'flow', status: deletion.status } };
+}
+
+/** The webhook fails open, so its check is repeated (F6.2). */
+async function findDeletionRefusal(
+  { admission }: Definition,
+  context: ReadContext,
+): Promise<FlowNotice | undefined> {
+  const refusals = ((await admission?.validateDelete?.(context)) ?? []).map(violationToProblem);
+  return (
+    refusals[0] && { reason: refusals[0].reason, message: truncateFlowMessage(describeProblems(refusals)) }
+  );
 }
 
 /** Returns the reason why no work may start (F6.1, F6.2, F8.2). An invalid spec does not block deletion. */

@@ -51,7 +51,14 @@ async function needsRefresh(
   if (!definition.idle.includes(status) || isTerminating(object)) return false;
   const { spec, problems } = parseFlowSpec(definition, object);
   if (findBlockingReason(definition.kind, object, problems) !== undefined) return false;
-  const context = createReadContext(options, reader, { object, spec, status, signal, inherited: false });
+  const context = createReadContext(options, reader, {
+    definition,
+    object,
+    spec,
+    status,
+    signal,
+    inherited: false,
+  });
   const timedOut = new Promise<FlowReply>((resolve) =>
     signal.addEventListener('abort', () => resolve({ kind: 'lost' })),
   );
@@ -63,9 +70,15 @@ async function needsRefresh(
   // A workflow that already reports the problem retries on its own.
   if (reply.kind !== 'decided') return ready === undefined || ready.status === 'True';
   if (reply.decision.next !== 'idle') return true;
-  if (ready !== undefined && (ready.status === 'True') !== (reply.decision.unready === undefined))
+  const { unready } = reply.decision;
+  if (ready !== undefined && (ready.status === 'True' ? undefined : ready.reason) !== unready?.reason)
     return true;
-  return !isDeepStrictEqual(JSON.parse(JSON.stringify({ ...object.status, ...reply.shown })), object.status);
+  // A CRD that prunes the conditions may prune any other field too, which no refresh would bring back.
+  const shown = Object.entries(reply.shown ?? {}).filter(
+    ([field]) => conditions !== undefined || field in (object.status ?? {}),
+  );
+  const expected = { ...object.status, ...Object.fromEntries(shown) };
+  return !isDeepStrictEqual(JSON.parse(JSON.stringify(expected)), object.status);
 }
 
 /** Creates the read cache for one sweep, so that each distinct read happens only once. */

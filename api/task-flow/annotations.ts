@@ -15,6 +15,8 @@ export type FlowAnnotation =
   | 'target-uid'
   /** `<kind>/<name>/<uid>` of the run that has locked the object. */
   | 'taken-by'
+  /** On a run: `<kind>/<name>/<uid>` of the run that has taken one of its locks. */
+  | 'superseded-by'
   /** On a copied object: its uid, set after the copied status has been cleared. */
   | 'begun'
   /** The object's own uid, set when a rescue abandons it. */
@@ -40,13 +42,23 @@ export const MAX_REQUEST_AGE_MS = 900_000;
 export const requestedAt = (kind: { group: string }, object: Resource): string =>
   getFlowAnnotation(kind, object, 'requested-at') ?? object.metadata.creationTimestamp ?? '';
 
-/** The run that has locked an object, if any. */
-export function getLockHolder(
-  group: { group: string },
-  object: Resource,
-): { kind: string; name: string; uid: string } | undefined {
-  const value = getFlowAnnotation(group, object, 'taken-by');
+/** A run, as an annotation names it. */
+export interface RunReference {
+  kind: string;
+  name: string;
+  uid: string;
+}
+
+function parseRunReference(value: string | undefined): RunReference | undefined {
   if (value === undefined) return undefined;
   const [kind = '', name = '', uid = ''] = value.split('/');
   return { kind, name, uid };
 }
+
+/** The run that has locked an object, if any. */
+export const getLockHolder = (group: { group: string }, object: Resource): RunReference | undefined =>
+  parseRunReference(getFlowAnnotation(group, object, 'taken-by'));
+
+/** The run that has superseded this one, if any. */
+export const getSupersedingRun = (group: { group: string }, run: Resource): RunReference | undefined =>
+  parseRunReference(getFlowAnnotation(group, run, 'superseded-by'));

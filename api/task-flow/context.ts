@@ -21,6 +21,11 @@ export interface ReadContext<K extends Kind = Kind> {
   readonly inherited: boolean;
   /** @deprecated Use `inherited`. */
   readonly takenUp: boolean;
+  /**
+   * Whether an `atCreation` field of `edits` was set or changed under a version of the operator that has those rules. If
+   * not, an earlier version may have ignored it for months, so report the difference instead of applying it.
+   */
+  readonly isRequested: (path: string) => boolean;
   /** Aborts when the attempt times out or the task is interrupted. */
   readonly signal: AbortSignal;
   readonly log: Record<'debug' | 'info' | 'warn', (message: string) => void>;

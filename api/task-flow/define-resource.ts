@@ -3,6 +3,7 @@ import { isFinalRunStatus } from './definition.js';
 import type { Definition, ResourceOptions } from './definition.js';
 import type { AnyTask, Flow } from './flow.js';
 import type { Kind } from './kind.js';
+import { checkEditRules } from './edit-rules.js';
 
 /** Maximum number of statuses, of flows, and of tasks per flow. */
 const MAX_PARTS = 64;
@@ -43,6 +44,7 @@ export function defineResource<K extends Kind, Facts>(
       Infinity,
     ),
     ...checkStatuses(definition),
+    ...checkEditRules(definition),
     ...definition.flows.flatMap((flow) => [...checkFlow(definition, flow)]),
     ...tasks.flatMap((task) => [...checkTask(task)]),
   ];

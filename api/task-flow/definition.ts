@@ -1,8 +1,9 @@
 /** The definition that an operator's author writes for one kind. */
-import type { ReadContext } from './context.js';
+import type { ReadContext, Step } from './context.js';
 import type { AnyTask, Awaitable, Flow } from './flow.js';
 import type { Kind, ObjectOf, Resource, ResourceType, ShownOf, SpecOf, StatusOf } from './kind.js';
 import type { GoTo, Pending } from './outcomes.js';
+import type { EditRules } from './edit-rules.js';
 
 /** A validation error in a spec, or a warning about it. */
 export interface Violation {
@@ -14,7 +15,7 @@ export interface Violation {
   reason?: string;
 }
 
-/** The context of `warn`. The object may not exist yet, so it has no status and no children. */
+/** The context of admission checks. The object may not exist yet, so it has no status and no children. */
 export type AdmissionContext<K extends Kind = Kind> = Pick<
   ReadContext<K>,
   'name' | 'spec' | 'signal' | 'get' | 'list'
@@ -27,6 +28,16 @@ export interface Watch<K extends Kind> {
   concerns: (changed: Resource, object: ObjectOf<K>) => boolean;
 }
 
+/** An object that a run locks. */
+export interface Lock<K extends Kind> {
+  type: ResourceType;
+  name: string;
+  /** Locks the object even if it is not idle. */
+  force?: boolean;
+  /** Whether to take the lock from another run of this kind. That run has no further side effect, and fails. */
+  supersedes?: (holder: SpecOf<K>) => boolean;
+}
+
 /** Makes each object a run: one piece of work that finishes, like a Job. A run keeps the spec that it started with. */
 export interface RunOptions<K extends Kind> {
   succeeded: StatusOf<K>;
@@ -34,8 +45,10 @@ export interface RunOptions<K extends Kind> {
   failed: StatusOf<K>;
   /** Stays on the object until the run ends. */
   finalizer: string;
-  /** Objects of this operator to lock: they start no work during the run. Each must be idle unless `force` is set. */
-  takes?: (spec: SpecOf<K>) => { type: ResourceType; name: string; force?: boolean }[];
+  /** Objects of this operator to lock: they start no work during the run. */
+  takes?: (spec: SpecOf<K>) => Lock<K>[];
+  /** Describes what a run leaves unfinished when another run supersedes it. The result ends its final message. */
+  onSuperseded?: (c: Omit<Step<K>, 'plan' | 'item'>) => string;
 }
 
 export interface ResourceOptions<K extends Kind, Facts> {
@@ -56,6 +69,8 @@ export interface ResourceOptions<K extends Kind, Facts> {
     facts: Facts;
   }) => StatusOf<K> | Pending | GoTo<StatusOf<K>>;
   flows: readonly Flow<K>[];
+  /** What an edit of each field does once the object runs. If given, it must cover the whole spec. */
+  edits?: EditRules<K, NoInfer<Facts>>;
   /** If omitted, a deleted object is removed immediately and its children are garbage collected. */
   deletion?: {
     finalizer: string;
@@ -70,7 +85,8 @@ export interface ResourceOptions<K extends Kind, Facts> {
    * the errors in its status and is not reconciled.
    */
   admission?: {
-    defaults?: (spec: SpecOf<K>, metadata: Resource['metadata']) => SpecOf<K>;
+    /** `old` is the previous spec of an update. Only a webhook has it. */
+    defaults?: (spec: SpecOf<K>, metadata: Resource['metadata'], old?: SpecOf<K>) => SpecOf<K>;
     validate?: (spec: SpecOf<K>, metadata: Resource['metadata']) => Violation[];
     /** Only a webhook can check this. `status` is the object's current status, if it has one. */
     validateChange?: (spec: SpecOf<K>, old: SpecOf<K>, status: ObjectOf<K>['status']) => Violation[];
@@ -79,7 +95,14 @@ export interface ResourceOptions<K extends Kind, Facts> {
      * throws or takes longer than 2 s, the request is still allowed.
      */
     warn?: (c: AdmissionContext<K>) => Awaitable<Violation[]>;
-    /** The kinds that `warn` reads, other than the operator's own. The bridge gets permission to read them. */
+    /**
+     * Returns the reasons why the object must not be deleted now. Without a webhook, a finalizer keeps the object, and
+     * its deletion flow waits.
+     */
+    validateDelete?: (c: AdmissionContext<K> & { object: ObjectOf<K> }) => Awaitable<Violation[]>;
+    /** Like `warn`, for a deletion that is allowed. */
+    warnDelete?: (c: AdmissionContext<K> & { object: ObjectOf<K> }) => Awaitable<Violation[]>;
+    /** The kinds that these functions read, other than the operator's own. The bridge gets permission to read them. */
     reads?: readonly ResourceType[];
   };
   /**

@@ -7,3 +7,6 @@ export const HOLDS: ReadonlyMap<string, string[]> = new Map([
   ['StatusUnknown', ['reset']],
   ['NoPrimary', ['retry', 'reset']],
 ]);
+
+/** The type and reason of the condition that names the edits without effect (F1.11). */
+export const EDIT_IGNORED = 'EditIgnored';

@@ -46,12 +46,24 @@ const contextSchema = z
   .partial()
   .describe('The flow in progress. Absent when there is none.');
 
+const digests = (description: string) => z.record(z.string(), z.string()).describe(description);
+
+const editsSchema = z
+  .object({
+    inEffect: digests('Digests of the values that the running object has, by path.'),
+    found: digests('Digests of the values that are older than this record, by path.'),
+    ignored: z.array(z.string()).describe('The edits that have no effect, and what to do about them.'),
+  })
+  .partial()
+  .describe('The record of the fields that no flow changes.');
+
 export const flowStatusSchema = z
   .object({
     status: text("The object's current activity or state."),
     operationContext: contextSchema,
     observedGeneration: z.int().describe('The last generation that was fully reconciled.'),
     conditions: conditionsSchema,
+    edits: editsSchema,
   })
   .partial();
 

@@ -7,7 +7,7 @@ import { toFacts, toLinks } from '../core/view/model.js';
 import type { Tone, ViewModel, ViewProblem, ViewWait } from '../core/view/model.js';
 import { findViewedCondition } from '../core/view/parts.js';
 import { getFlowAnnotation, getLockHolder } from './annotations.js';
-import { HOLDS } from './holds.js';
+import { EDIT_IGNORED, HOLDS } from './holds.js';
 import type { FlowObject } from './kind.js';
 import type { RescueObject } from './rescue.js';
 import type { FlowStatus } from './status.js';
@@ -47,7 +47,7 @@ export function buildFlowView(
     message: context?.message ?? summary?.message,
     steps: listFlowSteps(context),
     waits,
-    problems,
+    problems: [...problems, ...listIgnoredEdits(status)],
     operations:
       own === undefined || rescue === undefined ? [] : listRescueOperations(object, { own, rescue }, hold),
     audit: [],
@@ -112,6 +112,14 @@ function listPauses(object: Typed<FlowObject>): ViewWait[] {
     },
   ];
 }
+
+const listIgnoredEdits = ({ edits }: FlowStatus): ViewProblem[] =>
+  (edits?.ignored ?? []).map((message) => ({
+    subject: 'An edit has no effect',
+    tone: 'warning',
+    reason: EDIT_IGNORED,
+    message,
+  }));
 
 function listFlowProblems(status: FlowStatus, waits: readonly ViewWait[]): ViewProblem[] {
   const [ready, progressing, succeeded, blocked] = [

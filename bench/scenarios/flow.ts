@@ -9,7 +9,12 @@ import type { LocalOperator } from '../../local/options.js';
 import type { ProcessName } from '../../local/data/state.js';
 import { OBCluster, OBParameter } from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
-import { createCluster, injectDatabaseFault, topologyOf } from '../../scripts/task-flow/oceanbase.js';
+import {
+  createCluster,
+  injectDatabaseFault,
+  tenantSpec,
+  topologyOf,
+} from '../../scripts/task-flow/oceanbase.js';
 import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
 import { cacheOperator, startOperatorTestEnvironment } from '../../scripts/task-flow/test-environment.js';
 import type { OperatorTestEnvironment } from '../../scripts/task-flow/test-environment.js';
@@ -19,8 +24,10 @@ import { readProcessUsage } from '../lib/processes.js';
 import { withProgressStep } from '../lib/progress.js';
 import { median, sum } from '../lib/statistics.js';
 import { connectTemporal } from '../lib/system.js';
+import { OBTenant } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 
 const SETTLE_MS = 5000;
+const IDLE_MINUTES = 2;
 
 export const flowScenario: Scenario = {
   name: 'flow',
@@ -119,8 +126,26 @@ async function measureOceanBase(space: OperatorTestNamespace): Promise<Figure[]>
     figure('bootstrap, Temporal', checks.temporal + rest.temporal, 'CPU s'),
     figure('wake to the first effect', firstTask, 'ms'),
     figure('change of a parameter', Date.now() - requestedAt, 'ms'),
+    figure(
+      'statements of an idle cluster with two tenants, per minute',
+      await countIdleStatements(space),
+      'requests',
+    ),
     figure('a bootstrap beside a database that hangs', await slowdownByDeadPeer(space), 'times'),
   ];
+}
+
+async function countIdleStatements(space: OperatorTestNamespace): Promise<number> {
+  const { simulator } = space.environment;
+  for (const name of ['a', 'b']) await space.create(OBTenant, name, { spec: tenantSpec(name, 'db') });
+  for (const name of ['a', 'b']) await space.ready(OBTenant, name);
+  await sleep(SETTLE_MS);
+  // This fault changes nothing that matters, and counts what it matches.
+  const { id } = await simulator.addFault({ mode: 'slow', ms: 1 });
+  await sleep(IDLE_MINUTES * 60_000);
+  const hits = (await simulator.faults()).find((fault) => fault.id === id)?.hits ?? NaN;
+  await simulator.clear(id);
+  return hits / IDLE_MINUTES;
 }
 
 async function slowdownByDeadPeer(space: OperatorTestNamespace): Promise<number> {

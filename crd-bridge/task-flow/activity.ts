@@ -7,8 +7,9 @@ import { keyOf, refOf } from '../core/object-ref.js';
 import { describeReconcileError } from '../core/reconcile-problem.js';
 import type { FlowBridge, ServedKind } from './parts.js';
 import { writeRescueResult, confirmRescue } from './rescue.js';
-import { flowStatusDigest, applyFlowView, withFailedGeneration } from './status.js';
+import { flowStatusDigest, applyFlowView, listEditConditions, withFailedGeneration } from './status.js';
 import { acquireRunLocks } from './locks.js';
+import { getSupersedingRun } from '../../api/task-flow/annotations.js';
 
 const DONE = { kind: 'done' } as const;
 const NO_SUCH_RESCUE = {
@@ -50,6 +51,8 @@ async function handleRequest(
         mirror(bridge, served, object, request),
       );
     case 'acquire': {
+      // The worker ends a superseded run before its next task.
+      if (getSupersedingRun(definition.kind, object) !== undefined) return DONE;
       await bridge.guard.fence();
       const why = await acquireRunLocks(bridge, served, { ...object, spec: call.spec ?? object.spec });
       if (why === undefined || definition.run === undefined) return DONE;
@@ -114,6 +117,9 @@ async function mirror(
   if (result.kind === 'gone') return result;
   statusDigests.set(object.metadata.uid ?? '', flowStatusDigest(result.object));
   for (const event of request.events) events.record(object, { ...event, action: 'Flow' });
+  for (const { reason, message } of listEditConditions(object, request.view))
+    if (!object.status?.conditions?.some((known) => known.message === message))
+      events.record(object, { type: 'Warning', action: 'Flow', reason, message, key: message });
   if (request.isRepair && flowStatusDigest(result.object) !== flowStatusDigest(object)) {
     const message =
       'the status was edited and has been restored; control the flow with a rescue: retry, skip, reset, cancel or delete';

@@ -3,15 +3,13 @@
  */
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { canonicalJson } from '../../api/core/json.js';
-import { isTerminating } from '../../api/task-flow/context.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
-import { isAbandoned, getFlowAnnotation } from '../../api/task-flow/annotations.js';
-import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
+import { getFlowAnnotation } from '../../api/task-flow/annotations.js';
 import type { SignalResult } from '../../temporal/calls.js';
 import { ENTITY_SIGNALS } from '../../workflows/core/contract-entity.js';
 import { FLOW_SIGNALS } from '../../workflows/task-flow/contract.js';
 import { createEntityReconciler } from '../core/entity/reconciler.js';
-import { keyOf, refOf } from '../core/object-ref.js';
+import { keyOf } from '../core/object-ref.js';
 import { getCachedObject, enqueueOn } from '../core/controller.js';
 import type { Reconciler } from '../core/controller.js';
 import { flowEntityKind, isFinishedOrAbandoned } from './entity-kind.js';
@@ -19,6 +17,7 @@ import type { FlowBridge, ServedKind } from './parts.js';
 import { flowStatusDigest } from './status.js';
 import { releaseStaleLock, lockHolderHandlers } from './locks.js';
 import { createFlowWatchHandlers } from './watches.js';
+import { syncProtectionFinalizer } from './protection.js';
 
 /** Changes to watched objects within this interval are merged into one refresh signal. */
 const MERGE_MS = 300;
@@ -70,14 +69,14 @@ export function createFlowController(bridge: FlowBridge, served: ServedKind): Re
     async reconcile(key) {
       const object = getCachedObject(cache, key);
       if (object === undefined || bridge.gate.closed() !== undefined) return undefined;
-      await syncProtectionFinalizer(bridge, served, object);
+      const recheckMs = await syncProtectionFinalizer(bridge, served, object);
       await releaseStaleLock(bridge, served, object);
       const requeueMs = await controller.reconcile(object);
       let isClosed = false;
       const refreshMs = await signalChanges(served, object, recordFor(object), async (name) => {
         if ((await signal(bridge, object, name)) === 'notRunning') isClosed = true;
       });
-      if (!isClosed) return refreshMs ?? requeueMs;
+      if (!isClosed) return refreshMs ?? recheckMs ?? requeueMs;
       // The workflow was closed externally. Reconcile now instead of waiting for the next periodic check.
       controller.forget(object.metadata.uid ?? '');
       return 0;
@@ -131,29 +130,12 @@ function isStatusCurrent(served: ServedKind, object: FlowObject): boolean {
   const holds = (name: string): boolean =>
     conditions.some(({ type, status }) => type === name && status === 'True');
   const isPaused = getFlowAnnotation(served.definition.kind, object, 'pause-reconciling') === 'true';
+  const lacksRecord = served.definition.edits !== undefined && object.status?.edits === undefined;
   return (
     isFinishedOrAbandoned(served, object) ||
-    (observedGeneration === object.metadata.generation && holds('Ready') && holds('Paused') === isPaused)
+    (observedGeneration === object.metadata.generation &&
+      holds('Ready') &&
+      holds('Paused') === isPaused &&
+      !lacksRecord)
   );
-}
-
-/**
- * Keeps a finalizer on a protected object, in case the admission webhook is unavailable to reject its deletion (F6.2).
- */
-async function syncProtectionFinalizer(
-  { operator, writer }: FlowBridge,
-  { cache, definition: { kind } }: ServedKind,
-  object: FlowObject,
-): Promise<void> {
-  const finalizer = protectionFinalizerOf(operator);
-  await writer.metadata(cache, refOf(object), (current) => {
-    const { finalizers = [] } = current.metadata;
-    const isProtected =
-      getFlowAnnotation(kind, current, 'ignore-deletion') === 'true' && !isAbandoned(kind, current);
-    if (isProtected === finalizers.includes(finalizer) || (isProtected && isTerminating(current)))
-      return undefined;
-    return {
-      finalizers: isProtected ? [...finalizers, finalizer] : finalizers.filter((name) => name !== finalizer),
-    };
-  });
 }

@@ -5,6 +5,7 @@ import type { Operator } from '../../api/task-flow/operator.js';
 import type { RescueObject } from '../../api/task-flow/rescue.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { Services } from '../core/services.js';
+import type { ReaderFactory } from './warnings.js';
 
 /** A kind that an operator's bridge manages. */
 export interface ServedKind {
@@ -21,6 +22,7 @@ export interface FlowBridge extends Pick<
 > {
   operator: Operator;
   guard: ActivityGuard;
+  createReader: ReaderFactory;
   /** By kind. */
   served: ReadonlyMap<string, ServedKind>;
   rescues: Informer<RescueObject>;

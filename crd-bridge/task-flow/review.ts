@@ -15,7 +15,12 @@ import {
   forbiddenResponse,
   responseForProblems,
 } from '../core/admission/review.js';
-import type { ReviewRequest, ReviewResponse, AdmissionRules } from '../core/admission/review.js';
+import type {
+  ReviewRequest,
+  ReviewResponse,
+  AdmissionRules,
+  ReviewedObject,
+} from '../core/admission/review.js';
 import {
   annotationChangedExpression,
   excludeBridgeWrites,
@@ -23,8 +28,10 @@ import {
   buildWebhook,
 } from '../webhook/configuration.js';
 import type { WebhookConfigurationOptions, Webhook, WebhookConfiguration } from '../webhook/configuration.js';
-import { collectWarnings } from './warnings.js';
+import { collectWarnings, formatWarnings, reviewDeletion } from './warnings.js';
 import type { ReaderFactory } from './warnings.js';
+import { reviewEdits } from '../../api/task-flow/edit-record.js';
+import { listRuledAnnotations } from '../../api/task-flow/edit-rules.js';
 
 /** The name of an operator's webhook configurations, and the name prefix of its ServiceAccounts, Service and Secret. */
 export const operatorInstallationName = ({ name }: Operator): string => `${name}-operator`;
@@ -55,6 +62,9 @@ export function flowWebhooks(
   const specIsNew = 'request.operation != "UPDATE" || object.spec != oldObject.spec';
   const forged = (...keys: string[]): string =>
     `${excludeBridgeWrites(options).expression} && (${keys.map(annotationChangedExpression).join(' || ')})`;
+  const ruledAnnotations = new Set(
+    operator.definitions.flatMap(listRuledAnnotations).map((name) => `${rescue.group}/${name}`),
+  );
   const configuration = (kind: string, webhooks: Webhook[]): WebhookConfiguration => ({
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind,
@@ -63,7 +73,12 @@ export function flowWebhooks(
   });
   return [
     configuration('MutatingWebhookConfiguration', [
-      hook('stamp', kinds, ['CREATE', 'UPDATE'], specIsNew),
+      hook(
+        'stamp',
+        kinds,
+        ['CREATE', 'UPDATE'],
+        `${specIsNew} || ${forged(flowAnnotationKey(rescue, 'taken-by'))}`,
+      ),
       hook('stamp-rescue', [rescue], ['CREATE'], 'true'),
     ]),
     configuration('ValidatingWebhookConfiguration', [
@@ -71,7 +86,7 @@ export function flowWebhooks(
         'validate',
         kinds,
         ['CREATE', 'UPDATE', 'DELETE'],
-        `${specIsNew} || ${forged(ANNOTATIONS.workflow)}`,
+        `${specIsNew} || ${forged(ANNOTATIONS.workflow, flowAnnotationKey(rescue, 'ignore-deletion'), ...ruledAnnotations)}`,
       ),
       hook(
         'validate-rescue',
@@ -89,73 +104,113 @@ export const flowRules =
   (path, request) => {
     const definition = definitionOf(operator, request.kind);
     if (path === WEBHOOK_PATHS.stamp)
-      return definition === undefined ? stampRescue(operator, request) : fillDefaults(definition, request);
+      return definition === undefined
+        ? stampRescue(operator, request)
+        : keepLock(definition, request, fillDefaults(definition, request));
     if (path === WEBHOOK_PATHS.validate)
       return definition === undefined
         ? reviewRescue(operator, request, checkAccess)
-        : reviewWithWarnings(definition, request, createReader);
+        : reviewFlowObject(definition, request, createReader);
     return undefined;
   };
 
-function fillDefaults(definition: Definition, { object }: ReviewRequest): ReviewResponse {
+function fillDefaults(definition: Definition, { object, oldObject }: ReviewRequest): ReviewResponse {
   const defaults = definition.admission?.defaults;
   if (object === undefined || defaults === undefined || !definition.kind.spec.safeParse(object.spec).success)
     return allowedResponse();
+  const old = definition.kind.spec.safeParse(oldObject?.spec).data;
   // Default the spec as it was sent, because parsing would drop fields that only the installed CRD defines.
   return {
     allowed: true,
     warnings: [],
-    patch: [{ op: 'replace', path: '/spec', value: defaults(object.spec, object.metadata) }],
+    patch: [{ op: 'replace', path: '/spec', value: defaults(object.spec, object.metadata, old) }],
   };
 }
 
-async function reviewWithWarnings(
-  definition: Definition,
-  request: ReviewRequest,
-  createReader: ReaderFactory,
-): Promise<ReviewResponse> {
-  const response = reviewObject(definition, request);
-  const { object, oldObject, namespace } = request;
-  if (
-    !response.allowed ||
-    object === undefined ||
-    canonicalJson(object.spec) === canonicalJson(oldObject?.spec)
-  )
-    return response;
-  return allowedResponse(await collectWarnings(definition, { object, namespace }, createReader));
+/** `kubectl replace` drops all annotations, but only the end of a run releases its locks (F8.2). */
+function keepLock(
+  { kind }: Definition,
+  { object, oldObject }: ReviewRequest,
+  response: ReviewResponse,
+): ReviewResponse {
+  const lock = getFlowAnnotation(kind, oldObject, 'taken-by');
+  if (object === undefined || lock === undefined || !response.allowed) return response;
+  const kept = annotationPatch(object, { [flowAnnotationKey(kind, 'taken-by')]: lock });
+  return kept.length === 0 ? response : { ...response, patch: [...(response.patch ?? []), ...kept] };
 }
 
-function reviewObject(definition: Definition, { object, oldObject }: ReviewRequest): ReviewResponse {
-  const { kind, admission, run } = definition;
+function warnOfLostProtection(
+  { kind }: Definition,
+  object: ReviewedObject,
+  old: ReviewedObject | undefined,
+): string[] {
+  const isProtected = (one: ReviewedObject | undefined): boolean =>
+    getFlowAnnotation(kind, one, 'ignore-deletion') === 'true';
+  return isProtected(old) && !isProtected(object)
+    ? [
+        `this removes the protection from deletion; to keep it, put the annotation ${flowAnnotationKey(kind, 'ignore-deletion')} in the manifest`,
+      ]
+    : [];
+}
+
+async function reviewFlowObject(
+  definition: Definition,
+  { object, oldObject, namespace }: ReviewRequest,
+  createReader: ReaderFactory,
+): Promise<ReviewResponse> {
+  const { kind } = definition;
   if (object === undefined) {
-    if (getFlowAnnotation(kind, oldObject, 'ignore-deletion') !== 'true') return allowedResponse();
+    if (oldObject === undefined) return allowedResponse();
+    if (getFlowAnnotation(kind, oldObject, 'ignore-deletion') !== 'true')
+      return reviewDeletion(definition, { object: oldObject, namespace }, createReader);
     return forbiddenResponse({
       reason: 'Protected',
       message: `the object is protected; remove the annotation ${flowAnnotationKey(kind, 'ignore-deletion')} first`,
     });
   }
-  const { spec, problems } = parseFlowSpec(definition, object);
-  if (oldObject === undefined) return responseForProblems(problems);
+  const response =
+    oldObject === undefined
+      ? responseForProblems(parseFlowSpec(definition, object).problems)
+      : reviewFlowUpdate(definition, object, oldObject);
+  if (!response.allowed) return response;
+  const isNewSpec = canonicalJson(object.spec) !== canonicalJson(oldObject?.spec);
+  const warnings = isNewSpec ? await collectWarnings(definition, { object, namespace }, createReader) : [];
+  return allowedResponse([
+    ...response.warnings,
+    ...warnOfLostProtection(definition, object, oldObject),
+    ...warnings,
+  ]);
+}
+
+/** The part of the review of an update that reads no other object. */
+export function reviewFlowUpdate(
+  definition: Definition,
+  object: ReviewedObject,
+  oldObject: ReviewedObject,
+): ReviewResponse {
   const recorded = object.metadata.annotations?.[ANNOTATIONS.workflow];
   if (recorded !== undefined && recorded !== oldObject.metadata.annotations?.[ANNOTATIONS.workflow])
     return forbiddenResponse({
       reason: 'Forged',
       message: `only the operator may set the annotation ${ANNOTATIONS.workflow}; other users may only remove it`,
     });
-  if (canonicalJson(object.spec) === canonicalJson(oldObject.spec)) return allowedResponse();
-  if (problems.length > 0) return responseForProblems(problems);
-  if (run !== undefined)
+  const { spec, problems } = parseFlowSpec(definition, object);
+  const isNewSpec = canonicalJson(object.spec) !== canonicalJson(oldObject.spec);
+  if (problems.length > 0) return isNewSpec ? responseForProblems(problems) : allowedResponse();
+  if (definition.run !== undefined && isNewSpec)
     return forbiddenResponse({
       reason: 'Immutable',
       message: 'the spec cannot be changed; create another object',
     });
   const old = parseFlowSpec(definition, oldObject);
+  if (old.problems.length > 0) return allowedResponse();
   const status = oldObject.status as FlowObject['status'];
-  return responseForProblems(
-    old.problems.length > 0
-      ? []
-      : (admission?.validateChange?.(spec, old.spec, status) ?? []).map(violationToProblem),
-  );
+  const edits = reviewEdits(definition, { ...object, spec }, { ...oldObject, spec: old.spec, status });
+  const violations = isNewSpec ? definition.admission?.validateChange?.(spec, old.spec, status) : undefined;
+  const refusals = [...edits.refusals, ...(violations ?? [])];
+  return refusals.length > 0
+    ? responseForProblems(refusals.map(violationToProblem))
+    : allowedResponse(formatWarnings(edits.warnings));
 }
 
 function stampRescue({ rescue }: Operator, { object, user }: ReviewRequest): ReviewResponse {

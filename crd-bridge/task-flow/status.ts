@@ -5,8 +5,10 @@ import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
 import type { FlowStatus } from '../../api/task-flow/status.js';
 import { findHold } from '../../api/task-flow/view-model.js';
-import type { ContextView, FlowView } from '../../workflows/task-flow/contract.js';
+import type { ContextView, FlowCondition, FlowView } from '../../workflows/task-flow/contract.js';
 import { setCondition } from '../core/status/conditions.js';
+import { EDIT_IGNORED } from '../../api/task-flow/holds.js';
+import type { EditRecord } from '../../api/task-flow/edit-record.js';
 
 /** A digest of the status fields that a user might edit in an attempt to control a flow. */
 export function flowStatusDigest({ status }: FlowObject): string {
@@ -44,10 +46,17 @@ export function withFailedGeneration({ startOver = [] }: Definition, view: FlowV
   return { ...view, conditions };
 }
 
+/** The workflow passes the record of edits on without reading it (F1.11). */
+export function listEditConditions({ status }: FlowObject, { shown }: FlowView): FlowCondition[] {
+  const { edits = status?.edits }: { edits?: EditRecord } = shown ?? {};
+  const message = edits?.ignored?.join('. ');
+  return message ? [{ type: EDIT_IGNORED, status: 'True', reason: EDIT_IGNORED, message }] : [];
+}
+
 /** Returns the status with a view applied. The author's fields that the view omits are kept. */
 export function applyFlowView(kind: Kind, object: FlowObject, view: FlowView, now: Date): object {
   const present = object.status;
-  const conditions = view.conditions.flatMap((condition) =>
+  const conditions = [...view.conditions, ...listEditConditions(object, view)].flatMap((condition) =>
     setCondition(
       present?.conditions?.filter(({ type }) => type === condition.type),
       condition,

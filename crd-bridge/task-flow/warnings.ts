@@ -1,9 +1,12 @@
-/** Calls the `warn` function of a definition during admission (F1.9). */
+/** Calls the admission functions of a definition that read other objects (F1.9, F6.2). */
 import { errorMessage } from '../../api/core/errors.js';
-import type { AdmissionContext, Definition } from '../../api/task-flow/definition.js';
+import type { AdmissionContext, Definition, Violation } from '../../api/task-flow/definition.js';
 import { parseFlowSpec, violationToProblem } from '../../api/task-flow/read-spec.js';
-import { warningsOf } from '../core/admission/review.js';
-import type { ReviewedObject } from '../core/admission/review.js';
+import { warningsOf, allowedResponse, forbiddenResponse } from '../core/admission/review.js';
+import type { ReviewedObject, ReviewResponse } from '../core/admission/review.js';
+import type { FlowObject } from '../../api/task-flow/kind.js';
+import type { Awaitable } from '../../api/task-flow/flow.js';
+import { describeProblems } from '../../api/core/problem.js';
 
 /** Well below the webhook's timeout, after which the API server would drop the whole response. */
 const MAX_WARN_MS = 2000;
@@ -14,14 +17,54 @@ export type ReaderFactory = (
   signal: AbortSignal,
 ) => Pick<AdmissionContext, 'get' | 'list'>;
 
+interface Subject {
+  object: ReviewedObject;
+  namespace: string;
+}
+
+type Check = (c: AdmissionContext & { object: FlowObject }) => Awaitable<Violation[]>;
+
+export const formatWarnings = (found: readonly Violation[]): string[] =>
+  warningsOf(found.map((one) => ({ ...violationToProblem(one), severity: 'warning' })));
+
 /** Returns the warnings about a valid object. Never rejects: a check that fails becomes a warning itself. */
-export async function collectWarnings(
+export const collectWarnings = (
   definition: Definition,
-  { object, namespace }: { object: ReviewedObject; namespace: string },
+  subject: Subject,
   createReader: ReaderFactory,
-): Promise<string[]> {
-  const warn = definition.admission?.warn;
-  if (warn === undefined) return [];
+  warn: Check | undefined = definition.admission?.warn,
+): Promise<string[]> =>
+  runCheck(definition, subject, createReader, warn).then(formatWarnings, (error: unknown) => [
+    `the operator could not check this ${definition.kind.kind} for warnings: ${errorMessage(error)}`,
+  ]);
+
+/** A check that fails allows the request, because the worker repeats it. */
+export async function reviewDeletion(
+  definition: Definition,
+  subject: Subject,
+  createReader: ReaderFactory,
+): Promise<ReviewResponse> {
+  const { validateDelete, warnDelete = () => [] } = definition.admission ?? {};
+  const warnings = collectWarnings(definition, subject, createReader, warnDelete);
+  try {
+    const refusals = (await runCheck(definition, subject, createReader, validateDelete)).map(
+      violationToProblem,
+    );
+    return refusals[0] === undefined
+      ? allowedResponse(await warnings)
+      : forbiddenResponse({ reason: refusals[0].reason, message: describeProblems(refusals) });
+  } catch (error) {
+    return allowedResponse([`the operator could not check this deletion yet: ${errorMessage(error)}`]);
+  }
+}
+
+async function runCheck(
+  definition: Definition,
+  { object, namespace }: Subject,
+  createReader: ReaderFactory,
+  check: Check | undefined,
+): Promise<Violation[]> {
+  if (check === undefined) return [];
   const stop = new AbortController();
   const { signal } = stop;
   const timer = setTimeout(() => stop.abort(), MAX_WARN_MS);
@@ -30,11 +73,9 @@ export async function collectWarnings(
   );
   try {
     const { spec } = parseFlowSpec(definition, object);
-    const context = { ...createReader(namespace, signal), name: object.metadata.name, spec, signal };
-    const found = await Promise.race([warn(context), timedOut]);
-    return warningsOf(found.map((one) => ({ ...violationToProblem(one), severity: 'warning' })));
-  } catch (error) {
-    return [`the operator could not check this ${definition.kind.kind} for warnings: ${errorMessage(error)}`];
+    const { name } = object.metadata;
+    const context = { ...createReader(namespace, signal), object: { ...object, spec }, name, spec, signal };
+    return await Promise.race([check(context), timedOut]);
   } finally {
     clearTimeout(timer);
   }

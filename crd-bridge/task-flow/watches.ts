@@ -7,13 +7,14 @@ import { keyOf } from '../core/object-ref.js';
 import type { WatchHandler } from '../core/controller.js';
 import type { FlowBridge, ServedKind } from './parts.js';
 
-/** The parts of an operator's object that matter to other objects. Excludes task progress and conditions. */
+/** The parts of an operator's object that matter to other objects. Excludes task progress and messages. */
 function relevantStateDigest({ metadata, status }: Resource & Pick<FlowObject, 'status'>): string {
   return canonicalJson([
     metadata.uid,
     metadata.generation,
     metadata.deletionTimestamp,
     { ...status, operationContext: null, conditions: null },
+    status?.conditions?.map(({ type, status: holds, reason }) => [type, holds, reason]),
   ]);
 }
 

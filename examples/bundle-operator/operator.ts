@@ -43,6 +43,7 @@ const bundle = defineResource(Bundle, {
   initial: 'merging',
   idle: ['ready'],
   owns: [ConfigMap],
+  edits: { 'spec.app': 'applied' },
   watch: [{ type: ConfigMap, concerns: (part, { spec }) => part.metadata.labels?.app === spec.app }],
   async observe(c) {
     const actual = (await c.get(ConfigMap, c.name))?.data ?? {};

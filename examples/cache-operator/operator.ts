@@ -82,6 +82,7 @@ const cache = defineResource(Cache, {
   idle: ['running'],
   owns: [Pod],
   writes: [ConfigMap],
+  edits: { 'spec.replicas': 'applied', 'spec.image': 'applied', 'spec.restartedAt': 'applied' },
   async observe(c) {
     const pods = await members(c);
     return { facts: pods, status: { ready: pods.filter(isPodReady).length } };

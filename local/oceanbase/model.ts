@@ -58,6 +58,8 @@ export interface Tenant {
   createdAt: number;
   comment: string;
   role: 'PRIMARY' | 'STANDBY';
+  /** Absent until the first change of role. */
+  roleChangedAt?: number;
   status: 'NORMAL' | 'RESTORE';
   inRecycleBin: boolean;
   pools: string[];

@@ -39,7 +39,7 @@ const restoreUntil = (until: object) => restoredTenantSpec('shop', 'old', { rest
 test.each([
   ['OBCluster', 'spec.topology[0].replica: is 0', { topology: topologyOf(0) }],
   ['OBCluster', 'spec.topology[0].zone: results in the name', { clusterName: 'x'.repeat(40) }],
-  ['OBCluster', 'spec.clusterId: is "2"; it cannot be changed', { clusterId: 2 }],
+  ['OBCluster', 'spec.clusterId: is 2; it cannot be changed from 1', { clusterId: 2 }],
   [
     'OBCluster',
     'resource.memory: is 1Gi; at least 8Gi',

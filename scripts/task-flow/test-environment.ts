@@ -31,6 +31,8 @@ export interface OperatorTestEnvironment extends Pick<UpResult, 'endpoints' | 'k
   operator: Operator;
   kube: KubeClient;
   simulator: SimulatorClient;
+  /** The value of `OCEANBASE_URL`. */
+  simulatorUrl: string;
   /** The operator's objects, by kind. */
   caches: ReadonlyMap<string, Informer<FlowObject>>;
   /** Every status that each object went through, and `gone`, by `<kind>/<namespace>/<name>`. */
@@ -94,6 +96,7 @@ export async function startOperatorTestEnvironment(
       throw new Error(`${name} is not running`);
     return record.pid;
   }
+  const simulatorPort = (await state())?.ports.oceanbase ?? 0;
   return {
     dataDir: options.dataDir,
     endpoints,
@@ -103,7 +106,8 @@ export async function startOperatorTestEnvironment(
     traces,
     pidOf,
     caches: new Map(informers.map((informer) => [informer.kind, informer])),
-    simulator: createSimulatorClient((await state())?.ports.oceanbase ?? 0),
+    simulator: createSimulatorClient(simulatorPort),
+    simulatorUrl: `http://127.0.0.1:${simulatorPort}`,
     async kill(...names) {
       for (const name of names) process.kill(await pidOf(name), 'SIGKILL');
       for (const name of names)

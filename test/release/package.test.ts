@@ -192,6 +192,12 @@ describe('installed from a tarball', { timeout: SLOW_MS }, () => {
     await drover('kubectl apply -f my-operator/bundle.yaml');
     await drover('flow watch bundle/shop');
     expect(await merged(2)).toEqual({ DATABASE_HOST: 'db.example.com', MAIL_HOST: 'mail.example.com' });
+    const check = `
+      import { checkEdits } from 'drover/operator';
+      import operator, { Bundle } from './dist/operator.js';
+      const kubeconfig = '.drover/kubeconfig';
+      console.log(await checkEdits(operator, { kind: Bundle, namespace: 'default', name: 'shop', kubeconfig }));`;
+    expect(await run(folder, 'node', '--input-type=module', '-e', check)).toContain("'spec.app': 'applied'");
     await drover('kubectl delete configmap shop-mail');
     expect(await merged(1)).toEqual({ DATABASE_HOST: 'db.example.com' });
   });

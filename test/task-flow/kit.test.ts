@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { Worker } from '@temporalio/worker';
-import { ConfigMap, Pod, refOf } from 'drover/operator';
+import { checkEdits, ConfigMap, defineOperator, Pod, refOf } from 'drover/operator';
 import type { Step } from 'drover/operator';
 import { describe, test } from 'vitest';
 import { createAttemptContext, createLiveReader } from '../../activities/task-flow/contexts.js';
@@ -53,6 +53,21 @@ const handleOf = async (testNamespace: OperatorTestNamespace) =>
   environment.temporal.workflow.getHandle(workflowIdOf(await testNamespace.get(Cache, 'c')));
 
 describe.concurrent('the cache operator', LONG_TIMEOUT, () => {
+  test('[F1.12] every edit is applied, and the check fails without the flow that applies one', async ({
+    expect,
+  }) => {
+    const { namespace } = await createRunningCache();
+    const options = { kind: Cache, namespace, name: 'c', kubeconfig: environment.kubeconfig };
+    expect(Object.values(await checkEdits(cache, options))).toEqual(['applied', 'applied', 'applied']);
+    const definitions = cache.definitions.map((one) => ({
+      ...one,
+      flows: one.flows.filter(({ name }) => name !== 'restart'),
+    }));
+    await expect(checkEdits(defineOperator({ ...cache, definitions }), options)).rejects.toThrow(
+      'spec.restartedAt: an edit is not applied, refused or reported',
+    );
+  });
+
   test('[F1.5] [F2.3] [F2.4] [F5.3] [F6.3] creates, grows, shrinks, restarts and deletes a cache, and reports every status (ob-operator 117)', async ({
     expect,
   }) => {

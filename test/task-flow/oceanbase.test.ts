@@ -236,9 +236,9 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     expect,
   }) => {
     const testNamespace = await createRunningCluster();
-    await change(testNamespace, { parameters: [{ name: 'nonsense', value: '1' }] });
-    expect(await testNamespace.waitForReason(OBParameter, 'db-1-nonsense', 'UnknownParameter')).toContain(
-      '"nonsense"',
+    await testNamespace.patch(OBCluster, 'db', { spec: { parameters: [{ name: 'nonsense', value: '1' }] } });
+    expect(await testNamespace.waitForReason(OBCluster, 'db', 'UnknownParameter')).toContain(
+      'OBParameter "db-1-nonsense"',
     );
     await testNamespace.patch(OBCluster, 'db', { spec: { observer: { image: 'other' } } });
     expect(await testNamespace.waitForReason(OBCluster, 'db', 'UnsupportedChange')).toContain(

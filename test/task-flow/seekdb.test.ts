@@ -12,6 +12,8 @@ import type { Sql } from '../../components/task-flow/oceanbase/database/sql.js';
 import { canLogIn, ensureUser, hasGrant } from '../../components/task-flow/oceanbase/database/users.js';
 import { clusterSpec, PASSWORD } from '../../scripts/task-flow/oceanbase.js';
 import { startSeekdb } from './support/seekdb.js';
+import { isOtherPassword } from '../../components/task-flow/oceanbase/backup/passwords.js';
+import { checkPasswords } from '../../components/task-flow/oceanbase/database/password-checks.js';
 
 let server: Awaited<ReturnType<typeof startSeekdb>>;
 let driver: Driver;
@@ -126,6 +128,21 @@ test('[F7.11] a bad parameter is final, and a timeout is retried', async () => {
     kind: 'transient',
     message: expect.stringContaining('error 4012'),
   });
+});
+
+test('[F7.26] the server hashes a password as the operator does', async () => {
+  const { hash = '' } = (await select(sql`SELECT PASSWORD(${PASSWORD}) AS hash`)) ?? {};
+  expect([PASSWORD, 'other', ''].map((one) => isOtherPassword(hash, one))).toEqual([false, true, true]);
+});
+
+test('[F7.27] a Secret is found by a login, and a missing user is denied', async () => {
+  const checking = { ...c, object: { metadata: { uid: 'u' } } } as Attempt;
+  const check = async (user: string) =>
+    checkPasswords(checking, { db: await asOperator(), user, tenant: 'sys' }, ['other', undefined, 'root']);
+  expect([await check('root'), await check('nobody')]).toEqual([
+    { kind: 'accepted', secrets: ['root'] },
+    { kind: 'denied' },
+  ]);
 });
 
 test('[F7.9] an error that quotes the statement does not reveal its password', async () => {

@@ -96,6 +96,11 @@ export async function startOperatorBridge(parts: OperatorDependencies): Promise<
   };
 }
 
+const readerFactoryOf =
+  (kube: OperatorDependencies['kube']): FlowBridge['createReader'] =>
+  (namespace, signal) =>
+    createLiveReader(kube, namespace, signal);
+
 function assembleBridge(
   parts: OperatorDependencies,
   cache: CacheFactory,
@@ -123,6 +128,7 @@ function assembleBridge(
     writer: createStatusWriter(kube, onWrite, log),
     readIdentity: () => readTemporalIdentity(temporal.connection.workflowService, temporal.namespace),
     silenceMs: config.silence,
+    createReader: readerFactoryOf(parts.kube),
     hasAdmission: config['webhook-port'] !== undefined,
     acceptsSignalVerbs: config['unsealed-steering'] === 'All',
   };
@@ -138,10 +144,7 @@ const serveAdmission = (
     metrics,
     tracing,
     kinds: [],
-    rules: () =>
-      flowRules(operator, createAccessChecker(kube), (namespace, signal) =>
-        createLiveReader(kube, namespace, signal),
-      ),
+    rules: () => flowRules(operator, createAccessChecker(kube), readerFactoryOf(kube)),
     secret: `${operatorInstallationName(operator)}-tls`,
     configurations: (options) => flowWebhooks(operator, options),
   });

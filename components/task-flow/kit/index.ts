@@ -10,9 +10,12 @@ export { defineResource } from '../../../api/task-flow/define-resource.js';
 export { defineRescue } from '../../../api/task-flow/rescue.js';
 export { defineOperator } from '../../../api/task-flow/operator.js';
 export { runOperator } from './run-operator.js';
+export { checkEdits } from './check-edits.js';
+export type { EditCheckOptions, EditOutcome } from './edit-trials.js';
 
 export { failed, goTo, pending, TaskError, transient, unreachable } from '../../../api/task-flow/outcomes.js';
 export { describePodStatus } from '../../../api/core/pod-status.js';
+export { getLockHolder, getSupersedingRun } from '../../../api/task-flow/annotations.js';
 export { isTerminating, refOf } from '../../../api/task-flow/context.js';
 export {
   ConfigMap,
@@ -26,6 +29,7 @@ export {
 
 export type { Attempt, ReadContext, Manifest, Peer, Ref, Step } from '../../../api/task-flow/context.js';
 export type { AdmissionContext, Definition, Violation } from '../../../api/task-flow/definition.js';
+export type { EditRule, EditRules } from '../../../api/task-flow/edit-rules.js';
 export type { Flow, Task, Wait } from '../../../api/task-flow/flow.js';
 export type {
   Kind,

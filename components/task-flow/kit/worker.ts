@@ -4,7 +4,6 @@ import { createFlowActivity } from '../../../activities/task-flow/activity.js';
 import { sweepIdleObjects } from '../../../activities/task-flow/sweep.js';
 import type { SweepOptions } from '../../../activities/task-flow/sweep.js';
 import { parseEpochAnnotation } from '../../../api/core/epoch-annotation.js';
-import type { Peer } from '../../../api/task-flow/context.js';
 import { ownerLabelOf } from '../../../api/task-flow/operator.js';
 import { bundlePath } from '../../../runtime/bundle-path.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
@@ -14,13 +13,14 @@ import { ENTITY_SIGNALS } from '../../../workflows/core/contract-entity.js';
 import { operatorQueue, waitsQueue } from '../../../workflows/task-flow/contract.js';
 import { operatorWorkerOptions } from './component.js';
 import type { OperatorComponent, OperatorDependencies } from './component.js';
+import { createPeers } from './peers.js';
 
 /** Starts the operator's worker, which runs the workflows, the functions of the definitions and the sweep. */
 export async function startOperatorWorker(parts: OperatorDependencies): Promise<OperatorComponent> {
   const { cluster, config, operator, workflows } = parts;
   const options: SweepOptions = {
     ...parts,
-    use: createPeers(operator.peers ?? []),
+    use: createPeers(operator.peers ?? [], process.env),
     ownerLabel: ownerLabelOf(operator),
     timing: { backoffMs: config.backoff, quietMs: config['take-up-wait'], now: () => parts.kube.now() },
     async sendRefresh({ metadata }) {
@@ -58,14 +58,6 @@ export async function startOperatorWorker(parts: OperatorDependencies): Promise<
       for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();
       await done;
     },
-  };
-}
-
-function createPeers(declared: readonly Peer<unknown>[]): SweepOptions['use'] {
-  const clients = new Map(declared.map((peer) => [peer, peer(process.env)]));
-  return <T>(peer: Peer<T>) => {
-    if (!clients.has(peer)) clients.set(peer, peer(process.env));
-    return clients.get(peer) as T;
   };
 }
 

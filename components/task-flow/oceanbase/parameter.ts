@@ -11,6 +11,7 @@ import {
   ownClusterWatch,
 } from './relations.js';
 import { OBParameter } from './kinds/cluster.js';
+import { sameRule, UNUSED_FIELD } from './rules.js';
 
 const { task, flow } = builders(OBParameter);
 
@@ -57,6 +58,10 @@ export const parameter = defineResource(OBParameter, {
   ],
   lane: clusterNameOf,
   maxRetry: MAX_RETRY,
+  edits: {
+    'spec.parameter': 'applied',
+    ...sameRule(UNUSED_FIELD, 'spec.clusterName', 'spec.clusterId', 'spec.tenantName', 'spec.tenantId'),
+  },
   admission: {
     validate: ({ tenantName = '' }) =>
       ['', 'sys'].includes(tenantName)

@@ -22,7 +22,7 @@ export const FINALIZERS = {
   operation: 'finalizers.oceanbase.com/operation',
 };
 
-const INHERITED = ['mode', 'single-pvc', 'independent-pvc-lifecycle'] as const;
+export const INHERITED = ['mode', 'single-pvc', 'independent-pvc-lifecycle'] as const;
 
 export const getOceanbaseAnnotation = (
   { metadata }: Resource,
@@ -31,6 +31,7 @@ export const getOceanbaseAnnotation = (
     | 'deletion-priority'
     | 'source-cluster-address'
     | 'root-secret'
+    | 'independent'
     | 'pin-pod-ip'
     | 'ignore-deletion',
 ): string | undefined => metadata.annotations?.[`${API.group}/${name}`];
@@ -70,13 +71,13 @@ export const listSiblings = async <T extends Resource>(c: ReadContext, type: Res
 export const oldestFirst = (a: Resource, b: Resource): number =>
   Date.parse(a.metadata.creationTimestamp ?? '') - Date.parse(b.metadata.creationTimestamp ?? '');
 
-type ZonePool = { zone: string; name: string };
+export type ZonePool = { zone: string; name: string; unitNum: number };
 
 /** Lists each pool once for each of its zones. The pool of `sys` is left out, because the OBCluster moves it. */
 export const listZonePools = async (db: Session): Promise<ZonePool[]> =>
   (await db.read('pools'))
     .filter(({ tenantId }) => tenantId !== SYS_TENANT_ID)
-    .flatMap(({ name, zones }) => zones.map((zone) => ({ zone, name })));
+    .flatMap(({ name, zones, unitNum }) => zones.map((zone) => ({ zone, name, unitNum })));
 
 /** A zone that has a pool could be stopped but never emptied. */
 export const zoneInUse = ({ zone, name }: ZonePool): Pending =>
@@ -94,16 +95,6 @@ export const ownClusterWatch = {
 export async function isBeforeBootstrap(c: ReadContext): Promise<boolean> {
   const cluster = await c.get(OBCluster, clusterNameOf(c.object));
   return cluster !== undefined && isNewCluster(cluster);
-}
-
-/** Whether the database is gone, so that there is nothing to clean up in it (F7.6). */
-export async function isClusterGone(c: ReadContext, name = clusterNameOf(c.object)): Promise<boolean> {
-  const cluster = await c.get(OBCluster, name);
-  // A protected cluster keeps serving after its deletion was requested.
-  return (
-    cluster === undefined ||
-    (isTerminating(cluster) && getOceanbaseAnnotation(cluster, 'ignore-deletion') !== 'true')
-  );
 }
 
 /** Whether a server counts toward its zone's replicas (F7.5). */
@@ -142,9 +133,27 @@ export function describeChild({ kind }: ResourceType, { metadata, status }: Obje
       ? type === 'Ready' && holds !== 'True' && !['Waiting', 'Reconciling'].includes(reason)
       : type === 'Progressing' && holds === 'False',
   );
-  const detail = problem?.message ?? operationContext?.message;
+  const wait =
+    operationContext ?? conditions.find(({ type, reason }) => type === 'Ready' && reason === 'Waiting');
+  const detail = (problem ?? wait)?.message;
   const state = `${kind} "${metadata.name}" is ${status?.status || 'new'}`;
   return pending(detail ? `${state}: ${detail}` : state, { reason: problem?.reason });
+}
+
+/** Reports the first child that is not Ready. One with a problem comes before one that is only busy (F7.25). */
+export function findUnreadyChild(
+  type: ResourceType,
+  children: readonly ObjectOf<Kind>[],
+  idleStatus: string,
+): Pending | undefined {
+  const unready = children
+    .filter(({ status }) => {
+      // An installed CRD may prune the conditions.
+      const ready = status?.conditions?.find((one) => one.type === 'Ready');
+      return ready === undefined ? status?.status !== idleStatus : ready.status !== 'True';
+    })
+    .map((child) => describeChild(type, child));
+  return unready.find(({ reason }) => reason !== 'Waiting') ?? unready[0];
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Helpers that build validation errors for a spec. */
+/** Helpers that build the validation errors of a spec, and its rules for edits. */
 import type { AdmissionContext, ResourceType, Violation } from 'drover/operator';
 
 /** Returns no violations if the rule holds. */
@@ -18,18 +18,11 @@ export const requireDistinct = (values: readonly string[], path: (index: number)
     ),
   );
 
-export const requireUnchanged = <Spec>(
-  spec: Spec,
-  old: Spec,
-  fields: readonly (keyof Spec & string)[],
-): Violation[] =>
-  fields.flatMap((field) =>
-    violationUnless(
-      spec[field] === old[field],
-      `spec.${field}`,
-      `is "${String(spec[field])}"; it cannot be changed from "${String(old[field])}"`,
-    ),
-  );
+/** For `edits`. */
+export const sameRule = <const Rule>(rule: Rule, ...paths: string[]): Record<string, Rule> =>
+  Object.fromEntries(paths.map((path) => [path, rule]));
+
+export const UNUSED_FIELD = { rule: 'atCreation', advice: 'the operator never uses it' } as const;
 
 export const requireRoleName = (role: string, path: string): Violation[] =>
   violationUnless(/^(primary|standby)$/i.test(role), path, `is "${role}"; allowed: PRIMARY, STANDBY`);

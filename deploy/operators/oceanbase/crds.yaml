@@ -120,7 +120,7 @@ spec:
                           type: object
                           properties:
                             storageClass:
-                              description: Storage class. Changing it replaces the servers one at a time.
+                              description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                               type: string
                             size:
                               description: Size of the volume.
@@ -132,7 +132,7 @@ spec:
                           type: object
                           properties:
                             storageClass:
-                              description: Storage class. Changing it replaces the servers one at a time.
+                              description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                               type: string
                             size:
                               description: Size of the volume.
@@ -144,7 +144,7 @@ spec:
                           type: object
                           properties:
                             storageClass:
-                              description: Storage class. Changing it replaces the servers one at a time.
+                              description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                               type: string
                             size:
                               description: Size of the volume.
@@ -264,7 +264,7 @@ spec:
                                 type: object
                                 properties:
                                   storageClass:
-                                    description: Storage class. Changing it replaces the servers one at a time.
+                                    description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                                     type: string
                                   size:
                                     description: Size of the volume.
@@ -276,7 +276,7 @@ spec:
                                 type: object
                                 properties:
                                   storageClass:
-                                    description: Storage class. Changing it replaces the servers one at a time.
+                                    description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                                     type: string
                                   size:
                                     description: Size of the volume.
@@ -288,7 +288,7 @@ spec:
                                 type: object
                                 properties:
                                   storageClass:
-                                    description: Storage class. Changing it replaces the servers one at a time.
+                                    description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                                     type: string
                                   size:
                                     description: Size of the volume.
@@ -538,6 +538,25 @@ spec:
                       - lastTransitionTime
                       - reason
                       - message
+                edits:
+                  description: The record of the fields that no flow changes.
+                  type: object
+                  properties:
+                    inEffect:
+                      description: Digests of the values that the running object has, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    found:
+                      description: Digests of the values that are older than this record, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    ignored:
+                      description: The edits that have no effect, and what to do about them.
+                      type: array
+                      items:
+                        type: string
                 image:
                   description: The image that is running.
                   default: ""
@@ -732,7 +751,7 @@ spec:
                               type: object
                               properties:
                                 storageClass:
-                                  description: Storage class. Changing it replaces the servers one at a time.
+                                  description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                                   type: string
                                 size:
                                   description: Size of the volume.
@@ -744,7 +763,7 @@ spec:
                               type: object
                               properties:
                                 storageClass:
-                                  description: Storage class. Changing it replaces the servers one at a time.
+                                  description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                                   type: string
                                 size:
                                   description: Size of the volume.
@@ -756,7 +775,7 @@ spec:
                               type: object
                               properties:
                                 storageClass:
-                                  description: Storage class. Changing it replaces the servers one at a time.
+                                  description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                                   type: string
                                 size:
                                   description: Size of the volume.
@@ -828,7 +847,7 @@ spec:
                           type: object
                           properties:
                             storageClass:
-                              description: Storage class. Changing it replaces the servers one at a time.
+                              description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                               type: string
                             size:
                               description: Size of the volume.
@@ -840,7 +859,7 @@ spec:
                           type: object
                           properties:
                             storageClass:
-                              description: Storage class. Changing it replaces the servers one at a time.
+                              description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                               type: string
                             size:
                               description: Size of the volume.
@@ -852,7 +871,7 @@ spec:
                           type: object
                           properties:
                             storageClass:
-                              description: Storage class. Changing it replaces the servers one at a time.
+                              description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                               type: string
                             size:
                               description: Size of the volume.
@@ -1076,6 +1095,25 @@ spec:
                       - lastTransitionTime
                       - reason
                       - message
+                edits:
+                  description: The record of the fields that no flow changes.
+                  type: object
+                  properties:
+                    inEffect:
+                      description: Digests of the values that the running object has, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    found:
+                      description: Digests of the values that are older than this record, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    ignored:
+                      description: The edits that have no effect, and what to do about them.
+                      type: array
+                      items:
+                        type: string
                 image:
                   description: The image that is running.
                   default: ""
@@ -1244,7 +1282,7 @@ spec:
                           type: object
                           properties:
                             storageClass:
-                              description: Storage class. Changing it replaces the servers one at a time.
+                              description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                               type: string
                             size:
                               description: Size of the volume.
@@ -1256,7 +1294,7 @@ spec:
                           type: object
                           properties:
                             storageClass:
-                              description: Storage class. Changing it replaces the servers one at a time.
+                              description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                               type: string
                             size:
                               description: Size of the volume.
@@ -1268,7 +1306,7 @@ spec:
                           type: object
                           properties:
                             storageClass:
-                              description: Storage class. Changing it replaces the servers one at a time.
+                              description: Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.
                               type: string
                             size:
                               description: Size of the volume.
@@ -1492,6 +1530,25 @@ spec:
                       - lastTransitionTime
                       - reason
                       - message
+                edits:
+                  description: The record of the fields that no flow changes.
+                  type: object
+                  properties:
+                    inEffect:
+                      description: Digests of the values that the running object has, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    found:
+                      description: Digests of the values that are older than this record, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    ignored:
+                      description: The edits that have no effect, and what to do about them.
+                      type: array
+                      items:
+                        type: string
                 image:
                   description: The image that is running.
                   default: ""
@@ -1814,6 +1871,25 @@ spec:
                       - lastTransitionTime
                       - reason
                       - message
+                edits:
+                  description: The record of the fields that no flow changes.
+                  type: object
+                  properties:
+                    inEffect:
+                      description: Digests of the values that the running object has, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    found:
+                      description: Digests of the values that are older than this record, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    ignored:
+                      description: The edits that have no effect, and what to do about them.
+                      type: array
+                      items:
+                        type: string
                 parameter:
                   description: The parameter's value on each server.
                   default: []
@@ -2016,7 +2092,7 @@ spec:
                   default: PRIMARY
                   type: string
                 source:
-                  description: Where a standby or a restored tenant gets its data; applies only at creation.
+                  description: Where a standby or a restored tenant gets its data. Only the replay can be changed later.
                   type: object
                   properties:
                     tenant:
@@ -2059,7 +2135,7 @@ spec:
                           required:
                             - path
                         bakEncryptionSecret:
-                          description: Secret with the `password` of the backups.
+                          description: Secret with the `password` of the backups. Separate several with commas.
                           type: string
                         sourceUri:
                           description: Both locations as `file://` URIs, separated by a comma. Deprecated.
@@ -2107,7 +2183,7 @@ spec:
                       description: Secret for root.
                       type: string
                     standbyRo:
-                      description: Secret for the user that standbys use to read the log.
+                      description: "Secret for the user that standbys use to read the log. Default: generated for the first standby."
                       type: string
                 scenario:
                   description: Accepted but ignored.
@@ -2326,6 +2402,25 @@ spec:
                       - lastTransitionTime
                       - reason
                       - message
+                edits:
+                  description: The record of the fields that no flow changes.
+                  type: object
+                  properties:
+                    inEffect:
+                      description: Digests of the values that the running object has, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    found:
+                      description: Digests of the values that are older than this record, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    ignored:
+                      description: The edits that have no effect, and what to do about them.
+                      type: array
+                      items:
+                        type: string
                 resourcePool:
                   description: The tenant's resource pools in the database.
                   default: []
@@ -2433,15 +2528,24 @@ spec:
                 tenantRole:
                   description: The tenant's current role in the database.
                   type: string
+                roleChangedAt:
+                  description: When the role last changed, as the database reports it.
+                  type: string
+                origin:
+                  description: The uid of the first primary, which all copies of a tenant share.
+                  type: string
+                supersededBy:
+                  description: The OBTenant that a failover has promoted, if it has left this one behind.
+                  type: string
                 credentials:
-                  description: Names of Secrets with the key `password`.
+                  description: The Secrets whose passwords the database has accepted.
                   type: object
                   properties:
                     root:
                       description: Secret for root.
                       type: string
                     standbyRo:
-                      description: Secret for the user that standbys use to read the log.
+                      description: "Secret for the user that standbys use to read the log. Default: generated for the first standby."
                       type: string
 ---
 apiVersion: apiextensions.k8s.io/v1
@@ -2743,6 +2847,25 @@ spec:
                       - lastTransitionTime
                       - reason
                       - message
+                edits:
+                  description: The record of the fields that no flow changes.
+                  type: object
+                  properties:
+                    inEffect:
+                      description: Digests of the values that the running object has, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    found:
+                      description: Digests of the values that are older than this record, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    ignored:
+                      description: The edits that have no effect, and what to do about them.
+                      type: array
+                      items:
+                        type: string
                 primaryTenant:
                   description: The first tenant, as it was at the start.
                   x-kubernetes-preserve-unknown-fields: true
@@ -2751,6 +2874,9 @@ spec:
                   description: The standby of a switchover, as it was at the start.
                   x-kubernetes-preserve-unknown-fields: true
                   type: object
+                logEndsAt:
+                  description: "For FAILOVER: the time up to which the standby had the log. Later writes are lost."
+                  type: string
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -3118,6 +3244,25 @@ spec:
                       - lastTransitionTime
                       - reason
                       - message
+                edits:
+                  description: The record of the fields that no flow changes.
+                  type: object
+                  properties:
+                    inEffect:
+                      description: Digests of the values that the running object has, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    found:
+                      description: Digests of the values that are older than this record, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    ignored:
+                      description: The edits that have no effect, and what to do about them.
+                      type: array
+                      items:
+                        type: string
                 tenantName:
                   description: The tenant's name in the database.
                   type: string
@@ -3434,6 +3579,25 @@ spec:
                       - lastTransitionTime
                       - reason
                       - message
+                edits:
+                  description: The record of the fields that no flow changes.
+                  type: object
+                  properties:
+                    inEffect:
+                      description: Digests of the values that the running object has, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    found:
+                      description: Digests of the values that are older than this record, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    ignored:
+                      description: The edits that have no effect, and what to do about them.
+                      type: array
+                      items:
+                        type: string
                 startedAt:
                   description: When the job started.
                   type: string
@@ -3588,7 +3752,7 @@ spec:
                       required:
                         - path
                     bakEncryptionSecret:
-                      description: Secret with the `password` of the backups.
+                      description: Secret with the `password` of the backups. Separate several with commas.
                       type: string
                     sourceUri:
                       description: Both locations as `file://` URIs, separated by a comma. Deprecated.
@@ -3813,6 +3977,25 @@ spec:
                       - lastTransitionTime
                       - reason
                       - message
+                edits:
+                  description: The record of the fields that no flow changes.
+                  type: object
+                  properties:
+                    inEffect:
+                      description: Digests of the values that the running object has, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    found:
+                      description: Digests of the values that are older than this record, by path.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    ignored:
+                      description: The edits that have no effect, and what to do about them.
+                      type: array
+                      items:
+                        type: string
                 restoreProgress:
                   description: The job, with the columns of `CDB_OB_RESTORE_HISTORY`.
                   x-kubernetes-preserve-unknown-fields: true

@@ -33,8 +33,9 @@ export function checkRole(c: Context, tenant: Tenant, role: Tenant['role']): voi
   );
 }
 
-function promote(tenant: Tenant): void {
+function promote({ now }: Context, tenant: Tenant): void {
   tenant.role = 'PRIMARY';
+  tenant.roleChangedAt = now;
   tenant.recoveryUntilScn = UNLIMITED_SCN;
   delete tenant.source;
 }
@@ -42,6 +43,7 @@ function promote(tenant: Tenant): void {
 export function switchToStandby(c: Context, tenant: Tenant): void {
   checkRole(c, tenant, 'PRIMARY');
   tenant.role = 'STANDBY';
+  tenant.roleChangedAt = c.now;
 }
 
 export function switchToPrimary(c: Context, tenant: Tenant): void {
@@ -58,14 +60,14 @@ export function switchToPrimary(c: Context, tenant: Tenant): void {
       cluster: c.cluster.id,
       what: `two primaries: ${name} was promoted while another primary existed`,
     });
-  promote(tenant);
+  promote(c, tenant);
 }
 
 /** A failover forks the redo log, so the tenant is no longer a copy of its former primary. */
 export function activateStandby(c: Context, tenant: Tenant): void {
   checkRole(c, tenant, 'STANDBY');
   tenant.redoLog = tenant.redoLog.filter(({ scn }) => scn <= tenant.recoveryUntilScn);
-  promote(tenant);
+  promote(c, tenant);
 }
 
 function recoverStandby(c: Context, tenant: Tenant, scn: bigint): void {

@@ -1,4 +1,5 @@
 /** A tenant's views of its archive, backups and retention. There is no data, so all byte counts are zero. */
+import { createHash } from 'node:crypto';
 import type { Context } from '../context.js';
 import type { Backup, Cleanup, JobRecord, Tenant } from '../model.js';
 import { formatTime, parseDuration, timeToScn } from '../sql/values.js';
@@ -7,6 +8,8 @@ import { defineView, toDate } from './view.js';
 import type { Columns, View } from './view.js';
 
 const DEST_ID = 1001;
+
+const sha1 = (data: string | Buffer): Buffer => createHash('sha1').update(data).digest();
 
 function listArchiveSettings({ tenant }: Context): [string, string][] {
   const { destination, state } = tenant.archive;
@@ -112,7 +115,7 @@ const backupJobs = defineJobViews<Backup>('DBA_OB_BACKUP', ({ backups }) => back
   PLUS_ARCHIVELOG: 'OFF',
   BACKUP_TYPE: ({ type }) => type,
   ENCRYPTION_MODE: ({ password }) => (password ? 'PASSWORD' : 'NONE'),
-  PASSWD: ({ password }) => (password ? '********' : ''),
+  PASSWD: ({ password }) => (password ? `*${sha1(sha1(password)).toString('hex')}` : ''),
   DESCRIPTION: ({ description }) => description,
   PATH: ({ path }) => path,
 });

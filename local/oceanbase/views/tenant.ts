@@ -63,6 +63,7 @@ const tenants = defineView({
     LOCKED: 'NO',
     TENANT_ROLE: ({ status, role }) => (status === 'RESTORE' ? 'RESTORE' : role),
     SWITCHOVER_STATUS: switchoverStatus,
+    SWITCHOVER_EPOCH: ({ roleChangedAt = 0 }) => roleChangedAt * 1000,
     SYNC_SCN: syncScn,
     REPLAYABLE_SCN: syncScn,
     READABLE_SCN: syncScn,

@@ -66,6 +66,32 @@ async function restoreTenant(cli: Cli): Promise<void> {
   await cli.waitFor('.status.status', 'running', 'obtenant/restored');
 }
 
+/** These have no rules for edits. */
+const IGNORING_VERSIONS = ['0.2.0', '0.3.0'];
+
+async function makeIgnoredEdits(cli: Cli): Promise<void> {
+  await cli.apply(tenantOf('open', { credentials: {} }));
+  await cli.waitFor('.status.status', 'running', 'obtenant/open');
+  await cli.apply(tenantOf('open'));
+  await cli.waitFor('.status.observedGeneration', '2', 'obtenant/open');
+  await cli.run(
+    'kubectl',
+    'annotate',
+    'obcluster/west',
+    'oceanbase.oceanbase.com/independent-pvc-lifecycle=true',
+  );
+}
+
+async function expectIgnoredEditsReported(cli: Cli): Promise<void> {
+  await cli.waitFor('.status.conditions[0].reason', 'PasswordNotSet', 'obtenant/open');
+  for (const object of ['obtenant/open', 'obcluster/west'])
+    await cli.waitFor('.status.conditions[2].type', 'EditIgnored', object);
+  const changePwd = { tenant: 'open', secretRef: 'root' };
+  await cli.apply(objectOf('OBTenantOperation', 'password', { type: 'CHANGE_PASSWORD', changePwd }));
+  await cli.waitFor('.status.status', 'SUCCESSFUL', 'obtenantoperation/password');
+  await cli.waitFor('.status.conditions[0].status', 'True', 'obtenant/open');
+}
+
 /** The bootstrap of one OceanBase cluster and a switchover in another wait for an unresponsive database. */
 export const taskFlow: SystemScenario = {
   name: 'task flow',
@@ -82,6 +108,7 @@ export const taskFlow: SystemScenario = {
     );
     await cli.waitFor('.status.status', 'running', 'obtenant/b');
     if (version !== '0.1.0') await backUpTenant(cli);
+    if (IGNORING_VERSIONS.includes(version)) await makeIgnoredEdits(cli);
     await cli.run('sim', 'oceanbase', 'dead', '--cluster', 'east');
     await cli.apply(CLUSTER, switchoverOf('a', 'b'));
     await cli.waitFor(
@@ -103,5 +130,6 @@ export const taskFlow: SystemScenario = {
     const statements = await cli.run('sim', 'oceanbase', 'log');
     expect(statements.match(/\b(bootstrap|alter \w+)\b/g)).toEqual(['bootstrap', 'bootstrap']);
     if (version !== '0.1.0') await restoreTenant(cli);
+    if (IGNORING_VERSIONS.includes(version)) await expectIgnoredEditsReported(cli);
   },
 };

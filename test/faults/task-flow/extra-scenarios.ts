@@ -139,4 +139,21 @@ async function backups(testNamespace: OperatorTestNamespace): Promise<string[]> 
   });
 }
 
-export const EXTRA_SCENARIOS = [recovery, replacement, pools, operations, backups];
+async function additions(testNamespace: OperatorTestNamespace): Promise<string[]> {
+  for (const name of ['east', 'west']) await createCluster(testNamespace, name);
+  await testNamespace.create(OBTenant, 'shop', { spec: tenantSpec('shop', 'east', { credentials: {} }) });
+  await change(testNamespace, OBTenant, 'shop', { credentials: { root: 'root', standbyRo: 'root' } });
+  await createBackupPolicy(testNamespace, 'shop');
+  await testNamespace.ready(OBTenantBackupPolicy, 'shop');
+  await testNamespace.create(OBTenant, 'copy', {
+    spec: restoredTenantSpec('copy', 'shop', { isStandby: true, restore: { replayEnabled: false } }),
+  });
+  await change(testNamespace, OBTenant, 'copy', { source: { restore: { replayEnabled: true } } });
+  // Each cluster sets root's password and creates three users.
+  return auditFlowEffects(testNamespace, {
+    effects: { 'set password': 3, 'create user': 7, 'set log source': 1, 'recover standby': 1 },
+    servers: 2,
+  });
+}
+
+export const EXTRA_SCENARIOS = [recovery, replacement, pools, operations, backups, additions];

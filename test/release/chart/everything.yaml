@@ -730,10 +730,10 @@ rules:
       - oceanbase.oceanbase.com
     resources:
       - obzones
+      - obparameters
       - observers
       - obtenantrestores
       - obtenantbackups
-      - obparameters
       - obtenants
     verbs:
       - get
@@ -3380,7 +3380,7 @@ webhooks:
         scope: Namespaced
     matchConditions:
       - name: stamp
-        expression: request.operation != "UPDATE" || object.spec != oldObject.spec
+        expression: 'request.operation != "UPDATE" || object.spec != oldObject.spec || request.userInfo.username != "system:serviceaccount:drover-system:oceanbase-operator-bridge" && ((has(object.metadata.annotations) && "oceanbase.oceanbase.com/taken-by" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/taken-by"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/taken-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/taken-by"] : ""))'
     namespaceSelector:
       matchExpressions:
         - key: dr.bkbcs.tencent.com/admission
@@ -3703,7 +3703,7 @@ webhooks:
         scope: Namespaced
     matchConditions:
       - name: validate
-        expression: 'request.operation != "UPDATE" || object.spec != oldObject.spec || request.userInfo.username != "system:serviceaccount:drover-system:oceanbase-operator-bridge" && ((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : ""))'
+        expression: 'request.operation != "UPDATE" || object.spec != oldObject.spec || request.userInfo.username != "system:serviceaccount:drover-system:oceanbase-operator-bridge" && ((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/ignore-deletion" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/ignore-deletion"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/ignore-deletion" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/ignore-deletion"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/mode" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/mode"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/mode" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/mode"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/single-pvc" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/single-pvc"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/single-pvc" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/single-pvc"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/independent-pvc-lifecycle" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/independent-pvc-lifecycle"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/independent-pvc-lifecycle" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/independent-pvc-lifecycle"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/pin-pod-ip" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/pin-pod-ip"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/pin-pod-ip" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/pin-pod-ip"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/deletion-priority" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/deletion-priority"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/deletion-priority" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/deletion-priority"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/independent" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/independent"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/independent" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/independent"] : ""))'
     namespaceSelector:
       matchExpressions:
         - key: dr.bkbcs.tencent.com/admission

@@ -184,7 +184,14 @@ drover cancel second`,
   },
   {
     page: 'docs/operator-kit/oceanbase.md',
-    steps: [{ ...UP, shows: [/Succeeded/, /switchover to primary +done/] }],
+    steps: [
+      { ...UP, shows: [/Succeeded/, /switchover to primary +done/] },
+      {
+        begins: 'drover kubectl annotate obcluster east',
+        shows: [/mode: counts only at creation, so this edit has no effect/],
+      },
+      { begins: 'drover flow protect', shows: [/shop-east/] },
+    ],
   },
   {
     page: 'docs/operator-kit/oceanbase-backups.md',

@@ -8,6 +8,7 @@ import { printValue, withoutManagedFields } from '../../core/output.js';
 import { oneLine } from '../../core/render/text.js';
 import { limitWatch } from '../../core/watch-limit.js';
 import { findFlowCondition, formatFlowCells } from '../describe.js';
+import { EDIT_IGNORED } from '../../../../api/task-flow/holds.js';
 
 const MANUAL_ACTION_REASONS = ['AwaitingRescue', 'SelectLoop', 'StatusUnknown', 'Paused', 'Protected'];
 
@@ -73,8 +74,9 @@ export function findFlowExitCode({ metadata, status = {} }: FlowObject): number 
     : undefined;
 }
 
-/** Returns what the current task is waiting for or, without a flow, why the object is not ready. */
+/** Returns what the current task is waiting for or, without a flow, why the object is not ready, or a run's result. */
 function waitMessage({ status = {} }: FlowObject): string {
   const ready = findFlowCondition(status, 'Ready');
-  return (status.operationContext ?? (ready?.status === 'True' ? undefined : ready))?.message ?? '';
+  const remark = findFlowCondition(status, 'Succeeded') ?? findFlowCondition(status, EDIT_IGNORED);
+  return (status.operationContext ?? (ready?.status === 'True' ? remark : ready))?.message ?? '';
 }

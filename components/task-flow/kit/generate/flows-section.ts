@@ -1,8 +1,31 @@
 import type { Definition } from '../../../../api/task-flow/definition.js';
 import type { AnyTask } from '../../../../api/task-flow/flow.js';
+import type { EditRule, EditRules } from '../../../../api/task-flow/edit-rules.js';
 
 const taskText = (task: AnyTask): string =>
   task.sort === 'each' ? `${task.name} (for each: ${task.tasks.map(taskText).join(', ')})` : task.name;
+
+const EFFECTS = { applied: 'Applied', refused: 'Refused', atCreation: 'Counts only at creation' };
+
+function describeEffect(given: EditRule): string {
+  const rule = typeof given === 'string' ? { rule: given } : given;
+  if ('at' in rule) return `Read at ${rule.at}`;
+  return 'advice' in rule ? `${EFFECTS[rule.rule]}; ${rule.advice}` : EFFECTS[rule.rule];
+}
+
+function renderEditRules(edits: EditRules): string[] {
+  const entries = Object.entries(edits).map(([path, rule]) => ({ path, effect: describeEffect(rule) }));
+  const pathsOf = (wanted: string): string =>
+    entries.flatMap(({ path, effect }) => (effect === wanted ? `\`${path}\`` : [])).join(', ');
+  return [
+    '| Edit of | Effect |',
+    '| --- | --- |',
+    ...[...new Set(entries.map(({ effect }) => effect))].map(
+      (effect) => `| ${pathsOf(effect)} | ${effect} |`,
+    ),
+    '',
+  ];
+}
 
 /** Renders the statuses of a kind as a Mermaid diagram, and its flows as a table. */
 export function renderFlowsSection({
@@ -12,6 +35,7 @@ export function renderFlowsSection({
   initial,
   deletion,
   startOver = [],
+  edits,
 }: Definition): string {
   const id = (status: string): string => `s${kind.statuses.indexOf(status)}`;
   const rows = flows.map((flow) => ({
@@ -44,5 +68,6 @@ export function renderFlowsSection({
         `| ${name} | \`${on}\` | ${tasks.map(taskText).join(', ')} | ${onFailure?.failureStatus === undefined ? (onFailure?.strategy ?? 'retry over') : `\`${onFailure.failureStatus}\``} |`,
     ),
     '',
+    ...(edits === undefined ? [] : renderEditRules(edits)),
   ].join('\n');
 }

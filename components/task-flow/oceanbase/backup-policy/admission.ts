@@ -1,10 +1,10 @@
 /** Validation for OBTenantBackupPolicy (F7.2). */
-import type { AdmissionContext, ObjectOf, Resource, SpecOf, Violation } from 'drover/operator';
+import type { AdmissionContext, Resource, SpecOf, Violation } from 'drover/operator';
 import { locationOf, validateDestination } from '../backup/destination.js';
 import type { OBTenantBackupPolicy } from '../kinds/backup.js';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
-import { rejectUnsupported, requireUnchanged, violationUnless, warnIfMissing } from '../rules.js';
+import { rejectUnsupported, violationUnless, warnIfMissing } from '../rules.js';
 import { nextOccurrence } from './schedule.js';
 
 type Policy = typeof OBTenantBackupPolicy;
@@ -85,10 +85,6 @@ export function validate(spec: Spec, { name }: Resource['metadata']): Violation[
     ...requireMatch('spec.jobKeepWindow', spec.jobKeepWindow, DAYS, 'days, such as 7d'),
   ];
 }
-
-/** Once a policy has reached its tenant, nothing else would stop that tenant's archiving. */
-export const validateChange = (spec: Spec, old: Spec, status: ObjectOf<Policy>['status']): Violation[] =>
-  status?.tenantName ? requireUnchanged(spec, old, ['obClusterName', 'tenantCRName', 'tenantName']) : [];
 
 export const warn = async (c: AdmissionContext<Policy>): Promise<Violation[]> => [
   ...(await warnIfMissing(c, OBCluster, 'spec.obClusterName', c.spec.obClusterName)),

@@ -1,9 +1,9 @@
 import { builders, defineResource, pending, Secret } from 'drover/operator';
-import type { Pending, SpecOf } from 'drover/operator';
+import type { Pending, ReadContext, ShownOf, SpecOf } from 'drover/operator';
 import { OBTenantBackup, OBTenantBackupPolicy } from '../kinds/backup.js';
 import { describeJobFailure } from '../kinds/jobs.js';
 import { OBTenant } from '../kinds/tenant.js';
-import { describeChild, FINALIZERS, isClusterGone, MAX_RETRY } from '../relations.js';
+import { describeChild, FINALIZERS, MAX_RETRY } from '../relations.js';
 import * as admission from './admission.js';
 import {
   computeDueTimes,
@@ -18,12 +18,16 @@ import {
   findDueBackup,
   findSettingChanges,
   readPolicyState,
+  withPasswordCheck,
 } from './state.js';
-import type { PolicyState, SettingChanges } from './state.js';
+import type { ActivePolicyState, SettingChanges } from './state.js';
 import * as t from './tasks.js';
+import { findSuccessor } from '../tenant/lineage.js';
+import { edits } from './edits.js';
+import { isClusterGone } from '../protection.js';
 
 type Spec = SpecOf<typeof OBTenantBackupPolicy>;
-type Facts = PolicyState & { changes: SettingChanges; now: number };
+type Facts = ActivePolicyState & { changes: SettingChanges; now: number; successor: string | undefined };
 const { flow } = builders(OBTenantBackupPolicy);
 
 /** OceanBase archives at least every two minutes by default, and stays DOING while the storage is unreachable. */
@@ -37,8 +41,13 @@ const needsMaintenance = (spec: Spec, facts: Facts): boolean =>
   findExpiredBackups(spec, facts.backups, facts.now).length > 0;
 
 /** Returns why the tenant is not protected as the spec asks, if it is not (F7.17). */
-function findProblem(spec: Spec, { jobs, backups, changes, now }: Facts): Pending | undefined {
+function findProblem(spec: Spec, { jobs, backups, changes, now, successor }: Facts): Pending | undefined {
   const { archive, full, incremental } = jobs;
+  if (successor !== undefined)
+    return pending(
+      `this policy backs up a former primary, which OBTenant "${successor}" has superseded; create a policy for that tenant`,
+      { reason: 'TenantSuperseded' },
+    );
   if (archive?.status !== 'DOING') return findArchiveProblem(jobs);
   if (now - Date.parse(archive.checkpoint_scn_display) > MAX_ARCHIVE_LAG_MS)
     return pending(
@@ -60,7 +69,53 @@ function findProblem(spec: Spec, { jobs, backups, changes, now }: Facts): Pendin
       `spec.logArchive or its accessId differs from the running archive at ${archive.path}; revert the change, or delete the policy and create it again`,
       { reason: 'UnsupportedChange' },
     );
+  if (jobs.hasOtherPassword === true)
+    return pending(
+      'the latest backups have another password than spec.dataBackup.encryptionSecret; keep the old one, and wait for the new full backup',
+      { reason: 'PasswordChanged' },
+    );
   return hasBaseBackup(spec, jobs) ? undefined : pending('no full backup has completed yet');
+}
+
+async function findPolicySuccessor(c: ReadContext<typeof OBTenantBackupPolicy>): Promise<string | undefined> {
+  const { obClusterName, tenantCRName, tenantName } = c.spec;
+  const tenants = await c.list(OBTenant);
+  const own = tenants.find(({ metadata, spec }) =>
+    tenantCRName
+      ? metadata.name === tenantCRName
+      : spec.obcluster === obClusterName && spec.tenantName === tenantName,
+  );
+  return own && (findSuccessor(own, tenants) ?? (own.status?.supersededBy || undefined));
+}
+
+async function observe(
+  c: ReadContext<typeof OBTenantBackupPolicy>,
+): Promise<{ facts: Facts; status: ShownOf<typeof OBTenantBackupPolicy> }> {
+  const found = await readPolicyState(c);
+  const state: ActivePolicyState = c.spec.suspend ? found : await withPasswordCheck(c, found);
+  const { jobs, backups } = state;
+  const due = computeDueTimes(c.spec, jobs, backups);
+  const format = (ms: number): string =>
+    jobs.archive?.status !== 'DOING' || ms === Infinity
+      ? ''
+      : new Date(ms).toISOString().replace(/\.\d+/, '');
+  return {
+    facts: {
+      ...state,
+      changes: c.spec.suspend ? {} : await findSettingChanges(c, state),
+      now: Date.now(),
+      successor: await findPolicySuccessor(c),
+    },
+    status: {
+      tenantName: state.name,
+      nextFull: format(due.FULL),
+      nextIncremental: format(due.INC),
+      ...(jobs.full && { latestFullBackupJob: jobs.full }),
+      ...(jobs.incremental && { latestIncrementalJob: jobs.incremental }),
+      ...(jobs.archive && { latestArchiveLogJob: jobs.archive }),
+      ...(jobs.clean && { latestBackupCleanJob: jobs.clean }),
+    },
+  };
 }
 
 export const backupPolicy = defineResource(OBTenantBackupPolicy, {
@@ -74,27 +129,8 @@ export const backupPolicy = defineResource(OBTenantBackupPolicy, {
   lane: ({ spec }) => spec.obClusterName,
   maxRetry: MAX_RETRY,
   admission,
-  async observe(c) {
-    const state = await readPolicyState(c);
-    const { jobs, backups } = state;
-    const due = computeDueTimes(c.spec, jobs, backups);
-    const format = (ms: number): string =>
-      jobs.archive?.status !== 'DOING' || ms === Infinity
-        ? ''
-        : new Date(ms).toISOString().replace(/\.\d+/, '');
-    return {
-      facts: { ...state, changes: c.spec.suspend ? {} : await findSettingChanges(c, state), now: Date.now() },
-      status: {
-        tenantName: state.name,
-        nextFull: format(due.FULL),
-        nextIncremental: format(due.INC),
-        ...(jobs.full && { latestFullBackupJob: jobs.full }),
-        ...(jobs.incremental && { latestIncrementalJob: jobs.incremental }),
-        ...(jobs.archive && { latestArchiveLogJob: jobs.archive }),
-        ...(jobs.clean && { latestBackupCleanJob: jobs.clean }),
-      },
-    };
-  },
+  edits,
+  observe,
   select({ status, spec, facts }) {
     const { isArchiving, archive } = facts.settings;
     if (spec.suspend)

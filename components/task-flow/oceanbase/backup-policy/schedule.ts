@@ -15,6 +15,11 @@ const RETRY_MS = RETRY_MINUTES * 60_000;
 const DAY_MS = 86_400_000;
 const MAX_FAILED_KEPT = 3;
 
+export interface PolicyJobs extends LatestJobs {
+  /** Whether a restore of the latest point would need another password than the policy has. */
+  hasOtherPassword?: boolean;
+}
+
 /** Infinity stands for never. */
 export type DueTimes = Record<'FULL' | 'INC', number>;
 
@@ -38,13 +43,20 @@ const hasFailed = ({ status }: Backup): boolean => ['FAILED', 'Failed'].includes
 export const isUnfinished = ({ status }: Backup): boolean =>
   ['', 'INITIALIZING', 'RUNNING'].includes(status?.status ?? '');
 
-/** Whether a restore is possible: a full backup is at the destination, and the archive has no gap since then. */
-export const hasBaseBackup = ({ dataBackup }: Spec, { base, archive }: LatestJobs): boolean =>
+/**
+ * Whether a restore is possible: a full backup with the policy's password is at the destination, and the archive has no
+ * gap since then.
+ */
+export const hasBaseBackup = (
+  { dataBackup }: Spec,
+  { base, archive, hasOtherPassword }: PolicyJobs,
+): boolean =>
+  hasOtherPassword !== true &&
   isSameLocation(base?.path, locationOf(dataBackup.destination)) &&
   parseTime(base?.start_timestamp) >= parseTime(archive?.start_scn_display);
 
 /** Each time follows from the last attempt and not from the clock, so a repeated task names the same backup. */
-export function computeDueTimes(spec: Spec, jobs: LatestJobs, backups: readonly Backup[]): DueTimes {
+export function computeDueTimes(spec: Spec, jobs: PolicyJobs, backups: readonly Backup[]): DueTimes {
   const { fullCrontab, incrementalCrontab, destination } = spec.dataBackup;
   const { archive, full, incremental } = jobs;
   const lastOf = (type: string, job: LatestJobs['full']): number =>
@@ -55,7 +67,10 @@ export function computeDueTimes(spec: Spec, jobs: LatestJobs, backups: readonly 
   const [lastFull, lastIncremental] = [lastOf('FULL', full), lastOf('INC', incremental)];
   if (!hasBaseBackup(spec, jobs)) {
     const roundStart = parseTime(archive?.start_scn_display);
+    const lastAttempt = backups.find((one) => one.spec.type === 'FULL' && attemptedAt(one) === lastFull);
+    const hasSucceeded = full?.status === 'COMPLETED' && !(lastAttempt && hasFailed(lastAttempt));
     const isRetry =
+      !(jobs.hasOtherPassword === true && hasSucceeded) &&
       lastFull >= roundStart &&
       full?.status !== 'CANCELED' &&
       backups.some(

@@ -9,9 +9,10 @@ import { withSpecPath } from '../failures.js';
 import { OBTenantBackup } from '../kinds/backup.js';
 import type { OBTenantBackupPolicy } from '../kinds/backup.js';
 import { describeJobFailure } from '../kinds/jobs.js';
-import { computeDueTimes, isUnfinished } from './schedule.js';
+import { computeDueTimes, isUnfinished, type PolicyJobs } from './schedule.js';
 import { connectToPolicyTenant, findOlderPolicy } from './target.js';
 import type { PolicyTenant } from './target.js';
+import { isOtherPassword, readBackupPassword } from '../backup/passwords.js';
 
 type Context = ReadContext<typeof OBTenantBackupPolicy>;
 type Spec = SpecOf<typeof OBTenantBackupPolicy>;
@@ -27,6 +28,20 @@ export interface SettingChanges {
   archive?: StorageUri & { binding: string; pieceInterval: string };
   data?: StorageUri;
   concurrency?: number;
+}
+
+/** A policy that takes backups. Suspending or deleting it must not depend on the Secret of their password. */
+export interface ActivePolicyState extends PolicyState {
+  jobs: PolicyJobs;
+}
+
+export async function withPasswordCheck(c: Context, state: PolicyState): Promise<ActivePolicyState> {
+  const password = await withSpecPath(
+    'spec.dataBackup.encryptionSecret',
+    readBackupPassword(c, c.spec.dataBackup.encryptionSecret),
+  );
+  const hasOtherPassword = state.jobs.passwordHashes.some((hash) => isOtherPassword(hash, password));
+  return { ...state, jobs: { ...state.jobs, hasOtherPassword } };
 }
 
 export const listDataBackups = async (c: Context): Promise<PolicyState['backups']> =>
@@ -80,7 +95,7 @@ export const desiredRecoveryWindow = ({ dataClean }: Spec): string | undefined =
 /** Returns the backup to create now, if any. A tenant runs one at a time, and a full one takes precedence. */
 export function findDueBackup(
   spec: Spec,
-  { jobs, backups }: PolicyState,
+  { jobs, backups }: ActivePolicyState,
   now: number,
 ): { type: 'FULL' | 'INC'; at: number } | undefined {
   if (jobs.archive?.status !== 'DOING' || jobs.running !== undefined || backups.some(isUnfinished))

@@ -14,6 +14,7 @@ import {
   findSettingChanges,
   listDataBackups,
   readPolicyState,
+  withPasswordCheck,
 } from './state.js';
 import type { PolicyState } from './state.js';
 import { findOlderPolicy, findTenantName } from './target.js';
@@ -71,7 +72,7 @@ export const resume = activeTask('resume backup', async (c, state) =>
 );
 
 export const spawnBackup = activeTask('check and spawn jobs', async (c, state) => {
-  const due = findDueBackup(c.spec, state, Date.now());
+  const due = findDueBackup(c.spec, await withPasswordCheck(c, state), Date.now());
   if (due === undefined) return;
   const { obClusterName, dataBackup } = c.spec;
   const time = new Date(due.at).toISOString();

@@ -9,8 +9,9 @@ import { OBTenantBackup, OBTenantBackupPolicy } from '../kinds/backup.js';
 import { describeJobFailure, hasJobEnded } from '../kinds/jobs.js';
 import type { BackupJob } from '../kinds/jobs.js';
 import { MAX_RETRY } from '../relations.js';
-import { requireUnchanged } from '../rules.js';
-import { isSameLocation, readBackupPassword } from './destination.js';
+import { isSameLocation } from './destination.js';
+import { readBackupPassword } from './passwords.js';
+import { sameRule } from '../rules.js';
 
 type Backup = typeof OBTenantBackup;
 type Context = ReadContext<Backup>;
@@ -123,8 +124,14 @@ export const backup = defineResource(OBTenantBackup, {
   reads: [Secret],
   lane: ({ spec }) => spec.obClusterName,
   maxRetry: MAX_RETRY,
-  admission: {
-    validateChange: (spec, old) => requireUnchanged(spec, old, ['type', 'obClusterName', 'tenantName']),
+  edits: {
+    ...sameRule('refused', 'spec.type', 'spec.obClusterName', 'spec.tenantName'),
+    ...sameRule(
+      { rule: 'atCreation', advice: 'create another backup' },
+      'spec.path',
+      'spec.encryptionSecret',
+    ),
+    'spec.tenantSecret': { rule: 'applied', at: 'the next login' },
   },
   observe: (c) => (isDataBackup(c.spec) ? observeBackup(c) : observeArchiveOrCleanup(c)),
   select({ spec, facts: job }) {

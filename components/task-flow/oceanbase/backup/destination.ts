@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { failed, Secret } from 'drover/operator';
 import type { ReadContext, Violation } from 'drover/operator';
-import { readPassword, readSecretKey, requireCluster } from '../database/login.js';
+import { readSecretKey, requireCluster } from '../database/login.js';
 import type { StorageUri } from '../database/statements/backup.js';
 import type { Destination } from '../kinds/backup.js';
 import { violationUnless } from '../rules.js';
@@ -108,15 +108,4 @@ export async function resolveDestination(
     uri: [locationOf(destination), ...[...values].map((pair) => pair.join('='))].join('&'),
     secrets: [values.get('access_key') ?? ''],
   };
-}
-
-/** Reads the password that protects a backup. A restore takes a list of passwords, separated by commas. */
-export async function readBackupPassword(c: ReadContext, secret: string | undefined): Promise<string> {
-  const password = await readPassword(c, secret);
-  if (secret && (password === '' || password.includes(',')))
-    throw failed(
-      'InvalidSecret',
-      `the password in Secret "${secret}" is empty or has a comma; choose another one`,
-    );
-  return password;
 }

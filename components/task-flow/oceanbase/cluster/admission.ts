@@ -1,16 +1,15 @@
 /** Validation for OBCluster (F7.2). */
 import type { ObjectOf, Resource, SpecOf, Violation } from 'drover/operator';
 import { getOceanbaseAnnotation } from '../relations.js';
-import type { OBCluster } from '../kinds/cluster.js';
+import { VOLUMES, type OBCluster } from '../kinds/cluster.js';
 import { GIB, quantityToNumber } from '../kinds/shared.js';
-import { requireDistinct, violationUnless, requireUnchanged, rejectUnsupported } from '../rules.js';
+import { requireDistinct, violationUnless, rejectUnsupported } from '../rules.js';
 import { findUnknownVariables } from '../server/pod-fields.js';
 import { TWO_TO_ONE } from '../tenant/locality.js';
 
 type Spec = SpecOf<typeof OBCluster>;
 type Metadata = Resource['metadata'];
 
-const VOLUMES = ['dataStorage', 'redoLogStorage', 'logStorage'] as const;
 /** A Pod's volume is named `<zone name>-<6 characters>-data-file`, which must fit in 63 characters. */
 const MAX_ZONE_NAME = 46;
 /** Leaves space for the `-standalone-svc` suffix and for the names of the check Jobs. */
@@ -106,10 +105,9 @@ function checkSizes({ observer: { resource, storage }, parameters }: Spec): Viol
 
 export const validateChange = (
   spec: Spec,
-  old: Spec,
+  _old: Spec,
   status: ObjectOf<typeof OBCluster>['status'],
 ): Violation[] => [
-  ...requireUnchanged(spec, old, ['clusterName', 'clusterId']),
   // A second zone that is still being added can be withdrawn.
   ...violationUnless(
     spec.topology.length > 1 || status?.status !== 'running' || (status.obzones ?? []).length < 2,

@@ -1,7 +1,7 @@
 /** Defaulting for OBCluster (F7.2). */
 import type { SpecOf } from 'drover/operator';
-import type { OBCluster } from '../kinds/cluster.js';
 import { GIB, quantityToNumber } from '../kinds/shared.js';
+import { VOLUMES, type OBCluster, type ServerTemplate } from '../kinds/cluster.js';
 
 type Spec = SpecOf<typeof OBCluster>;
 
@@ -18,7 +18,24 @@ export function userSecretsOf({ userSecrets, clusterName, clusterId }: Spec): Re
   };
 }
 
-export function applyClusterDefaults(spec: Spec): Spec {
+export function keepStorageClasses(template: ServerTemplate, old: ServerTemplate): ServerTemplate {
+  const storage = { ...template.storage };
+  for (const volume of VOLUMES) {
+    const { storageClass = old.storage[volume].storageClass } = storage[volume];
+    storage[volume] = { ...storage[volume], storageClass };
+  }
+  return { ...template, storage };
+}
+
+/** `kubectl replace` with the manifest from Git omits the values that ob-operator filled in. */
+const keepOmitted = (spec: Spec, old: Spec): Spec => ({
+  ...spec,
+  observer: keepStorageClasses(spec.observer, old.observer),
+  userSecrets: { ...old.userSecrets, ...spec.userSecrets },
+});
+
+export function applyClusterDefaults(given: Spec, _metadata?: unknown, old?: Spec): Spec {
+  const spec = old === undefined ? given : keepOmitted(given, old);
   const { resource, storage } = spec.observer;
   const data = quantityToNumber(storage.dataStorage.size) / GIB;
   const values = {

@@ -5,18 +5,21 @@ import type { ObjectOf, SpecOf } from 'drover/operator';
 import { storageClassesOf } from '../relations.js';
 import type { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
 import { quantityToNumber } from '../kinds/shared.js';
+import { keepStorageClasses } from './defaults.js';
 
 type Spec = SpecOf<typeof OBCluster>;
 type Zone = ObjectOf<typeof OBZone>;
 type ZoneSpec = Zone['spec'];
-type Pair = { zone: Zone; wanted: ZoneSpec };
+export type ZonePair = { zone: Zone; wanted: ZoneSpec };
 
 export interface ZoneDifferences {
   missing: ZoneSpec[];
   surplus: Zone[];
-  resized: Pair[];
+  resized: ZonePair[];
   /** Zones whose storage classes have changed. */
-  moved: Pair[];
+  moved: ZonePair[];
+  /** All zones that exist and are wanted. */
+  pairs: ZonePair[];
   /** Paths of changed fields that no flow can apply (F7.8). */
   unsupported: string[];
 }
@@ -47,6 +50,12 @@ const fixedFields = ({
   'spec.backupVolume': backupVolume,
 });
 
+/** A storage class that is omitted asks for no change, even if the update passed without the webhook. */
+function withKeptClasses(wanted: ZoneSpec, present: ZoneSpec): ZoneSpec {
+  const { observerTemplate } = wanted;
+  return { ...wanted, observerTemplate: keepStorageClasses(observerTemplate, present.observerTemplate) };
+}
+
 /** Matches zones by name, never by count. */
 export function zoneDifferences(spec: Spec, zones: readonly Zone[]): ZoneDifferences {
   const { clusterName, clusterId, backupVolume, serviceAccount } = spec;
@@ -62,7 +71,7 @@ export function zoneDifferences(spec: Spec, zones: readonly Zone[]): ZoneDiffere
   const pairs = all.flatMap((wanted) =>
     zones
       .filter((zone) => !isTerminating(zone) && zone.spec.topology.zone === wanted.topology.zone)
-      .map((zone) => ({ zone, wanted })),
+      .map((zone) => ({ zone, wanted: withKeptClasses(wanted, zone.spec) })),
   );
   const changed = pairs.flatMap(({ zone, wanted }) =>
     Object.entries(fixedFields(wanted)).flatMap(([path, value]) =>
@@ -78,6 +87,7 @@ export function zoneDifferences(spec: Spec, zones: readonly Zone[]): ZoneDiffere
       ({ zone, wanted }) =>
         storageClassesOf(zone.spec.observerTemplate) !== storageClassesOf(wanted.observerTemplate),
     ),
+    pairs,
     unsupported: [...new Set(changed)],
   };
 }

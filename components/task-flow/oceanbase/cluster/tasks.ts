@@ -1,22 +1,37 @@
 /** Tasks that reconcile a cluster's zones and parameters with its spec. */
-import { builders, isTerminating, pending, refOf } from 'drover/operator';
-import type { ReadContext, Pending, Ref } from 'drover/operator';
-import { connectToCluster } from '../database/session.js';
+import { builders, failed, goTo, isTerminating, pending, refOf } from 'drover/operator';
+import type { Attempt, GoTo, ObjectOf, ReadContext, Pending, Ref, Step } from 'drover/operator';
+import { connectToCluster, noneBeforeBootstrap } from '../database/session.js';
 import { allHaveStatus, FINALIZERS, inheritedAnnotations, listZonePools } from '../relations.js';
 import { OBCluster, OBParameter, OBServer, OBZone } from '../kinds/cluster.js';
 import { MOVES_DATA } from '../tenant/replicas.js';
 import { isOutdated } from '../zone/plans.js';
 import { parameterDifferences, zoneDifferences } from './differences.js';
-import type { ZoneDifferences } from './differences.js';
+import type { ZoneDifferences, ZonePair } from './differences.js';
 import { placeSysReplicas } from './sys-replicas.js';
 
+type Zone = ObjectOf<typeof OBZone>;
 type Context = ReadContext<typeof OBCluster>;
 const { task, wait, each } = builders(OBCluster);
 
 const differences = async (c: Context): Promise<ZoneDifferences> =>
   zoneDifferences(c.spec, await c.children(OBZone));
-const remainingZones = async (c: Context) =>
-  (await c.children(OBZone)).filter((zone) => !isTerminating(zone));
+
+/** Leaves out a new zone that was removed from the spec before it came up. The next flow deletes it. */
+async function remainingZones(c: Context): Promise<Zone[]> {
+  const { pairs, surplus } = await differences(c);
+  const kept = surplus.filter((zone) => !isTerminating(zone) && !isNewZone(zone));
+  return [...pairs.map(({ zone }) => zone), ...kept];
+}
+
+const isNewZone = ({ status }: Zone): boolean => (status?.status || 'new') === 'new';
+
+/** A zone that is not up yet holds no units, so it can follow the spec at once. */
+const listResizedNewZones = async (c: Context): Promise<ZonePair[]> =>
+  (await differences(c)).resized.filter(({ zone }) => isNewZone(zone));
+
+const resize = (c: Attempt<typeof OBCluster>, { zone, wanted }: ZonePair): Promise<void> =>
+  c.patch(OBZone, refOf(zone), { spec: { topology: { replica: wanted.topology.replica } } });
 
 /**
  * Excludes zones that have a pool, because they could never be emptied. `select` checks this too, but the spec may have
@@ -31,19 +46,53 @@ export async function planDeletion(c: Context): Promise<{ delete: Ref[] }> {
   };
 }
 
+/** Each unit of a pool needs a server of its own, so the database would never let go of the last ones. */
+export async function findHeldScaleIn(c: Context, { zone, wanted }: ZonePair): Promise<Pending | undefined> {
+  const { zone: name, replica } = wanted.topology;
+  if (replica >= zone.spec.topology.replica) return undefined;
+  const pools = await noneBeforeBootstrap(listZonePools(await connectToCluster(c, c.name)));
+  const pool = pools.find((one) => one.zone === name && one.unitNum > replica);
+  return (
+    pool &&
+    pending(
+      `zone ${name} cannot shrink to ${replica} servers while the pool ${pool.name} has ${pool.unitNum} units; lower the unitNum of its OBTenant first`,
+      { reason: 'ServersInUse' },
+    )
+  );
+}
+
 /** Checks the servers directly, because a zone reports `running` until it has observed its new spec. */
-async function serversMatch(c: Context): Promise<true | Pending> {
+async function findUnsettledZone(c: Context): Promise<{ name: string; state: Pending } | undefined> {
   for (const { metadata, spec } of await remainingZones(c)) {
     const servers = await c.list(OBServer, { 'ref-uid': metadata.uid ?? '' });
     const upToDate = servers.filter(
       (server) => server.status?.status === 'running' && !isOutdated(server, spec),
     ).length;
+    const state = `${metadata.name} has ${servers.length} servers, of which ${upToDate} are running and up to date; ${spec.topology.replica} are desired`;
     if (upToDate !== spec.topology.replica || servers.length !== upToDate)
-      return pending(
-        `${metadata.name} has ${servers.length} servers, of which ${upToDate} are running and up to date; ${spec.topology.replica} are desired`,
-      );
+      return { name: metadata.name, state: pending(state) };
   }
-  return true;
+  return undefined;
+}
+
+/**
+ * Waits until the zones have the servers of their own specs, unless the cluster's spec has since withdrawn what a zone is
+ * working on (F7.29).
+ */
+async function waitForServers(c: Step<typeof OBCluster>): Promise<true | Pending | GoTo<'running'>> {
+  const unsettled = await findUnsettledZone(c);
+  if (unsettled === undefined) return true;
+  const { resized, moved, surplus } = await differences(c);
+  const isIn = (zones: readonly Zone[]): boolean =>
+    zones.some(({ metadata }) => metadata.name === unsettled.name);
+  const reason = { reason: 'SpecChanged', message: `the spec of ${unsettled.name} has changed again` };
+  if (c.status === 'modify obzone replica')
+    return isIn([...surplus, ...[...resized, ...moved].map(({ zone }) => zone)])
+      ? goTo('running', reason)
+      : unsettled.state;
+  if (c.status === 'rolling update observers' && isIn(moved.map(({ zone }) => zone)))
+    return c.item === unsettled.name || goTo('running', reason);
+  return unsettled.state;
 }
 
 export const createZones = task('create obzone', {
@@ -60,13 +109,17 @@ export const createZones = task('create obzone', {
         spec,
       });
     }
+    for (const pair of await listResizedNewZones(c)) await resize(c, pair);
   },
 });
 
 export const waitZonesRunning = wait('wait obzone running', {
   async until(c) {
-    const running = allHaveStatus(await remainingZones(c), 'running');
-    return running === true ? serversMatch(c) : running;
+    // A wait cannot write, so the flow has to start over.
+    if (c.status === 'add obzone' && (await listResizedNewZones(c)).length > 0)
+      throw failed('SpecChanged', 'the size of a new zone has changed; the retry applies it');
+    const servers = await waitForServers(c);
+    return servers === true ? allHaveStatus(await remainingZones(c), 'running') : servers;
   },
 });
 
@@ -97,15 +150,22 @@ export const waitZonesDeleted = wait('wait obzone deleted', {
 
 export const modifyReplicas = task('modify obzone replica', {
   async run(c) {
-    for (const { zone, wanted } of (await differences(c)).resized)
-      await c.patch(OBZone, refOf(zone), { spec: { topology: { replica: wanted.topology.replica } } });
+    for (const pair of (await differences(c)).resized)
+      if ((await findHeldScaleIn(c, pair)) === undefined) await resize(c, pair);
   },
 });
 
-export const waitTopologyMatch = wait('wait obzone topology match', { deadline: '1h', until: serversMatch });
+export const waitTopologyMatch = wait('wait obzone topology match', {
+  deadline: '1h',
+  until: waitForServers,
+});
 
 export const rollZones = each('rolling update obzones', {
-  items: async (c) => (await differences(c)).moved.map(({ zone }) => zone.metadata.name),
+  async items(c) {
+    const first = (await findUnsettledZone(c))?.name;
+    const names = (await differences(c)).moved.map(({ zone }) => zone.metadata.name);
+    return names.toSorted((a, b) => Number(b === first) - Number(a === first));
+  },
   tasks: [
     // Never update two zones at once, even if the flow was resumed in the middle of one.
     waitTopologyMatch,

@@ -6,7 +6,9 @@ const resource = z
   .object({ cpu: quantity('CPU.').optional(), memory: quantity('Memory.') })
   .describe('Compute resources of the container.');
 const volume = z.object({
-  storageClass: textField('Storage class. Changing it replaces the servers one at a time.').optional(),
+  storageClass: textField(
+    'Storage class. Changing it replaces the servers one at a time. An update that omits it keeps it, and `""` selects the default class.',
+  ).optional(),
   size: quantity('Size of the volume.'),
 });
 const template = z
@@ -59,6 +61,8 @@ const topology = z
   .describe('A zone.');
 const image = textField('The image that is running.').default('');
 const clusterName = column('ClusterName', '.spec.clusterName');
+
+export const VOLUMES = ['dataStorage', 'redoLogStorage', 'logStorage'] as const;
 
 export type ServerTemplate = z.infer<typeof template>;
 

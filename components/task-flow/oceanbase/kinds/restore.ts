@@ -15,7 +15,9 @@ export const restoreSource = z
   .object({
     archiveSource: destination.describe('The log archive.').optional(),
     bakDataSource: destination.describe('The data backups.').optional(),
-    bakEncryptionSecret: textField('Secret with the `password` of the backups.').optional(),
+    bakEncryptionSecret: textField(
+      'Secret with the `password` of the backups. Separate several with commas.',
+    ).optional(),
     sourceUri: textField('Both locations as `file://` URIs, separated by a comma. Deprecated.').optional(),
     until: restorePoint
       .describe('The point to restore to. Required, with exactly one of its fields.')

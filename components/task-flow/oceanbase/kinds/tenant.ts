@@ -34,7 +34,9 @@ const replicaType = z
 const credentials = z
   .object({
     root: textField('Secret for root.').optional(),
-    standbyRo: textField('Secret for the user that standbys use to read the log.').optional(),
+    standbyRo: textField(
+      'Secret for the user that standbys use to read the log. Default: generated for the first standby.',
+    ).optional(),
   })
   .describe('Names of Secrets with the key `password`.')
   .optional();
@@ -70,7 +72,7 @@ export const OBTenant = defineKind({
         tenant: textField('The OBTenant of the primary.').optional(),
         restore: restoreSource.optional(),
       })
-      .describe('Where a standby or a restored tenant gets its data; applies only at creation.')
+      .describe('Where a standby or a restored tenant gets its data. Only the replay can be changed later.')
       .optional(),
     credentials,
     scenario: textField('Accepted but ignored.').optional(),
@@ -102,7 +104,12 @@ export const OBTenant = defineKind({
       .describe('The tenant as reported by the database.')
       .optional(),
     tenantRole: textField("The tenant's current role in the database.").optional(),
-    credentials,
+    roleChangedAt: textField('When the role last changed, as the database reports it.').optional(),
+    origin: textField('The uid of the first primary, which all copies of a tenant share.').optional(),
+    supersededBy: textField(
+      'The OBTenant that a failover has promoted, if it has left this one behind.',
+    ).optional(),
+    credentials: credentials.describe('The Secrets whose passwords the database has accepted.'),
   }),
   statuses: [
     'creating',
@@ -121,6 +128,9 @@ export const OBTenant = defineKind({
     'maintaining charset',
     'maintaining unit num',
     'maintaining unit config',
+    'maintaining root password',
+    'maintaining standby user',
+    'maintaining log replay',
     'deleting',
     'finalizer finished',
     'failed',
@@ -161,6 +171,9 @@ export const OBTenantOperation = defineKind({
   status: z.object({
     primaryTenant: passthroughObject('The first tenant, as it was at the start.').optional(),
     secondaryTenant: passthroughObject('The standby of a switchover, as it was at the start.').optional(),
+    logEndsAt: textField(
+      'For FAILOVER: the time up to which the standby had the log. Later writes are lost.',
+    ).optional(),
   }),
   statuses: ['STARTING', 'RUNNING', 'REVERTING', 'SUCCESSFUL', 'FAILED'],
   columns: [column('Type', '.spec.type'), column('PrimaryTenant', '.status.primaryTenant.spec.tenantName')],

@@ -4,11 +4,12 @@ import type { ReadContext, SpecOf } from 'drover/operator';
 import { readPassword } from '../database/login.js';
 import { MAX_SCN } from '../database/views/tenant.js';
 import { ignoreFailures, withSpecPath } from '../failures.js';
-import type { OBTenantOperation } from '../kinds/tenant.js';
+import { OBTenant, type OBTenantOperation } from '../kinds/tenant.js';
+import { findSuccessor } from '../tenant/lineage.js';
 import { describeLag, isStandbyOf } from '../tenant/log-source.js';
 import { findTenant } from '../tenant/lookup.js';
 import type { FoundTenant } from '../tenant/lookup.js';
-import { checkPrimaryIsDown } from './live-primary.js';
+import { checkPrimaryIsDown, checkSwitchoverIsStranded } from './live-primary.js';
 
 type Operation = typeof OBTenantOperation;
 
@@ -19,6 +20,10 @@ export function operationTenants({ type, switchover, failover, changePwd }: Spec
   if (type === 'FAILOVER' && failover !== undefined) return [failover.standbyTenant];
   return type === 'CHANGE_PASSWORD' && changePwd !== undefined ? [changePwd.tenant] : [];
 }
+
+/** The only tenant of a failover or a password change. */
+export const findTarget = (c: ReadContext<Operation>): Promise<FoundTenant> =>
+  findTenant(c, operationTenants(c.spec)[0] ?? '');
 
 /**
  * Returns the name of the Secret with the new password.
@@ -37,6 +42,18 @@ function requireRole(tenant: FoundTenant | undefined, role: string): void {
     throw failed(
       'WrongRole',
       `OBTenant "${tenant.object.metadata.name}" is ${tenant.row.role}; it must be ${role}`,
+    );
+}
+
+/** The promoted standby would be the latest primary, and so would supersede the real one (F8.10). */
+async function requireCurrent(c: ReadContext, name: string | undefined): Promise<void> {
+  const all = await c.list(OBTenant);
+  const primary = all.find(({ metadata }) => metadata.name === name);
+  const successor = primary && findSuccessor(primary, all);
+  if (successor !== undefined)
+    throw failed(
+      'TenantSuperseded',
+      `OBTenant "${name}" was left behind when "${successor}" became the primary; switch over from that tenant`,
     );
 }
 
@@ -65,9 +82,14 @@ async function checkTenants(c: ReadContext<Operation>, names: readonly string[])
   const [first, second] = await Promise.all(
     names.map((name) => ignoreFailures(['PeerUnreachable'], findTenant(c, name))),
   );
-  if (type === 'FAILOVER') return first && checkPrimaryIsDown(c, first);
+  if (type === 'FAILOVER' && first !== undefined) {
+    await checkSwitchoverIsStranded(c, first);
+    await checkPrimaryIsDown(c, first);
+  }
+  if (type === 'FAILOVER') return;
   requireRole(first, 'PRIMARY');
   requireRole(second, 'STANDBY');
+  if (type === 'SWITCHOVER') await requireCurrent(c, names[0]);
   if (first !== undefined && second !== undefined) await checkStandbyPair(c, first, second);
   await readPassword(c, changePwd?.secretRef);
 }
@@ -88,7 +110,7 @@ export async function checkStandbyPair(
     );
   const lag =
     standby.row.replaysUntil < MAX_SCN
-      ? `tenant ${standby.row.name} replays the log only up to a fixed point; run ALTER SYSTEM RECOVER STANDBY UNTIL UNLIMITED in it`
+      ? `tenant ${standby.row.name} replays the log only up to a fixed point; set source.restore.replayEnabled, without replayLogUntil`
       : describeLag(standby.row, primary.row.syncedAt);
   if (lag !== undefined) throw failed('StandbyLagging', lag);
 }

@@ -1,11 +1,12 @@
 import { builders, defineResource, goTo, Secret } from 'drover/operator';
 import type { ReadContext } from 'drover/operator';
-import { isDefiniteFailure } from '../failures.js';
+import { ignoreFailures, isDefiniteFailure } from '../failures.js';
 import { FINALIZERS, MAX_RETRY } from '../relations.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
-import { checkOperation, operationTenants } from './checks.js';
-import { onSwitchoverCut, setLogSource, switchRoles } from './switchover.js';
-import { activateStandby, changePassword, createUsers } from './tasks.js';
+import { checkOperation, findTarget, operationTenants } from './checks.js';
+import { describeStatementsInDoubt, onSwitchoverCut, setLogSource, switchRoles } from './switchover.js';
+import { activateStandby, logEndOf, reportFailover } from './failover.js';
+import { changePassword, createUsers } from './tasks.js';
 
 const { flow } = builders(OBTenantOperation);
 const onFailure = { strategy: 'retry from current' } as const;
@@ -22,7 +23,12 @@ async function snapshot(c: ReadContext, name: string): Promise<Record<string, un
     tenant && {
       metadata: { name, namespace: tenant.metadata.namespace },
       spec: tenant.spec,
-      status: tenant.status && { ...tenant.status, operationContext: undefined, conditions: undefined },
+      status: tenant.status && {
+        ...tenant.status,
+        operationContext: undefined,
+        conditions: undefined,
+        edits: undefined,
+      },
     }
   );
 }
@@ -35,7 +41,17 @@ export const operation = defineResource(OBTenantOperation, {
     failed: 'FAILED',
     finalizer: FINALIZERS.operation,
     takes: (spec) =>
-      operationTenants(spec).map((name) => ({ type: OBTenant, name, force: spec.type === 'FAILOVER' })),
+      operationTenants(spec).map((name) => ({
+        type: OBTenant,
+        name,
+        force: spec.type === 'FAILOVER',
+        supersedes: (holder) =>
+          spec.type === 'FAILOVER' &&
+          spec.force === true &&
+          holder.type === 'SWITCHOVER' &&
+          holder.switchover?.standbyTenant === name,
+      })),
+    onSuperseded: describeStatementsInDoubt,
   },
   reads: [Secret],
   writes: [OBTenant],
@@ -55,7 +71,14 @@ export const operation = defineResource(OBTenantOperation, {
         throw error;
       },
     );
-    return { facts: refusal, status: { primaryTenant, secondaryTenant } };
+    const standby =
+      refusal === undefined && c.spec.type === 'FAILOVER'
+        ? await ignoreFailures(['PeerUnreachable'], findTarget(c))
+        : undefined;
+    return {
+      facts: refusal,
+      status: { primaryTenant, secondaryTenant, logEndsAt: standby && logEndOf(standby.row) },
+    };
   },
   select: ({ facts: refusal }) => (refusal === undefined ? 'RUNNING' : goTo('FAILED', refusal)),
   flows: [
@@ -75,7 +98,7 @@ export const operation = defineResource(OBTenantOperation, {
     }),
     flow('activate standby tenant', {
       ...ofType('FAILOVER'),
-      tasks: [activateStandby, createUsers],
+      tasks: [activateStandby, createUsers, reportFailover],
       onFailure,
     }),
     flow('change tenant root password', {

@@ -1,11 +1,11 @@
 /** Keeps a failover from creating a second primary (F8.7). */
-import { failed } from 'drover/operator';
+import { failed, getLockHolder } from 'drover/operator';
 import type { ReadContext, TaskError } from 'drover/operator';
 import { connectToCluster } from '../database/session.js';
 import { ignoreFailures } from '../failures.js';
-import { OBTenant } from '../kinds/tenant.js';
-import type { OBTenantOperation } from '../kinds/tenant.js';
-import { isStandby, sourceTenantName } from '../tenant/desired.js';
+import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
+import { findSuccessor, listOtherCopies } from '../tenant/lineage.js';
+import { describeOutage } from '../tenant/serving.js';
 import { findSourceClusters } from '../tenant/log-source.js';
 import { findTenant } from '../tenant/lookup.js';
 import type { FoundTenant } from '../tenant/lookup.js';
@@ -24,14 +24,18 @@ const primaryAlive = (tenant: string, cluster: string): TaskError =>
     `tenant ${tenant} of OBCluster "${cluster}" is still responding as the primary; use SWITCHOVER, or set spec.force`,
   );
 
+const isServingPrimary = async (tenant: Omit<FoundTenant, 'object'>): Promise<boolean> =>
+  tenant.row.role === 'PRIMARY' && (await describeOutage(tenant)) === undefined;
+
 /** Checks the source that the database reports, which need not have an OBTenant. */
 async function checkLogSource(c: ReadContext, { db, row }: FoundTenant): Promise<void> {
   const source = await db.read('log source', row.id);
   if (source === undefined) return;
   const checkCluster = async (cluster: string): Promise<void> => {
-    const reading = connectToCluster(c, cluster).then((other) => other.read('tenants'));
-    const tenants = (await ignoreFailures(NOT_SERVING, reading)) ?? [];
-    if (tenants.some(({ id, role }) => id === source.tenantId && role === 'PRIMARY'))
+    const other = await ignoreFailures(NOT_SERVING, connectToCluster(c, cluster));
+    const tenants = (other && (await ignoreFailures(NOT_SERVING, other.read('tenants')))) ?? [];
+    const found = tenants.find(({ id }) => id === source.tenantId);
+    if (other && found && (await isServingPrimary({ db: other, row: found })))
       throw primaryAlive(source.tenant, cluster);
   };
   await Promise.all((await findSourceClusters(c, source)).map(checkCluster));
@@ -39,20 +43,36 @@ async function checkLogSource(c: ReadContext, { db, row }: FoundTenant): Promise
 
 /** Checks every other copy of the same tenant, because another standby may have become the primary. */
 async function checkCopies(c: ReadContext, { object }: FoundTenant): Promise<void> {
-  const specs = new Map((await c.list(OBTenant)).map(({ metadata, spec }) => [metadata.name, spec]));
-  const originOf = (name: string, seen: string[] = []): string => {
-    const spec = specs.get(name);
-    const source = spec && isStandby(spec) && sourceTenantName(spec);
-    return source && !seen.includes(source) ? originOf(source, [...seen, name]) : name;
+  const all = await c.list(OBTenant);
+  const checkCopy = async ({ metadata }: FoundTenant['object']): Promise<void> => {
+    const copy = await ignoreFailures(NOT_SERVING, findTenant(c, metadata.name));
+    if (copy && (await isServingPrimary(copy))) throw primaryAlive(copy.row.name, copy.db.login.cluster);
   };
-  const own = object.metadata.name;
-  const checkCopy = async (name: string): Promise<void> => {
-    const copy = await ignoreFailures(NOT_SERVING, findTenant(c, name));
-    if (copy?.row.role === 'PRIMARY') throw primaryAlive(copy.row.name, copy.db.login.cluster);
-  };
-  await Promise.all(
-    [...specs.keys()].filter((name) => name !== own && originOf(name) === originOf(own)).map(checkCopy),
-  );
+  // A primary that an earlier failover left behind is no reason to stop this one.
+  const copies = listOtherCopies(object, all).filter((copy) => findSuccessor(copy, all) === undefined);
+  await Promise.all(copies.map(checkCopy));
+}
+
+/**
+ * A forced failover takes the lock of a switchover to its standby (F8.9). While the primary responds, that switchover
+ * can still end without losing data.
+ */
+export async function checkSwitchoverIsStranded(
+  c: ReadContext<typeof OBTenantOperation>,
+  { object }: FoundTenant,
+): Promise<void> {
+  const holder = await c.get(OBTenantOperation, getLockHolder(OBTenant, object)?.name ?? '');
+  const switchover = holder?.spec.type === 'SWITCHOVER' ? holder.spec.switchover : undefined;
+  if (switchover?.standbyTenant !== object.metadata.name) return;
+  const busy = (advice: string): TaskError =>
+    failed(
+      'OBTenantBusy',
+      `OBTenant "${object.metadata.name}" is locked by the switchover "${holder?.metadata.name}"; ${advice}`,
+    );
+  if (c.spec.force !== true) throw busy('if its primary is lost, set spec.force to take over');
+  const primary = await ignoreFailures(NOT_SERVING, findTenant(c, switchover.primaryTenant));
+  if (primary !== undefined && (await describeOutage(primary)) === undefined)
+    throw busy('its primary still responds, so wait for it or cancel it');
 }
 
 /** The checks run together, because each waits for a timeout if its cluster is lost. */

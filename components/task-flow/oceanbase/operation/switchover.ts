@@ -4,13 +4,13 @@ import type { Attempt, ReadContext, Pending, Step } from 'drover/operator';
 import { Database } from '../database/client.js';
 import { SLOW_STATEMENT } from '../database/session.js';
 import { isDefiniteFailure } from '../failures.js';
-import { isClusterGone } from '../relations.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
 import { ensureLogSource } from '../tenant/log-source.js';
 import { findTenant } from '../tenant/lookup.js';
 import { checkStandbyPair, operationTenants } from './checks.js';
 import { isSwitching, nextRevertMove, nextSwitchoverMove } from './switch-table.js';
 import type { ObservedRole } from './switch-table.js';
+import { isClusterGone } from '../protection.js';
 
 type Operation = typeof OBTenantOperation;
 type Side = 'primary' | 'standby';
@@ -21,6 +21,8 @@ const STATEMENTS = {
   promote: { side: 'standby', statement: 'switchover to primary' },
   restore: { side: 'primary', statement: 'switchover to primary' },
 } as const;
+
+const TAKE_OVER = '; if the primary is lost, a FAILOVER with spec.force takes over';
 
 /** State that must survive between attempts (F8.3). Times are Unix timestamps in milliseconds. */
 interface Notes {
@@ -36,7 +38,7 @@ interface Notes {
   cause?: string;
 }
 
-const tenantOf = ({ spec }: ReadContext<Operation>, side: Side): string =>
+const tenantOf = ({ spec }: Pick<ReadContext<Operation>, 'spec'>, side: Side): string =>
   spec.switchover?.[`${side}Tenant`] ?? '';
 
 function currentNotes(c: Pick<Step, 'notes' | 'interrupted' | 'inherited' | 'status'>, now: number): Notes {
@@ -55,6 +57,22 @@ export const onSwitchoverCut = (
   c: Pick<Step, 'notes' | 'interrupted' | 'inherited' | 'status'>,
 ): 'REVERTING' | 'finish' =>
   currentNotes(c, Date.now()).sent.standby === undefined ? 'REVERTING' : 'finish';
+
+/** What a failover that takes over cannot know from the database, because the primary is lost (F8.9). */
+export function describeStatementsInDoubt(
+  c: Pick<Step<Operation>, 'notes' | 'interrupted' | 'inherited' | 'status' | 'spec'>,
+): string {
+  const { sent, untouched } = currentNotes(c, Date.now());
+  if (untouched === true) return 'it had sent no statement';
+  const primary = c.status === 'REVERTING' ? 'SWITCHOVER TO STANDBY or PRIMARY' : 'SWITCHOVER TO STANDBY';
+  const doubts = [
+    ...(sent.primary === undefined ? [] : [`${primary} on OBTenant "${tenantOf(c, 'primary')}"`]),
+    ...(sent.standby === undefined ? [] : [`SWITCHOVER TO PRIMARY on OBTenant "${tenantOf(c, 'standby')}"`]),
+  ];
+  return doubts.length === 0
+    ? 'each of its statements had a response'
+    : `${doubts.join(' and ')} may have taken effect`;
+}
 
 async function readRole(c: ReadContext<Operation>, side: Side): Promise<ObservedRole> {
   try {
@@ -121,7 +139,10 @@ export const switchRoles = task('switch tenants role', {
           });
         if (await areClustersGone(c))
           return goTo('FAILED', { reason: 'ClusterNotFound', message: 'both clusters were deleted' });
-        return pending(message, { reason, notes: { hinderedSince: now, ...idleNotes } });
+        return pending(primary === 'silent' ? `${message}${TAKE_OVER}` : message, {
+          reason,
+          notes: { hinderedSince: now, ...idleNotes },
+        });
       case 'switched':
         return isReverting
           ? goTo('RUNNING', { reason: 'TooLateToRevert', message: roles, notes: { sent: { standby: now } } })

@@ -1,10 +1,9 @@
-import { isDeepStrictEqual } from 'node:util';
 import { builders, defineResource, Secret } from 'drover/operator';
 import type { ReadContext } from 'drover/operator';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenantRestore } from '../kinds/restore.js';
 import { MAX_RETRY } from '../relations.js';
-import { requireRoleName, requireUnchanged, violationUnless, warnIfMissing } from '../rules.js';
+import { requireRoleName, sameRule, violationUnless, warnIfMissing } from '../rules.js';
 import { validateRestoreSource, warnAboutRestoreSource } from './source.js';
 import { activate, awaitRestore, readRestore, replayLog, startRestore } from './tasks.js';
 
@@ -28,6 +27,28 @@ export const restore = defineResource(OBTenantRestore, {
   reads: [Secret],
   lane: ({ spec }) => spec.targetCluster,
   maxRetry: MAX_RETRY,
+  edits: {
+    ...sameRule(
+      'refused',
+      'spec.targetCluster',
+      'spec.targetTenant',
+      'spec.restoreRole',
+      'spec.restoreOption',
+    ),
+    ...sameRule(
+      'refused',
+      'spec.source.archiveSource',
+      'spec.source.bakDataSource',
+      'spec.source.sourceUri',
+      'spec.source.until',
+    ),
+    ...sameRule(
+      { rule: 'atCreation', advice: 'edit the OBTenant instead' },
+      'spec.primaryTenant',
+      'spec.source',
+    ),
+    'spec.source.cancel': { rule: 'applied', at: 'a restore in progress' },
+  },
   admission: {
     validate: ({ restoreRole, restoreOption, source }) => [
       ...requireRoleName(restoreRole, 'spec.restoreRole'),
@@ -37,16 +58,6 @@ export const restore = defineResource(OBTenantRestore, {
         `is "${restoreOption}"; it must have pool_list=POOL`,
       ),
       ...validateRestoreSource(source, 'spec.source'),
-    ],
-    validateChange: (spec, old) => [
-      ...requireUnchanged(spec, old, ['targetCluster', 'targetTenant', 'restoreRole', 'restoreOption']),
-      ...(['archiveSource', 'bakDataSource', 'sourceUri', 'until'] as const).flatMap((field) =>
-        violationUnless(
-          isDeepStrictEqual(spec.source[field], old.source[field]),
-          `spec.source.${field}`,
-          'cannot be changed; create another restore',
-        ),
-      ),
     ],
     warn: async (c) => [
       ...(await warnIfMissing(c, OBCluster, 'spec.targetCluster', c.spec.targetCluster)),

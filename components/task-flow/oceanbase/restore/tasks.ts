@@ -1,6 +1,6 @@
 import { builders, failed, goTo, pending } from 'drover/operator';
 import type { Attempt, GoTo, ReadContext } from 'drover/operator';
-import { readPassword } from '../database/login.js';
+import { readRestorePasswords } from '../backup/passwords.js';
 import { connectToCluster, SLOW_STATEMENT } from '../database/session.js';
 import type { Session } from '../database/session.js';
 import type { LogPosition } from '../database/statements/backup.js';
@@ -70,7 +70,7 @@ async function sendRestore(c: Context, db: Session): Promise<void> {
     option,
     from: await resolveRestoreSource(c, targetCluster, source),
     until: requirePosition(source.until),
-    password: await readPassword(c, source.bakEncryptionSecret),
+    passwords: await readRestorePasswords(c, source.bakEncryptionSecret),
     description: describeRestore(c),
   });
 }

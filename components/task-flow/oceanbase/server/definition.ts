@@ -9,17 +9,12 @@ import {
   Secret,
   Service,
 } from 'drover/operator';
-import {
-  clusterNameOf,
-  FINALIZERS,
-  isBeforeBootstrap,
-  isClusterGone,
-  MAX_RETRY,
-  ownClusterWatch,
-} from '../relations.js';
+import { clusterNameOf, FINALIZERS, isBeforeBootstrap, MAX_RETRY, ownClusterWatch } from '../relations.js';
 import { OBServer } from '../kinds/cluster.js';
 import { observeNetworkPlugin, pinnedAddressOf } from './pinned-address.js';
 import * as t from './tasks.js';
+import { isClusterGone, validateChildDelete } from '../protection.js';
+import { SERVER_EDITS } from '../cluster/edits.js';
 
 const { flow } = builders(OBServer);
 const start = [t.createService, t.createClaims, t.createPod, t.waitReady];
@@ -41,6 +36,8 @@ export const server = defineResource(OBServer, {
   ],
   lane: clusterNameOf,
   maxRetry: MAX_RETRY,
+  edits: SERVER_EDITS,
+  admission: { validateDelete: validateChildDelete },
   async observe(c) {
     const { pod, address, service, isDetached } = await t.locateServer(c);
     const afterLoss = await t.statusAfterPodLoss(c);

@@ -66,9 +66,14 @@ const calicoPod = {
 
 function inCluster(cluster: object, more: object, pod?: object): never {
   const OBCluster = { metadata: { name: 'db' }, spec: { userSecrets: {} }, ...cluster };
-  const objects: Record<string, object> = { OBCluster };
+  const objects: Record<string, object> = { OBCluster, PersistentVolumeClaim: { metadata: {} } };
   if (pod !== undefined) objects.Pod = pod;
-  return createContext('up', objects, { object: pinned, spec: { observerTemplate: {} }, ...more });
+  const storage = {
+    dataStorage: { size: '1Gi' },
+    redoLogStorage: { size: '1Gi' },
+    logStorage: { size: '1Gi' },
+  };
+  return createContext('up', objects, { object: pinned, spec: { observerTemplate: { storage } }, ...more });
 }
 
 const optedOut = { metadata: { name: 'db', annotations: { 'oceanbase.oceanbase.com/pin-pod-ip': 'false' } } };

@@ -10,7 +10,7 @@ import {
   refOf,
   Service,
 } from 'drover/operator';
-import type { GoTo, ReadContext, ObjectOf, Ref, ResourceType, Step } from 'drover/operator';
+import type { GoTo, Pending, ReadContext, ObjectOf, Ref, ResourceType, Step } from 'drover/operator';
 import { requireCluster } from '../database/login.js';
 import { isBootstrapped, noneBeforeBootstrap } from '../database/session.js';
 import type { ServerRow } from '../database/views/cluster.js';
@@ -26,6 +26,7 @@ import { OBServer } from '../kinds/cluster.js';
 import { buildServerClaims, buildServerPod, buildServerService } from './manifests.js';
 import { hasWrongAddress, isAddressOverdue, isPinningDisabled, pinnedAddressOf } from './pinned-address.js';
 import { attachPodToService, findUnmatchedKeys, usesService } from './service.js';
+import { ignoreFailures } from '../failures.js';
 
 type Context = ReadContext<typeof OBServer>;
 type Server = ObjectOf<typeof OBServer>;
@@ -92,6 +93,26 @@ async function giveUpLostAddress(c: Context): Promise<GoTo<'observer unrecoverab
   });
 }
 
+/** Has the zone replace a server whose data is gone, for example with a node's local disks (F7.5). */
+async function giveUpLostClaim(c: Context): Promise<GoTo<'observer unrecoverable'> | Pending | undefined> {
+  if (c.status !== 'recover observer') return undefined;
+  for (const { metadata } of buildServerClaims(c)) {
+    const claim = await c.get(PersistentVolumeClaim, metadata.name);
+    if (claim !== undefined && !isTerminating(claim)) continue;
+    const reason = 'ClaimLost';
+    const cause = `PersistentVolumeClaim ${metadata.name} is gone`;
+    // While the database is down, no replacement could join.
+    const servers = await ignoreFailures(['PeerUnreachable'], (await connectToOwnCluster(c)).read('servers'));
+    return servers === undefined
+      ? pending(
+          `${cause}, and the database is down; bring the claim back, or restore the tenants into a new cluster`,
+          { reason },
+        )
+      : goTo('observer unrecoverable', { reason, message: `${cause}, so the server is replaced` });
+  }
+  return undefined;
+}
+
 export const createService = task('create observer svc', {
   async run(c) {
     if (usesService(c.object)) await c.ensure(Service, buildServerService(c));
@@ -118,7 +139,7 @@ export const createPod = task('create observer pod', {
 
 export const waitReady = wait('wait observer ready', {
   async until(c) {
-    const givenUp = await giveUpLostAddress(c);
+    const givenUp = (await giveUpLostClaim(c)) ?? (await giveUpLostAddress(c));
     if (givenUp !== undefined) return givenUp;
     const { pod } = await locateServer(c);
     if (pod === undefined) throw failed('PodLost', `Pod ${c.name} is gone`);

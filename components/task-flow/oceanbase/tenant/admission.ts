@@ -4,15 +4,10 @@ import { OBCluster } from '../kinds/cluster.js';
 import { quantityToNumber } from '../kinds/shared.js';
 import type { OBTenant } from '../kinds/tenant.js';
 import { validateRestoreSource, warnAboutRestoreSource } from '../restore/source.js';
-import {
-  requireDistinct,
-  requireRoleName,
-  requireUnchanged,
-  violationUnless,
-  warnIfMissing,
-} from '../rules.js';
+import { requireDistinct, requireRoleName, violationUnless, warnIfMissing } from '../rules.js';
 import { desiredPlacement, isOtherCharset, isStandby, sourceTenantName } from './desired.js';
 import { endsWithTwoToOne, normalizeReplicaType, REPLICA_TYPES, TWO_TO_ONE } from './locality.js';
+import { isProtected } from '../protection.js';
 
 type Spec = SpecOf<typeof OBTenant>;
 
@@ -90,7 +85,6 @@ export function validateChange(
 ): Violation[] {
   const { charset, locality = '' } = status?.tenantRecordInfo ?? {};
   return [
-    ...requireUnchanged(spec, old, ['obcluster', 'tenantName']),
     ...violationUnless(
       !endsWithTwoToOne(locality, desiredPlacement(spec).locality),
       'spec.pools',
@@ -110,4 +104,13 @@ export async function warn(c: AdmissionContext<typeof OBTenant>): Promise<Violat
     ...(await warnIfMissing(c, OBCluster, 'spec.obcluster', obcluster)),
     ...(source?.restore ? warnAboutRestoreSource(source.restore, tenantRole, 'spec.source.restore') : []),
   ];
+}
+
+export async function warnDelete({ get, spec }: AdmissionContext<typeof OBTenant>): Promise<Violation[]> {
+  const cluster = await get(OBCluster, spec.obcluster);
+  return violationUnless(
+    cluster === undefined || !isProtected(cluster),
+    'spec.obcluster',
+    `OBCluster "${spec.obcluster}" is protected, but this tenant is not, so its data is dropped; protect each OBTenant too`,
+  );
 }

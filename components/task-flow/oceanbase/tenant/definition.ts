@@ -1,6 +1,6 @@
 import { builders, defineResource, pending, Secret } from 'drover/operator';
-import type { Pending, SpecOf, StatusOf } from 'drover/operator';
-import { FINALIZERS, isClusterGone, MAX_RETRY, NO_OP_TASK } from '../relations.js';
+import type { ObjectOf, Pending, SpecOf, StatusOf } from 'drover/operator';
+import { FINALIZERS, MAX_RETRY, NO_OP_TASK } from '../relations.js';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
 import { OBTenantRestore } from '../kinds/restore.js';
@@ -14,12 +14,16 @@ import {
   isOtherCharset,
   sourceTenantName,
 } from './desired.js';
+import { edits } from './edits.js';
+import * as l from './later-tasks.js';
 import { normalizeLocality, normalizePrimaryZone } from './locality.js';
 import { observe } from './observe.js';
 import type { TenantFacts } from './observe.js';
 import * as r from './restore-tasks.js';
 import * as t from './tasks.js';
+import { isClusterGone } from '../protection.js';
 
+type Tenant = ObjectOf<typeof OBTenant>;
 type Spec = SpecOf<typeof OBTenant>;
 
 const { task, flow } = builders(OBTenant);
@@ -45,7 +49,30 @@ function selectChange(
   return hasSizes ? undefined : 'maintaining unit config';
 }
 
-function findProblem(spec: Spec, { charset, lag }: TenantFacts): Pending | undefined {
+/** The same for users and the log replay. */
+function selectAddition({
+  root,
+  standbyUser,
+  replay,
+  isReplayRequested,
+}: TenantFacts): StatusOf<typeof OBTenant> | undefined {
+  if (root.isDue) return 'maintaining root password';
+  if (standbyUser.isDue) return 'maintaining standby user';
+  return replay.kind === 'differs' && isReplayRequested ? 'maintaining log replay' : undefined;
+}
+
+const describeSuccessor = (successor: string, role: string): string =>
+  role === 'STANDBY'
+    ? `OBTenant "${successor}" became the primary in a failover, and this standby does not get its log; save what you need, and create it again with that source`
+    : `OBTenant "${successor}" became the primary in a failover, and this tenant still accepts writes that it never gets; stop this tenant's clients, save what you need, and create it again as a standby. If that was a test, annotate "${successor}" with oceanbase.oceanbase.com/independent=true instead`;
+
+function findProblem(spec: Spec, facts: TenantFacts): Pending | undefined {
+  const { charset, lag, outage, successor } = facts;
+  if (successor !== undefined)
+    return pending(describeSuccessor(successor, facts.row.role), { reason: 'Superseded' });
+  if (outage !== undefined) return pending(outage, { reason: 'ReplicasDown' });
+  const login = facts.root.problem ?? facts.standbyUser.problem;
+  if (login !== undefined) return login;
   if (lag !== undefined) return pending(lag, { reason: 'StandbyLagging' });
   const options = { reason: 'UnsupportedChange' };
   // A copy has the character set of its source.
@@ -58,24 +85,32 @@ function findProblem(spec: Spec, { charset, lag }: TenantFacts): Pending | undef
   return ignored && pending(`spec.${ignored} is not supported; remove it`, options);
 }
 
+const areRelated = (a: Tenant, b: Tenant): boolean =>
+  a.metadata.name === sourceTenantName(b.spec) ||
+  b.metadata.name === sourceTenantName(a.spec) ||
+  (a.metadata.name !== b.metadata.name &&
+    a.status?.origin !== undefined &&
+    a.status.origin === b.status?.origin);
+
 export const tenant = defineResource(OBTenant, {
   initial: creationStatusOf,
   idle: ['running', 'switching role'],
   terminal: ['failed', 'restore failed', 'restore canceled', 'finalizer finished'],
   startOver: ['failed', 'restore failed', 'restore canceled'],
   owns: [OBTenantRestore],
-  reads: [Secret],
+  writes: [Secret],
   watch: [
     {
       type: OBCluster,
       concerns: ({ metadata }, { spec, status }) =>
         metadata.name === spec.obcluster && status?.status !== 'running',
     },
-    { type: OBTenant, concerns: ({ metadata }, { spec }) => metadata.name === sourceTenantName(spec) },
+    { type: OBTenant, concerns: (changed, tenant) => areRelated(changed as typeof tenant, tenant) },
   ],
   lane: ({ spec }) => spec.obcluster,
   maxRetry: MAX_RETRY,
   admission,
+  edits,
   observe,
   select({ spec, facts }) {
     // The tenant is not re-created, because an empty replacement would hide the data loss.
@@ -84,7 +119,7 @@ export const tenant = defineResource(OBTenant, {
         `tenant ${spec.tenantName} no longer exists in the database; reset the status to creating to create an empty one`,
         { reason: 'TenantNotFound' },
       );
-    return selectChange(spec, facts) ?? findProblem(spec, facts) ?? 'running';
+    return selectChange(spec, facts) ?? selectAddition(facts) ?? findProblem(spec, facts) ?? 'running';
   },
   flows: [
     flow('create tenant', {
@@ -120,6 +155,9 @@ export const tenant = defineResource(OBTenant, {
     }),
     flow('maintain unit num', { on: 'maintaining unit num', tasks: [t.applyUnitNum] }),
     flow('maintain unit config', { on: 'maintaining unit config', tasks: [t.applyUnitConfig] }),
+    flow('maintain root password', { on: 'maintaining root password', tasks: [l.setFirstPassword] }),
+    flow('maintain standby user', { on: 'maintaining standby user', tasks: [l.createStandbyUser] }),
+    flow('maintain log replay', { on: 'maintaining log replay', tasks: [l.applyReplay] }),
     flow('delete tenant', { on: 'deleting', to: 'finalizer finished', tasks: [t.deleteTenant] }),
   ],
   deletion: {

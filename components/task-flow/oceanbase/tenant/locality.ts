@@ -30,7 +30,7 @@ export const formatLocality = (replicas: readonly Replica[]): string =>
 
 export const normalizeLocality = (locality: string): string => formatLocality(parseLocality(locality));
 
-const listFullZones = (locality: string): string[] =>
+export const listFullZones = (locality: string): string[] =>
   parseLocality(locality).flatMap(({ zone, type }) => (type === 'FULL' ? [zone] : []));
 
 export const TWO_TO_ONE = 'OceanBase cannot go from two full replicas to one; keep at least two zones';

@@ -28,7 +28,11 @@ export async function buildLogSourceLogin(
   standby: Standby['object'],
 ): Promise<LogSourceLogin> {
   const user = `${STANDBY_USER}@${row.name}`;
-  for (const secret of new Set([object, standby].flatMap((one) => one?.spec.credentials?.standbyRo || []))) {
+  const secrets = [object, standby].flatMap((one) => [
+    one?.status?.credentials?.standbyRo,
+    one?.spec.credentials?.standbyRo,
+  ]);
+  for (const secret of new Set(secrets.filter(Boolean))) {
     const session = await ignoreFailures(['SecretNotFound'], db.as(STANDBY_USER, row.name, secret));
     if (session === undefined || !(await canLogIn(session))) continue;
     if (!(await hasGrant(session, STANDBY_USER, 'views')))

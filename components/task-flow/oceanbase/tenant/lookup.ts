@@ -87,6 +87,6 @@ export function rejectForeignRow({ object, otherOwner }: TenantLookup): void {
     throw failed('TenantExists', `tenant ${object.spec.tenantName} belongs to OBTenant "${otherOwner}"`);
 }
 
-/** The Secret with the current root password. */
+/** The Secret with the current root password. Undefined stands for the empty password. */
 export const rootSecretOf = ({ spec, status }: Tenant): string | undefined =>
-  status?.credentials?.root || spec.credentials?.root;
+  (status?.credentials ?? spec.credentials)?.root || undefined;

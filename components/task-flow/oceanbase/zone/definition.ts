@@ -2,8 +2,8 @@ import { builders, defineResource, pending, Secret } from 'drover/operator';
 import {
   clusterNameOf,
   FINALIZERS,
+  findUnreadyChild,
   isBeforeBootstrap,
-  isClusterGone,
   isViableServer,
   MAX_RETRY,
   serverAddress,
@@ -11,6 +11,8 @@ import {
 import { OBServer, OBZone } from '../kinds/cluster.js';
 import { isOutdated, planScaleUp, planReplacement, planScaleDown } from './plans.js';
 import * as t from './tasks.js';
+import { isClusterGone, validateChildDelete } from '../protection.js';
+import { ZONE_EDITS } from '../cluster/edits.js';
 
 const { flow } = builders(OBZone);
 const onFailure = { strategy: 'retry from current' } as const;
@@ -23,6 +25,8 @@ export const zone = defineResource(OBZone, {
   reads: [Secret],
   lane: clusterNameOf,
   maxRetry: MAX_RETRY,
+  edits: ZONE_EDITS,
+  admission: { validateDelete: validateChildDelete },
   async observe(c) {
     const servers = await c.children(OBServer);
     const observers = servers.map((server) => ({
@@ -41,7 +45,8 @@ export const zone = defineResource(OBZone, {
       return pending(`the database reports the zone as ${state}; reset the status to new to start it`, {
         reason: 'ZoneStopped',
       });
-    return servers.some((server) => isOutdated(server, spec)) ? 'rolling update servers' : 'running';
+    if (servers.some((server) => isOutdated(server, spec))) return 'rolling update servers';
+    return findUnreadyChild(OBServer, servers, 'running') ?? 'running';
   },
   flows: [
     flow('prepare obzone for bootstrap', {

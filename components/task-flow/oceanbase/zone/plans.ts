@@ -28,6 +28,8 @@ const generateServerName = ({ spec }: Context): string =>
 export const isOutdated = (server: Server, zone: SpecOf<typeof OBZone>): boolean =>
   storageClassesOf(server.spec.observerTemplate) !== storageClassesOf(zone.observerTemplate);
 
+export const isStarting = ({ status }: Server): boolean => (status?.status || 'new') === 'new';
+
 export async function planScaleUp(c: Context): Promise<ScaleUpPlan> {
   const stray = (await c.list(OBServer, { 'ref-obzone': c.name })).find(
     (server) => isViableServer(server) && server.metadata.labels?.['ref-uid'] !== c.object.metadata.uid,
@@ -42,8 +44,8 @@ export async function planScaleUp(c: Context): Promise<ScaleUpPlan> {
 }
 
 /**
- * Deletes all terminating or broken servers first, then those with the highest `deletion-priority`, newest first among
- * equals.
+ * Deletes all terminating or broken servers first, then those that never started, and then those with the highest
+ * `deletion-priority`, newest first among equals.
  */
 export async function planScaleDown(c: Context): Promise<ScaleDownPlan> {
   const servers = await c.children(OBServer);
@@ -52,7 +54,9 @@ export async function planScaleDown(c: Context): Promise<ScaleDownPlan> {
   const age = ({ metadata }: Server): number => Date.parse(metadata.creationTimestamp ?? '');
   const remaining = servers
     .filter(isViableServer)
-    .toSorted((a, b) => priority(a) - priority(b) || age(a) - age(b))
+    .toSorted(
+      (a, b) => Number(isStarting(a)) - Number(isStarting(b)) || priority(a) - priority(b) || age(a) - age(b),
+    )
     .slice(0, c.spec.topology.replica);
   return { delete: servers.filter((server) => !remaining.includes(server)).map(refOf) };
 }

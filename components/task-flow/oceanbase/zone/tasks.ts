@@ -13,6 +13,7 @@ import {
   zoneInUse,
 } from '../relations.js';
 import { OBServer, OBZone } from '../kinds/cluster.js';
+import { isOutdated, isStarting } from './plans.js';
 import type { ScaleUpPlan, ReplacementPlan, ScaleDownPlan } from './plans.js';
 
 const { task, wait, each } = builders(OBZone);
@@ -79,9 +80,20 @@ export const waitBootstrapReady = wait('wait observer bootstrap ready', {
   },
 });
 
-/** Does not wait for a server that breaks in the meantime; the next flow replaces it. */
+/**
+ * Does not wait for a server that breaks in the meantime, or that the spec no longer asks for. The next flow replaces or
+ * deletes it (F7.29).
+ */
 export const waitRunning = wait('wait observer running', {
-  until: async (c) => allHaveStatus((await c.children(OBServer)).filter(isViableServer), 'running'),
+  async until(c) {
+    const servers = (await c.children(OBServer)).filter(
+      (server) => isViableServer(server) && !(isStarting(server) && isOutdated(server, c.spec)),
+    );
+    const running = servers.filter(
+      (server) => server.status?.status === 'running' && !isOutdated(server, c.spec),
+    );
+    return running.length >= c.spec.topology.replica || allHaveStatus(servers, 'running');
+  },
 });
 
 export const deleteServers = task<ScaleDownPlan>('delete observer', {
@@ -113,13 +125,19 @@ export const waitServersDeleted = wait('wait observer deleted', {
   until: async (c) => allHaveStatus(await c.children(OBServer)),
 });
 
+/** The spec may have returned to the storage classes that the server has. */
+async function needsReplacement(c: Attempt<typeof OBZone>): Promise<boolean> {
+  const server = await c.get(OBServer, c.item);
+  return server === undefined || isOutdated(server, c.spec);
+}
+
 export const replaceServers = each<ReplacementPlan>('rolling replace observers', {
   items: (c) => c.plan.replace.map(({ name }) => name),
   tasks: [
     task('create new observer', {
       async run(c) {
         const successor = c.plan.replace.find(({ name }) => name === c.item)?.by;
-        if (successor !== undefined) await ensureServer(c, successor);
+        if (successor !== undefined && (await needsReplacement(c))) await ensureServer(c, successor);
       },
     }),
     waitRunning,
@@ -127,10 +145,11 @@ export const replaceServers = each<ReplacementPlan>('rolling replace observers',
       async run(c) {
         const old = c.plan.replace.find(({ name }) => name === c.item);
         const others = (await c.children(OBServer)).filter(
-          (server) => isViableServer(server) && server.metadata.name !== c.item,
+          (server) => isViableServer(server) && !isStarting(server) && server.metadata.name !== c.item,
         );
         // If the replacement server has broken, keep the old one. A later flow tries again.
-        if (old !== undefined && others.length >= c.spec.topology.replica) await c.remove(OBServer, old);
+        if (old !== undefined && others.length >= c.spec.topology.replica && (await needsReplacement(c)))
+          await c.remove(OBServer, old);
       },
     }),
     waitReplicaMatch,

@@ -232,10 +232,10 @@ rules:
       - oceanbase.oceanbase.com
     resources:
       - obzones
+      - obparameters
       - observers
       - obtenantrestores
       - obtenantbackups
-      - obparameters
       - obtenants
     verbs:
       - get

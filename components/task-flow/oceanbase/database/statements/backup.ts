@@ -20,7 +20,7 @@ interface Restore {
   until: LogPosition;
   option: string;
   description: string;
-  password?: string;
+  passwords: readonly string[];
 }
 
 const UNREACHABLE = final(
@@ -82,8 +82,11 @@ export const BACKUP_STATEMENTS = {
     errors: { 4018: DONE },
   }),
   'cancel cleanup': (): Statement => ({ sql: sql`ALTER SYSTEM CANCEL DELETE BACKUP` }),
-  restore: ({ name, from, until, option, description, password }: Restore): Statement => ({
-    before: password ? sql`SET DECRYPTION IDENTIFIED BY ${secretLiteral(password)}` : undefined,
+  restore: ({ name, from, until, option, description, passwords }: Restore): Statement => ({
+    before:
+      passwords.length === 0
+        ? undefined
+        : sql`SET DECRYPTION IDENTIFIED BY ${joinSql(passwords.map((one) => secretLiteral(one)))}`,
     sql: joinSql(
       [
         sql`ALTER SYSTEM RESTORE ${identifier(name)} FROM ${secretLiteral(from.uri, from.secrets)}`,
@@ -97,7 +100,10 @@ export const BACKUP_STATEMENTS = {
       ...STORAGE_ERRORS,
       4018: OUTSIDE_ARCHIVE,
       9011: final('BackupNotFound', 'check both source paths'),
-      9047: final('WrongBackupPassword', "name the Secret with the backup's password in bakEncryptionSecret"),
+      9047: final(
+        'WrongBackupPassword',
+        'name a Secret in bakEncryptionSecret that has the password of each backup, separated by commas',
+      ),
       9064: OUTSIDE_ARCHIVE,
       9077: OUTSIDE_ARCHIVE,
     },

@@ -28,21 +28,23 @@ export interface LatestJobs {
   /** The latest full backup that completed. */
   base?: BackupJob;
   clean?: CleanJob;
+  /** The password hashes of `base` and of a later `incremental` that completed, which no status may show. */
+  passwordHashes: string[];
 }
 
 /** Fields that ob-operator's CRDs require. The first is not in a tenant's views, and the second is a password hash. */
-const NEVER_READ = ['tenant_id', 'passwd'];
+const NEVER_SHOWN = ['tenant_id', 'passwd'];
 const NEWEST = sql`ORDER BY job_id DESC LIMIT 1`;
 
 const select = ({ shape }: z.ZodObject): Sql =>
   sql`SELECT ${joinSql(
     Object.keys(shape)
-      .filter((column) => !NEVER_READ.includes(column))
+      .filter((column) => !NEVER_SHOWN.includes(column))
       .map(identifier),
   )}`;
 
 const RUNNING_BACKUPS = sql`${select(backupJob)} FROM oceanbase.DBA_OB_BACKUP_JOBS`;
-const FINISHED_BACKUPS = sql`${select(backupJob)} FROM oceanbase.DBA_OB_BACKUP_JOB_HISTORY`;
+const FINISHED_BACKUPS = sql`${select(backupJob)}, passwd FROM oceanbase.DBA_OB_BACKUP_JOB_HISTORY`;
 
 function parseField(column: string, type: string, value = ''): string | number {
   if (type === 'string') return redactSecrets(value).replace(/^(\d{4}-\d\d-\d\d) ([\d:.]+)$/, '$1T$2Z');
@@ -54,7 +56,7 @@ const parseJob = <Schema extends z.ZodObject>({ shape }: Schema, row: Row): z.in
   Object.fromEntries(
     Object.entries<z.ZodType>(shape).map(([column, { type }]) => [
       column,
-      parseField(column, type, row[column]),
+      parseField(column, type, column === 'passwd' ? '' : row[column]),
     ]),
   ) as z.infer<Schema>;
 
@@ -98,6 +100,9 @@ export const BACKUP_VIEWS = {
       incremental: parseFirst(backupJob, incremental),
       base: parseFirst(backupJob, base),
       clean: parseFirst(cleanJob, cleanups.flat()),
+      passwordHashes: [...base, ...incremental]
+        .filter(({ status, job_id: id }) => status === 'COMPLETED' && Number(id) >= Number(base[0]?.job_id))
+        .map(({ passwd = '' }) => passwd),
     }),
   }),
   'backup job': (column: 'description' | 'job_id', value: string | number): View<BackupJob | undefined> => ({

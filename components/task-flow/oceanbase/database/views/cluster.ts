@@ -5,6 +5,7 @@ import type { View } from './view.js';
 
 export interface ServerRow {
   address: string;
+  zone: string;
   status: string;
   isServing: boolean;
 }
@@ -17,8 +18,9 @@ export const CLUSTER_VIEWS = {
       status: status.toUpperCase(),
     })),
   servers: (): View<ServerRow[]> =>
-    listView(sql`SELECT svr_ip, status, start_service_time FROM oceanbase.DBA_OB_SERVERS`, (row) => ({
+    listView(sql`SELECT svr_ip, zone, status, start_service_time FROM oceanbase.DBA_OB_SERVERS`, (row) => ({
       address: row.svr_ip ?? '',
+      zone: row.zone ?? '',
       status: row.status?.toUpperCase() ?? '',
       isServing: row.start_service_time !== undefined,
     })),

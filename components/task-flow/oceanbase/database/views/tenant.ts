@@ -35,6 +35,8 @@ export interface TenantRow {
   /** PRIMARY, STANDBY or RESTORE. */
   role: string;
   switchoverStatus: string;
+  /** When the role last changed, in Unix milliseconds, or 0 if it never has. */
+  roleChangedAt: number;
   locality: string;
   isChangingLocality: boolean;
   primaryZone: string;
@@ -100,6 +102,7 @@ const parseTenant = (row: Row, { info = '' }: Row): TenantRow => ({
   status: row.status ?? '',
   role: row.tenant_role ?? '',
   switchoverStatus: row.switchover_status ?? '',
+  roleChangedAt: Math.floor(Number(row.switchover_epoch ?? 0) / 1000),
   locality: row.locality ?? '',
   isChangingLocality: Boolean(row.previous_locality),
   primaryZone: row.primary_zone ?? '',
@@ -138,7 +141,7 @@ export const TENANT_VIEWS = {
   /** Includes `sys`, meta tenants, and the tenants in the recycle bin under the names that they have there. */
   tenants: (): View<TenantRow[]> => ({
     queries: [
-      sql`SELECT tenant_id, tenant_name, status, tenant_role, switchover_status, locality, previous_locality, primary_zone, log_mode, recovery_until_scn, sync_scn FROM oceanbase.DBA_OB_TENANTS`,
+      sql`SELECT tenant_id, tenant_name, status, tenant_role, switchover_status, switchover_epoch, locality, previous_locality, primary_zone, log_mode, recovery_until_scn, sync_scn FROM oceanbase.DBA_OB_TENANTS`,
       sql`SELECT tenant_id, info FROM oceanbase.__all_tenant`,
     ],
     parse: joinOn('tenant_id', parseTenant),

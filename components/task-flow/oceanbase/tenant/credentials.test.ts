@@ -1,20 +1,17 @@
 import { randomUUID } from 'node:crypto';
-import { failed, Secret } from 'drover/operator';
+import { failed } from 'drover/operator';
 import { expect, it } from 'vitest';
-import { findRootSecret } from './root-secret.js';
+import { observeRoot } from './credentials.js';
 
 /** A standby that names the Secret `own`, whose primary names `primary`. */
 function createStandby(password: string) {
   const secrets: Record<string, string> = { own: 'a', primary: 'b' };
   const database = { password, denials: 0 };
   const spec = { credentials: { root: 'own' }, source: { tenant: 'p' } };
-  const object = { metadata: { uid: randomUUID() }, spec, status: { credentials: { root: '' } } };
-  const get = (type: unknown, name: string): Promise<object> =>
-    Promise.resolve(
-      type === Secret
-        ? { data: { password: btoa(secrets[name] ?? '') } }
-        : { spec: { credentials: { root: 'primary' } } },
-    );
+  const object = { metadata: { uid: randomUUID() }, spec, status: { credentials: { root: 'own' } } };
+  const primary = { spec: { credentials: { root: 'primary' } } };
+  const get = (_type: unknown, name: string) =>
+    Promise.resolve({ data: { password: btoa(secrets[name] ?? '') } });
   function logIn(secret: string): Promise<boolean> {
     if (secrets[secret] === database.password) return Promise.resolve(true);
     database.denials += 1;
@@ -26,7 +23,13 @@ function createStandby(password: string) {
   async function sweepFiveTimes(): Promise<[secret: string, denials: number]> {
     for (let count = 0; count < 5; count += 1)
       object.status.credentials.root =
-        (await findRootSecret({ object, spec, get } as never, { object, db, row: {} } as never)) ?? '';
+        (
+          await observeRoot(
+            { object, spec, get } as never,
+            { object, db, row: {} } as never,
+            [primary] as never,
+          )
+        ).secret ?? '';
     return [object.status.credentials.root, database.denials];
   }
   return { secrets, database, sweepFiveTimes };
@@ -46,9 +49,9 @@ it('[F7.23] a password that changes in the database is followed at once', async 
   expect(await sweepFiveTimes()).toEqual(['primary', 1]);
 });
 
-it('[F7.23] if no Secret has the password, each is tried once, and again after a correction', async () => {
+it('[F7.23] if no Secret has the password, each and the empty one are tried once, and a correction takes effect', async () => {
   const { secrets, sweepFiveTimes } = createStandby('c');
-  expect(await sweepFiveTimes()).toEqual(['own', 2]);
+  expect(await sweepFiveTimes()).toEqual(['own', 3]);
   secrets.primary = 'c';
   expect(await sweepFiveTimes()).toEqual(['primary', 3]);
 });

@@ -1,0 +1,60 @@
+/** Keeps a finalizer on a protected object, in case the admission webhook is unavailable to reject its deletion (F6.2). */
+import { getFlowAnnotation, isAbandoned } from '../../api/task-flow/annotations.js';
+import { isTerminating } from '../../api/task-flow/context.js';
+import type { FlowObject } from '../../api/task-flow/kind.js';
+import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
+import { parseFlowSpec } from '../../api/task-flow/read-spec.js';
+import { keyOf, refOf } from '../core/object-ref.js';
+import type { FlowBridge, ServedKind } from './parts.js';
+
+const CHECK_TIMEOUT_MS = 5000;
+const RECHECK_MS = 5000;
+
+/** A check that fails keeps the object, and does not stop the rest of the reconcile. */
+async function isDeletionRefused(
+  bridge: FlowBridge,
+  { definition }: ServedKind,
+  object: FlowObject,
+): Promise<boolean> {
+  const validate = definition.admission?.validateDelete;
+  if (validate === undefined) return false;
+  const { name, namespace = '' } = object.metadata;
+  const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
+  try {
+    const { spec } = parseFlowSpec(definition, object);
+    const reader = bridge.createReader(namespace, signal);
+    return (await validate({ ...reader, object, name, spec, signal })).length > 0;
+  } catch (error) {
+    bridge.log.warn({ object: keyOf(object), err: error }, 'validateDelete failed; the finalizer stays');
+    return true;
+  }
+}
+
+/**
+ * A kind with `validateDelete` always has the finalizer, because the check can read anything, and so can begin to refuse
+ * at any time.
+ * @returns the milliseconds until the check of a held deletion is due again
+ */
+export async function syncProtectionFinalizer(
+  bridge: FlowBridge,
+  served: ServedKind,
+  object: FlowObject,
+): Promise<number | undefined> {
+  const { kind, admission } = served.definition;
+  const finalizer = protectionFinalizerOf(bridge.operator);
+  const isChecked = admission?.validateDelete !== undefined;
+  const isRefused =
+    isChecked && (!isTerminating(object) || (await isDeletionRefused(bridge, served, object)));
+  await bridge.writer.metadata(served.cache, refOf(object), (current) => {
+    const { finalizers = [] } = current.metadata;
+    const isHeld = finalizers.includes(finalizer);
+    const isProtected =
+      (getFlowAnnotation(kind, current, 'ignore-deletion') === 'true' || isRefused) &&
+      !isAbandoned(kind, current);
+    if (isProtected === isHeld || (isProtected && isTerminating(current))) return undefined;
+    return {
+      finalizers: isProtected ? [...finalizers, finalizer] : finalizers.filter((name) => name !== finalizer),
+    };
+  });
+  return isRefused && isTerminating(object) ? RECHECK_MS : undefined;
+}
