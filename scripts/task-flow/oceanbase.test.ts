@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { flowRules } from '../../crd-bridge/task-flow/review.js';
+import { WEBHOOK_PATHS } from '../../crd-bridge/webhook/configuration.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { destinationOf, policySpec, restoredTenantSpec } from './oceanbase-backups.js';
 import { clusterSpec, poolsOf, tenantSpec, topologyOf } from './oceanbase.js';
@@ -119,4 +120,33 @@ test('[F7.2] admission defaults parameters and Secret names, and keeps unknown f
     parameters: expect.arrayContaining([{ name: 'memory_limit', value: '7372M' }]),
   };
   expect(review('/stamp', 'OBCluster', { later: true })).toMatchObject({ patch: [{ value }] });
+});
+
+test('[F6.2] [F8.2] a replace keeps the lock of a run, and warns that it removes the protection', async () => {
+  const spec = tenantSpec('shop', 'db');
+  const annotations = {
+    'oceanbase.oceanbase.com/taken-by': 'OBTenantOperation/switch/1',
+    'oceanbase.oceanbase.com/ignore-deletion': 'true',
+  };
+  const replace = (path: string) =>
+    flowRules(
+      oceanbase,
+      () => Promise.resolve(true),
+      readNothing,
+    )(path, {
+      uid: '',
+      kind: 'OBTenant',
+      operation: 'UPDATE',
+      user: 'ann',
+      namespace: 'here',
+      oldObject: { metadata: { ...metadata, annotations }, spec },
+      object: { metadata, spec },
+    });
+  expect(await replace(WEBHOOK_PATHS.stamp)).toMatchObject({
+    patch: expect.arrayContaining([expect.objectContaining({ value: 'OBTenantOperation/switch/1' })]),
+  });
+  expect(await replace(WEBHOOK_PATHS.validate)).toMatchObject({
+    allowed: true,
+    warnings: [expect.stringContaining('removes the protection')],
+  });
 });

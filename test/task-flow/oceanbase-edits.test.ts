@@ -369,6 +369,16 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     );
   });
 
+  test('[F6.2] a cluster has its finalizer before anything is protected, and names a Secret that is gone', async ({
+    expect,
+  }) => {
+    const space = await openSites(['db']);
+    expect((await space.ready(OBCluster, 'db')).metadata.finalizers).toHaveLength(1);
+    await space.remove(Secret, 'root');
+    await space.annotate(OBCluster, 'db', 'ignore-deletion', 'false');
+    expect(await space.waitForReason(OBCluster, 'db', 'SecretNotFound')).toContain('"root" is missing');
+  });
+
   test.for(['finalizer', 'abandoned'])(
     '[F6.2] [F7.6] without the webhook, a protected tenant keeps its data: %s',
     async (how, { expect }) => {
