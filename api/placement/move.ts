@@ -183,7 +183,7 @@ export function describeDoubt(control: DRPlacementControl, move: PlacementMove):
 
 /** The warning for a relocation, which changes a field that manifests declare (P29.6). */
 export const describeDeclaredCluster = (cluster: string): string =>
-  `if Git or a manifest declares spec.preferredCluster, set it to ${cluster} there too; applying the old value moves the application back`;
+  `if Git or a manifest declares spec.preferredCluster, set it to ${cluster} there too, and a declared spec.action to Relocate; applying the old values moves the application back`;
 
 /** Whether the requested end of a test needs a user, because its primary cluster is lost (P8.3). */
 export const isEndOfTestStuck = (control: DRPlacementControl): boolean =>

@@ -118,6 +118,50 @@ describe('a failover to an incomplete copy [P29.2]', () => {
   });
 });
 
+describe('a failover in the middle of a relocation that skipped R1 [P29.2]', () => {
+  async function stoppedAt(step: string) {
+    const driver = await duringResync();
+    driver.setSpec(relocateSpec('east'));
+    await reconcileFor(driver);
+    skip(driver, 'R1');
+    await driver.until(step, () => driver.step() === step);
+    return driver;
+  }
+
+  it.each(['R2', 'R4', 'R5'])('waits at %s, and the relocation delivers the data', async (step) => {
+    const driver = await stoppedAt(step);
+    const written = [...driver.world.clusters.west.lines];
+    driver.setSpec(failoverSpec('east'));
+    await reconcileFor(driver);
+    expect(driver.placement.state.running?.sequence).toBe('relocate');
+    expect(driver.placement.request?.advice).toMatch(/^repair the replication from west.*--accept-loss/);
+    driver.world.isLinkDown = false;
+    await runUntilStable(driver);
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn('east'));
+    expect(driver.world.clusters.east.lines).toEqual(expect.arrayContaining(written));
+    expect(driver.world.overwritten).toEqual([]);
+  });
+
+  it('goes on when the loss is accepted', async () => {
+    const driver = await stoppedAt('R5');
+    driver.setSpec(failoverSpec('east'));
+    await reconcileFor(driver);
+    sendRequest(driver, { verb: 'acceptLoss', generation: driver.world.generation });
+    await runUntilStable(driver);
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn('east'));
+  });
+
+  it('does not wait for a dead source, keeps its copy, and says that there is no way back', async () => {
+    const driver = await stoppedAt('R5');
+    await reconcileFor(driver, 5);
+    driver.world.clusters.west.alive = false;
+    driver.setSpec(failoverSpec('east'));
+    await reconcileFor(driver);
+    expect(stuckOf(driver)).toBe('F8 SourceStillPrimary');
+    expect(driver.placement.state.stuck?.explanation).toContain('a relocation has already demoted west');
+  });
+});
+
 describe('a failover that went on from an incomplete copy [P29.3]', () => {
   it('keeps its source primary, also in a new epoch and on a restored hub', async () => {
     const driver = await failedBackFromDeadWest();

@@ -282,6 +282,10 @@ export function reconcileVrg(world: PlacementWorld, name: ModelClusterName): voi
   if (vrg.state !== 'Secondary' && vrg.action === 'Relocate') {
     if (!peer.alive || world.isLinkDown) return;
     if (cluster.pvc === 'deleting') peer.lines = [...cluster.lines];
+    if (peer.resyncing && peer.vrg !== undefined) {
+      peer.resyncing = false;
+      peer.vrg.dataProtected = true;
+    }
   }
   cluster.pvc = 'none';
   vrg.dataReady = true;

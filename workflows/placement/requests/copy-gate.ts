@@ -100,7 +100,16 @@ function findDoubtfulCopy(
 export const isCopySkipped = ({ heldCopy }: PlacementState, generation: number): boolean =>
   heldCopy?.generation === generation && heldCopy.isSkipped === true;
 
-/** F1: a healthy primary is worth more than an incomplete copy. */
+/**
+ * Whether a relocation that skipped R1 is stopping `source`. A demoted source cannot become primary again before its
+ * peer has received its data (P4.4c), so a failover from it has no way back.
+ */
+const isLeavingWholeCopy = ({ running }: PlacementState, source: string): boolean =>
+  running?.sequence === 'relocate' &&
+  running.record.home === source &&
+  running.record.copy?.kind === 'Incomplete';
+
+/** F1: a source that can still complete the copy is worth more than the incomplete one. */
 export function checkFailoverCopy(
   context: PlacementRequestContext,
   source: string,
@@ -110,6 +119,9 @@ export function checkFailoverCopy(
   const { generation, to } = intent;
   const copy = findDoubtfulCopy(context, source, intent);
   const answer = clusterAnswerOf(obs, source);
+  const isLeaving = isLeavingWholeCopy(state, source);
+  const isServing =
+    obs.hub.decision.current === source && !hasFinalSyncFlag(obs, source) && isVrgPrimary(answer);
   const mayWait =
     copy?.kind === 'Incomplete' &&
     copy.cluster === to &&
@@ -117,9 +129,7 @@ export function checkFailoverCopy(
     obs.hub.drpc?.isEmergency !== true &&
     state.lossAcceptedFor !== generation &&
     !isCopySkipped(state, generation) &&
-    obs.hub.decision.current === source &&
-    !hasFinalSyncFlag(obs, source) &&
-    isVrgPrimary(answer);
+    (isServing || isLeaving);
   if (!mayWait) return { ok: true, copy };
   const wait = {
     ok: false,
@@ -130,7 +140,8 @@ export function checkFailoverCopy(
   } as const;
   // The view of a cluster that has just failed still shows a healthy primary.
   if (state.heldCopy?.generation !== generation) return { ...wait, asksSource: true };
-  return isVrgReady(answer) ? wait : { ok: true, copy };
+  const responds = isLeaving ? answer.kind === 'Found' && answer.fresh : isVrgReady(answer);
+  return responds ? wait : { ok: true, copy };
 }
 
 /** R1: without replication, the final sync would keep the application stopped. */

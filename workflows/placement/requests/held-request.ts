@@ -19,6 +19,18 @@ export function noteHeldCopy(state: PlacementState, generation: number, { copy }
   if (copy !== undefined) state.heldCopy = { generation, copy };
 }
 
+function adviseOnCopy(
+  { state, name: { name, namespace } }: PlacementContext,
+  source: string,
+  to: string,
+): string {
+  const lossless =
+    state.running?.sequence === 'relocate'
+      ? `repair the replication from ${source}, and the running relocation ends without a loss`
+      : `${source} is healthy, so wait for the sync, or move without a loss: \`drover placement relocate ${name} ${to} -n ${namespace}\``;
+  return `${lossless}. \`drover placement failover ${name} ${to} --accept-loss -n ${namespace}\` starts from the incomplete copy, and discards the whole one`;
+}
+
 /** Records the waiting request for status. */
 export function noteHeldRequest(
   placement: PlacementContext,
@@ -40,10 +52,7 @@ export function noteHeldRequest(
     claims,
     since: same?.since ?? effects.now(),
     ...(same?.told !== undefined && { told: same.told }),
-    ...(copy !== undefined &&
-      action === 'Failover' && {
-        advice: `${cluster} is healthy, so wait for the sync, or move without a loss: \`drover placement relocate ${name.name} ${to} -n ${name.namespace}\`. \`drover placement failover ${name.name} ${to} --accept-loss -n ${name.namespace}\` starts from the incomplete copy, and discards the whole one`,
-      }),
+    ...(copy !== undefined && action === 'Failover' && { advice: adviseOnCopy(placement, cluster, to) }),
     ...(isSkippable === true && {
       advice: `wait for the next sync if the other cluster is running; otherwise \`drover placement resolve ${name.name} ${state.plan}/F1/skip -n ${name.namespace}\` restores every claim that has a snapshot on ${to}, and starts the application with the others empty or incomplete`,
     }),
