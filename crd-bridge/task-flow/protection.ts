@@ -42,19 +42,19 @@ export async function syncProtectionFinalizer(
 ): Promise<number | undefined> {
   const { kind, admission } = served.definition;
   const finalizer = protectionFinalizerOf(bridge.operator);
-  const isChecked = admission?.validateDelete !== undefined;
-  const isRefused =
-    isChecked && (!isTerminating(object) || (await isDeletionRefused(bridge, served, object)));
+  const isGuarded = isTerminating(object)
+    ? await isDeletionRefused(bridge, served, object)
+    : admission?.validateDelete !== undefined;
   await bridge.writer.metadata(served.cache, refOf(object), (current) => {
     const { finalizers = [] } = current.metadata;
     const isHeld = finalizers.includes(finalizer);
     const isProtected =
-      (getFlowAnnotation(kind, current, 'ignore-deletion') === 'true' || isRefused) &&
+      (getFlowAnnotation(kind, current, 'ignore-deletion') === 'true' || isGuarded) &&
       !isAbandoned(kind, current);
     if (isProtected === isHeld || (isProtected && isTerminating(current))) return undefined;
     return {
       finalizers: isProtected ? [...finalizers, finalizer] : finalizers.filter((name) => name !== finalizer),
     };
   });
-  return isRefused && isTerminating(object) ? RECHECK_MS : undefined;
+  return isGuarded && isTerminating(object) ? RECHECK_MS : undefined;
 }

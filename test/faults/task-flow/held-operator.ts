@@ -13,6 +13,12 @@ async function pass(boundary: string, { object, signal }: Step): Promise<void> {
   await fetch(`${process.env.FAULTS_HOLDS_URL}?${String(query)}`, { signal }).catch(() => undefined);
 }
 
+const endsTask = (result: unknown): boolean =>
+  result === undefined ||
+  result === true ||
+  Array.isArray(result) ||
+  (result as { kind?: string }).kind === 'goTo';
+
 const held =
   <Context extends Step, Result>(place: string, work: (c: Context) => Awaitable<Result>) =>
   async (c: Context): Promise<Result> => {
@@ -20,8 +26,7 @@ const held =
     const { sending } = (notes ?? {}) as { sending?: string };
     await pass(`before ${sending ?? place}`, c);
     const result = await work(c);
-    const isDone = result === undefined || result === true || Array.isArray(result);
-    if (isDone) await pass(`after ${place}`, c);
+    if (endsTask(result)) await pass(`after ${place}`, c);
     else if (sending !== undefined) await pass(`after ${sending}`, c);
     return result;
   };
