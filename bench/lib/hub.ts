@@ -22,6 +22,8 @@ export interface PlacementHub {
   controls: ObjectWatch<DRPlacementControl>;
   /** Deploys applications to east. @returns their names */
   deploy(count: number): Promise<string[]>;
+  /** Waits until each has synced in its current cluster. A move before that is held (P29.2). */
+  waitForSyncs(names: readonly string[]): Promise<void>;
   /** @returns the milliseconds from the request until the application was placed */
   place(name: string, action: 'Failover' | 'Relocate', cluster: string): Promise<number>;
   /** @returns the milliseconds from the request until the application was placed, and until the action completed */
@@ -95,6 +97,10 @@ export async function openPlacementHub({ system, progress }: Bench): Promise<Pla
         Promise.all(Array.from({ length: CONCURRENCY }, deployNext)),
       );
       return names;
+    },
+    async waitForSyncs(names) {
+      for (const name of names)
+        await controls.until(name, ({ status }) => status?.lastGroupSyncTime !== undefined);
     },
     place,
     async move(name, action, cluster) {

@@ -143,10 +143,7 @@ async function measureSingles({ failovers, few }: Contest): Promise<Figure[]> {
   ];
 }
 
-async function waitForSyncs({ hub, few, many }: Contest): Promise<void> {
-  for (const name of [...few, ...many])
-    await hub.controls.until(name, ({ status }) => status?.lastGroupSyncTime !== undefined);
-}
+const waitForSyncs = ({ hub, few, many }: Contest): Promise<void> => hub.waitForSyncs([...few, ...many]);
 
 /** Kills a cluster once its applications have synced, and waits until the hub has noticed. */
 async function loseSite(contest: Contest, name: 'east' | 'west'): Promise<void> {

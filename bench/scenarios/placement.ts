@@ -97,6 +97,7 @@ async function oneByOne(
   const prefix = action.toLowerCase();
   const times: { began: number; placed: number; completed: number; asking: number }[] = [];
   const viewLatency = await hub.watchViewLatency();
+  await hub.waitForSyncs(names);
   await sleep(REST_MS);
   const runs = await Promise.all(names.map((name) => hub.run(name)));
   const writes = await hub.writes();
@@ -145,6 +146,7 @@ async function oneByOne(
 }
 
 async function allAtOnce(bench: Bench, hub: PlacementHub, names: string[]): Promise<Figure[]> {
+  await hub.waitForSyncs(names);
   const { value: times, figures } = await withProgressStep(
     bench.progress,
     `${names.length} failovers at once`,
@@ -174,6 +176,7 @@ async function allAtOnce(bench: Bench, hub: PlacementHub, names: string[]): Prom
 
 /** The hub has not noticed the outage yet, so each failover queries its primary cluster for five seconds. */
 async function failOverFromDeadPrimary(bench: Bench, hub: PlacementHub, names: string[]): Promise<Figure> {
+  await hub.waitForSyncs(names);
   await hub.embedded.killSite('west');
   const times = await withProgressStep(
     bench.progress,
