@@ -1,4 +1,5 @@
 import { ENGLISH, lookUp, type Dictionary } from './english.js';
+import { explainInChinese } from './chinese-explanations.js';
 import { CHINESE_TERMS } from './chinese-terms.js';
 
 const PROBLEMS: Readonly<Record<string, string>> = {
@@ -37,6 +38,7 @@ const EFFECTS: Readonly<Record<string, string>> = {
 export const CHINESE: Dictionary = {
   kindTitle: (kind) => lookUp(CHINESE_TERMS, kind) ?? kind,
   term: (text) => lookUp(CHINESE_TERMS, text) ?? ENGLISH.term(text),
+  explain: explainInChinese,
   phase: (text) => lookUp(CHINESE_TERMS, text) ?? ENGLISH.phase(text),
   kindName: (kind) => lookUp(CHINESE_TERMS, kind) ?? kind,
   column: (kind, name) =>

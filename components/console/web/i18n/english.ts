@@ -116,6 +116,8 @@ export const ENGLISH = {
   kindTitle: (kind: string): string => lookUp(KINDS, kind) ?? kind,
   /** Translates a label or a phase that the server sent. An unknown one is shown as it is. */
   term: (text: string): string => lookUp(TERMS, text) ?? text,
+  /** Translates the explanation of an operation or a choice. */
+  explain: (text: string): string => text,
   phase: (text: string): string => lookUp(PHASES, text) ?? toWords(text),
   kindName: (kind: string): string => lookUp(KIND_NAMES, kind) ?? kind,
   column: (kind: string, name: string): string =>

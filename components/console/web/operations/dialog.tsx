@@ -50,7 +50,7 @@ export function OperationDialog({ omitted = [], onSent, onClose, ...open }: Prop
           {action}
         </h2>
         <Question operation={operation} />
-        {operation.description !== undefined && <p>{operation.description}</p>}
+        {operation.description !== undefined && <p>{t.explain(operation.description)}</p>}
         <Facts
           facts={[
             [t.cluster, cluster],

@@ -51,7 +51,8 @@ export function InputField({ input, value, errors, onChange }: FieldProps): Reac
               onChange={() => onChange({ text: choice.value })}
             />
             <span>
-              {choice.value === '' ? t.notSet : <strong>{choice.value}</strong>} {choice.description}
+              {choice.value === '' ? t.notSet : <strong>{choice.value}</strong>}{' '}
+              {t.explain(choice.description)}
             </span>
           </label>
         )),
@@ -68,6 +69,7 @@ function Acknowledgements({
   value,
   onChange,
 }: FieldProps<Extract<ViewInput, { type: 'acknowledgements' }>>): ReactNode {
+  const t = useText();
   const accepted = value !== undefined && 'accepted' in value ? value.accepted : [];
   return input.choices.map((choice) => (
     <label key={choice.value} className="choice">
@@ -83,7 +85,7 @@ function Acknowledgements({
         }
       />
       <span>
-        <strong>{choice.value}</strong> {choice.description}
+        <strong>{choice.value}</strong> {t.explain(choice.description)}
       </span>
     </label>
   ));
