@@ -24,6 +24,7 @@ const DEVELOPER_PAGES = PAGES.filter((page) => page.startsWith('docs/dev/'));
 /** Paths that pages tell developers to create. */
 const OPTIONAL_PATHS = ['test/compat/unreleased'];
 const MAX_PAGE_BYTES = 20_000;
+const MAX_PARAGRAPH_WORDS = 90;
 
 /** Deployment files that set environment variables. */
 const DEPLOYED = [
@@ -97,6 +98,16 @@ describe('Markdown pages', () => {
     );
     expect(handWritten.length).toBeGreaterThan(60);
     expect(handWritten.filter((page) => statSync(page).size > MAX_PAGE_BYTES)).toEqual([]);
+  });
+
+  it('for users have no paragraph or list item of more than 90 words', () => {
+    const long = PAGES.filter((page) => /^docs\/(?!dev\/|reference\/)/.test(page)).flatMap((page) =>
+      stripCodeBlocks(read(page))
+        .split(/\n\s*\n|\n(?= *(?:- |\d+\. |\|))/)
+        .filter((text) => text.trim().split(/\s+/).length > MAX_PARAGRAPH_WORDS)
+        .map((text) => `${page}: ${text.slice(0, 40)}`),
+    );
+    expect(long).toEqual([]);
   });
 
   it('name DROVER_ variables that exist', () => {

@@ -65,7 +65,7 @@ encryption:
   # encrypted.
   secret: ''
 
-# Continuous backup of plans and runs to an S3 bucket outside this site (docs/operate/takeover.md).
+# Continuous backup of plans and runs to an S3 bucket outside this site (docs/operate/journal.md).
 journal:
   # The bucket, as https://HOST/BUCKET[/PREFIX]. If empty, there is no journal.
   url: ''

@@ -1,5 +1,10 @@
 # The failover phase of the dual-region procedure of Camunda 8.7. Apply it in the surviving region, and run it only when
 # the other region is lost for good. "drover rbac" prints the permissions for this file.
+#
+# Limits:
+# - The plan refuses to start unless the gateway lists half of the brokers, and none of lostRegion, and has an
+#   exporter named exporterPrefix plus that region's number.
+# - If your gateway requires authentication, add auth to the requests to port 8080.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: camunda, namespace: storefront }

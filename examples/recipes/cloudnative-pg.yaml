@@ -1,6 +1,15 @@
 # Moves the primary of a CloudNativePG distributed topology from another Kubernetes cluster to this one. Both Clusters
 # are in a namespace named storefront. The Secret "site-a" has the key "kubeconfig", whose user needs the same
 # permissions on Clusters as the Role below grants.
+#
+# Limits:
+# - If the replica never reached the token, a revert makes it a replica again. If all of its instances report as
+#   standbys 15 seconds later, the remote Cluster is promoted without a token. This relies on the local operator being
+#   up.
+# - If the demotion did not finish, a revert lifts the fence. The operator leaves status.switchReplicaClusterStatus
+#   and the conditions of the switch behind, and the next run stops until you have removed them.
+# - Each Cluster must list itself and the other in externalClusters. Two Clusters with the same name tell themselves
+#   apart by replica.self. Nothing is demoted unless the replica is healthy, lists itself and has no minApplyDelay.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: cloudnative-pg, namespace: storefront }

@@ -1,6 +1,20 @@
 # Promotes a MariaDB replica, and makes the old primary its replica. Both servers need GTID replication, log_bin and
 # log_slave_updates, and must have no scheduled events. The Secret "mariadb" has the keys username and password. All
 # actions share one script, in which STEP selects a function. "drover rbac" prints the permissions for this file.
+#
+# Limits:
+# - The MariaDB user also replicates. In the test it has SUPER, RELOAD, READ_ONLY ADMIN, REPLICATION SLAVE,
+#   REPLICATION SLAVE ADMIN, SLAVE MONITOR, and SELECT on the database. Applications must not have READ_ONLY ADMIN,
+#   which overrides read_only.
+# - The recipe sets up MariaDB's replication with the default port and without TLS. If you need other options, add
+#   them to its CHANGE MASTER.
+# - A backup's lock on the MariaDB replica can delay its promotion.
+# - If a MariaDB revert fails after its fence, both servers are read-only until you revert again. If it has already
+#   made the original primary writable, first make the other server its replica.
+# - The MariaDB recipe compares positions and one table, so it does not notice skipped or repeated writes in other
+#   tables. If the primary's binary log has no transaction, the promotion can fail until you write one.
+# - The fence does not survive a restart of the primary. If that has accepted writes again, the run fails and discards
+#   none.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: mariadb, namespace: storefront }

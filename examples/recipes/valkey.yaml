@@ -1,5 +1,14 @@
 # Promotes a Valkey replica, and makes the old primary its replica. For a pair without Sentinel or cluster mode. If the
 # servers have a password, their pods need it in REDISCLI_AUTH. "drover rbac" prints the permissions for this file.
+#
+# Limits:
+# - The new Valkey primary accepts writes without a replica, until the old primary follows it. After an Emergency,
+#   restore min-replicas-to-write yourself.
+# - A Valkey replica that restarts from an older snapshot just before its promotion is still promoted. The old primary
+#   then stays fenced with its data, which fails a Planned run.
+# - If the Valkey primary is in another cluster, give the commands in primaryPod a target.
+# - The fence does not survive a restart of the primary. If that has accepted writes again, the run fails and discards
+#   none.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: valkey, namespace: storefront }

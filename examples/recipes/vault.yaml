@@ -1,6 +1,12 @@
 # Unseals a standby Vault that has a copy of the primary's storage, checks its data, and seals the primary. The Secret
 # "vault" has the keys unsealKeys (one per line) and secretId (of an AppRole), and the Secret "vault-ca" has ca.crt.
 # The vault command must work in both pods. "drover rbac" prints the permissions for this file.
+#
+# Limits:
+# - If the standby refuses the secret ID, both stay unsealed: correct the Secret and revert again, or restart the
+#   standby.
+# - The recipe seals one pod, so it does not stop a primary that has several.
+# - The AppRole needs read on checkPath, and update and sudo on sys/seal.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: vault, namespace: storefront }

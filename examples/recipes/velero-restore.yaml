@@ -1,5 +1,9 @@
 # Restores the namespace storefront from a Velero backup and waits for the result. A revert deletes the Restore object,
 # but not the objects that Velero restored.
+#
+# Limits:
+# - To overwrite existing objects, set existingResourcePolicy: update in the Restore; the data of an existing volume
+#   is not restored even then.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: velero-restore, namespace: storefront }

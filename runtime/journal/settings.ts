@@ -10,7 +10,7 @@ export const JOURNAL_OPTIONS = group(JOURNAL_GROUP, {
     description:
       'S3 bucket outside this site that keeps a current copy of plans and runs, as https://HOST/BUCKET[/PREFIX]',
     otherwise: 'no journal',
-    see: 'operate/takeover.md',
+    see: 'operate/journal.md',
   }),
   'journal-keys': optional(path, {
     description: 'directory of the keys that encrypt the journal; every site needs the same',
@@ -20,7 +20,7 @@ export const JOURNAL_OPTIONS = group(JOURNAL_GROUP, {
   }),
   'journal-hold': setting(oneOf('NonEmergency', 'All', 'None'), 'NonEmergency', {
     description: 'which open runs wait if the whole site was off and cannot read the bucket',
-    see: 'operate/takeover.md#if-the-old-site-comes-back',
+    see: 'dev/contracts/plans/10-journal.md#held-runs',
   }),
   'journal-credentials': optional(path, BUCKET_OPTION_DOCS.credentials),
   'journal-addressing': setting(oneOf('path', 'virtual'), 'path', BUCKET_OPTION_DOCS.addressing),

@@ -217,7 +217,7 @@ This page lists the size limits of DR plans, what Drover does not guarantee, and
 integrations, see [What has been tested](../start/tested.md).
 `;
 
-const TEXT = `The admission webhook applies further [input limits](../plans/admission.md#input-limits). For measured capacity, see
+const TEXT = `The admission webhook applies further [input limits](../dev/contracts/plans/15-details.md#input-limits-of-admission). For measured capacity, see
 [Performance](../operate/performance.md) and [Sizing](../operate/sizing.md).
 
 ## What is not guaranteed

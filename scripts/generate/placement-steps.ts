@@ -40,7 +40,7 @@ export function renderPlacementStepsPage(): string {
     '# Placement steps',
     '',
     'This page lists the steps of each DRPlacementControl action. Steps run in order. Each waits for its gate (precondition), makes its',
-    'writes, and then waits until the result is verified. If a step is stuck, see [Placements](../placement/overview.md#troubleshooting).',
+    'writes, and then waits until the result is verified. If a step is stuck, see [Troubleshoot placements](../placement/troubleshooting.md).',
     '',
     '- `{home}` is the last verified primary cluster, `{target}` is the destination, and `{old}` is the cluster that is not the target.',
     "- `D/plan` is Drover's annotation that records the running plan. `R/last-*` are Ramen's annotations for the last action and cluster.",

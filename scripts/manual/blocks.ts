@@ -26,6 +26,8 @@ export interface WalkthroughStep {
   shell?: 'bash';
   /** Points kubectl at a separate cluster without Drover, instead of the one that `drover up` starts. */
   ownCluster?: boolean;
+  /** The exit code of a block that shows a failure. */
+  exitCode?: number;
   /** Patterns that the output must match. */
   shows?: readonly RegExp[];
   /** The path of another test that runs this block. If set, only `begins` is used. */

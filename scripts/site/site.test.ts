@@ -18,6 +18,7 @@ describe('the index of the manual', () => {
   it('lists every page, grouped by task', () => {
     expect(findUnlistedPages(text, listMarkdownPages('.', 'docs'))).toEqual([]);
     expect(parseManualIndex(text).map(({ title }) => title)).toEqual([
+      'On call',
       'Get started',
       'DR plans',
       'Install and operate',

@@ -10,7 +10,7 @@ export const SITE_OPTIONS = {
   ...group(JOURNAL_GROUP, {
     standby: setting(onOff, 'false', {
       description: 'start no runs until "drover takeover" has made this installation active',
-      see: 'operate/takeover.md',
+      see: 'operate/journal.md#install-a-standby',
     }),
     'journal-keys-secret': optional(secretName, {
       description: 'Secret in which "drover takeover" finds the content of --journal-keys',

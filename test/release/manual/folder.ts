@@ -60,7 +60,7 @@ export function openFolder(path: string, walk: Walkthrough, machine: Machine): F
   const groups: number[] = [];
   const exported: string[] = [];
 
-  const sh = async (script: string, step: WalkthroughStep): Promise<string> => {
+  const sh = async (script: string, step: WalkthroughStep, exitCode = 0): Promise<string> => {
     const file = join(path, '.output');
     const output = openSync(file, 'w');
     const child = spawn(step.shell ?? 'sh', ['-ec', [...exported, script].join('\n')], {
@@ -79,7 +79,7 @@ export function openFolder(path: string, walk: Walkthrough, machine: Machine): F
     });
     clearTimeout(timer);
     const text = readFileSync(file, 'utf8');
-    if (code !== 0)
+    if (code !== exitCode)
       throw new Error(`${walk.page}: exited with ${code}:\n${script}\n---\n${text.slice(-6000)}`);
     return text;
   };
@@ -91,7 +91,7 @@ export function openFolder(path: string, walk: Walkthrough, machine: Machine): F
         if (!whole.includes(from)) throw new Error(`${walk.page}: no "${from}" in\n${whole}`);
         return whole.replaceAll(from, to);
       }, text);
-      const output = await sh(script, step);
+      const output = await sh(script, step, step.exitCode);
       if (step.after !== undefined) await sh(step.after, step);
       // A reader uses one shell for the whole page, so exports carry over.
       exported.push(...script.split('\n').filter((line) => line.startsWith('export ')));
@@ -121,7 +121,7 @@ function buildWrappers({ kubectl, temporal, helm }: Machine): Record<string, str
   const real = (name: string): string =>
     `PATH=$(printf %s "$PATH" | tr ${delimiter} '\\n' | grep -v /.programs$ | paste -sd ${delimiter} -) exec ${name} "$@"`;
   return {
-    drover: `case "$1" in up|run|drill|clean-up|revert|cancel|approve|continue|join|check|uninstall) set -- "$@" --yes ;; esac
+    drover: `case "$1" in up|run|drill|clean-up|revert|cancel|approve|continue|skip|takeover|join|check|uninstall) set -- "$@" --yes ;; esac
 exec '${process.execPath}' '${resolve('bin/drover.js')}' "$@"`,
     npx: `if [ "$1" = drover ]; then shift; exec drover "$@"; fi\n${real('npx')}`,
     // node_modules is already linked, so `npm ci` is skipped.

@@ -16,6 +16,7 @@ const progress = (): void => undefined;
 
 /** Each area has a test file, so that they run in parallel. The first match applies. */
 const AREAS = {
+  onCall: /\/(site-down|takeover|continue|revert|fail-back|evacuation)\.md$/,
   systems: /migration|placement|operator-kit/,
   operate: /^docs\/operate\//,
   plans: /^docs\/plans\//,
@@ -26,9 +27,10 @@ const AREAS = {
 const areaOf = ({ page }: Walkthrough) =>
   Object.entries(AREAS).find(([, pattern]) => pattern.test(page))?.[0];
 
-/** Durations and the widths of columns differ between runs. */
+/** Times, durations and the widths of columns differ between runs. */
 const blur = (text: string): string =>
   text
+    .replaceAll(/\b(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d(\.\d+)?Z?/g, 'TIME')
     .replaceAll(/\b(\d[\d.]*(ms|m|s))+\b/g, 'TIME')
     .replaceAll(/\s+/g, ' ')
     .trim();

@@ -1,5 +1,6 @@
 /** Defines how each shell block in the manual is run. `scripts/manual/blocks.test.ts` checks that this matches the pages. */
 import type { WalkthroughStep, Walkthrough } from '../../../scripts/manual/blocks.js';
+import { ON_CALL } from './on-call.js';
 import { DRILL_STEPS, ENCRYPTED_BACKUP } from './safety-claims.js';
 
 const CHART_TEST = 'test/release/chart/installation.test.ts';
@@ -81,6 +82,7 @@ const FIRST_RUN: WalkthroughStep[] = [
 ];
 
 export const WALKS: readonly Walkthrough[] = [
+  ...ON_CALL,
   example(
     'migration',
     UP,
@@ -311,7 +313,7 @@ drover watch shop-install -n shop-modes
     ],
   },
   {
-    page: 'docs/operate/observability.md',
+    page: 'docs/dev/benchmarks.md',
     steps: [
       {
         begins: 'kubectl create serviceaccount',

@@ -136,7 +136,7 @@ describe('a downgrade', () => {
   });
 
   it("has every one-way change documented in its release's changelog and in the manual", () => {
-    const manual = readFileSync('docs/operate/upgrading.md', 'utf8');
+    const manual = readFileSync('docs/dev/contracts/plans/6-temporal-and-limits.md', 'utf8');
     const sections = readFileSync('CHANGELOG.md', 'utf8').split(/^## /m);
     for (const { id, since } of BREAKING_CHANGES) {
       expect(

@@ -38,7 +38,7 @@ async function startMariadbs(name: string, atEnd: AtEnd, optionsOf?: (id: number
   return { a, b, run: `run ${name} ${MARIADB.params} -p checkTable=shop.countries` };
 }
 
-/** Steps 3 and 4 of the cookbook's rebuild, for the only database that changes. */
+/** The backup and reload of the cookbook's rebuild, for the only database that changes. */
 async function restoreReplica(replica: string, primary: string): Promise<void> {
   const backup = await runIn(primary, DUMP);
   await sql(replica, 'STOP SLAVE; DROP DATABASE shop; RESET MASTER');

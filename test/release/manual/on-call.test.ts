@@ -1,0 +1,3 @@
+import { followPages } from './follow.js';
+
+followPages('onCall');
