@@ -51,7 +51,8 @@ function toEntry(control: DRPlacementControl, evacuation: Evacuation): Evacuatio
   const refuse = (message: string): EvacuationEntry => ({ control, kind: 'refused', message });
   const [primary, requested] = [primaryClusterOf(control), moveOf(control.spec)];
   const peer = recordedPlanOf(control)?.clusters.find((cluster) => cluster !== from);
-  if (control.metadata.deletionTimestamp !== undefined) return refuse('it is being deleted');
+  const isRescued = action === 'Failover' && isDeletionHeldBy(control, from);
+  if (control.metadata.deletionTimestamp !== undefined && !isRescued) return refuse('it is being deleted');
   if (isDrpcPaused(control)) return refuse('it is paused for your decision');
   if (primary === undefined || peer === undefined) return refuse('Drover has not deployed or adopted it yet');
   const isLeaving = requested.action !== undefined && requested.cluster === peer && !requested.dryRun;
@@ -87,11 +88,30 @@ function findObstacle(
     : undefined;
 }
 
+/** Whether abandoning this cluster would delete the peer's copy, which is then the only one (P12.6). */
+export const isDeletionHeldBy = (control: DRPlacementControl, cluster: string): boolean =>
+  control.metadata.deletionTimestamp !== undefined &&
+  primaryClusterOf(control) === cluster &&
+  !readPlacementWaits(control).some(({ step }) => step === DELETES_PRIMARY);
+
+/** Names the data that abandoning this cluster gives up for good, if any. */
+export function describeAbandonedCopy(control: DRPlacementControl, cluster: string): string | undefined {
+  if (isDeletionHeldBy(control, cluster))
+    return `${cluster} is the primary, and the deletion then removes the copy on its peer too; to keep the data, fail over first`;
+  const isKept = findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary';
+  return isKept && recordedPlanOf(control)?.home === cluster
+    ? `${cluster} has the only whole copy, which is overwritten as soon as it responds; to keep it, fail back`
+    : undefined;
+}
+
+/** The step that follows the removal of the peer's copy. */
+const DELETES_PRIMARY = 'X2';
+
 /** Whether a cleanup or a deletion needs this cluster, whatever it waits for (P12.3). */
 export function awaitsCluster(control: DRPlacementControl, cluster: string): boolean {
   const plan = recordedPlanOf(control);
   if (plan?.clusters.includes(cluster) !== true) return false;
-  if (control.metadata.deletionTimestamp !== undefined) return true;
+  if (control.metadata.deletionTimestamp !== undefined) return !isDeletionHeldBy(control, cluster);
   if (primaryClusterOf(control) === cluster) return false;
   // A wait is recorded only once it is stuck, or its cluster is known to be down.
   const hasArrived =

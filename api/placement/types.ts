@@ -5,7 +5,7 @@
 import type { ObjectMeta } from '../core/schema.js';
 
 interface Meta extends ObjectMeta {
-  managedFields?: { manager?: string; subresource?: string }[];
+  managedFields?: { manager?: string; subresource?: string; fieldsV1?: Record<string, unknown> }[];
 }
 
 interface Typed {

@@ -117,6 +117,9 @@ export function idempotencyKey(effect: {
   return `${uid}/s${at.stage}/w${at.workflow}/${action}/${direction}/${round}`;
 }
 
+export const isSameRunsKey = (key: string | undefined, other: string): boolean =>
+  key?.split('/')[0] === other.split('/')[0];
+
 export const isUndoKey = (key: string | undefined): boolean => /\/undo\/\d+$/.test(key ?? '');
 
 /**

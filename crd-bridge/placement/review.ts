@@ -29,6 +29,7 @@ import type { PlacementControllerDeps } from './deps.js';
 import { DRPC_REQUEST_RULES } from './requests.js';
 import { getCachedPlacement, listCachedDecisions } from './cached-placement.js';
 import { describeMove, moveOf } from '../../api/placement/move.js';
+import { describeAccidentalPromotion } from '../../api/placement/promotion.js';
 
 /** While Ramen's hub operator is running, every request is allowed unchanged. */
 export const createDrpcReview = (deps: PlacementControllerDeps): KindReview => ({
@@ -48,6 +49,9 @@ function validate({ caches }: PlacementControllerDeps, request: ReviewRequest): 
   const context = buildValidationContext(caches, control);
   const [refusal] = validateDrpcRequest(control, context);
   if (refusal?.kind === 'refused') return forbiddenResponse(refusal);
+  const before = request.oldObject as unknown as DRPlacementControl | undefined;
+  const accident = before && describeAccidentalPromotion(control, before, request.fieldManager ?? '');
+  if (accident !== undefined) return forbiddenResponse({ reason: 'RequestRefused', message: accident });
   return allowedResponse([
     ...validateDrpcSpec(control, context).flatMap(({ kind, message }) => (kind === 'awaited' ? [] : message)),
     ...warnOfImpliedMove(control, request),

@@ -1,8 +1,10 @@
 /** Moves to a copy that is incomplete, old or empty, as a user sees them (P29). */
 import { afterEach, beforeAll, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
 import { findRamenCondition, isDrpcIdle, primaryClusterOf } from '../../api/placement/control.js';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { droverIn } from '../support/drover-in.js';
+import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
 import { findLostLines, type PlacementTestEnv } from './support/environment.js';
 import { sharedPlacementEnv } from './support/shared-environment.js';
@@ -123,6 +125,41 @@ it('counts and names an application that starts without data [P29.5] [P29.6]', L
     await env.east.kube.get({ ...SIM_KINDS.claim, namespace: app.namespace, name: 'data' }),
   ).toBeDefined();
   await app.annotate('resolve', '2/F9/skip');
+  await app.until(isDrpcIdle);
+  await app.remove();
+});
+
+it('fails over an application that is deleted while its primary is lost [P12.6]', LONG_TIMEOUT, async () => {
+  const app = await new TestApplication(env, 'pruned').deploy({ storageClass: 'cephfs' });
+  await env.east.updateSettings({ viewDead: true });
+  await env.hub.delete(app.key);
+  await app.waitUntilWaitingAt('X1');
+  const abandoned = await cli(app, 'abandon', '--from', 'east', '--yes');
+  expect([abandoned.code, abandoned.out]).toEqual([1, expect.stringContaining('still uses east')]);
+  await cli(app, 'failover', '--from', 'east', '--yes');
+  await app.waitForWriteOn('west');
+  await env.reset();
+  await poll(() => app.get(), (control) => control === undefined, env.timeoutMs);
+  expect(await app.decisions()).toEqual(['west']);
+  const [image = ''] = (await env.west.images()).filter((one) => one.includes(`${app.namespace}.`));
+  const [first] = await env.east.written(image);
+  expect(await env.west.lines(image)).toContain(first);
+});
+
+it('names a claim that never synced, and goes on once it is deleted [P27.6]', LONG_TIMEOUT, async () => {
+  const app = await new TestApplication(env, 'added').deploy();
+  await cutStorageLink();
+  const source = { ...SIM_KINDS.configMap, namespace: app.namespace, name: 'app' };
+  const { data } = await env.hub.get(source);
+  const [claim] = parseAllDocuments(data.manifests).map((one) => one.toJS());
+  const extra = { ...claim, metadata: { ...claim.metadata, name: 'extra' } };
+  await env.hub.patch(source, { data: { manifests: `${data.manifests}\n---\n${JSON.stringify(extra)}` } }, { kind: 'merge' });
+  await app.until(({ status }) => status?.resourceConditions?.resourceMeta?.protectedpvcs?.includes('extra'));
+  await cli(app, 'failover', 'app', 'west', '--accept-loss', '--yes');
+  await app.until((now) => findRamenCondition(now, 'Progressing')?.message.includes('has not promoted the claims'));
+  await env.west.kube.delete({ ...SIM_KINDS.claim, namespace: app.namespace, name: 'extra' });
+  await app.waitForWriteOn('west');
+  await env.reset();
   await app.until(isDrpcIdle);
   await app.remove();
 });

@@ -1,5 +1,6 @@
 /** A Failover action in a fenced drill (O4.3). */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { isDrpcIdle } from '../../api/placement/control.js';
 import { openStack, actionAt, condition } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { steer, untilWaiting } from '../support/steering.js';
@@ -52,3 +53,33 @@ it(
     await Promise.all(apps.map((app) => app.remove()));
   },
 );
+
+it('promotes no test by accident, from Git or from a plan [P8.2] [P15.5]', { timeout: 600_000 }, async () => {
+  const app = await new TestApplication(env, 'kept').deploy();
+  const { namespace } = app;
+  const { apiVersion, kind, spec } = await app.get();
+  const declared = { drPolicyRef: spec.drPolicyRef, placementRef: spec.placementRef, pvcSelector: spec.pvcSelector, dryRun: false };
+  const sync = () =>
+    env.hub.patch(
+      app.key,
+      { apiVersion, kind, metadata: { name: 'app', namespace }, spec: declared },
+      { kind: 'apply', fieldManager: 'argocd', force: true },
+    );
+  await sync();
+  await app.test('west');
+  await expect(sync()).rejects.toThrow('argocd declares no spec.action');
+
+  await stack.simplePlan('real', [{ name: 'move', type: 'Failover', placement: { name: 'app', namespace, cluster: 'west' } }]);
+  const run = await stack.execute('real');
+  await stack.until(run, (now) => JSON.stringify(now.status ?? {}).includes('waits until the test ends'));
+  expect((await app.get()).spec.dryRun).toBe(true);
+  await app.patch({ spec: { action: null, dryRun: null } });
+  const ended = await stack.ended(run);
+  expect([ended.status.phase, actionAt(ended, 0, 0, 0).message]).toEqual([
+    'Succeeded',
+    expect.not.stringContaining('test copy'),
+  ]);
+  await app.allowLossOfLinesNotOn('west');
+  await app.until(isDrpcIdle);
+  await app.remove();
+});

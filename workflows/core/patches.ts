@@ -59,6 +59,12 @@ export const PATCHES = {
   'placement-short-failover': ['0.3.0', 'A failover combines the writes of several steps.'],
   'placement-keeps-abandoned': ['0.3.0', 'A deletion remembers the clusters that it has abandoned.'],
   'placement-checks-copy': ['0.4.0', "A move waits for the peer's copy, and keeps the only whole one."],
+  'placement-deletion-asks-home': [
+    '0.4.0',
+    'A deletion first reads the primary, and lets it be failed over.',
+  ],
+  'placement-leaves-stopped-volumes': ['0.4.0', 'A deletion leaves the VRGs of an abandoned relocation.'],
+  'placement-names-unpromoted': ['0.4.0', 'A move reports the claims that its target does not promote.'],
   'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
 
   // Hub migration

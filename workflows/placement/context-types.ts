@@ -83,6 +83,8 @@ export interface PlacementContext {
     /** How the user can end the wait. */
     advice?: string;
   };
+  /** Why the deletion has not begun (P12.6). */
+  heldDeletion?: PlacementWait | undefined;
   /** The plan position for which the latest observation was made. */
   observedPosition?: string;
   /** The latest generation that was evaluated against the latest observation. */

@@ -20,8 +20,10 @@ import {
   mirrorPlacementStatus,
   placementTimesFor,
   pollDelayOf,
+  reportAndWait,
 } from './context.js';
-import type { PlacementContext } from './context-types.js';
+import type { PlacementContext, PlacementWait } from './context-types.js';
+import { findHeldDeletion, isDeletionInEffect } from './requests/deletion-gate.js';
 import { isSecondaryProven, clusterAnswerOf, otherClusterOf } from './facts.js';
 import { viewPaceFor, slowDownAt } from './pace.js';
 import { yieldToHigherFence, reconcilePaused } from './adoption/pause.js';
@@ -51,7 +53,8 @@ export async function reconcilePlacement(placement: PlacementContext): Promise<b
   if (placement.mustAdopt && !(await adoptPlacement(placement))) return false;
   await handleManualRequests(placement);
   if (placement.mustAdopt) return false;
-  if (effects.retiring() !== undefined && state.running === undefined) {
+  if (effects.retiring() !== undefined) placement.heldDeletion = await findHeldDeletion(placement);
+  if (isDeletionInEffect(placement) && state.running === undefined) {
     delete state.paused;
     await deletePlacement(placement);
     return true;
@@ -175,10 +178,22 @@ async function repairAndContinue(placement: PlacementContext, obs: PlacementObse
     return;
   }
   if (state.running !== undefined) await runPlanSteps(placement);
+  else if (placement.heldDeletion !== undefined) await waitForPrimary(placement, obs, placement.heldDeletion);
   else if (placement.effects.retiring() !== undefined) return;
   else if (state.home !== undefined && hasAbandonedReturned(state, obs))
     await beginPlanInPlace(placement, state.home, 'failoverHome');
   else await waitWhileIdle(placement, obs);
+}
+
+/** A request that is held says more than the deletion that waits for it. */
+function waitForPrimary(
+  placement: PlacementContext,
+  obs: PlacementObservation,
+  wait: PlacementWait,
+): Promise<void> {
+  if (placement.request !== undefined) return waitWhileIdle(placement, obs);
+  placement.state.shown = { ...placement.state.shown, phase: 'Deleting', progression: 'Deleting' };
+  return reportAndWait(placement, wait);
 }
 
 /** Whether an abandoned old primary is responding again, so that its cleanup can resume (P12.3). */

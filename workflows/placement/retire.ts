@@ -38,18 +38,29 @@ export async function deletePlacement(placement: PlacementContext): Promise<void
   const { state, effects } = placement;
   reportDeleting(placement);
   const [a, b] = state.clusters ?? [];
+  const leavesVrgs = holdsStoppedVolumes(state) && effects.isPatched('placement-leaves-stopped-volumes');
   // A fence of 0 means that nothing was ever adopted.
   if (a !== undefined && b !== undefined && state.fence > 0) {
     const home = state.home ?? a;
-    await deleteVrg(placement, otherClusterOf([a, b], home), { isHome: false });
-    await deleteVrg(placement, home, { isHome: true });
+    if (!leavesVrgs) {
+      await deleteVrg(placement, otherClusterOf([a, b], home), { isHome: false });
+      await deleteVrg(placement, home, { isHome: true });
+    }
     await cleanUp(placement, [a, b]);
   } else await cleanUp(placement, undefined);
+  if (leavesVrgs) queuePlacementEvent(placement, 'Warning', 'DRPCAbandoned', VRGS_LEFT);
   state.shown = { ...state.shown, progression: 'Deleted' };
   queuePlacementEvent(placement, 'Normal', 'DRPCDeleted', describeRemainingResources(placement));
   mirrorPlacementStatus(placement);
   await effects.release();
 }
+
+/** A relocation deletes the claims with the workload. From then on, only the VRGs keep the volumes (P12.7). */
+const holdsStoppedVolumes = ({ last, decision }: PlacementState): boolean =>
+  last?.done === 'Abandoned' && decision?.current === null && decision.retained.length === 0;
+
+const VRGS_LEFT =
+  'the application is stopped, so both VolumeReplicationGroups and their ManifestWorks stay: deleting them would delete its volumes. See "Manual recovery" in the Drover manual';
 
 function reportDeleting(placement: PlacementContext): void {
   const { state } = placement;

@@ -37,6 +37,8 @@ export interface WrittenDecision {
 export interface RunningPlan {
   /** F4 has also promoted the target, so the plan cannot be dropped even if that step restarts (P6.2). */
   isPromoted?: true;
+  /** It was requested while the object was being deleted, so the deletion waits for it (P12.6). */
+  precedesDeletion?: true;
   record: RecordedPlan;
   sequence: PlacementSequenceName;
   /** Index of the current step in the sequence. */

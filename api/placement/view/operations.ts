@@ -2,6 +2,7 @@
 import type { ViewInputs, ViewOperation } from '../../core/view/model.js';
 import { readTextInput, toAnnotationWrites, toPermission } from '../../core/view/parts.js';
 import { findRamenCondition } from '../control.js';
+import { describeAbandonedCopy } from '../evacuation.js';
 import { PLACEMENT_KIND_NAMES } from '../kind-names.js';
 import { PLACEMENT_ANNOTATIONS } from '../names.js';
 import { recordedPlanOf } from '../recorded-plan.js';
@@ -49,6 +50,7 @@ const ADVISED_SKIPS: Partial<Record<string, string>> = {
     'The failover starts. Claims that never reached the target are empty or incomplete there.',
   ClaimsMissing: 'The application starts with the missing claims empty, and their data is lost.',
   ClaimsNotStored: 'The move continues, and the data of the claims that the message names is lost.',
+  SourceStillPrimary: 'The incomplete data stays, and overwrites the only whole copy on the old primary.',
   SnapshotMissing: 'The plan continues. Claims without a snapshot are empty or incomplete on the target.',
 };
 
@@ -96,15 +98,22 @@ const skip = (value: string, description: string): PlacementRequest => ({
   value,
 });
 
-const describeAbandonment = (cluster: string): string =>
-  `If ${cluster} returns, the application may run there until it is cleaned up. After a failover, its volumes there are then deleted.`;
+function describeAbandonment(control: DRPlacementControl, cluster: string): string {
+  const loss = describeAbandonedCopy(control, cluster);
+  return loss === undefined
+    ? `If ${cluster} returns, the application may run there until it is cleaned up. After a failover, its volumes there are then deleted.`
+    : `${loss}.`;
+}
 
 function listAbandonments(control: DRPlacementControl): PlacementRequest[] {
   const plan = recordedPlanOf(control);
   if (plan === undefined) return [];
   const abandon = { id: 'abandon', isDangerous: true, verb: 'abandon' } as const;
   if (control.metadata.deletionTimestamp !== undefined) {
-    const choices = plan.clusters.map((value) => ({ value, description: describeAbandonment(value) }));
+    const choices = plan.clusters.map((value) => ({
+      value,
+      description: describeAbandonment(control, value),
+    }));
     if (plan.done === undefined)
       choices.push({
         value: 'plan',
@@ -127,6 +136,6 @@ function listAbandonments(control: DRPlacementControl): PlacementRequest[] {
   const isBlocked = isStuck || findRamenCondition(control, 'Progressing')?.reason === 'WaitingForOldHome';
   if (!outlineOf(step).cleansOldPrimary || !isBlocked) return [];
   const old = oldClusterOf(plan);
-  const description = `Only for a cluster that is permanently lost: the plan ends without cleaning up ${old}. ${describeAbandonment(old)}`;
+  const description = `Only for a cluster that is permanently lost: the plan ends without waiting for ${old}. ${describeAbandonment(control, old)}`;
   return [{ ...abandon, label: 'Abandon', description, step: isStuck ? step : undefined, value: old }];
 }

@@ -25,7 +25,11 @@ export function listSituationFacts(control: DRPlacementControl, isMetro: boolean
   return toFacts({
     Now: isUncertain ? `Unverified. The application was last placed on ${primary ?? 'no cluster'}` : where,
     'Down since': outage?.since,
-    "Peer's copy": findCopyRisk(control)?.message,
+    // The old primary is no copy of the new one then, and the risk describes it.
+    "Peer's copy":
+      findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary'
+        ? undefined
+        : findCopyRisk(control)?.message,
     'At risk': risk ?? describeIdleRisk(control, outage !== undefined && !isMetro),
     'Deleting since': deletionTimestamp,
   });

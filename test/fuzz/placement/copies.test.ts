@@ -239,6 +239,90 @@ describe('a failover that went on from an incomplete copy [P29.3]', () => {
   });
 });
 
+it('keeps what was written since the failover, if an abandoned cluster returns to a failback [P29.3]', async () => {
+  const driver = await driverAfter();
+  const { world } = driver;
+  world.clusters.east.alive = false;
+  driver.setSpec(failoverSpec('west'));
+  await reconcileFor(driver);
+  sendRequest(driver, { verb: 'abandon', what: 'east' });
+  await reconcileFor(driver, 3);
+  driver.setSpec(failoverSpec('east'));
+  await reconcileFor(driver, 3);
+  const written = [...world.clusters.west.lines];
+  Object.assign(world.clusters.east, { alive: true, lazy: true });
+  await reconcileFor(driver, 10);
+  expect(stuckOf(driver)).toBe('F1 CopyIncomplete');
+  world.clusters.east.lazy = false;
+  await reconcileFor(driver);
+  expect(summarizePlacement(world)).toEqual(healthyOn('east'));
+  expect(world.clusters.east.lines).toEqual(expect.arrayContaining(written));
+});
+
+describe('a deletion', () => {
+  async function deletedInOutage(...specs) {
+    const driver = await driverAfter(...specs);
+    driver.world.clusters.east.alive = false;
+    driver.world.deleting = true;
+    await reconcileFor(driver);
+    expect(stuckOf(driver)).toBe('X1 ClusterUnreachable');
+    expect(driver.world.works.west?.deleting).toBe(false);
+    return driver;
+  }
+
+  it.each([
+    ['failover app west', []],
+    ['promote app', [testFailoverSpec('west')]],
+  ])('keeps the copy of a silent primary, and advises "%s" [P12.6]', async (advice, specs) => {
+    const driver = await deletedInOutage(...specs);
+    const { world } = driver;
+    expect(driver.placement.state.stuck?.explanation).toContain(`drover placement ${advice}`);
+    const copied = [...world.clusters.west.lines];
+    driver.setSpec(failoverSpec('west'));
+    await reconcileFor(driver);
+    expect(world.decision.current).toBe('west');
+    sendRequest(driver, { verb: 'abandon', what: 'east' });
+    await runUntilStable(driver);
+    expect(world).toMatchObject({ released: true, clusters: { west: { workload: true } } });
+    expect(world.clusters.west.lines).toEqual(expect.arrayContaining(copied));
+  });
+
+  it.each(['returns', 'is abandoned'])('goes on when the primary %s [P12.6]', async (how) => {
+    const driver = await deletedInOutage();
+    if (how === 'returns') driver.world.clusters.east.alive = true;
+    else sendRequest(driver, { verb: 'abandon', what: 'east' });
+    await runUntilStable(driver);
+    expect(driver.world).toMatchObject({ released: true, violations: [] });
+    expect(driver.world.works.west).toBeUndefined();
+  });
+
+  it('waits for a failback to the only whole copy [P12.6]', async () => {
+    const driver = await failedBackFromDeadWest();
+    const { world } = driver;
+    const whole = [...world.clusters.west.lines];
+    world.deleting = true;
+    await reconcileFor(driver, 3);
+    driver.setSpec(failoverSpec('west'));
+    await runUntilStable(driver);
+    expect(world).toMatchObject({ released: true, overwritten: [], decision: { current: 'west' } });
+    expect(world.clusters.west.lines).toEqual(expect.arrayContaining(whole));
+  });
+
+  it('leaves the VRGs that keep the volumes of an abandoned relocation [P12.7]', async () => {
+    const driver = await driverAfter();
+    const { world } = driver;
+    driver.setSpec(relocateSpec('west'));
+    await driver.until('R4', () => driver.step() === 'R4');
+    world.clusters.west.alive = false;
+    world.deleting = true;
+    await reconcileFor(driver);
+    sendRequest(driver, { verb: 'abandon', what: 'plan' });
+    await runUntilStable(driver);
+    expect(world).toMatchObject({ released: true, violations: [], works: { east: { deleting: false } } });
+    expect(driver.events.at(-2)).toContain('both VolumeReplicationGroups and their ManifestWorks stay');
+  });
+});
+
 describe('an old copy [P29.2]', () => {
   async function withOldCopy() {
     const driver = await driverAfter();
@@ -295,6 +379,11 @@ it(`never discards the only whole copy by itself, in ${HISTORIES} histories [P29
       () => (driver.setSpec(failoverSpec(pick(CLUSTERS))), (world.emergency = world.generation)),
       () => driver.setSpec(relocateSpec(pick(CLUSTERS))),
       () => driver.restart(),
+      () => {
+        // At SourceStillPrimary, this would accept the loss.
+        const { running } = driver.placement.state;
+        if (running?.record.copy === undefined) sendRequest(driver, { verb: 'abandon', what: pick(CLUSTERS) });
+      },
       async () => {
         const { spec } = world;
         driver.setSpec(testFailoverSpec(pick(CLUSTERS)));

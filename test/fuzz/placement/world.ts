@@ -79,6 +79,8 @@ export interface ModelCluster {
   resyncing: boolean;
   /** It was promoted during a resync. */
   isPartial?: boolean;
+  /** It was promoted again without having been demoted, so it lacks all that its peer wrote after the failover. */
+  isStale?: boolean;
   /** The cluster has not synced since it became primary. */
   isUnsynced?: boolean;
   /** The VRG agent is removing virtual machines. */
@@ -173,6 +175,8 @@ export function applyWork(world: PlacementWorld, name: ModelClusterName): void {
   const work = world.works[name];
   if (!cluster.alive || cluster.lazy || work === undefined) return;
   if (work.deleting) {
+    if (cluster.pvc === 'deleting')
+      world.violations.push(`P12.7: the VRG that kept the volume of ${name} was deleted`);
     if (cluster.vrg?.replicationState === 'primary' && cluster.vrg.state === 'Primary')
       delete world.store.primary;
     delete cluster.vrg;
@@ -260,6 +264,12 @@ export function reconcileVrg(world: PlacementWorld, name: ModelClusterName): voi
       world.overwritten.push(name);
       peer.isPartial = false;
     }
+    // Neither a test copy nor an old primary is meant here: the application has written on this cluster alone.
+    if (!cluster.resyncing && vrg.test !== 'true' && peer.isStale === true) {
+      world.overwritten.push(name);
+      peer.isStale = false;
+    }
+    cluster.isStale = false;
     cluster.isPartial = false;
     cluster.resyncing = true;
     cluster.pvc = 'none';
@@ -638,6 +648,14 @@ function writeWork(
   return { kind: 'Written' };
 }
 
+function returnsToStalePrimary({ plans, clusters }: PlacementWorld, name: ModelClusterName): boolean {
+  const { sequence, target, decision } = plans.at(-1) ?? {};
+  const [{ vrg, lines }, peer] = [clusters[name], clusters[peerOf(name)]];
+  const isBack = sequence === 'failover' && target === name && decision?.retained.includes(name) === true;
+  const isPeerWhole = !peer.isPartial && !peer.isStale && decision?.current === peer.name;
+  return isBack && isPeerWhole && vrg?.state === 'Primary' && peer.lines.some((line) => !lines.includes(line));
+}
+
 /** Checks I2 and P4.4b. */
 function checkPromotion(world: PlacementWorld, name: ModelClusterName, want: VrgWant): void {
   const before = world.works[name];
@@ -651,6 +669,7 @@ function checkPromotion(world: PlacementWorld, name: ModelClusterName, want: Vrg
   const hasDecision = world.decision.current === name || world.decision.retained.includes(name);
   if (isClearingFlag && !hasDecision)
     world.violations.push(`P4.4b: the final sync flag of ${name} is cleared after its decision was removed`);
+  if (want.replicationState === 'primary' && returnsToStalePrimary(world, name)) world.clusters[name].isStale = true;
   if (want.replicationState !== 'primary' || before?.replicationState === 'primary') return;
   if (plan?.sequence === 'relocate' && plan.done === undefined) {
     const old = world.clusters[peerOf(name)];

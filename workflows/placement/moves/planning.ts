@@ -80,6 +80,7 @@ export async function beginPlan(
     steps: [],
     before,
     ...(base !== undefined && { base }),
+    ...(sequence === 'failover' && precedesDeletion(placement) && { precedesDeletion: true }),
   };
   state.settled = intent;
   state.handled = Math.max(state.handled, intent.generation);
@@ -93,11 +94,14 @@ export async function beginPlan(
   if (placement.obs !== undefined) observeProtectedClaims({ state, obs: placement.obs });
 }
 
-/** The user who skipped F1 has already accepted the loss that these steps would ask about. */
-function listAcceptedSteps(state: PlacementState, intent: PlacementIntent): PlacementStepName[] {
-  if (isFailoverSkipped(state, intent)) return ['F6', 'F8'];
-  return isCopySkipped(state, intent.generation) ? ['F8'] : [];
-}
+const precedesDeletion = ({ effects }: PlacementContext): boolean =>
+  effects.retiring() !== undefined && effects.isPatched('placement-deletion-asks-home');
+
+/** A skip of F1 accepts only the loss that its wait has named. */
+const listAcceptedSteps = (state: PlacementState, intent: PlacementIntent): PlacementStepName[] => [
+  ...(isFailoverSkipped(state, intent) ? (['F6'] as const) : []),
+  ...(isCopySkipped(state, intent.generation) ? (['F8'] as const) : []),
+];
 
 /** An unknown age is usual for a lost cluster, and F2 reports the last sync. */
 function warnOfCopy(placement: PlacementContext, copy: PeerCopy | undefined): void {

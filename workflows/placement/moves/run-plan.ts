@@ -10,9 +10,9 @@ import {
 } from '../context.js';
 import { writePlacementObject } from '../writes.js';
 import type { PlacementWriteOutcome } from '../writes.js';
-import type { PlacementContext } from '../context-types.js';
+import type { PlacementContext, PlacementWait } from '../context-types.js';
 import type { PlacementObservation } from '../contract/observation.js';
-import { isVrgPrimary, clusterAnswerOf, otherClusterOf, foundVrgOf } from '../facts.js';
+import { isVrgPrimary, clusterAnswerOf, otherClusterOf, foundVrgOf, hasRestored } from '../facts.js';
 import { nextPlanOperation, advancePastWrite, promotionOf, type PlanOperation } from './next-operation.js';
 import { yieldToHigherFence } from '../adoption/pause.js';
 import {
@@ -38,6 +38,8 @@ import {
 import { findUnrestoredClaims, noteProvenRestore } from '../claims.js';
 import { findHeldRevert } from '../requests/revert-gate.js';
 import { listClaims } from '../volsync.js';
+
+const USUAL_PROMOTION_MS = 15_000;
 
 /** The position of a plan. An observation is valid only for the position at which it was made. */
 export const planPositionOf = ({ record: { plan }, index, part, write: n }: RunningPlan): string =>
@@ -314,13 +316,32 @@ function findSpecialAdvice(
   return reason === 'SourceStillPrimary' && isDemoted ? DEMOTED_SOURCE_ADVICE : undefined;
 }
 
+/** A claim that was added after the last sync has no volume on the target, which then never becomes Ready (P27.6). */
+function describeUnpromotedClaims(
+  { obs, effects }: PlacementContext,
+  plan: RunningPlan,
+): Pick<PlacementWait, 'seen' | 'bound' | 'advice'> | undefined {
+  const { target, action } = plan.record;
+  if (action !== 'Failover' || obs === undefined || !hasRestored(obs, target)) return undefined;
+  const { unreadyClaims = [], conditions } = foundVrgOf(obs, target)?.vrg ?? {};
+  const isLate = effects.now() - plan.since >= USUAL_PROMOTION_MS;
+  if (unreadyClaims.length === 0 || !isLate || !effects.isPatched('placement-names-unpromoted'))
+    return undefined;
+  return {
+    seen: `${target} has not promoted the claims ${listClaims(unreadyClaims)}: ${conditions?.DataReady?.message ?? ''}`,
+    bound: 'answer',
+    advice: `check the storage of ${target}. If a claim never synced, and so has no volume there, delete that PersistentVolumeClaim on ${target}; the application then starts with it empty, once the loss is accepted`,
+  };
+}
+
 async function waitStep(
   placement: PlacementContext,
   plan: RunningPlan,
   { verdict, awaited }: Extract<PlanOperation, { kind: 'wait' }>,
 ): Promise<void> {
-  const revert = findHeldRevert(placement, plan);
-  if (revert !== undefined) return reportAndWait(placement, revert);
+  const endOfTest =
+    findHeldRevert(placement, plan) ?? (plan.sequence === 'test' ? placement.heldDeletion : undefined);
+  if (endOfTest !== undefined) return reportAndWait(placement, endOfTest);
   if (verdict.endless === true) delete placement.state.sourceQuery;
   if (mustAskSource(placement, plan)) {
     placement.state.sourceQuery = 'due';
@@ -354,6 +375,7 @@ async function waitStep(
     plan: plan.record.plan,
     ...(verdict.endless === true && { endless: true }),
     ...(advice !== undefined && { advice: fillClusterNames(advice, plan) }),
+    ...(verdict.reason === 'RestorePending' && describeUnpromotedClaims(placement, plan)),
   });
   // The content of the S3 stores may change before the next reconcile.
   delete placement.store;

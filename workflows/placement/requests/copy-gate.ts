@@ -47,15 +47,17 @@ const collectEvidence = (
 
 /** A target that is still primary has its own data, but nothing that was written since the application left it. */
 function assessPrimaryTarget(context: PlacementRequestContext, source: string, cluster: string): PeerCopy {
-  const { record } = context.state.running ?? {};
+  const { running, last, home } = context.state;
+  // An abandoned cluster is still primary when it returns.
+  const record = running?.record ?? (last?.done === 'Abandoned' ? last : undefined);
   // Either the target started from an incomplete copy, or this is the way back from one.
   if (record?.copy?.kind === 'Incomplete') return record.copy;
-  const hasLeft = record?.target === source && context.obs.hub.decision.current === source;
+  const hasLeft = (record?.target ?? home) === source && context.obs.hub.decision.current === source;
   const { report, intervalMs } = collectEvidence(context, source, cluster);
   return hasLeft &&
     intervalMs !== undefined &&
     report?.hasClaims !== false &&
-    record.copy?.kind !== 'NoClaims'
+    record?.copy?.kind !== 'NoClaims'
     ? { cluster, kind: 'Incomplete', cause: 'failover' }
     : (record?.copy ?? { cluster, kind: 'Current' });
 }

@@ -2,17 +2,18 @@
 import type { PlacementContext } from '../context-types.js';
 import type { PlacementIntent, PlacementState } from '../state.js';
 import type { PlacementObservation } from '../contract/observation.js';
+import { isDeletionInEffect } from './deletion-gate.js';
 import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
 
 export const buildRequestContext = (
-  { state, effects }: PlacementContext,
+  placement: PlacementContext,
   obs: PlacementObservation,
 ): PlacementRequestContext => ({
-  state,
-  desired: effects.desired(),
+  state: placement.state,
+  desired: placement.effects.desired(),
   obs,
-  retiring: effects.retiring() !== undefined,
-  checksCopy: () => effects.isPatched('placement-checks-copy'),
+  retiring: isDeletionInEffect(placement),
+  checksCopy: () => placement.effects.isPatched('placement-checks-copy'),
 });
 
 export function noteHeldCopy(state: PlacementState, generation: number, { copy }: RequestGateResult): void {

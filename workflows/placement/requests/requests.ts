@@ -320,7 +320,8 @@ function decideDuringTest(
 
 /** Handles deletion of the object while a plan is running (P9). */
 function decideDeletion(context: PlacementRequestContext, plan: RunningPlan): PlacementRequestDecision {
-  const resolution = PLAN_CONFLICTS[conflictRowOf(plan, isCleared(context, plan))].delete;
+  const row = conflictRowOf(plan, isCleared(context, plan));
+  const resolution = plan.precedesDeletion ? 'after' : PLAN_CONFLICTS[row].delete;
   switch (resolution) {
     case 'dropped':
       return { kind: 'drop' };

@@ -5,17 +5,19 @@ import type { VrgFacts } from '../contract/observation.js';
 import { lastVrgOf } from '../contract/observation.js';
 import { clusterAnswerOf, describeClusterAnswer, isVrgPrimary } from '../facts.js';
 import type { RunningPlan } from '../state.js';
+import { isDeletionInEffect } from './deletion-gate.js';
 
 const RETURN = 'The return';
 /** The step that demotes the copy. */
 const STEP = 'V1';
 
-/** The test whose end would discard a promoted copy. A deletion gives up the protection anyway. */
-export function findGuardedTest({ state, effects }: PlacementContext): RunningPlan | undefined {
+/** The test whose end would discard a promoted copy. A deletion has asked the primary itself. */
+export function findGuardedTest(placement: PlacementContext): RunningPlan | undefined {
+  const { state, effects } = placement;
   const { running, written } = state;
   const isPromoted =
     running !== undefined && written[running.record.target]?.replicationState !== 'secondary';
-  return isPromoted && effects.retiring() === undefined && effects.isPatched('placement-revert-asks-home')
+  return isPromoted && !isDeletionInEffect(placement) && effects.isPatched('placement-revert-asks-home')
     ? running
     : undefined;
 }

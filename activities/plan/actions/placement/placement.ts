@@ -18,7 +18,15 @@ import {
   type PlacementMove,
   isEndOfTestStuck,
 } from '../../../../api/placement/move.js';
-import { recordedPlanOf, type PlacementAction } from '../../../../api/placement/recorded-plan.js';
+import { wouldPromoteTest } from '../../../../api/placement/promotion.js';
+import { findPrimaryOutage } from '../../../../api/placement/waits.js';
+import { ANNOTATIONS } from '../../../../api/core/group.js';
+import { isSameRunsKey } from '../../../../api/plan/naming.js';
+import {
+  recordedPlanOf,
+  type PlacementAction,
+  type RecordedPlan,
+} from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
@@ -125,6 +133,31 @@ function checkMoveAllowed(
   return undefined;
 }
 
+/** A failover promotes a test only if its primary is lost, or the plan asks for that (P15.5). */
+function awaitsEndOfTest({ attempt, move }: MoveAttempt, control: DRPlacementControl): boolean {
+  if (move.action !== 'Failover' || move.dryRun || requestsMove(control.spec, move)) return false;
+  const isOwnTest = isSameRunsKey(control.metadata.annotations?.[ANNOTATIONS.key], attempt.key);
+  const isMeant =
+    isOwnTest || attempt.action.placement?.acceptLoss === true || attempt.task.run.runMode === 'Emergency';
+  return !isMeant && wouldPromoteTest(control, move.cluster) && findPrimaryOutage(control) === undefined;
+}
+
+const describeAwaitedTest = ({ object: { key } }: MoveAttempt): string =>
+  `the failover waits until the test ends, because keeping its copy would discard what the primary has written since. Run "drover placement revert-test ${key.name} -n ${key.namespace}", or "promote" in its place`;
+
+const waitForEndOfTest = (
+  moveAttempt: MoveAttempt,
+  control: DRPlacementControl,
+): Promise<PlacementWatchResult> =>
+  moveAttempt.object.watch(control, (now) =>
+    awaitsEndOfTest(moveAttempt, now)
+      ? { kind: 'moving', isStuck: true, message: describeAwaitedTest(moveAttempt) }
+      : { kind: 'done' },
+  );
+
+const describePromotion = (plan: RecordedPlan | undefined): string =>
+  `the test copy replaces production, and what ${plan?.home} wrote since its last sync before the test is lost`;
+
 async function run(moveAttempt: MoveAttempt): Promise<AttemptResult> {
   const { attempt, object, move } = moveAttempt;
   if (isRehearsedRelocate(move)) return { kind: 'succeeded', message: NOT_IN_A_DRILL };
@@ -138,6 +171,15 @@ async function run(moveAttempt: MoveAttempt): Promise<AttemptResult> {
       message: `${object.name} is already on ${move.cluster}`,
       outputs: { placement },
     };
+  }
+  if (awaitsEndOfTest(moveAttempt, control)) {
+    const waited = await waitForEndOfTest(moveAttempt, control);
+    if (waited.kind === 'interrupted') return { kind: 'interrupted', effect: 'None' };
+    if (waited.kind === 'failed') {
+      const reason = waited.reason === 'Timeout' ? 'PlacementBusy' : waited.reason;
+      return refusalResult({ reason, message: waited.message });
+    }
+    ({ control } = waited);
   }
   const annotations = buildMoveAnnotations(attempt, control, move);
   if (!object.hasRequested(control) && !requestsMove(control.spec, move)) {
@@ -160,11 +202,13 @@ function toAttemptResult(moveAttempt: MoveAttempt, watched: PlacementWatchResult
     case 'done': {
       const { object, move } = moveAttempt;
       const risk = findFailoverRisk(watched.control, move);
+      const plan = recordedPlanOf(watched.control);
+      const loss = plan?.sequence === 'promote' ? describePromotion(plan) : risk?.message;
       const message = `${object.name} ${move.dryRun ? 'is being tested' : 'is running'} on ${move.cluster}`;
       return {
         kind: 'succeeded',
         outputs,
-        message: risk === undefined ? message : `${message}; ${risk.message}`,
+        message: loss === undefined ? message : `${message}; ${loss}`,
         ...(lacksData(risk) && { reason: WITHOUT_DATA }),
       };
     }
@@ -304,6 +348,14 @@ async function requestMoveBack(
   );
 }
 
+function describeTestDoubt(moveAttempt: MoveAttempt, control: DRPlacementControl): string | undefined {
+  const { action, cluster, dryRun } = moveAttempt.move;
+  if (action !== 'Failover' || dryRun || !wouldPromoteTest(control, cluster)) return undefined;
+  return awaitsEndOfTest(moveAttempt, control)
+    ? describeAwaitedTest(moveAttempt)
+    : describePromotion(recordedPlanOf(control));
+}
+
 async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding> {
   const { object, move } = moveAttempt;
   const ok = (message: string): PreflightFinding => ({ level: 'ok', reason: 'Accepted', message });
@@ -318,7 +370,7 @@ async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding
     dryRun: true,
     annotations: buildMoveAnnotations(moveAttempt.attempt, control, move),
   });
-  const doubt = describeDoubt(control, move);
+  const doubt = describeTestDoubt(moveAttempt, control) ?? describeDoubt(control, move);
   return doubt === undefined
     ? ok(
         `${object.name} would accept ${describeMove(move)}; last sync ${control.status?.lastGroupSyncTime ?? 'not known'}`,

@@ -87,7 +87,7 @@ function addMoveCommand(
   else
     addSelection(command, TARGET).option(
       '--accept-loss',
-      'continue from an incomplete copy, and without the claims that the target cannot restore',
+      `continue ${verb === 'failover' ? 'from an incomplete copy, and ' : ''}without the claims that the target cannot restore`,
     );
   if (verb === 'failover')
     command.option('--strict', 'watch, and exit with code 1 on warnings of missing data');

@@ -1,3 +1,4 @@
+import { describeAbandonedCopy } from '../../../../api/placement/evacuation.js';
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { findRamenCondition } from '../../../../api/placement/control.js';
 import { PLACEMENT_ANNOTATIONS } from '../../../../api/placement/names.js';
@@ -49,6 +50,8 @@ export async function sendPlacementRequest(
     parsed.verb === 'skip' && !outlineOf(parsed.step).discardsTestCopy && lacksClaims
       ? [LOSS_WARNING]
       : listRequestWarnings(parsed);
+  const loss = parsed.verb === 'abandon' ? describeAbandonedCopy(control, parsed.what) : undefined;
+  if (loss !== undefined) warnings.unshift(loss);
   await confirmAction(
     context.terminal,
     { question: `Send this request to ${name}?`, facts, warnings },
@@ -109,7 +112,7 @@ export function listRequestWarnings(
     case 'abandon':
       return [
         parsed.what === 'plan'
-          ? 'the plan ends in its current state: the application may run on neither cluster, or on both'
+          ? 'the plan ends in its current state: the application may run on neither cluster, or on both; if it is stopped, its VolumeReplicationGroups stay'
           : `if ${parsed.what} returns, the application may run there until it is cleaned up; after a failover, its volumes there are then deleted`,
       ];
   }

@@ -156,8 +156,14 @@ export const CHINESE_EXPLANATIONS: Readonly<Record<string, string>> = {
   'The application may run on neither cluster, or on both.': '应用可能在两个集群上都不运行，也可能同时运行。',
   'The deletion stops waiting for a cluster that is permanently lost, or for the running plan.':
     '删除不再等待永久丢失的集群或正在进行的操作。',
-  'Only for a cluster that is permanently lost: the plan ends without cleaning up {}.':
-    '仅用于永久丢失的集群：操作结束，且不清理 {}。',
+  'Only for a cluster that is permanently lost: the plan ends without waiting for {}.':
+    '仅用于永久丢失的集群：操作结束，不再等待 {}。',
+  '{} is the primary, and the deletion then removes the copy on its peer too; to keep the data, fail over first.':
+    '{} 是主集群，删除随后也会移除对端的副本；要保留数据，请先进行故障切换。',
+  '{} has the only whole copy, which is overwritten as soon as it responds; to keep it, fail back.':
+    '{} 上有唯一完整的副本，它一旦响应就会被覆盖；要保留该副本，请切回。',
+  'The incomplete data stays, and overwrites the only whole copy on the old primary.':
+    '保留不完整的数据，并覆盖原主集群上唯一完整的副本。',
 
   // Migrations
   'The current stage fails.': '当前阶段失败。',

@@ -1,0 +1,37 @@
+/** What keeps a test copy from replacing production by accident (P8.2). Pure. */
+import { isObject, parseJson } from '../core/json.js';
+import { primaryClusterOf } from './control.js';
+import { isRunningTest, recordedPlanOf } from './recorded-plan.js';
+import type { DRPlacementControl } from './types.js';
+
+const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+
+/** Whether a real failover to this cluster would keep a test copy, and discard what the primary wrote since. */
+export function wouldPromoteTest(control: DRPlacementControl, cluster: string): boolean {
+  const plan = recordedPlanOf(control);
+  return isRunningTest(plan) && plan?.target === cluster;
+}
+
+/** Whether this field manager applies the object from a manifest that has no action, as GitOps does. */
+function declaresNoAction({ metadata }: DRPlacementControl, manager: string): boolean {
+  const owned = (metadata.managedFields ?? [])
+    .filter((entry) => entry.manager === manager)
+    .flatMap(({ fieldsV1 }) => Object.keys(isObject(fieldsV1?.['f:spec']) ? fieldsV1['f:spec'] : {}));
+  // A client-side apply does not own a field whose value it has not changed.
+  const applied = parseJson(metadata.annotations?.[LAST_APPLIED] ?? '');
+  const isApplied = isObject(applied) && isObject(applied.spec) && Boolean(applied.spec.action);
+  return owned.includes('f:drPolicyRef') && !owned.includes('f:action') && !isApplied;
+}
+
+/** A manifest that spells out `dryRun: false` would turn another client's test into a failover that nobody requested. */
+export function describeAccidentalPromotion(
+  control: DRPlacementControl,
+  before: DRPlacementControl,
+  manager: string,
+): string | undefined {
+  const { action, failoverCluster = '', dryRun } = control.spec;
+  const endsDryRun = before.spec.dryRun === true && dryRun !== true && action === 'Failover';
+  if (!endsDryRun || failoverCluster !== before.spec.failoverCluster || !declaresNoAction(control, manager))
+    return undefined;
+  return `spec.dryRun: this edit would keep the test copy on ${failoverCluster}, and discard what ${primaryClusterOf(before)} has written since the test began, although ${manager} declares no spec.action. Remove dryRun from the manifest, or run "drover placement promote"`;
+}
