@@ -19,7 +19,7 @@ import type { Migration } from '../../api/migration/schema.js';
 import { isMigrationEndPhase } from '../../api/migration/stages.js';
 import { validateMigration } from '../../api/migration/validate.js';
 import { isKindNotFound } from '../../kube/error.js';
-import { findRestoreKey } from '../core/admission/foreign-marks.js';
+import { findRestoreKey } from '../../api/core/foreign-marks.js';
 import type { StartDecision } from '../core/kind.js';
 import { keyOf, refOf } from '../core/object-ref.js';
 import type { MigrationControllerDeps } from './deps.js';

@@ -10,7 +10,7 @@ import {
   MAX_REQUEST_AGE_MS,
   requestedAt,
 } from '../../api/task-flow/annotations.js';
-import { isGitOps, findRestoreKey } from '../core/admission/foreign-marks.js';
+import { isGitOps, findRestoreKey } from '../../api/core/foreign-marks.js';
 
 const MAX_AHEAD_MS = 300_000;
 

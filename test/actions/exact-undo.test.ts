@@ -445,6 +445,17 @@ describe.concurrent('a Job without a rollback [S3.78]', () => {
   });
   const WORK = { status: 'False', reason: 'WorkNotUndone' };
 
+  it('leaves its work also if a manifest has created it', async ({ expect }) => {
+    const containers = [{ name: 'promote', image: 'db-tools:1' }];
+    const object = build('batch/v1', 'Job', {
+      spec: { template: { spec: { restartPolicy: 'Never', containers } } },
+    });
+    const fail = write('Replace', build('v1', 'ConfigMap'));
+    const ended = await stack.ended(await start([write('Create', object), fail], { onFailure: 'Rollback' }));
+    expect(condition(ended, 'RolledBack')).toMatchObject(WORK);
+    expect(await read(object)).toBeUndefined();
+  });
+
   it.for([
     [undefined, WORK],
     [true, { status: 'True' }],

@@ -241,6 +241,7 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     expect(await space.waitForReason(OBTenant, 'near', 'Superseded')).toContain('does not get its log');
     const aside = { type: 'SWITCHOVER', switchover: { primaryTenant: 'main', standbyTenant: 'near' } };
     expect(await operate(space, 'aside', aside)).toMatchObject({ reason: 'TenantSuperseded' });
+    expect(await operate(space, 'stale', failover('main'))).toMatchObject({ reason: 'TenantSuperseded' });
     await space.remove(OBTenant, 'near');
     await space.gone(OBTenant, 'near');
     await space.patch(OBTenant, 'main', { spec: { tenantRole: 'STANDBY', source: { tenant: 'copy' } } });
@@ -262,6 +263,21 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
       await space.ready(OBTenant, name);
       await withoutIgnoredEdits(space, OBTenant, name);
     }
+  });
+
+  test('[F8.1] [F8.7] a lost standbyro password stops a switchover early, and no failover', async ({
+    expect,
+  }) => {
+    const space = await openSites();
+    const pair = await createTenantPair(space, 't');
+    const { spec } = await space.ready(OBTenant, 'ts');
+    await space.remove(Secret, spec.credentials.standbyRo);
+    expect(await operate(space, 'switch', { type: 'SWITCHOVER', switchover: pair })).toMatchObject({
+      reason: 'AccessDenied',
+    });
+    expect(await statements(space, /^switchover/)).toEqual([]);
+    await injectDatabaseFault(space, { mode: 'dead', cluster: 'east' });
+    expect(await operate(space, 'over', failover('ts'))).toMatchObject({ reason: 'Successful' });
   });
 
   test('[F8.9] a forced failover takes over from a switchover whose primary is lost', async ({ expect }) => {

@@ -3,6 +3,7 @@ import { MAX_READINGS, type RevertPreview, type RevertStep } from '../schema/rea
 import type { UndoStageInput } from '../snapshot/run.js';
 import type { DRPlanExecutionStatus } from '../types.js';
 import { withoutFinally } from '../progress.js';
+import { isRequestKind } from '../undo/job-work.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
 import { positionOf } from '../undo/undo.js';
 import { UNDO_FORECASTS, type Readings, type UndoForecast } from './types.js';
@@ -34,6 +35,9 @@ export function listUnreadSteps(
       if (step.hook === true) return [{ ...own, undo: 'Rollback', message: 'runs as a rollback hook' }];
       if (step.input.rollback !== undefined)
         return [{ ...own, undo: 'Rollback', message: `runs its rollback (${step.input.rollback.type})` }];
+      const request = forward.outputs?.created?.find(isRequestKind);
+      if (request !== undefined && step.input.leavesWork === true)
+        return [{ ...own, undo: 'Leave', message: `deleting the ${request.kind} does not undo its work` }];
       if (writesObjects(forward) || forward.type === 'Plan') return [];
       return forward.type === 'Job'
         ? [{ ...own, undo: 'Delete', message: 'deletes the Job, which does not undo its work' }]

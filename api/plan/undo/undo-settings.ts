@@ -4,7 +4,7 @@ import { drillSpecOf } from '../drill/fenced.js';
 import type { ActionInput } from '../snapshot/run.js';
 import type { Snapshot } from '../snapshot/snapshot-types.js';
 import type { Action } from '../types.js';
-import { leavesJobWork } from './job-work.js';
+import { findRequestWithoutRollback, leavesJobWork } from './job-work.js';
 
 const WORKLOAD_KINDS = new Set(['Pod', 'Deployment', 'StatefulSet', 'ReplicaSet']);
 /** A manifest that names such a kind, or leaves its kind to a placeholder. */
@@ -14,11 +14,16 @@ export function compileUndoSettings(
   action: Action,
   snapshot: Snapshot,
 ): Pick<ActionInput, 'leavesWork' | 'workloadWaitMs' | 'readsContents'> {
-  if (leavesJobWork(action)) return drillSpecOf(snapshot) === undefined ? { leavesWork: true } : {};
+  const isRequest = leavesJobWork(action) || findRequestWithoutRollback(action) !== undefined;
+  const leavesWork = isRequest && drillSpecOf(snapshot) === undefined;
   const workloadWaitMs = mayScale(action) ? findWorkloadWaitMs(snapshot) : undefined;
   const readsContents =
     rollbackOf(action) === undefined && MAY_HAVE_CONTENTS.test(action.resource?.manifest ?? '');
-  return { ...(workloadWaitMs !== undefined && { workloadWaitMs }), ...(readsContents && { readsContents }) };
+  return {
+    ...(leavesWork && { leavesWork }),
+    ...(workloadWaitMs !== undefined && { workloadWaitMs }),
+    ...(readsContents && { readsContents }),
+  };
 }
 
 /** Whether the automatic undo of an action may change a replica count. */

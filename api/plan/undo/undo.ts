@@ -5,7 +5,7 @@ import type { ActionInput, StageInput, UndoStageInput, UndoStep, WorkflowInput }
 import { buildUndoViews, buildForwardViews } from '../snapshot/views.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../types.js';
 import { classifyEffect, isUnobserved } from './action-effect.js';
-import { JOB_WORK_ADVICE, WORK_NOT_UNDONE } from './job-work.js';
+import { WORK_NOT_UNDONE } from './job-work.js';
 import { buildUndoRecord } from './trace.js';
 import { withPassedValues } from '../snapshot/passed-values.js';
 import { LEFT_IN_OTHER_CLUSTER, leftInOtherClusters } from './other-cluster.js';
@@ -269,7 +269,7 @@ function skipReason(
 const ALREADY_UNDONE = { reason: 'AlreadyUndone', message: 'an earlier revert has undone this action' };
 const JOB_ALREADY_DELETED = {
   reason: WORK_NOT_UNDONE,
-  message: `an earlier revert has deleted the Job, but its work is not undone; ${JOB_WORK_ADVICE}`,
+  message: 'an earlier revert has deleted what the action created, but its work is not undone',
 };
 const NO_EFFECT = { reason: 'NoEffect', message: 'the action failed before it had an effect' };
 const NOT_EXECUTED = { reason: 'NotExecuted', message: 'the action was not executed' };

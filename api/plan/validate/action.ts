@@ -27,7 +27,13 @@ import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import { rollbackSchema } from '../schema/actions/action.js';
 import type { Action, ActionType, RetryPolicy } from '../types.js';
-import { JOB_WORK_ADVICE, leavesJobWork, WORK_NOT_UNDONE } from '../undo/job-work.js';
+import {
+  findRequestWithoutRollback,
+  JOB_WORK_ADVICE,
+  leavesJobWork,
+  REQUEST_WORK_ADVICE,
+  WORK_NOT_UNDONE,
+} from '../undo/job-work.js';
 import { checkWhen } from '../when/when.js';
 import { error, readField, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkName } from './names.js';
@@ -315,6 +321,11 @@ function checkMissingRollback(action: Action, path: string): Problem[] {
   if (!isActionType(type)) return [];
   const descriptor = descriptorOf(type);
   const operation = operationOf(action);
+  const request = isRollbackHook(action) ? undefined : findRequestWithoutRollback(action);
+  if (request !== undefined) {
+    const message = `a revert deletes the ${request}, but does not undo its work; ${REQUEST_WORK_ADVICE}`;
+    return [{ ...warning(path, WORK_NOT_UNDONE, message), isAdvice: true }];
+  }
   if (operation !== undefined) {
     if (!needsRollbackForPatch(action)) return [];
     const where = `${path}.${descriptor.field}.operation`;

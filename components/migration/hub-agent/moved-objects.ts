@@ -2,6 +2,7 @@
  * The objects that move from the source to the target (M3.3). Both sides sanitize them by the same rules, so the target
  * does not have to trust the source.
  */
+import { withoutTrackingKeys } from '../../../api/core/foreign-marks.js';
 import { HUB_KINDS, type HubObject, type ManagedCluster } from '../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, MIGRATION_MARK } from '../../../api/migration/names.js';
 import { readRollbackInfo } from './fence.js';
@@ -46,8 +47,7 @@ export function toPortableObjects({ cluster, addonConfig }: MovedObjects): Moved
   const { name } = cluster.metadata;
   const metadataOf = (object: HubObject): HubObject['metadata'] => ({
     name,
-    labels: object.metadata.labels,
-    annotations: withHubAnnotations(object, dropped).metadata.annotations,
+    ...withoutTrackingKeys(withHubAnnotations(object, dropped).metadata),
   });
   const { managedClusterClientConfigs: _, ...spec } = cluster.spec;
   // Each hub sets the time of a taint itself.

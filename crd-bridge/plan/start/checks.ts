@@ -6,7 +6,7 @@ import { ANNOTATIONS, COPY_STAMP } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import type { DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
-import { isGitOps, findRestoreKey, findGitOpsTrackingKey } from '../../core/admission/foreign-marks.js';
+import { isGitOps, findRestoreKey, findGitOpsTrackingKey } from '../../../api/core/foreign-marks.js';
 import { checkRequestTime, requestTooOld } from '../../core/admission/request-time.js';
 
 /** The reason for an execution that another controller started but did not finish. */

@@ -10,7 +10,7 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { ManagedFields } from '../../../kube/object.js';
 import { findCondition } from '../../core/status/conditions.js';
-import { findGitOpsTrackingKey } from '../../core/admission/foreign-marks.js';
+import { findGitOpsTrackingKey } from '../../../api/core/foreign-marks.js';
 import { isBehindJournal } from '../journal/condition.js';
 import { isReportPending } from '../report/condition.js';
 import { STOP_UNCONFIRMED } from './stop-unconfirmed.js';

@@ -10,7 +10,7 @@ import {
 } from '../../../api/plan/triggers/validate.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { Subject } from '../../core/admission/access.js';
-import { findRestoreKey } from '../../core/admission/foreign-marks.js';
+import { findRestoreKey } from '../../../api/core/foreign-marks.js';
 import { findPlan } from '../start/find-plan.js';
 import type { TriggerDeps } from './deps.js';
 import { verifyEditor } from './editor.js';

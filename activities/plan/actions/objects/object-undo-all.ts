@@ -1,4 +1,5 @@
 import { ANNOTATIONS, FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
+import { isRequestKind, REQUEST_WORK_ADVICE, WORK_NOT_UNDONE } from '../../../../api/plan/undo/job-work.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import { describeKey } from '../../../../kube/object.js';
 import { idempotencyKey } from '../../../../api/plan/naming.js';
@@ -73,7 +74,7 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
     };
   }
   const result = await withVerification(
-    await runUndoSteps(steps.reverse(), attempt),
+    withWorkNotUndone(await runUndoSteps(steps.reverse(), attempt), attempt),
     recorded.state,
     attempt,
   );
@@ -84,6 +85,14 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
   return ranIn !== undefined && staysDeleted && result.kind === 'succeeded'
     ? inOtherCluster(ranIn, result.message)
     : result;
+}
+
+/** The requests of a fenced drill work only on what the drill discards. */
+function withWorkNotUndone(result: AttemptResult, { task }: Attempt): AttemptResult {
+  const request = task.forward?.outputs?.created?.find(isRequestKind);
+  if (result.kind !== 'succeeded' || request === undefined || task.run.fence !== undefined) return result;
+  const message = `${result.message}, but the work of the ${request.kind} is not undone; ${REQUEST_WORK_ADVICE}`;
+  return { ...result, reason: WORK_NOT_UNDONE, message };
 }
 
 /** Objects in another cluster cannot be verified from here. */

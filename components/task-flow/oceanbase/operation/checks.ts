@@ -6,7 +6,7 @@ import { MAX_SCN } from '../database/views/tenant.js';
 import { ignoreFailures, withSpecPath } from '../failures.js';
 import { OBTenant, type OBTenantOperation } from '../kinds/tenant.js';
 import { findSuccessor } from '../tenant/lineage.js';
-import { describeLag, isStandbyOf } from '../tenant/log-source.js';
+import { buildLogSourceLogin, describeLag, isStandbyOf } from '../tenant/log-source.js';
 import { findTenant } from '../tenant/lookup.js';
 import type { FoundTenant } from '../tenant/lookup.js';
 import { checkPrimaryIsDown, checkSwitchoverIsStranded } from './live-primary.js';
@@ -45,7 +45,7 @@ function requireRole(tenant: FoundTenant | undefined, role: string): void {
     );
 }
 
-/** The promoted standby would be the latest primary, and so would supersede the real one (F8.10). */
+/** A primary that a failover has left behind lacks all later writes, so no operation may treat it as current (F8.10). */
 async function requireCurrent(c: ReadContext, name: string | undefined): Promise<void> {
   const all = await c.list(OBTenant);
   const primary = all.find(({ metadata }) => metadata.name === name);
@@ -53,7 +53,7 @@ async function requireCurrent(c: ReadContext, name: string | undefined): Promise
   if (successor !== undefined)
     throw failed(
       'TenantSuperseded',
-      `OBTenant "${name}" was left behind when "${successor}" became the primary; switch over from that tenant`,
+      `OBTenant "${name}" was left behind when "${successor}" became the primary, and lacks its writes; to return, create it again as a standby and switch over`,
     );
 }
 
@@ -82,6 +82,7 @@ async function checkTenants(c: ReadContext<Operation>, names: readonly string[])
   const [first, second] = await Promise.all(
     names.map((name) => ignoreFailures(['PeerUnreachable'], findTenant(c, name))),
   );
+  await requireCurrent(c, names[0]);
   if (type === 'FAILOVER' && first !== undefined) {
     await checkSwitchoverIsStranded(c, first);
     await checkPrimaryIsDown(c, first);
@@ -89,8 +90,11 @@ async function checkTenants(c: ReadContext<Operation>, names: readonly string[])
   if (type === 'FAILOVER') return;
   requireRole(first, 'PRIMARY');
   requireRole(second, 'STANDBY');
-  if (type === 'SWITCHOVER') await requireCurrent(c, names[0]);
-  if (first !== undefined && second !== undefined) await checkStandbyPair(c, first, second);
+  if (first !== undefined && second !== undefined) {
+    await checkStandbyPair(c, first, second);
+    // The demoted tenant needs this login to follow its successor, and users are replicated.
+    await buildLogSourceLogin(c, first, second.object);
+  }
   await readPassword(c, changePwd?.secretRef);
 }
 

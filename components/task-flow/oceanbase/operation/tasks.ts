@@ -2,7 +2,7 @@
 import { builders, pending, refOf } from 'drover/operator';
 import type { Attempt } from 'drover/operator';
 import { canLogIn, ensurePassword, ensureUser, hasGrant } from '../database/users.js';
-import { waitOnFailure } from '../failures.js';
+import { ignoreFailures, waitOnFailure } from '../failures.js';
 import { getOceanbaseAnnotation } from '../relations.js';
 import { API } from '../kinds/shared.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
@@ -12,17 +12,22 @@ import { findTarget, requireNewPasswordSecret } from './checks.js';
 
 const { task } = builders(OBTenantOperation);
 
+/** The failover has happened, so a wrong Secret must not delay its result. The tenant reports it (F7.27). */
 export const createUsers = task('create users for activated standby', {
   run: waitOnFailure(async (c: Attempt<typeof OBTenantOperation>) => {
-    const { object, db, row } = await findTarget(c);
-    const secret = object.spec.credentials?.standbyRo;
-    if (!secret) return;
-    const own = await db.as(STANDBY_USER, row.name, secret);
-    if ((await canLogIn(own)) && (await hasGrant(own, STANDBY_USER, 'views'))) return;
-    const root = await db.as('root', row.name, rootSecretOf(object));
-    await ensureUser(c, root, { user: STANDBY_USER, secret, grant: 'views' });
+    await ignoreFailures(['SecretNotFound', 'AccessDenied'], ensureStandbyUser(c));
   }),
 });
+
+async function ensureStandbyUser(c: Attempt<typeof OBTenantOperation>): Promise<void> {
+  const { object, db, row } = await findTarget(c);
+  const secret = object.spec.credentials?.standbyRo;
+  if (!secret) return;
+  const own = await db.as(STANDBY_USER, row.name, secret);
+  if ((await canLogIn(own)) && (await hasGrant(own, STANDBY_USER, 'views'))) return;
+  const root = await db.as('root', row.name, rootSecretOf(object));
+  await ensureUser(c, root, { user: STANDBY_USER, secret, grant: 'views' });
+}
 
 export const changePassword = task('change tenant root password', {
   async run(c) {

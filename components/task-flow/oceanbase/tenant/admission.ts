@@ -2,7 +2,7 @@
 import type { AdmissionContext, ObjectOf, Resource, SpecOf, Violation } from 'drover/operator';
 import { OBCluster } from '../kinds/cluster.js';
 import { quantityToNumber } from '../kinds/shared.js';
-import type { OBTenant } from '../kinds/tenant.js';
+import { OBTenant } from '../kinds/tenant.js';
 import { validateRestoreSource, warnAboutRestoreSource } from '../restore/source.js';
 import { requireDistinct, requireRoleName, violationUnless, warnIfMissing } from '../rules.js';
 import { desiredPlacement, isOtherCharset, isStandby, sourceTenantName } from './desired.js';
@@ -106,11 +106,22 @@ export async function warn(c: AdmissionContext<typeof OBTenant>): Promise<Violat
   ];
 }
 
-export async function warnDelete({ get, spec }: AdmissionContext<typeof OBTenant>): Promise<Violation[]> {
-  const cluster = await get(OBCluster, spec.obcluster);
-  return violationUnless(
-    cluster === undefined || !isProtected(cluster),
-    'spec.obcluster',
-    `OBCluster "${spec.obcluster}" is protected, but this tenant is not, so its data is dropped; protect each OBTenant too`,
-  );
+export async function warnDelete({
+  get,
+  spec,
+  name,
+}: AdmissionContext<typeof OBTenant>): Promise<Violation[]> {
+  const [cluster, tenant] = await Promise.all([get(OBCluster, spec.obcluster), get(OBTenant, name)]);
+  return [
+    ...violationUnless(
+      cluster === undefined || !isProtected(cluster),
+      'spec.obcluster',
+      `OBCluster "${spec.obcluster}" is protected, but this tenant is not, so its data is dropped; protect each OBTenant too`,
+    ),
+    ...violationUnless(
+      spec.tenantRole !== 'STANDBY' || tenant?.status?.tenantRole !== 'PRIMARY',
+      'spec.tenantRole',
+      'is STANDBY, but the tenant has become a primary since, and its data is dropped',
+    ),
+  ];
 }

@@ -271,4 +271,8 @@ rules:
     resources: [drplacementcontrols]
     verbs: [patch, update, resolve, abandon]
   # end of kinds
+  # Tells prompts and evacuations which clusters are unavailable. It needs a ClusterRoleBinding.
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [managedclusters]
+    verbs: [get]
 {{- end }}

@@ -38,6 +38,20 @@ export function isGitOps(metadata: Marked): boolean {
   return keys.length > 0 && !isPlainHelm;
 }
 
+/** Further keys by which those tools find the objects to prune. */
+const PRUNING_KEY =
+  /^(applyset\.kubernetes\.io\/part-of$|argocd\.argoproj\.io\/installation-id$|(kustomize|helm)\.toolkit\.fluxcd\.io\/namespace$|meta\.helm\.sh\/|kapp\.k14s\.io\/|objectset\.rio\.cattle\.io\/)/;
+
+/** For a copy in another cluster, whose own tool would take it for an object that has left Git, and delete it. */
+export function withoutTrackingKeys({ labels, annotations }: Marked): Marked {
+  const strip = (marks: Marked['labels']): Marked['labels'] =>
+    marks &&
+    Object.fromEntries(
+      Object.entries(marks).filter(([key]) => !TRACKING_KEYS.includes(key) && !PRUNING_KEY.test(key)),
+    );
+  return { labels: strip(labels), annotations: strip(annotations) };
+}
+
 /** The label or annotation that a restore tool has put on an object, if any. */
 export const findRestoreKey = ({ labels, annotations }: Marked): string | undefined =>
   Object.keys({ ...labels, ...annotations }).find(
