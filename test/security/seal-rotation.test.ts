@@ -10,6 +10,8 @@ import { taskQueues } from '../../workflows/core/contract.js';
 import type { RunIdentity } from '../../workflows/plan/contract.js';
 import { openAttacker } from '../support/attacker.js';
 import type { Attacker } from '../support/attacker.js';
+import { droverIn } from '../support/drover-in.js';
+import { servers } from '../support/servers.js';
 import { sealRun, stackKeyringFile } from '../support/seals.js';
 import { actionAt, condition, http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
@@ -150,6 +152,23 @@ it('stalls a run whose key was removed, reports why, and resumes when the key is
   const ended = await stack.ended(execution);
   expect(ended.status).toMatchObject({ phase: 'Succeeded' });
   expect(condition(ended, 'Progressing')?.reason).not.toBe('SealKeyUnknown');
+});
+
+it('ends a run whose key is gone with the command that its status names', async () => {
+  const execution = await startHeldRun('leaked');
+  const next = nextKey();
+  const { [keyIdOf(execution)]: _, ...rest } = { ...(await read()), ...next };
+  await write(rest);
+  await forceKeyringReload(next);
+  recorder.release('/leaked');
+  const shown = await stack.until(
+    execution,
+    (now) => condition(now, 'Progressing')?.reason === 'SealKeyUnknown',
+  );
+  const [, command] = /"drover (cancel .*)"/.exec(condition(shown, 'Progressing').message);
+  expect(await droverIn(servers.dataDir, ...command.split(' '), '--yes')).toMatchObject({ code: 0 });
+  await stack.ended(execution);
+  expect((await stack.ended(await stack.execute('leaked'))).status.phase).toBe('Succeeded');
 });
 
 async function stopAtApproval(execution: DRPlanExecution): Promise<DRPlanExecution> {

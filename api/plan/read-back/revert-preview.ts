@@ -3,6 +3,7 @@ import { MAX_READINGS, type RevertPreview, type RevertStep } from '../schema/rea
 import type { UndoStageInput } from '../snapshot/run.js';
 import type { DRPlanExecutionStatus } from '../types.js';
 import { withoutFinally } from '../progress.js';
+import { mayCommandOutlive } from '../undo/action-effect.js';
 import { isRequestKind } from '../undo/job-work.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
 import { positionOf } from '../undo/undo.js';
@@ -33,8 +34,13 @@ export function listUnreadSteps(
         return isLeft ? [{ ...own, undo: 'Leave', message }] : [];
       }
       if (step.hook === true) return [{ ...own, undo: 'Rollback', message: 'runs as a rollback hook' }];
+      const doubt = mayCommandOutlive(forward, 'endedRun')
+        ? ', although its command may still be running'
+        : '';
       if (step.input.rollback !== undefined)
-        return [{ ...own, undo: 'Rollback', message: `runs its rollback (${step.input.rollback.type})` }];
+        return [
+          { ...own, undo: 'Rollback', message: `runs its rollback (${step.input.rollback.type})${doubt}` },
+        ];
       const request = forward.outputs?.created?.find(isRequestKind);
       if (request !== undefined && step.input.leavesWork === true)
         return [{ ...own, undo: 'Leave', message: `deleting the ${request.kind} does not undo its work` }];

@@ -30,8 +30,8 @@ export const POD_ACTIONS = {
       'Check the pods, or correct `exec.pod`.',
     ],
     SecretOutputMissing: [
-      'A secret output was not stored, or its Secret is gone or was changed.',
-      'Repeat the action that declares it, or do the step by hand.',
+      'A secret output was not stored, or its Secret is gone, was changed or has a seal key that was removed.',
+      'Restore that key and repeat the command. Otherwise repeat the action that declares it, or do the step by hand.',
     ],
     SeveralPods: ['Several ready pods match the selector.', 'Narrow the selector, or set `exec.select`.'],
     SimulatedPod: ['The local environment runs no containers.', 'Run the plan on a real cluster.'],

@@ -48,7 +48,7 @@ export const NOT_PROGRESSING = {
     PausedByUser: ['A user paused the run.', 'Resume or cancel it.'],
     SealKeyUnknown: [
       'The key that seals the run is not in the keyring.',
-      'Restore the key, or cancel the run.',
+      'Restore the key, or end the run with `drover cancel --terminate`. A plain cancel needs the key too.',
     ],
     Settling: ['The run was ended from outside, and its last attempts may still be running.'],
     TemporalMismatch: [

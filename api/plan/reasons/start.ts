@@ -251,7 +251,7 @@ export const REVERTS = {
       'Check the pods that the message names. Set `exec.pod.reselect` to say which pods the rollback needs.',
     ],
     WorkNotUndone: [
-      'A Job, or a request such as a Velero Restore, was deleted without a rollback, which does not reverse what it did.',
+      'A Job, or a request such as a Velero Restore, was deleted without a rollback, which does not reverse what it did. Or a command was never seen to end.',
       'Undo its work yourself. Add a `rollback` to the action, or set `job.readOnly` if the Job changes nothing.',
     ],
     Superseded: [

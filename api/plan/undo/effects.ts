@@ -1,3 +1,4 @@
+import { listPlacedActions } from './placed-actions.js';
 import { flatMapActions } from '../status-actions.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
 import {
@@ -50,6 +51,16 @@ export const mayHaveUnobserved = (status: DRPlanExecutionStatus = {}): boolean =
 
 export const mayCommandRun = (stages: readonly StageStatus[] | undefined, source: StatusSource): boolean =>
   listEffectPositions(stages, [], (action) => mayCommandOutlive(action, source)).length > 0;
+
+/** Why no revert of this run can be known to be complete, if so (S11.5). */
+export function describeLostCommands({ stageStatuses = [] }: DRPlanExecutionStatus = {}): string | undefined {
+  const names = listPlacedActions(stageStatuses)
+    .filter(({ status }) => mayCommandOutlive(status, 'endedRun'))
+    .map(({ name }) => `"${name}"`);
+  return names.length === 0
+    ? undefined
+    : `the command of ${names.join(', ')} was never seen to end, so it may act after its rollback; check its pod`;
+}
 
 /** Whether a run that has ended may have left a command running, in its forward actions or in its rollback. */
 export const mayHaveLeftCommand = (status: DRPlanExecutionStatus = {}): boolean =>

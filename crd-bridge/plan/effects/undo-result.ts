@@ -4,6 +4,8 @@ import { skipsAll } from '../../../api/plan/effects/skip-all.js';
 import { listPartLinks } from '../../../api/plan/runs/links.js';
 import { listFamily } from '../../../api/plan/runs/relations.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
+import { describeLostCommands } from '../../../api/plan/undo/effects.js';
+import { readLiveExecution } from '../executions.js';
 import type { RevertEnd } from '../status/revert-end.js';
 import { listAttemptsLeftBy } from './attempts.js';
 import type { EffectDeps } from './load.js';
@@ -49,7 +51,9 @@ async function withRemainingEffects(deps: EffectDeps, update: FinishUpdate): Pro
       message: `${message}, but ${describeAttempts(attempts)}`,
       stillInEffect: adviseOnAttempts(attempts),
     };
-  const work = unreverted.length === 0 ? describeNestedWork(deps, update) : undefined;
+  if (unreverted.length > 0) return update;
+  const target = await readLiveExecution(deps.kube, run.namespace, run.target.name);
+  const work = describeLostCommands(target?.status) ?? describeNestedWork(deps, update);
   return work === undefined ? update : { ...update, leavesOnlyWork: true, stillInEffect: work };
 }
 

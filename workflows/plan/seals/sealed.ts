@@ -300,7 +300,7 @@ export function describeSealFailure(
     case 'unknownKey':
       return {
         reason: 'SealKeyUnknown',
-        message: `${run} is sealed with key "${verification.keyId}", which is not in this component's keyring; restore the key to the keyring, or cancel the run`,
+        message: `${run} is sealed with key "${verification.keyId}", which is not in this component's keyring; restore the key to the keyring, or end the run with "drover cancel ${name} -n ${namespace} --terminate"`,
         final: false,
       };
     case 'unsealed':

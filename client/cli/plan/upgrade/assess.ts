@@ -209,7 +209,7 @@ function buildNotes(upgradeState: UpgradeState, direction: UpgradeAssessment['di
   if (missing.length > 0) notes.push(`the cluster has no CRD for ${kindsOf(missing)}`);
   if (direction !== 'downgrade' && older.length + missing.length > 0)
     notes.push(
-      `update the CRDs before the components: kubectl apply --server-side --force-conflicts -f ${shippedArgument('deploy/crds')} (Helm does this automatically)`,
+      `update the CRDs before the components: kubectl apply --server-side --force-conflicts -f ${shippedArgument('deploy/crds')} (with Helm, leave this to helm upgrade)`,
     );
   if (direction === 'downgrade' || newer.length > 0)
     notes.push(

@@ -1,3 +1,4 @@
+import { describeLostCommands } from '../../../../api/plan/undo/effects.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../../api/plan/types.js';
 import {
   buildRevertSpec,
@@ -79,7 +80,11 @@ export async function runRevertCommand(
       ['execution', name],
     ],
     warnings: [
-      ...(skipsAll(spec.skipActions) ? [] : [target, ...attempts].flatMap(warnAboutGivenUpTargets)),
+      ...(skipsAll(spec.skipActions)
+        ? []
+        : [target, ...attempts].flatMap((run) =>
+            [...warnAboutGivenUpTargets(run), describeLostCommands(run.status) ?? []].flat(),
+          )),
       ...(options.allAttempts === true
         ? []
         : warnBeforeRevert((await readPlanOf(kube, target))?.status, target, skipsAll(spec.skipActions))),
