@@ -16,8 +16,13 @@ const action = (plan: string, value: string, more = {}) =>
   run({ variables: active(value), recovery: { ...of(plan), role: 'apply', keepsVariables: true }, ...more });
 const undo = (plan: string, more = {}, isWhole = true) =>
   run({ recovery: { ...of(plan), role: 'undo', variables: ['active'], isWhole }, ...more });
-const play = (runs: AppliedRun[]) => runs.reduce<KeptVariable[]>(keepAfterRun, []);
+const play = (runs: AppliedRun[]) =>
+  runs.reduce<KeptVariable[]>(keepAfterRun, []).filter(({ endedBy }) => !endedBy);
 const over = action('over', 'true');
+const backOnce = action('back', 'false', {
+  recovery: { ...of('back'), role: 'apply', keepsVariables: false },
+});
+const rebuild = undo('back', { variables: active('true') });
 
 it.each([
   ['an apply', [over], 'true'],
@@ -48,6 +53,22 @@ it.each([
   ['an undo with fewer targets', [over, undo('over', { hasTargets: true }, false)], 'true?'],
   ['two attempts and one undo', [over, action('over', 'again'), undo('over')], ''],
   ['two plans', [over, action('back', 'false')], 'false'],
+  ['a failback that fails', [over, action('back', 'false', { outcome: 'partial' })], 'false?'],
+  ['a failback with targets', [over, action('back', 'false', { hasTargets: true })], 'false?'],
+  [
+    'a failed failback and its undo',
+    [over, action('back', 'false', { outcome: 'partial' }), undo('back')],
+    'true',
+  ],
+  [
+    'a failed and a whole failback',
+    [over, action('back', 'false', { outcome: 'partial' }), action('back', 'false')],
+    'false',
+  ],
+  ['a failback that opts out', [over, backOnce], ''],
+  ['the rollback of that failback', [over, backOnce, rebuild], 'true'],
+  ['the rollback of a destroy', [over, action('back', 'false', { isDestroy: true }), rebuild], 'true'],
+  ['a rollback of that failback with another value', [over, backOnce, undo('back')], ''],
   ['the undo of the later plan', [over, action('back', 'false'), undo('back')], 'true'],
   ['the undo of the earlier plan', [over, action('back', 'false'), undo('over')], 'false'],
   ['another value after two plans', [over, action('back', 'false'), run({ variables: active('x') })], ''],

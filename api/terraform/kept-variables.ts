@@ -20,10 +20,12 @@ export interface KeptVariable extends Pick<Recovery, 'plan' | 'execution'> {
   since: string;
   /** What the workspace set at that time. A user who changes it ends this entry. */
   workspaceValue: string;
-  /** A run that has applied another value to a part of the resources, because it failed or had targets. */
+  /** A run whose other value a part of the resources has, because one of the two runs failed or had targets. */
   disputedBy?: string | undefined;
   /** The last run outside the plan that has applied this value to the whole configuration. */
   appliedBy?: string | undefined;
+  /** A plan has ended it without a value of its own. It is not in effect, unless that plan's rollback applies it again. */
+  endedBy?: string | undefined;
 }
 
 /** The response of `GET /state/v1/<workspace>/kept`. */
@@ -136,7 +138,34 @@ export interface AppliedRun {
   recovery: Recovery | undefined;
 }
 
-export function keepAfterRun(kept: readonly KeptVariable[], run: AppliedRun): KeptVariable[] {
+export const withoutEnded = (stored: readonly KeptVariable[]): KeptVariable[] =>
+  stored.filter(({ endedBy }) => endedBy === undefined);
+
+/** @param stored includes the entries that a plan has ended, as the result does */
+export function keepAfterRun(stored: readonly KeptVariable[], run: AppliedRun): KeptVariable[] {
+  const { recovery } = run;
+  const before = withoutEnded(stored);
+  const after = keepInEffectAfter(before, run);
+  const isListed = (entry: KeptVariable, list: readonly KeptVariable[]): boolean =>
+    list.some((one) => idOf(one) === idOf(entry));
+  const ended = stored
+    .filter(({ endedBy }) => endedBy !== undefined)
+    .filter((entry) => !isListed(entry, after));
+  if (recovery?.role === 'apply') {
+    const gone = before.filter((entry) => !isListed(entry, after));
+    return [...ended, ...gone.map((entry) => ({ ...entry, endedBy: recovery.plan })), ...after];
+  }
+  const isRestored = (entry: KeptVariable): boolean =>
+    entry.endedBy === recovery?.plan && !run.isDestroy && setsValueOf(entry, run);
+  return [...ended.map((entry) => (isRestored(entry) ? { ...entry, endedBy: undefined } : entry)), ...after];
+}
+
+const setsValueOf = (entry: KeptVariable, { variables }: AppliedRun): boolean => {
+  const own = findVariable(variables, idOf(entry));
+  return own !== undefined && valueOf(own) === valueOf(entry.variable);
+};
+
+function keepInEffectAfter(kept: readonly KeptVariable[], run: AppliedRun): KeptVariable[] {
   const { recovery } = run;
   // Nothing is left to protect, and the next run would rebuild it.
   if (run.isDestroy && !run.hasTargets && run.outcome !== 'partial') return [];
@@ -148,23 +177,48 @@ export function keepAfterRun(kept: readonly KeptVariable[], run: AppliedRun): Ke
     // A plan's undo must not uncover the value of its own earlier attempt.
     return entry.plan === plan ? [] : entry;
   });
-  const added = run.variables.map((variable): KeptVariable => ({
-    variable,
-    plan,
-    execution,
-    run: run.name,
-    since: run.at,
-    workspaceValue: declaredValueOf(findVariable(run.workspaceVariables, variableIdOf(variable))),
-    appliedBy: kept.findLast((entry) => idOf(entry) === variableIdOf(variable))?.appliedBy,
-  }));
+  const added = run.variables.map((variable): KeptVariable => {
+    const earlier = kept.findLast((entry) => idOf(entry) === variableIdOf(variable));
+    return {
+      variable,
+      plan,
+      execution,
+      run: run.name,
+      since: run.at,
+      workspaceValue: declaredValueOf(findVariable(run.workspaceVariables, variableIdOf(variable))),
+      appliedBy: earlier?.appliedBy,
+      disputedBy: earlier && findDispute(earlier, run),
+    };
+  });
   return [...others, ...added];
+}
+
+/** After a failed or targeted apply of a new value, the other resources still have the earlier one. */
+function findDispute(earlier: KeptVariable, run: AppliedRun): string | undefined {
+  if (run.outcome !== 'partial' && !run.hasTargets) return undefined;
+  return setsValueOf(earlier, run) ? earlier.disputedBy : earlier.run;
+}
+
+/**
+ * What makes a store that was restored from a backup agree with status again (T9.5).
+ *
+ * @param shown the entries in effect before the restore
+ */
+export function compareWithShown<Shown extends Pick<KeptVariableUse, 'key' | 'variableType' | 'run'>>(
+  stored: readonly KeptVariable[],
+  shown: readonly Shown[],
+): { obsolete: KeptVariable[]; lost: Shown[] } {
+  const isShown = (entry: KeptVariable): boolean => shown.some((one) => variableIdOf(one) === idOf(entry));
+  const isStored = (one: Shown): boolean =>
+    listInEffect(stored).some((entry) => entry.run === one.run && idOf(entry) === variableIdOf(one));
+  return { obsolete: stored.filter((entry) => !isShown(entry)), lost: shown.filter((one) => !isStored(one)) };
 }
 
 /** @returns undefined if the run ends the entry */
 function updateEntry(entry: KeptVariable, run: AppliedRun): KeptVariable | undefined {
   const { name, outcome, isDestroy, hasTargets, recovery } = run;
   const own = findVariable(run.variables, idOf(entry));
-  const isSame = own !== undefined && valueOf(own) === valueOf(entry.variable);
+  const isSame = setsValueOf(entry, run);
   const isUndone = isUndoneBy(entry, recovery) && (isDestroy || !isSame);
   // Its targets may not depend on the variable at all.
   if (outcome === 'unchanged' && hasTargets && !(isUndone && isDestroy)) return entry;

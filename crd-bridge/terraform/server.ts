@@ -23,7 +23,7 @@ import type { TaskFacts, TaskOverride, TaskStageName } from '../../api/terraform
 import { openServerRequests, ServerRefused } from '../../runtime/terraform/server-requests.js';
 import type { ServerRequests } from '../../runtime/terraform/server-requests.js';
 import type { BridgeConfig } from '../config.js';
-import type { KeptVariables, Recovery } from '../../api/terraform/kept-variables.js';
+import type { KeptVariable, KeptVariables, Recovery } from '../../api/terraform/kept-variables.js';
 
 /**
  * Every method throws `ServerUnavailable` if the server does not respond, and `ServerRefused` if it rejects the
@@ -58,7 +58,7 @@ export interface IacServer {
   /** Records the variables of an apply that an earlier release ran. */
   recordKeptVariables(workspace: string, run: string, recovery: Recovery | undefined): Promise<KeptVariables>;
   /** @param entries from `keptEntryIdOf` */
-  endKeptVariables(workspace: string, entries: string[]): Promise<KeptVariables>;
+  endKeptVariables(workspace: string, entries: string[], add?: KeptVariable[]): Promise<KeptVariables>;
   /** Returns the addresses that the latest state contains, or all of them if the server cannot tell. */
   findInState(workspace: string, addresses: string[]): Promise<string[]>;
   /** Reports a workspace's inventory settings. @returns the progress of its deliveries */
@@ -142,7 +142,7 @@ export function createIacServerClient(
     startEmpty: (uid) => send('POST', state(uid, 'start-empty'), {}),
     keptVariables: (uid) => orIfUnsupported(send('GET', state(uid, 'kept')), { variables: [] }),
     recordKeptVariables: (uid, of, recovery) => send('POST', state(uid, `kept/record/${of}`), { recovery }),
-    endKeptVariables: (uid, entries) => send('POST', state(uid, 'kept/end'), { entries }),
+    endKeptVariables: (uid, entries, add) => send('POST', state(uid, 'kept/end'), { entries, add }),
     findInState: async (uid, addresses) =>
       (
         await orIfUnsupported(send<{ addresses: string[] }>('POST', state(uid, 'contains'), { addresses }), {

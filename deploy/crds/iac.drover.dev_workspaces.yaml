@@ -1176,7 +1176,7 @@ spec:
                         type: string
                         format: date-time
                       disputedBy:
-                        description: A failed or targeted run that has applied another value to some resources.
+                        description: A run whose other value some resources have, after a failed or targeted apply.
                         maxLength: 253
                         type: string
                     required:

@@ -156,7 +156,7 @@ it('names a claim that never synced, and goes on once it is deleted [P27.6]', LO
   await env.hub.patch(source, { data: { manifests: `${data.manifests}\n---\n${JSON.stringify(extra)}` } }, { kind: 'merge' });
   await app.until(({ status }) => status?.resourceConditions?.resourceMeta?.protectedpvcs?.includes('extra'));
   await cli(app, 'failover', 'app', 'west', '--accept-loss', '--yes');
-  await app.until((now) => findRamenCondition(now, 'Progressing')?.message.includes('has not promoted the claims'));
+  await app.until((now) => findRamenCondition(now, 'Progressing')?.message.includes('If a claim never synced'));
   await env.west.kube.delete({ ...SIM_KINDS.claim, namespace: app.namespace, name: 'extra' });
   await app.waitForWriteOn('west');
   await env.reset();

@@ -89,6 +89,7 @@ it('with a silent git host, only an Emergency run uses the last apply, and asks 
     await createGitProject(site, { 'main.tf': STANDBY }),
   ];
   await Promise.all([whole.apply(), targeted.apply({ targets: ['terraform_data.net'] })]);
+  await whole.apply({ refreshOnly: true });
   const edited = await createGitProject(
     site,
     { 'main.tf': 'resource "terraform_data" "net" {}' },

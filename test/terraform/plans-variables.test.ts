@@ -108,7 +108,48 @@ describe.concurrent('kept variables [T14.5]', () => {
     await expectAck('no longer declares');
     await configure(STANDBY);
     await apply(site, { variables: active(false), targets: ['terraform_data.db'] });
-    await expectAck('partly applied another value');
+    await expectAck('some resources have the other value');
+  });
+
+  it('survive a rerun that fails, whose rollback would destroy the standby [S5.65]', async () => {
+    const site = await tf.workspace(STANDBY);
+    const name = unique('flag');
+    const flag = { apiVersion: 'v1', kind: 'ConfigMap', name, namespace: stack.namespace };
+    await stack.kube.create({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name, namespace: stack.namespace },
+    });
+    const check = { name: 'check', type: 'Wait', timeout: '2s', wait: { for: flag, condition: 'true' } };
+    const first = await dr.succeeded(await dr.start([failover(site), check], {}, { onFailure: 'Rollback' }));
+    await stack.kube.delete(flag);
+    const second = await stack.ended(await stack.execute(first.spec.planRef, { rerun: 'Allowed' }));
+    expect(JSON.stringify(second.status.conditions)).toContain('which is still in effect');
+    expect(await dr.listResources(site)).toEqual(['db', 'net']);
+  });
+
+  it('come back from status after a restore of the store, which lacks them [T9.5]', async () => {
+    const [site, other] = [await tf.workspace(STANDBY), await tf.workspace(STANDBY)];
+    await Promise.all([apply(site), dr.run([failover(other)])]);
+    const { status } = await untilKept(other);
+    const { stateVersion } = (await tf.untilWorkspace(site, (now) => now.status?.stateVersion !== undefined))
+      .status;
+    // This is what a restore leaves: a status that is ahead of the store.
+    await stack.kube.patch(
+      { apiVersion: 'iac.drover.dev/v1alpha1', kind: 'Workspace', namespace: stack.namespace, name: site },
+      {
+        status: {
+          keptVariables: status.keptVariables,
+          stateVersion: { ...stateVersion, turn: stateVersion.turn + 1 },
+        },
+      },
+      { kind: 'merge', subresource: 'status' },
+    );
+    await tf.waitForReadyReason(site, 'StateWentBack');
+    expect(await dr.cli('tf', 'resolve', site, '--reason', 'checked', '--yes')).toMatchObject({ code: 0 });
+    await tf.waitForReadyReason(site, 'Valid');
+    expect((await apply(site)).keptVariables).toMatchObject([{ key: 'active', use: 'Used' }]);
+    expect(await dr.listResources(site)).toEqual(['db', 'net']);
   });
 
   it('move with an adopted state', async () => {

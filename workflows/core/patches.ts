@@ -64,7 +64,7 @@ export const PATCHES = {
     'A deletion first reads the primary, and lets it be failed over.',
   ],
   'placement-leaves-stopped-volumes': ['0.4.0', 'A deletion leaves the VRGs of an abandoned relocation.'],
-  'placement-names-unpromoted': ['0.4.0', 'A move reports the claims that its target does not promote.'],
+  'placement-names-unpromoted': ['0.4.0', 'A failover reports why its target does not promote its volumes.'],
   'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
 
   // Hub migration

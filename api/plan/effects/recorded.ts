@@ -30,6 +30,8 @@ const KEYS = {
 /** All other keys are phrases. */
 export const isObjectKey = (key: string): boolean => !key.includes(' ');
 
+export const isControllerKey = (key: string): boolean => key.startsWith(KEYS.unrecorded('controller'));
+
 /** `controller` is a Workspace or a placement. `request` is an HTTP request, a Job or a command. */
 export type WriteRoute = 'object' | 'controller' | 'request';
 

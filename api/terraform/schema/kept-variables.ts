@@ -13,7 +13,9 @@ const keptVariableSchema = z.object({
   plan: name('The DRPlan of that execution.'),
   run: name('The run whose spec has the value.'),
   since: time('When the value was applied.'),
-  disputedBy: name('A failed or targeted run that has applied another value to some resources.').optional(),
+  disputedBy: name(
+    'A run whose other value some resources have, after a failed or targeted apply.',
+  ).optional(),
 });
 
 const keptVariableUseSchema = keptVariableSchema.extend({

@@ -9,7 +9,12 @@ import {
   warnBeforeRevert,
   warnBeforeRun,
 } from '../../../api/plan/effects/attempts.js';
-import { isObjectKey, planKeyOf, summarizeWrites } from '../../../api/plan/effects/recorded.js';
+import {
+  isObjectKey,
+  planKeyOf,
+  summarizeWrites,
+  type WriteRoute,
+} from '../../../api/plan/effects/recorded.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import type { Write } from '../../../api/plan/effects/writes.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
@@ -109,10 +114,13 @@ export const listUnrevertedFamily = (
   );
 
 /** Includes the objects of nested runs. */
+export const listWriteKeys = (caches: EffectDeps['caches'], run: CachedExecution): string[] =>
+  [run, ...listUnrevertedFamily(caches, run)].flatMap(
+    (one) => (one.stub === undefined ? summarizeWrites(one) : one.stub.writes)?.keys ?? [],
+  );
+
 export const listObjectKeys = (caches: EffectDeps['caches'], run: CachedExecution): string[] =>
-  [run, ...listUnrevertedFamily(caches, run)]
-    .flatMap((one) => (one.stub === undefined ? summarizeWrites(one) : one.stub.writes)?.keys ?? [])
-    .filter(isObjectKey);
+  listWriteKeys(caches, run).filter(isObjectKey);
 
 /** Reverts go newest first, so every attempt after the oldest one in effect counts too. */
 export async function keepInEffect(
@@ -125,12 +133,16 @@ export async function keepInEffect(
 }
 
 /** A later run of the same plan does not end an attempt, because its revert brings the attempt's values back. */
-async function isInEffect(deps: EffectDeps, attempt: CachedExecution): Promise<boolean> {
+export async function isInEffect(
+  deps: EffectDeps,
+  attempt: CachedExecution,
+  lasting: readonly WriteRoute[] = ['object'],
+): Promise<boolean> {
   const { namespace = '' } = attempt.metadata;
   const family = listUnrevertedFamily(deps.caches, attempt);
   // No failback ends a request, so those of a successful run would keep it in effect for ever.
   const counts = ({ isUndo, isFinally, via }: Write): boolean =>
-    !isUndo && !isFinally && (via === 'object' || !hasRecovered(attempt));
+    !isUndo && !isFinally && (lasting.includes(via) || !hasRecovered(attempt));
   const plans = new Set([attempt, ...family].map(({ spec }) => spec.planRef));
   const isOfOtherPlan = ({ metadata, spec }: CachedExecution): boolean =>
     metadata.namespace !== namespace || !plans.has(spec.planRef);

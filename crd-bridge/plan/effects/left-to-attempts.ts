@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { rollbackOf } from '../../../api/plan/actions/action-defaults.js';
 import { listPlannedActions } from '../../../api/plan/effects/planned-actions.js';
-import { planKeyOf } from '../../../api/plan/effects/recorded.js';
+import { isControllerKey, isObjectKey, planKeyOf } from '../../../api/plan/effects/recorded.js';
 import { listWrites } from '../../../api/plan/effects/writes.js';
 import { byNewestStart, isOpenRun, startedAt } from '../../../api/plan/runs/links.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
@@ -20,6 +20,8 @@ import { readLiveExecution } from '../executions.js';
 import {
   keepInEffect,
   listObjectKeys,
+  listWriteKeys,
+  isInEffect,
   listRepeatedRuns,
   listUnrevertedFamily,
   runsWholePlan,
@@ -133,7 +135,7 @@ export async function withPodsLeftByNewerRuns(
 }
 
 /**
- * Finds the run whose objects are in effect while a new run of its plan starts. An upgrade builds on it instead.
+ * Finds the run whose objects, workspaces or placements are in effect while a new run of its plan starts. An upgrade builds on it instead.
  *
  * @param predecessor the run that the new one continues
  */
@@ -145,10 +147,12 @@ export async function findRunBeneath(
   const own = [run, predecessor].map((one) => one?.metadata.uid);
   for (const earlier of deps.caches.writes.walk(planKeyOf(run.metadata.namespace, run.spec.planRef))) {
     if (own.includes(earlier.metadata.uid)) continue;
-    const hasObjects = listObjectKeys(deps.caches, earlier).length > 0;
-    if (!hasRecovered(earlier) && !hasObjects) continue;
-    if (!hasObjects || ![earlier, run].every(runsWholePlan)) return undefined;
-    return (await keepInEffect(deps, [earlier]))[0]?.metadata.name;
+    const hasState = listWriteKeys(deps.caches, earlier).some(
+      (key) => isObjectKey(key) || isControllerKey(key),
+    );
+    if (!hasRecovered(earlier) && !hasState) continue;
+    if (!hasState || ![earlier, run].every(runsWholePlan)) return undefined;
+    return (await isInEffect(deps, earlier, ['object', 'controller'])) ? earlier.metadata.name : undefined;
   }
   return undefined;
 }

@@ -18,7 +18,7 @@ export function listKeptVariableAcks(
     if (one.disputedBy !== undefined)
       return {
         ...one,
-        why: `the plan uses ${what}, but run "${one.disputedBy}" has partly applied another value`,
+        why: `the plan uses ${what}, but some resources have the other value of run "${one.disputedBy}"`,
       };
     return undeclared.includes(one.key) && change + destroy > 0
       ? { ...one, why: `the configuration no longer declares ${what}, so the plan may undo that recovery` }

@@ -15,10 +15,11 @@ import { MAX_KEPT_VARIABLES } from '../../../api/terraform/schema/kept-variables
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
 import { resolveWorkspaceAccount } from '../kinds/account.js';
-import type { WorkspaceSyncer } from '../kinds/workspace-sync.js';
+import { detectStateRegression, type WorkspaceSyncer } from '../kinds/workspace-sync.js';
 import type { IacServer } from '../server.js';
 import { getLiveTfRun, getLiveWorkspace } from '../start/find-workspace.js';
 import type { IacDeps } from '../types.js';
+import { repairKeptVariables } from './after-restore.js';
 import { findRecovery } from './recovery.js';
 
 const RETRY_MS = 5000;
@@ -124,7 +125,9 @@ export const withKeptVariablesSync = (deps: IacDeps, syncer: WorkspaceSyncer): W
     const delayMs = await syncer.sync(workspace);
     if (deps.server === undefined) return delayMs;
     try {
-      const kept = await readKeptVariables(deps, deps.server, workspace);
+      const stored = await readKeptVariables(deps, deps.server, workspace);
+      const isRestored = await mayBeRestored(deps.server, workspace, stored);
+      const kept = isRestored ? await repairKeptVariables(deps, deps.server, workspace, stored) : stored;
       warnOfReplacedValues(deps, workspace, kept);
       await writeStatus(deps, workspace, kept);
       return delayMs;
@@ -138,6 +141,17 @@ export const withKeptVariablesSync = (deps: IacDeps, syncer: WorkspaceSyncer): W
     }
   },
 });
+
+/** The slot is read after the variables, so that a restore in between cannot go unnoticed. */
+async function mayBeRestored(
+  server: IacServer,
+  { metadata, status }: Workspace,
+  stored: KeptVariable[],
+): Promise<boolean> {
+  if (stored.length === 0 && status?.keptVariables === undefined) return false;
+  const slot = await server.slot(metadata.uid ?? '');
+  return slot.former === undefined && detectStateRegression(status, slot) !== undefined;
+}
 
 async function writeStatus(
   deps: IacDeps,

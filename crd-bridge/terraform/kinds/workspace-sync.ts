@@ -62,9 +62,10 @@ export function createWorkspaceSyncer(deps: IacDeps): WorkspaceSyncer {
     const facts = factsOf(workspace);
     const text = JSON.stringify(facts);
     try {
-      const slot = await (syncState.sentFacts === text
-        ? fetchWorkspaceSlot(server, workspace)
-        : server.describe(uid, facts));
+      const known = syncState.sentFacts === text ? await fetchWorkspaceSlot(server, workspace) : undefined;
+      // A restored store has the lock of its backup.
+      const isCurrent = known !== undefined && known.locked?.reason === facts.locked?.reason;
+      const slot = isCurrent ? known : await server.describe(uid, facts);
       syncState.sentFacts = text;
       return { slot };
     } catch (error) {

@@ -10,7 +10,7 @@ import {
 } from '../context.js';
 import { writePlacementObject } from '../writes.js';
 import type { PlacementWriteOutcome } from '../writes.js';
-import type { PlacementContext, PlacementWait } from '../context-types.js';
+import type { PlacementContext } from '../context-types.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { isVrgPrimary, clusterAnswerOf, otherClusterOf, foundVrgOf, hasRestored } from '../facts.js';
 import { nextPlanOperation, advancePastWrite, promotionOf, type PlanOperation } from './next-operation.js';
@@ -317,21 +317,14 @@ function findSpecialAdvice(
 }
 
 /** A claim that was added after the last sync has no volume on the target, which then never becomes Ready (P27.6). */
-function describeUnpromotedClaims(
-  { obs, effects }: PlacementContext,
-  plan: RunningPlan,
-): Pick<PlacementWait, 'seen' | 'bound' | 'advice'> | undefined {
+function describeLatePromotion({ obs, effects }: PlacementContext, plan: RunningPlan): string | undefined {
   const { target, action } = plan.record;
   if (action !== 'Failover' || obs === undefined || !hasRestored(obs, target)) return undefined;
-  const { unreadyClaims = [], conditions } = foundVrgOf(obs, target)?.vrg ?? {};
-  const isLate = effects.now() - plan.since >= USUAL_PROMOTION_MS;
-  if (unreadyClaims.length === 0 || !isLate || !effects.isPatched('placement-names-unpromoted'))
-    return undefined;
-  return {
-    seen: `${target} has not promoted the claims ${listClaims(unreadyClaims)}: ${conditions?.DataReady?.message ?? ''}`,
-    bound: 'answer',
-    advice: `check the storage of ${target}. If a claim never synced, and so has no volume there, delete that PersistentVolumeClaim on ${target}; the application then starts with it empty, once the loss is accepted`,
-  };
+  const { status, message } = foundVrgOf(obs, target)?.vrg.conditions.DataReady ?? {};
+  const isLate = status === 'False' && effects.now() - plan.since >= USUAL_PROMOTION_MS;
+  return isLate && effects.isPatched('placement-names-unpromoted')
+    ? `not every volume is promoted (${message}). If a claim never synced, and so has no volume on ${target}, delete it there`
+    : undefined;
 }
 
 async function waitStep(
@@ -367,7 +360,7 @@ async function waitStep(
     reason: verdict.reason,
     cluster: verdict.cluster,
     awaited,
-    seen: verdict.seen,
+    seen: (verdict.reason === 'RestorePending' && describeLatePromotion(placement, plan)) || verdict.seen,
     claims: verdict.claims,
     bound: stepBoundOf(plan),
     since,
@@ -375,7 +368,6 @@ async function waitStep(
     plan: plan.record.plan,
     ...(verdict.endless === true && { endless: true }),
     ...(advice !== undefined && { advice: fillClusterNames(advice, plan) }),
-    ...(verdict.reason === 'RestorePending' && describeUnpromotedClaims(placement, plan)),
   });
   // The content of the S3 stores may change before the next reconcile.
   delete placement.store;

@@ -1,4 +1,5 @@
 import { mayCommandRun, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
+import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import { planUndo } from '../../../api/plan/undo/undo.js';
 import { listPassedUnanswered } from '../../../api/plan/runs/unanswered-steps.js';
 import { isPatched } from '../../core/patches.js';
@@ -26,5 +27,11 @@ export function findRollbackDoubt({
 /** An automatic undo restores only what this run found. A nested plan may have rollbacks too. */
 const hasCustomUndo = ({ input, stages }: Pick<RunContext, 'input' | 'stages'>): boolean =>
   planUndo({ stages: input.stages, statuses: stages, undone: [] }).some(({ steps }) =>
-    steps.some(({ input: action }) => action.rollback !== undefined || action.type === 'Plan'),
+    steps.some(
+      ({ input: action }) => action.rollback !== undefined || action.type === 'Plan' || mayDestroy(action),
+    ),
   );
+
+/** A large run does not have the bodies of its actions. */
+const mayDestroy = ({ type, body }: ActionInput): boolean =>
+  type === 'Terraform' && (body === undefined || body.action.terraform?.undo === 'Destroy');

@@ -30,11 +30,11 @@ export async function describeEarlierRuns(store: StateStore, pin: RunPin): Promi
   const secrets = await listFormerSecrets(store, workspace);
   const snapshot = run === undefined ? undefined : await readRunSnapshot(store, run);
   const later = recorded.filter(({ at }) => at > (snapshot?.at ?? ''));
-  const newest = later.findLast(({ isComplete, commit }) => isComplete && commit !== undefined)?.run ?? run;
-  const standIn =
-    pin.specs?.isEmergency === true && newest !== undefined
-      ? await describeStandIn(store, newest, pin)
-      : undefined;
+  const findNewest = async (): Promise<string | undefined> =>
+    later.findLast(({ isComplete, commit }) => isComplete && commit !== undefined)?.run ??
+    (snapshot && run !== undefined && (await isAcceptedDrift(store, run)) ? recorded.at(-1)?.run : run);
+  const newest = pin.specs?.isEmergency === true ? await findNewest() : undefined;
+  const standIn = newest === undefined ? undefined : await describeStandIn(store, newest, pin);
   if (run === undefined || snapshot?.commit === undefined) return { reached: recorded, ...secrets, standIn };
   const { commit, notes, at } = snapshot;
   // It has no record if release 0.2.0 ran it, or if a user freed its slot.
@@ -45,6 +45,10 @@ export async function describeEarlierRuns(store: StateStore, pin: RunPin): Promi
   const matched = unrecorded.length === 0 ? recorded.findLast(({ isComplete }) => isComplete) : undefined;
   return { reached: [...recorded, ...unrecorded], lastApply: matched ?? { notes }, ...secrets, standIn };
 }
+
+/** Such an apply changes the state, but no resource, so the files of the apply before it still match. */
+const isAcceptedDrift = async (store: StateStore, run: string): Promise<boolean> =>
+  (await readPinnedRun(store, run)).pin.options?.refreshOnly === true;
 
 /**
  * Describes a run whose files are the workspace's own, and match all resources (T14.7). A plan without changes counts,
@@ -59,9 +63,7 @@ async function describeStandIn(store: StateStore, run: string, pin: RunPin): Pro
     const { url = '', ref = '' } = specs?.workspace.configuration.git ?? {};
     return JSON.stringify([url, ref, workdir, options?.varFiles]);
   };
-  const { vcs, reconcile } = last.specs?.run ?? {};
-  const isOfBranch =
-    vcs === undefined || last.specs?.isPush === true || (reconcile === true && notes?.isOffBranch !== true);
+  const isOfBranch = last.specs?.run.vcs?.pullRequest === undefined && notes?.isOffBranch !== true;
   const isWhole = last.targets.length === 0 && last.options?.refreshOnly !== true;
   const matches = isSuccessfulRunPhase(findRunOutcome(await store.operations.ofRun(run)));
   if (sourceOf(last) !== sourceOf(pin) || !isOfBranch || !isWhole || !matches) return undefined;

@@ -5,6 +5,7 @@ import {
   keepAfterRun,
   keptEntryIdOf,
   listOwnVariables,
+  withoutEnded,
   type AppliedRun,
   type KeptVariable,
   type KeptVariables,
@@ -32,7 +33,10 @@ interface KeptNote {
 
 const MAX_BODY_BYTES = 1024 ** 2;
 const recordBody = z.object({ recovery: z.custom<Recovery>(isObject).optional() });
-const endBody = z.object({ entries: z.array(z.string()) });
+const endBody = z.object({
+  entries: z.array(z.string()),
+  add: z.array(z.custom<KeptVariable>(isObject)).default([]),
+});
 
 export function keptVariableRoutes(context: ServerContext): Route[] {
   const { store } = context;
@@ -56,12 +60,12 @@ export function keptVariableRoutes(context: ServerContext): Route[] {
     ),
     route('POST', 'kept/end', async ({ workspace, caller, request }) => {
       requirePurpose(caller, 'bridge');
-      const { entries } = await readJsonBody(request, { schema: endBody, maxBytes: MAX_BODY_BYTES });
+      const { entries, add } = await readJsonBody(request, { schema: endBody, maxBytes: MAX_BODY_BYTES });
       const stays = (entry: KeptVariable): boolean => !entries.includes(keptEntryIdOf(entry));
-      await store.notes.update<KeptNote>(
-        workspace,
-        'kept',
-        (note) => note && { ...note, variables: note.variables.filter(stays) },
+      await store.notes.update<KeptNote>(workspace, 'kept', (note, { lastApply }) =>
+        note === undefined && add.length === 0
+          ? undefined
+          : { ...(note ?? { lastApply }), variables: [...(note?.variables ?? []).filter(stays), ...add] },
       );
       return jsonResponse(await readKept(store, workspace));
     }),
@@ -72,7 +76,7 @@ async function readKept({ notes, slots }: StateStore, workspace: string): Promis
   // The note is written before the slot is released, so it is read after the slot.
   const row = await slots.slot(workspace);
   const note = await notes.read<KeptNote>(workspace, 'kept');
-  return { variables: note?.variables ?? [], unrecorded: findUnrecorded(note, row) };
+  return { variables: withoutEnded(note?.variables ?? []), unrecorded: findUnrecorded(note, row) };
 }
 
 const holds = ({ held }: WorkspaceRow, run: string | undefined): boolean =>
