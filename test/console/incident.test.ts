@@ -217,7 +217,9 @@ it('continues a running switchover as an emergency, after a decision on the acti
     type: 'HTTP',
     http: { method: 'POST', url: `${recorder.url}/${name}${query}` },
   });
-  await stack.simplePlan('onward', [post('fence'), post('drain', '?held'), post('route')]);
+  // The age of a kept check is part of admission's warnings, and changes while the dialog is open.
+  const check = { name: 'check', type: 'HTTP', http: { url: `${recorder.url}/check` } };
+  await stack.simplePlan('onward', [check, post('fence'), post('drain', '?held'), post('route')]);
   const page = await open(pathOf(await stack.execute('onward')));
   await see(page, 'drain', '.timeline .running');
   await button(page, 'Continue as an emergency').click();
@@ -226,6 +228,7 @@ it('continues a running switchover as an emergency, after a decision on the acti
   await see(page, /Kept.*fence[^]*Runs.*route[^]*Skips.*drain/s, 'dialog');
   await page.getByLabel('Reason').fill('site A is lost');
   await saveScreenshots(page, 'continue');
+  await page.waitForTimeout(2000);
   await confirmButton(page).click();
   await seePhase(page, 'Succeeded');
   await see(page, 'Emergency', '.page-title .tag');

@@ -13,7 +13,7 @@ import type { Attacker } from '../support/attacker.js';
 import { droverIn } from '../support/drover-in.js';
 import { servers } from '../support/servers.js';
 import { sealRun, stackKeyringFile } from '../support/seals.js';
-import { actionAt, condition, http, openStack } from '../support/stack.js';
+import { actionAt, condition, http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
@@ -154,7 +154,7 @@ it('stalls a run whose key was removed, reports why, and resumes when the key is
   expect(condition(ended, 'Progressing')?.reason).not.toBe('SealKeyUnknown');
 });
 
-it('ends a run whose key is gone with the command that its status names', async () => {
+it('ends a run whose key is gone with the command that its status names', { timeout: 400_000 }, async () => {
   const execution = await startHeldRun('leaked');
   const next = nextKey();
   const { [keyIdOf(execution)]: _, ...rest } = { ...(await read()), ...next };
@@ -167,7 +167,12 @@ it('ends a run whose key is gone with the command that its status names', async 
   );
   const [, command] = /"drover (cancel .*)"/.exec(condition(shown, 'Progressing').message);
   expect(await droverIn(servers.dataDir, ...command.split(' '), '--yes')).toMatchObject({ code: 0 });
-  await stack.ended(execution);
+  // Its stage first gets two minutes to cancel itself.
+  await poll(
+    () => stack.get(execution),
+    ({ status }) => status.phase === 'Failed',
+    300_000,
+  );
   expect((await stack.ended(await stack.execute('leaked'))).status.phase).toBe('Succeeded');
 });
 

@@ -120,7 +120,12 @@ describe.concurrent('kept variables [T14.5]', () => {
       kind: 'ConfigMap',
       metadata: { name, namespace: stack.namespace },
     });
-    const check = { name: 'check', type: 'Wait', timeout: '2s', wait: { for: flag, condition: 'true' } };
+    const check = {
+      name: 'check',
+      type: 'Wait',
+      timeout: '2s',
+      wait: { for: flag, condition: 'object.kind == "ConfigMap"' },
+    };
     const first = await dr.succeeded(await dr.start([failover(site), check], {}, { onFailure: 'Rollback' }));
     await stack.kube.delete(flag);
     const second = await stack.ended(await stack.execute(first.spec.planRef, { rerun: 'Allowed' }));

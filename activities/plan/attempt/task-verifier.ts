@@ -3,6 +3,7 @@
  * (docs/operate/security.md#seals).
  */
 import { activityInfo } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
 import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
 import type { ActionAddress, ActionBody } from '../../../api/plan/snapshot/run.js';
 import type { Sealer } from '../../../api/core/seal.js';
@@ -11,7 +12,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { adoptionKey, verifyAdoption } from '../../../workflows/plan/seals/adoption.js';
 import type { Adoption } from '../../../workflows/plan/seals/adoption.js';
-import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import { SETTLEMENT_SUFFIX, type RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionOutcome, ActionTask, ClusterTarget } from '../../../workflows/plan/contract/tasks.js';
 import {
   verifyTaskMatchesAction,
@@ -95,7 +96,11 @@ export function retryVerificationLater({
   message,
 }: SealNotYetVerified): ReturnType<typeof createRetryFailure> {
   const { first, later, firstTries } = RETRY_DELAY_MS;
-  return createRetryFailure(reason, message, activityInfo().attempt <= firstTries ? first : later);
+  const { attempt, workflowExecution } = activityInfo();
+  // Terminating is the way out for a run whose key is gone. Its interrupted actions then stay in doubt.
+  if (attempt > firstTries && workflowExecution?.workflowId.endsWith(SETTLEMENT_SUFFIX) === true)
+    return ApplicationFailure.nonRetryable(message, reason);
+  return createRetryFailure(reason, message, attempt <= firstTries ? first : later);
 }
 
 /** @param options.acceptUnsealedUntil until this time, unsealed runs may continue even if they were not adopted */

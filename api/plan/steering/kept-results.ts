@@ -9,6 +9,9 @@ const MAX_LISTED = 10;
 const formatAge = (time: string, now: number): string =>
   `${formatDuration(Math.floor((now - Date.parse(time)) / 1000) * 1000)} ago`;
 
+/** For comparing two texts that were made at different times. */
+export const withoutAges = (text: string): string => text.replaceAll(/\b\d[\dhms]* ago\b/g, '');
+
 /** Lists successful actions with the age of their results, oldest first. Undefined if there are none. */
 export function describeResultAges(
   actions: readonly Pick<ActionStatus, 'name' | 'phase' | 'completionTime'>[],

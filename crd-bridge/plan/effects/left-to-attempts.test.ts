@@ -25,6 +25,12 @@ it.each([
   ['has sent it and has started a workload', [fence(), start], fence(), 'LeftToAttempt'],
   ['has written no object', [fence()], fence(), 'Pending'],
   ['did not send it', [fence('unfence', { phase: 'Skipped' }), start], fence(), 'Pending'],
+  [
+    'may have sent it unobserved',
+    [fence('unfence', { phase: 'Skipped', effect: 'Unknown', unobserved: true }), start],
+    fence(),
+    'Pending',
+  ],
   ['had another rollback', [fence('other'), start], fence(), 'Pending'],
   ['has outputs of its own for it', [ownLease, start], ownLease, 'Pending'],
   ['has written the same', [start], start, 'LeftToAttempt'],

@@ -27,6 +27,7 @@ import {
   runsWholePlan,
 } from './attempts.js';
 import { readSnapshot, toComparedRun, type EffectDeps } from './load.js';
+import { isUnobserved } from '../../../api/plan/undo/action-effect.js';
 import { MAX_ATTEMPTS } from '../../../api/plan/schema/attempts.js';
 import { listActionStatuses, mapStageActions } from '../../../api/plan/status-actions.js';
 import { LEFT_TO_ATTEMPT, positionOf } from '../../../api/plan/undo/undo.js';
@@ -75,7 +76,10 @@ function describeUndos(run: DRPlanExecution, snapshot: Snapshot, isNewer: boolea
     const targets = writes
       .filter((write) => write.position === position && write.isUndo === isCustom)
       .map(({ target, fields, body }) => ({ name: action.name, target, fields, body }));
-    const { phase, outputs } = statuses.get(position) ?? {};
+    const status = statuses.get(position);
+    // The revert of a lost run leaves out what it may have done unobserved.
+    if (status !== undefined && isUnobserved(status)) continue;
+    const { phase, outputs } = status ?? {};
     // Only the run that has created an object deletes it.
     const isShared = phase === 'Succeeded' && !(isNewer && (outputs?.created ?? []).length > 0);
     try {

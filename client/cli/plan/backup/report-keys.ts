@@ -33,14 +33,19 @@ export async function restoreReportKeys(
   return notes;
 }
 
-export async function restoreKeyObject(kube: KubeClient, object: KubeObject): Promise<string> {
+/** @param options.signs whether the given signing key replaces this installation's, which may have been revoked since */
+export async function restoreKeyObject(
+  kube: KubeClient,
+  object: KubeObject,
+  { signs = false } = {},
+): Promise<string> {
   try {
     await kube.create(object);
     return 'restored';
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
   }
-  if (object.kind === 'Secret') return 'kept the existing';
+  if (object.kind === 'Secret' && !signs) return 'kept the existing';
   await kube.patch(keyOf(object), { data: object['data'] }, { kind: 'merge' });
   return 'added to';
 }

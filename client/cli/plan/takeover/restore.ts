@@ -173,6 +173,7 @@ async function restoreKeys(
     restoreKeyObject(
       cluster.kube,
       stripServerFields({ ...object, metadata: { ...object.metadata, namespace } }),
+      { signs: true },
     ),
   );
 }

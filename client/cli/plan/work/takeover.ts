@@ -24,6 +24,7 @@ import { runsControlPlane } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
+import { warnOfRemovedKeys } from '../takeover/removed-keys.js';
 import { assertKeysCompatible, locateKeyring } from '../backup/keyring.js';
 import { createThrottledProgress } from '../backup/progress.js';
 import { assertBridgeSeesClaim, awaitCurrentReport } from '../takeover/bridge-checks.js';
@@ -250,6 +251,7 @@ async function confirmTakeover(session: Session, source: string): Promise<Survey
       ],
       warnings: [
         ...(undeletable === undefined ? [] : [undeletable]),
+        ...(session.state.site.claim === undefined ? [] : await warnOfRemovedKeys(session, found)),
         ...listTakeoverWarnings(found, target, {
           now,
           isWhole,

@@ -1,4 +1,5 @@
 /** The only writes of the console: operations that the object's current view offers (O10.10). */
+import { withoutAges } from '../../../../api/plan/steering/kept-results.js';
 import type { ObjectAddress } from '../../../../api/core/console-path.js';
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import type { ViewWrite } from '../../../../api/core/view/model.js';
@@ -28,7 +29,8 @@ export async function performOperation(user: UserContext, exchange: Exchange): P
   }
   return withCreation(user, resolved, write, async ({ created, post, warnings }) => {
     // A preview changes nothing, and the dialog shows the same warnings for the operation itself.
-    if (request.isPreview !== true && warnings.length > 0 && warnings.join('\n') !== request.acceptedWarning)
+    const isAccepted = withoutAges(warnings.join('\n')) === withoutAges(request.acceptedWarning ?? '');
+    if (request.isPreview !== true && warnings.length > 0 && !isAccepted)
       throw new HttpError(409, 'WarningNotAccepted', warnings.join('\n'));
     await sendOnce(user, post);
     return { created };
