@@ -139,7 +139,11 @@ it('fails over an application that is deleted while its primary is lost [P12.6]'
   await cli(app, 'failover', '--from', 'east', '--yes');
   await app.waitForWriteOn('west');
   await env.reset();
-  await poll(() => app.get(), (control) => control === undefined, env.timeoutMs);
+  await poll(
+    () => app.get(),
+    (control) => control === undefined,
+    env.timeoutMs,
+  );
   expect(await app.decisions()).toEqual(['west']);
   const [image = ''] = (await env.west.images()).filter((one) => one.includes(`${app.namespace}.`));
   const [first] = await env.east.written(image);
@@ -153,13 +157,19 @@ it('names a claim that never synced, and goes on once it is deleted [P27.6]', LO
   const { data } = await env.hub.get(source);
   const [claim] = parseAllDocuments(data.manifests).map((one) => one.toJS());
   const extra = { ...claim, metadata: { ...claim.metadata, name: 'extra' } };
-  await env.hub.patch(source, { data: { manifests: `${data.manifests}\n---\n${JSON.stringify(extra)}` } }, { kind: 'merge' });
+  await env.hub.patch(
+    source,
+    { data: { manifests: `${data.manifests}\n---\n${JSON.stringify(extra)}` } },
+    { kind: 'merge' },
+  );
   await app.until(({ status }) => status?.resourceConditions?.resourceMeta?.protectedpvcs?.includes('extra'));
   await cli(app, 'failover', 'app', 'west', '--accept-loss', '--yes');
-  await app.until((now) => findRamenCondition(now, 'Progressing')?.message.includes('If a claim never synced'));
+  await app.until((now) =>
+    findRamenCondition(now, 'Progressing')?.message.includes('If a claim never synced'),
+  );
   await env.west.kube.delete({ ...SIM_KINDS.claim, namespace: app.namespace, name: 'extra' });
   await app.waitForWriteOn('west');
   await env.reset();
-  await app.until(isDrpcIdle);
+  expect(primaryClusterOf(await app.until(isDrpcIdle))).toBe('west');
   await app.remove();
 });

@@ -58,7 +58,12 @@ it('promotes no test by accident, from Git or from a plan [P8.2] [P15.5]', { tim
   const app = await new TestApplication(env, 'kept').deploy();
   const { namespace } = app;
   const { apiVersion, kind, spec } = await app.get();
-  const declared = { drPolicyRef: spec.drPolicyRef, placementRef: spec.placementRef, pvcSelector: spec.pvcSelector, dryRun: false };
+  const declared = {
+    drPolicyRef: spec.drPolicyRef,
+    placementRef: spec.placementRef,
+    pvcSelector: spec.pvcSelector,
+    dryRun: false,
+  };
   const sync = () =>
     env.hub.patch(
       app.key,
@@ -69,7 +74,9 @@ it('promotes no test by accident, from Git or from a plan [P8.2] [P15.5]', { tim
   await app.test('west');
   await expect(sync()).rejects.toThrow('argocd declares no spec.action');
 
-  await stack.simplePlan('real', [{ name: 'move', type: 'Failover', placement: { name: 'app', namespace, cluster: 'west' } }]);
+  await stack.simplePlan('real', [
+    { name: 'move', type: 'Failover', placement: { name: 'app', namespace, cluster: 'west' } },
+  ]);
   const run = await stack.execute('real');
   await stack.until(run, (now) => JSON.stringify(now.status ?? {}).includes('waits until the test ends'));
   expect((await app.get()).spec.dryRun).toBe(true);

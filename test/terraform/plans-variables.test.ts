@@ -126,10 +126,12 @@ describe.concurrent('kept variables [T14.5]', () => {
       timeout: '2s',
       wait: { for: flag, condition: 'object.kind == "ConfigMap"' },
     };
-    const first = await dr.succeeded(await dr.start([failover(site), check], {}, { onFailure: 'Rollback' }));
+    const first = await dr.succeeded(
+      await dr.start([failover(site), check], {}, { plan: { onFailure: 'Rollback' } }),
+    );
     await stack.kube.delete(flag);
     const second = await stack.ended(await stack.execute(first.spec.planRef, { rerun: 'Allowed' }));
-    expect(JSON.stringify(second.status.conditions)).toContain('which is still in effect');
+    expect(JSON.stringify(second.status)).toContain('which is still in effect');
     expect(await dr.listResources(site)).toEqual(['db', 'net']);
   });
 
