@@ -1,8 +1,8 @@
 /** Moves to a copy that is incomplete, old or empty, as a user sees them (P29). */
 import { afterEach, beforeAll, expect, it } from 'vitest';
-import { parseAllDocuments } from 'yaml';
 import { findRamenCondition, isDrpcIdle, primaryClusterOf } from '../../api/placement/control.js';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
+import { sampleApplication } from '../../local/placement/sample.js';
 import { droverIn } from '../support/drover-in.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
@@ -154,14 +154,9 @@ it('names a claim that never synced, and goes on once it is deleted [P27.6]', LO
   const app = await new TestApplication(env, 'added').deploy();
   await cutStorageLink();
   const source = { ...SIM_KINDS.configMap, namespace: app.namespace, name: 'app' };
-  const { data } = await env.hub.get(source);
-  const [claim] = parseAllDocuments(data.manifests).map((one) => one.toJS());
-  const extra = { ...claim, metadata: { ...claim.metadata, name: 'extra' } };
-  await env.hub.patch(
-    source,
-    { data: { manifests: `${data.manifests}\n---\n${JSON.stringify(extra)}` } },
-    { kind: 'merge' },
-  );
+  const { data } = sampleApplication(app.namespace) as { data: { manifests: string } };
+  const extra = data.manifests.split('\n')[0]!.replace('"name":"data"', '"name":"extra"');
+  await env.hub.patch(source, { data: { manifests: `${data.manifests}\n---\n${extra}` } }, { kind: 'merge' });
   await app.until(({ status }) => status?.resourceConditions?.resourceMeta?.protectedpvcs?.includes('extra'));
   await cli(app, 'failover', 'app', 'west', '--accept-loss', '--yes');
   await app.until((now) =>

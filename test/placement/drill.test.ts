@@ -57,7 +57,7 @@ it(
 it('promotes no test by accident, from Git or from a plan [P8.2] [P15.5]', { timeout: 600_000 }, async () => {
   const app = await new TestApplication(env, 'kept').deploy();
   const { namespace } = app;
-  const { apiVersion, kind, spec } = await app.get();
+  const { apiVersion, kind, spec } = (await app.get())!;
   const declared = {
     drPolicyRef: spec.drPolicyRef,
     placementRef: spec.placementRef,

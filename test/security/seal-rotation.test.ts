@@ -165,7 +165,7 @@ it('ends a run whose key is gone with the command that its status names', { time
     execution,
     (now) => condition(now, 'Progressing')?.reason === 'SealKeyUnknown',
   );
-  const [, command] = /"drover (cancel .*)"/.exec(condition(shown, 'Progressing').message);
+  const [, command = ''] = /"drover (cancel .*)"/.exec(condition(shown, 'Progressing').message) ?? [];
   expect(await droverIn(servers.dataDir, ...command.split(' '), '--yes')).toMatchObject({ code: 0 });
   // Its stage first gets two minutes to cancel itself.
   await poll(

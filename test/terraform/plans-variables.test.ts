@@ -147,7 +147,7 @@ describe.concurrent('kept variables [T14.5]', () => {
       {
         status: {
           keptVariables: status.keptVariables,
-          stateVersion: { ...stateVersion, turn: stateVersion.turn + 1 },
+          stateVersion: { ...stateVersion, turn: 99 },
         },
       },
       { kind: 'merge', subresource: 'status' },

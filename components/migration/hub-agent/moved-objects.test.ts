@@ -15,6 +15,6 @@ it("drops the keys by which the target's GitOps tool would prune the copy [M3.3]
     cluster: { metadata, spec: {} },
     addonConfig: { metadata, spec: {} },
   });
-  for (const { metadata: copied } of [cluster, addonConfig])
+  for (const { metadata: copied } of [cluster, addonConfig!])
     expect([copied.labels, copied.annotations]).toEqual([{ env: 'prod' }, { team: 'radio' }]);
 });

@@ -10,10 +10,10 @@ it.each([
     { status: 'False', reason: 'WorkNotUndone', message: expect.stringContaining('never seen to end') },
   ],
 ])('reports the revert of a command that failed with %j as %j [S11.5]', async (result, expected) => {
-  const { add, deps } = createHistory();
+  const history = createHistory();
   const exec = { pod: { name: 'db-0' }, command: ['promote'] };
-  add('run', [{ type: 'Exec', exec, rollback: { exec }, status: { phase: 'Failed', ...result } }]);
+  history.add('run', [{ type: 'Exec', exec, rollback: { exec }, status: { phase: 'Failed', ...result } }]);
   const run = { namespace: 'dr', name: 'undo', uid: 'undo', target: { name: 'run', uid: 'uid-run' } };
-  const end = await withWhatUndoLeaves(deps, { run, phase: 'Succeeded', message: 'reverted' });
+  const end = await withWhatUndoLeaves(history.deps, { run, phase: 'Succeeded', message: 'reverted' });
   expect(buildFullyRevertedCondition(end, [])).toMatchObject(expected);
 });

@@ -260,7 +260,7 @@ it('keeps what was written since the failover, if an abandoned cluster returns t
 });
 
 describe('a deletion', () => {
-  async function deletedInOutage(...specs) {
+  async function deletedInOutage(...specs: object[]) {
     const driver = await driverAfter(...specs);
     driver.world.clusters.east.alive = false;
     driver.world.deleting = true;
@@ -382,7 +382,8 @@ it(`never discards the only whole copy by itself, in ${HISTORIES} histories [P29
       () => {
         // At SourceStillPrimary, this would accept the loss.
         const { running } = driver.placement.state;
-        if (running?.record.copy === undefined) sendRequest(driver, { verb: 'abandon', what: pick(CLUSTERS) });
+        if (running?.record.copy === undefined)
+          sendRequest(driver, { verb: 'abandon', what: pick(CLUSTERS) });
       },
       async () => {
         const { spec } = world;

@@ -653,7 +653,9 @@ function returnsToStalePrimary({ plans, clusters }: PlacementWorld, name: ModelC
   const [{ vrg, lines }, peer] = [clusters[name], clusters[peerOf(name)]];
   const isBack = sequence === 'failover' && target === name && decision?.retained.includes(name) === true;
   const isPeerWhole = !peer.isPartial && !peer.isStale && decision?.current === peer.name;
-  return isBack && isPeerWhole && vrg?.state === 'Primary' && peer.lines.some((line) => !lines.includes(line));
+  return (
+    isBack && isPeerWhole && vrg?.state === 'Primary' && peer.lines.some((line) => !lines.includes(line))
+  );
 }
 
 /** Checks I2 and P4.4b. */
@@ -669,7 +671,8 @@ function checkPromotion(world: PlacementWorld, name: ModelClusterName, want: Vrg
   const hasDecision = world.decision.current === name || world.decision.retained.includes(name);
   if (isClearingFlag && !hasDecision)
     world.violations.push(`P4.4b: the final sync flag of ${name} is cleared after its decision was removed`);
-  if (want.replicationState === 'primary' && returnsToStalePrimary(world, name)) world.clusters[name].isStale = true;
+  if (want.replicationState === 'primary' && returnsToStalePrimary(world, name))
+    world.clusters[name].isStale = true;
   if (want.replicationState !== 'primary' || before?.replicationState === 'primary') return;
   if (plan?.sequence === 'relocate' && plan.done === undefined) {
     const old = world.clusters[peerOf(name)];

@@ -6,7 +6,7 @@ it('names the keys that the other site has revoked [S10.5]', async () => {
     'drover-seal': { kind: 'Secret', metadata: {}, data: { leaked: '', kept: '' } },
     'drover-report-keys': { kind: 'ConfigMap', metadata: {}, data: { exposed: '' } },
   };
-  const kube = { get: ({ name }) => Promise.resolve(objects[name]) };
+  const kube = { get: ({ name }: { name: keyof typeof objects }) => Promise.resolve(objects[name]) };
   const journal = {
     sealKeys: { kept: '', new: '' },
     reportKeys: [{ kind: 'ConfigMap', data: { next: '' } }],
