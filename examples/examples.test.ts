@@ -60,7 +60,9 @@ test.each(objects.filter(({ kind }) => kind in SCHEMAS))(
 );
 
 test.each(workflows)('workflow $metadata.name is Ready without a warning', (workflow) => {
-  expect(validateWorkflow(workflow)).toEqual([]);
+  // Nothing undoes a restore, and its user should know that.
+  const expected = workflow.metadata.name === 'velero-restore' ? ['WorkNotUndone', 'WorkNotUndone'] : [];
+  expect(validateWorkflow(workflow).map(({ reason }) => reason)).toEqual(expected);
 });
 
 test.each(executions)('execution $metadata.name is valid', (execution) => {

@@ -42,8 +42,8 @@ const plan = (more: string): string =>
 
 it('accepts the examples', async () => {
   const { code, out, notes } = await run(fileURLToPath(new URL('../../../../examples', import.meta.url)));
-  // The minimal example uses the installation's default ServiceAccount.
-  expect(out.filter((line) => !line.includes('NoServiceAccount'))).toEqual([]);
+  // The minimal example uses the installation's default ServiceAccount, and nothing undoes a restore.
+  expect(out.filter((line) => !/NoServiceAccount|velero.* WorkNotUndone/.test(line))).toEqual([]);
   expect(code).toBe(0);
   expect(notes.at(-1)).toMatch(/workflows, \d+ plans, \d+ executions, .*: 0 errors/);
 });
