@@ -128,7 +128,9 @@ const SKIPPED_UNDO = new Set([
 function describeExceptions(stages: readonly StageStatus[]): string {
   const reasons = listActionStatuses(stages).map(({ reason = '' }) => reason);
   if (reasons.some((reason) => SKIPPED_UNDO.has(reason))) return ', except for the actions that were skipped';
-  return reasons.includes(WORK_NOT_UNDONE) ? ', except for the work of Jobs without a rollback' : '';
+  return reasons.includes(WORK_NOT_UNDONE)
+    ? ', except for the work of Jobs and requests without a rollback'
+    : '';
 }
 
 function describeMissedPods(stages: readonly StageStatus[]): string {

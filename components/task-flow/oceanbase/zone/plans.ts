@@ -30,6 +30,9 @@ export const isOutdated = (server: Server, zone: SpecOf<typeof OBZone>): boolean
 
 export const isStarting = ({ status }: Server): boolean => (status?.status || 'new') === 'new';
 
+const isDown = ({ status }: Server): boolean =>
+  status?.status === 'recover observer' || status?.obStatus === 'INACTIVE';
+
 export async function planScaleUp(c: Context): Promise<ScaleUpPlan> {
   const stray = (await c.list(OBServer, { 'ref-obzone': c.name })).find(
     (server) => isViableServer(server) && server.metadata.labels?.['ref-uid'] !== c.object.metadata.uid,
@@ -44,8 +47,8 @@ export async function planScaleUp(c: Context): Promise<ScaleUpPlan> {
 }
 
 /**
- * Deletes all terminating or broken servers first, then those that never started, and then those with the highest
- * `deletion-priority`, newest first among equals.
+ * Deletes all terminating or broken servers first, then those that never started, those that are down, and those with the
+ * highest `deletion-priority`, newest first among equals.
  */
 export async function planScaleDown(c: Context): Promise<ScaleDownPlan> {
   const servers = await c.children(OBServer);
@@ -55,7 +58,11 @@ export async function planScaleDown(c: Context): Promise<ScaleDownPlan> {
   const remaining = servers
     .filter(isViableServer)
     .toSorted(
-      (a, b) => Number(isStarting(a)) - Number(isStarting(b)) || priority(a) - priority(b) || age(a) - age(b),
+      (a, b) =>
+        Number(isStarting(a)) - Number(isStarting(b)) ||
+        Number(isDown(a)) - Number(isDown(b)) ||
+        priority(a) - priority(b) ||
+        age(a) - age(b),
     )
     .slice(0, c.spec.topology.replica);
   return { delete: servers.filter((server) => !remaining.includes(server)).map(refOf) };

@@ -1,4 +1,6 @@
 /** The automatic undo for an object that the action created (S3.16). Every step is idempotent. */
+import { MIGRATION_NAME } from '../../../../../api/migration/names.js';
+import type { Migration } from '../../../../../api/migration/schema.js';
 import { hasContents } from '../../../../../api/plan/undo/contents.js';
 import { isConflict } from '../../../../../kube/error.js';
 import { describeKey } from '../../../../../kube/object.js';
@@ -19,6 +21,12 @@ export async function deleteCreatedObject(
   created: { key: ObjectKey; uid: string },
   context: UndoContext,
 ): Promise<UndoEffect> {
+  if (await isUnfinishedMigration(created.key, context))
+    return {
+      kind: 'skipped',
+      reason: 'LeftInUse',
+      message: `${describeKey(created.key)} was kept, because its clusters may still need "drover migration rollback" or "clean"; delete it after that`,
+    };
   if (!hasContents(created.key)) return deleteUnlessWritten(created, context);
   const { kube, signal, task, identity, action } = context.attempt;
   const current = await getObjectIfServed(kube, created.key, signal);
@@ -41,6 +49,15 @@ export async function deleteCreatedObject(
   const basis = task.contents === undefined ? 'its own labels' : "Drover's records";
   const note = `only ${basis} were checked for its contents, because ${identity} may not list ${unlisted.join(', ')}; "drover rbac" adds that permission`;
   return { ...effect, message: `${effect.message}; ${note}` };
+}
+
+/** Only the migration can finish the clusters that it has left pending, and deleting it undoes nothing. */
+async function isUnfinishedMigration(key: ObjectKey, { attempt }: UndoContext): Promise<boolean> {
+  if (key.kind !== MIGRATION_NAME.kind) return false;
+  const { status } = ((await getObjectIfServed(attempt.kube, key, attempt.signal)) ??
+    {}) as Partial<Migration>;
+  const hasOpenStage = status?.conditions?.some((one) => one.status !== 'True') === true;
+  return status?.phase === 'Failed' || (status?.phase === 'Completed' && hasOpenStage);
 }
 
 async function deleteUnlessWritten(
