@@ -78,6 +78,8 @@ export interface ResourceOptions<K extends Kind, Facts> {
     status: StatusOf<K>;
     /** Whether to skip the cleanup, for example because the owner was deleted too. */
     skip?: (c: ReadContext<K>) => Awaitable<boolean>;
+    /** Whether the children hold data that only the cleanup saves. They then stay if a user abandons the object. */
+    childrenHoldData?: boolean;
   };
   run?: RunOptions<K>;
   /**

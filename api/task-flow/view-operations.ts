@@ -50,7 +50,8 @@ const RESCUES: Record<RescueType, Pick<ViewOperation, 'id' | 'label' | 'descript
   delete: {
     id: 'abandon',
     label: 'Abandon',
-    description: 'The object is deleted without cleaning up what it manages.',
+    description:
+      'The object is deleted without its cleanup. What it owns is deleted too, unless its operator keeps that.',
     isDangerous: true,
   },
   'ignore-deletion': {

@@ -10,25 +10,30 @@ import type { FlowBridge, ServedKind } from './parts.js';
 const CHECK_TIMEOUT_MS = 5000;
 const RECHECK_MS = 5000;
 
-/** A check that fails keeps the object, and does not stop the rest of the reconcile. */
-async function isDeletionRefused(
+/** @returns the messages of the kind's `validateDelete` */
+export async function listDeletionRefusals(
   bridge: FlowBridge,
   { definition }: ServedKind,
   object: FlowObject,
-): Promise<boolean> {
+): Promise<string[]> {
   const validate = definition.admission?.validateDelete;
-  if (validate === undefined) return false;
+  if (validate === undefined) return [];
   const { name, namespace = '' } = object.metadata;
   const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
-  try {
-    const { spec } = parseFlowSpec(definition, object);
-    const reader = bridge.createReader(namespace, signal);
-    return (await validate({ ...reader, object, name, spec, signal })).length > 0;
-  } catch (error) {
-    bridge.log.warn({ object: keyOf(object), err: error }, 'validateDelete failed; the finalizer stays');
-    return true;
-  }
+  const { spec } = parseFlowSpec(definition, object);
+  const reader = bridge.createReader(namespace, signal);
+  return (await validate({ ...reader, object, name, spec, signal })).map(({ message }) => message);
 }
+
+/** A check that fails keeps the object, and does not stop the rest of the reconcile. */
+const isDeletionRefused = (bridge: FlowBridge, served: ServedKind, object: FlowObject): Promise<boolean> =>
+  listDeletionRefusals(bridge, served, object).then(
+    (refusals) => refusals.length > 0,
+    (error: unknown) => {
+      bridge.log.warn({ object: keyOf(object), err: error }, 'validateDelete failed; the finalizer stays');
+      return true;
+    },
+  );
 
 /**
  * A kind with `validateDelete` always has the finalizer, because the check can read anything, and so can begin to refuse

@@ -6,13 +6,11 @@
  * | the target's uid is recorded | a rescue without a result | the next reconcile; the rescue can no longer match a later object with that name |
  * | the hint is sent | the same | resending the hint until the rescue has a result |
  * | the workflow has confirmed the rescue | a stopped flow | the workflow, which has the result written and acts only if it is `Successful` |
- * | delete: the finalizers are removed | an abandoned object | the next reconcile, which deletes it by uid |
+ * | delete: the object is marked, or deleted | an abandoned object | the next reconcile, which deletes it by uid and removes the finalizers |
  */
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
-import { finalizerOf } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
-import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
 import { RESCUE_TYPES } from '../../api/task-flow/rescue.js';
 import type { RescueObject } from '../../api/task-flow/rescue.js';
 import { FLOW_SIGNALS } from '../../workflows/task-flow/contract.js';
@@ -20,9 +18,10 @@ import type { FlowNotice, Rescue, RescueHint } from '../../workflows/task-flow/c
 import { keyOf, refOf } from '../core/object-ref.js';
 import { getCachedObject, enqueueOn } from '../core/controller.js';
 import type { Reconciler } from '../core/controller.js';
+import { abandon } from './abandon.js';
 import { isFinishedOrAbandoned } from './entity-kind.js';
 import { checkRequestFreshness } from './freshness.js';
-import { annotationsWithout, readAndCache } from './parts.js';
+import { readAndCache } from './parts.js';
 import type { FlowBridge, ServedKind } from './parts.js';
 
 const RESEND_MS = { min: 5000, max: 600_000 };
@@ -187,7 +186,7 @@ async function processRescue(
       message: `${type} by ${requesterOf(bridge, rescue)}`,
       key: uid,
     });
-    if (type === 'delete') return { note: await abandon(bridge, served, target) };
+    if (type === 'delete') return abandon(bridge, served, target);
     await bridge.writer.metadata(served.cache, refOf(target), ({ metadata }) => ({
       annotations: { ...metadata.annotations, [flowAnnotationKey(kind, 'ignore-deletion')]: 'true' },
     }));
@@ -204,34 +203,4 @@ async function processRescue(
   if (recorded !== undefined)
     await bridge.workflows.signal(recorded.workflowId, FLOW_SIGNALS.rescue, { name, uid });
   return undefined;
-}
-
-/**
- * Deletes an object without cleanup. Needs neither Temporal nor a worker.
- * @returns a message that lists the finalizers that still block the deletion, if any
- */
-async function abandon(
-  { kube, operator, writer }: FlowBridge,
-  { cache, definition }: ServedKind,
-  target: FlowObject,
-): Promise<string | undefined> {
-  const { kind } = definition;
-  const { namespace, name, uid = '' } = target.metadata;
-  const ours = [finalizerOf(definition), protectionFinalizerOf(operator)];
-  const foreign = ({ metadata }: FlowObject): string[] =>
-    metadata.finalizers?.filter((one) => !ours.includes(one)) ?? [];
-  await writer.metadata(cache, refOf(target), (current) => ({
-    annotations: {
-      ...annotationsWithout(current, flowAnnotationKey(kind, 'ignore-deletion')),
-      [flowAnnotationKey(kind, 'abandoned')]: uid,
-    },
-    finalizers: foreign(current),
-  }));
-  await kube.delete(
-    { apiVersion: kind.apiVersion, kind: kind.kind, namespace, name },
-    { uid, propagationPolicy: 'Background' },
-  );
-  return foreign(target).length === 0
-    ? undefined
-    : `other finalizers still block the deletion: ${foreign(target).join(', ')}`;
 }

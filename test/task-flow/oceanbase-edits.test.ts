@@ -385,6 +385,55 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     );
   });
 
+  test('[F6.9] abandoning neither deletes the cluster of a protected tenant, nor the volumes of a server', async ({
+    expect,
+  }) => {
+    const space = await openSites(['db']);
+    await addTenant(space, 'shop', tenantSpec('shop', 'db'), PROTECTED);
+    const refused = await runDroverInNamespace(space, 'flow', 'abandon', 'obcluster/db', '--yes');
+    expect(refused.text).toContain('holds the data of the protected OBTenant');
+    await space.patch(OBCluster, 'db', {
+      spec: { parameters: [{ name: 'enable_sql_audit', value: 'false' }] },
+    });
+    await space.until(OBCluster, 'db', ({ status }) =>
+      JSON.stringify(status?.parameters).includes('enable_sql_audit'),
+    );
+    await kubectlSays(
+      space,
+      /enable_sql_audit, which keeps the value/,
+      'patch',
+      'obcluster/db',
+      '--type=merge',
+      '-p={"spec":{"parameters":[]}}',
+    );
+
+    const { name } = (await space.list(OBServer))[0]!.metadata;
+    await injectDatabaseFault(space, { mode: 'never-ready' });
+    await space.remove(OBServer, name);
+    expect(await runDroverInNamespace(space, 'flow', 'abandon', `observer/${name}`, '--yes')).toMatchObject({
+      code: 0,
+    });
+    await space.gone(OBServer, name);
+    const claims = (await space.list(PersistentVolumeClaim)).filter(({ metadata }) =>
+      metadata.name.startsWith(name),
+    );
+    expect(claims.map(({ metadata }) => metadata.ownerReferences ?? metadata.deletionTimestamp)).toEqual(
+      Array(3).fill(undefined),
+    );
+  });
+
+  test('[F7.29] a zone that is put back while sys leaves it stays, with its replica', async ({ expect }) => {
+    const space = await openSites(['db'], { replicas: [1, 1, 1] });
+    const held = await injectDatabaseFault(space, { mode: 'hold-after', statement: 'alter tenant' });
+    await space.patch(OBCluster, 'db', { spec: { topology: topologyOf(1, 1) } });
+    await held.hit();
+    await space.patch(OBCluster, 'db', { spec: { topology: topologyOf(1, 1, 1) } });
+    await held.clear();
+    await space.ready(OBCluster, 'db');
+    expect(await readTenantColumn(space, 'db', 'sys', 'locality')).toContain('zone3');
+    expect(await statements(space, /^delete (server|zone)/)).toEqual([]);
+  });
+
   test('[F6.2] a cluster has its finalizer before anything is protected, and names a Secret that is gone', async ({
     expect,
   }) => {
@@ -395,16 +444,16 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     expect(await space.waitForReason(OBCluster, 'db', 'SecretNotFound')).toContain('"root" is missing');
   });
 
-  test.for(['finalizer', 'abandoned'])(
+  test.for(['finalizer', 'finalizer removed by hand'])(
     '[F6.2] [F7.6] without the webhook, a protected tenant keeps its data: %s',
     async (how, { expect }) => {
       const space = await openSites(['db'], { labels: { [LABELS.admission]: 'disabled' } });
       await addTenant(space, 'shop', tenantSpec('shop', 'db'), PROTECTED);
       await space.until(OBCluster, 'db', ({ metadata }) => metadata.finalizers?.length === 1);
       const [server] = await space.list(OBServer);
-      if (how === 'abandoned') await space.rescue('delete', OBCluster, 'db');
-      else await space.remove(OBCluster, 'db');
-      const [kind, name] = how === 'abandoned' ? [OBZone, 'db-1-zone1'] : [OBCluster, 'db'];
+      await space.remove(OBCluster, 'db');
+      if (how !== 'finalizer') await space.patch(OBCluster, 'db', { metadata: { finalizers: null } });
+      const [kind, name] = how === 'finalizer' ? [OBCluster, 'db'] : [OBZone, 'db-1-zone1'];
       expect(await space.waitForReason(kind, name, 'Protected')).toContain('"shop"');
       expect(await readTenantColumn(space, 'db', 'shop', 'status')).toBe('NORMAL');
       expect(await space.list(PersistentVolumeClaim)).toHaveLength(3);

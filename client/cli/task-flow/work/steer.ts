@@ -73,6 +73,9 @@ export async function runFlowVerb(
           ['object', target],
           ['namespace', namespace],
         ],
+        warnings: [
+          'Kubernetes deletes the objects that it owns, also their volumes, unless its operator keeps them',
+        ],
       },
       flags.yes === true,
     );

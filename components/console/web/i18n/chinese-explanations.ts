@@ -184,7 +184,9 @@ export const CHINESE_EXPLANATIONS: Readonly<Record<string, string>> = {
   'The current task is interrupted.': '当前任务被中断。',
   'Unless the flow handles that itself, it waits for a retry, skip or reset.':
     '除非流程自行处理，否则它将等待重试、跳过或重置。',
-  'The object is deleted without cleaning up what it manages.': '删除对象，但不清理它所管理的资源。',
+  'The object is deleted without its cleanup.': '删除对象，不执行它的清理流程。',
+  'What it owns is deleted too, unless its operator keeps that.':
+    '它拥有的资源也会被删除，除非其 Operator 保留它们。',
   'The object cannot be deleted until its annotation ignore-deletion is removed.':
     '移除注解 ignore-deletion 之前，该对象不能被删除。',
   'Reset only if the standby is definitely down, or there may be two primaries.':

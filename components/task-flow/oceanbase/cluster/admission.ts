@@ -1,7 +1,7 @@
 /** Validation for OBCluster (F7.2). */
-import type { ObjectOf, Resource, SpecOf, Violation } from 'drover/operator';
+import type { AdmissionContext, ObjectOf, Resource, SpecOf, Violation } from 'drover/operator';
 import { getOceanbaseAnnotation } from '../relations.js';
-import { VOLUMES, type OBCluster } from '../kinds/cluster.js';
+import { OBCluster, VOLUMES } from '../kinds/cluster.js';
 import { GIB, quantityToNumber } from '../kinds/shared.js';
 import { requireDistinct, violationUnless, rejectUnsupported } from '../rules.js';
 import { findUnknownVariables } from '../server/pod-fields.js';
@@ -116,7 +116,28 @@ export const validateChange = (
   ),
 ];
 
-export const warn = ({ spec }: { spec: Spec }): Violation[] => [
+/** A parameter's earlier value is not recorded, so it cannot be put back. */
+async function warnOfRemovedParameters({
+  spec,
+  name,
+  get,
+}: AdmissionContext<typeof OBCluster>): Promise<Violation[]> {
+  const before = (await get(OBCluster, name))?.spec.parameters ?? [];
+  return before.flatMap((old) =>
+    violationUnless(
+      spec.parameters?.some((one) => one.name === old.name) === true,
+      'spec.parameters',
+      `no longer has ${old.name}, which keeps the value "${old.value}" in the database; to change that, list it with the value that you want`,
+    ),
+  );
+}
+
+export const warn = async (c: AdmissionContext<typeof OBCluster>): Promise<Violation[]> => [
+  ...warnAboutSpec(c.spec),
+  ...(await warnOfRemovedParameters(c)),
+];
+
+const warnAboutSpec = (spec: Spec): Violation[] => [
   ...violationUnless(
     spec.clusterId > 0,
     'spec.clusterId',

@@ -123,11 +123,18 @@ export const waitZonesRunning = wait('wait obzone running', {
   },
 });
 
+/** Moving `sys` takes long enough for a user to put a zone back into the spec. */
+async function listStillLeaving(c: Context, planned: readonly Ref[]): Promise<Ref[]> {
+  const { pairs } = await differences(c);
+  return planned.filter(({ uid }) => !pairs.some(({ zone }) => zone.metadata.uid === uid));
+}
+
 export const modifySysReplicas = task<{ delete: Ref[] }>('modify sys tenant replica', {
   ...MOVES_DATA,
   async run(c) {
+    const leaving = await listStillLeaving(c, c.plan.delete);
     const zones = (await remainingZones(c)).filter(
-      ({ metadata }) => !c.plan.delete.some(({ uid }) => uid === metadata.uid),
+      ({ metadata }) => !leaving.some(({ uid }) => uid === metadata.uid),
     );
     return placeSysReplicas(
       c,
@@ -139,6 +146,8 @@ export const modifySysReplicas = task<{ delete: Ref[] }>('modify sys tenant repl
 
 export const deleteZones = task<{ delete: Ref[] }>('delete obzone', {
   async run(c) {
+    if ((await listStillLeaving(c, c.plan.delete)).length < c.plan.delete.length)
+      throw failed('SpecChanged', 'a zone is in the spec again; the retry gives it back its replica of sys');
     for (const zone of c.plan.delete) await c.remove(OBZone, zone);
   },
 });

@@ -98,5 +98,5 @@ export const server = defineResource(OBServer, {
       tasks: [t.deleteInCluster, t.waitDeletedInCluster, t.cleanUp],
     }),
   ],
-  deletion: { finalizer: FINALIZERS.server, status: 'deleting', skip: isClusterGone },
+  deletion: { finalizer: FINALIZERS.server, status: 'deleting', skip: isClusterGone, childrenHoldData: true },
 });

@@ -25,10 +25,11 @@ it('[F7.22] expands the five variables, keeps other references and omits empty f
   });
 });
 
-it('[F7.22] admission warns about a variable that would make the Pod invalid', () => {
+it('[F7.22] admission warns about a variable that would make the Pod invalid', async () => {
   const observer = { podFields: { hostName: variable('name'), subdomain: variable('obzone-name') } };
   const spec = { clusterId: 1, observer, topology: [{}, { observer }] };
-  expect(warn({ spec } as never).map(({ path }) => path)).toEqual([
+  const warnings = await warn({ spec, get: () => Promise.resolve(undefined) } as never);
+  expect(warnings.map(({ path }) => path)).toEqual([
     'spec.observer.podFields.hostName',
     'spec.topology[1].observer.podFields.hostName',
   ]);
