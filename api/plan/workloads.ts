@@ -46,6 +46,7 @@ export interface Workload {
   spec?: WithTemplate & {
     replicas?: number;
     suspend?: boolean;
+    startingDeadlineSeconds?: number;
     selector?: { matchLabels?: Record<string, string> };
     jobTemplate?: { spec?: WithTemplate };
     volumeClaimTemplates?: { metadata?: { name?: string } }[];

@@ -1,6 +1,8 @@
 /** `init --from-namespace` and `join` on real clusters, and the runs of what they generate. */
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { appendFile, readdir, readFile, writeFile } from 'node:fs/promises';
+import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { loadKubeConfig } from '../../kube/config.js';
@@ -70,6 +72,18 @@ async function succeed(...args: string[]): Promise<string> {
   return out + err;
 }
 
+/** The test's workers are not in a pod, so a cluster needs a second address to stand for its load balancer. */
+async function serveOutsideAddress({ server }: KubeClient): Promise<string> {
+  const { hostname, port } = new URL(server);
+  const balancer = createServer((client) => {
+    const upstream = connect(Number(port), hostname);
+    client.on('error', () => upstream.destroy()).pipe(upstream);
+    upstream.on('error', () => client.destroy()).pipe(client);
+  }).unref();
+  await once(balancer.listen(0, hostname), 'listening');
+  return `https://${hostname}:${(balancer.address() as AddressInfo).port}`;
+}
+
 /** The plans' namespace has only the permissions that the generated files grant. */
 async function deploy(list = listWeb, standby = 'site-b') {
   const stack = await openStack('plans', { rbac: 'none' });
@@ -105,8 +119,10 @@ async function deploy(list = listWeb, standby = 'site-b') {
     readStates: () => Promise.all(clusters.map((kube) => readState(kube, app))),
     protect: async (...flags: string[]) => {
       const shown = [await succeed(...init, ...flags)];
-      for (const site of ['site-a', standby].filter((name) => name !== 'drover'))
-        shown.push(await succeed(...joinSite(site), ...flags));
+      for (const site of ['site-a', standby]) {
+        const server = site === 'drover' ? ['--server', await serveOutsideAddress(stack.kube)] : [];
+        shown.push(await succeed(...joinSite(site), ...flags, ...server));
+      }
       await succeed('kubectl', 'apply', '--validate=strict', '-f', dir);
       return shown.join('');
     },
@@ -181,8 +197,10 @@ describe.concurrent('generated plans', () => {
   it("work if the standby is Drover's own cluster, and stop nothing at the live site [O12.15]", async ({
     expect,
   }) => {
-    const { stack, app, away, home, protect, run, readStates } = await deploy(listWeb, 'drover');
+    const { stack, app, dir, away, home, protect, run, readStates } = await deploy(listWeb, 'drover');
     await protect();
+    // A step without a target would act on the other site after a takeover.
+    expect(await readAll(dir)).toContain('to: { kubeconfigSecretRef: { name: drover } }');
     expect((await checkNow(stack, away)).ready.reason).toBe('ChecksPassed');
     const web = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'web' };
     await sites.a.patch(web, { spec: { replicas: 5 } }, { kind: 'merge' });
@@ -213,6 +231,51 @@ describe.concurrent('generated plans', () => {
       `belongs to namespace ${app}`,
     );
     expect(await readAll(dir)).toBe(before);
+  });
+
+  it('revert past a workload that a later release has removed [O12.15] [S8.13]', async ({ expect }) => {
+    const { stack, app, away, protect, run, readStates } = await deploy((namespace, isLive) => [
+      ...listWeb(namespace, isLive),
+      workload('Deployment', namespace, 'api', Number(isLive)),
+    ]);
+    await protect();
+    const moved = await run(away);
+    for (const kube of [sites.a, sites.b])
+      await kube.delete({ apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'api' });
+    const reverted = await stack.ended(await stack.revert(moved));
+    expect(await readStates()).toEqual([{ web: 2 }, { web: 0 }]);
+    expect(condition(reverted, 'FullyReverted').status).toBe('False');
+  });
+
+  it('keep the claims of a StatefulSet in an Emergency run and in its revert [O12.15] [S8.16]', async ({
+    expect,
+  }) => {
+    const { stack, app, init, away, protect, run, readStates } = await deploy(listShop);
+    await protect();
+    const db = { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace: app, name: 'db' };
+    const spec = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
+    await sites.a.patch(db, { spec }, { kind: 'merge' });
+    const moved = await run(away, { runMode: 'Emergency' });
+    expect(await readStates()).toEqual([{ ...STOPPED, db: 1 }, RUNNING]);
+    expect(JSON.stringify(moved.status)).toContain('WouldDeleteClaims');
+
+    await sites.b.patch(db, { spec }, { kind: 'merge' });
+    await sites.a.patch(
+      { ...db, kind: 'Deployment', name: 'web' },
+      { spec: { replicas: 3 } },
+      { kind: 'merge' },
+    );
+    expect((await stack.ended(await stack.revert(moved))).status.message).toContain(
+      'would delete its claims',
+    );
+    expect((await readStates())[1]).toMatchObject({ db: 1 });
+
+    for (const [kind, name] of [
+      ['StatefulSet', 'db'],
+      ['Deployment', 'web'],
+    ])
+      await sites.b.patch({ ...db, kind, name }, { spec: { replicas: 0 } }, { kind: 'merge' });
+    expect((await sites.cli(...init)).err).toContain('a run has suspended CronJob/report');
   });
 
   it.for([
@@ -246,6 +309,8 @@ describe.concurrent('generated plans', () => {
     await sites.a.patch({ ...key, kind: 'StatefulSet', name: 'db' }, { spec }, { kind: 'merge' });
     expect((await stack.ended(await stack.execute(away))).status.message).toContain('stop-keeps-claims');
     expect(await readStates()).toEqual([RUNNING, STOPPED]);
+    spec.persistentVolumeClaimRetentionPolicy.whenScaled = 'Retain';
+    await sites.a.patch({ ...key, kind: 'StatefulSet', name: 'db' }, { spec }, { kind: 'merge' });
     for (const kube of [sites.a, sites.b]) await kube.delete({ ...key, kind: 'Deployment', name: 'web' });
     expect((await checkNow(stack, away)).checks.EmergencyReady).toMatch(/^False: .*start-deployments.*\/web/);
     await sites.b.delete({ apiVersion: 'batch/v1', kind: 'CronJob', namespace: app, name: 'report' });
@@ -284,7 +349,7 @@ describe.concurrent('generated plans', () => {
   }) => {
     const group = 'kustomize.toolkit.fluxcd.io';
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
-    const { app, away, home, protect, run } = await deploy(() => []);
+    const { stack, app, away, home, protect, run, readStates } = await deploy(() => []);
     const flux = { apiVersion: `${group}/v1`, kind: 'Kustomization', namespace: app, name: 'shop' };
     for (const kube of [sites.a, sites.b]) {
       await kube.create({
@@ -328,8 +393,11 @@ describe.concurrent('generated plans', () => {
         ),
       );
     expect(await protect()).toMatch(/leaves Kustomization \S+ suspended on site-b/);
-    await run(away);
+    const moved = await run(away);
     expect(await readSuspended()).toEqual([true, true]);
+    await sites.b.patch(flux, { spec: { suspend: false } }, { kind: 'merge' });
+    expect((await stack.ended(await stack.revert(moved))).status.message).toContain('still-suspended');
+    expect(await readStates()).toEqual([{ web: 0 }, { web: 2 }]);
     await run(home);
     expect(await readSuspended()).toEqual([false, true]);
   });
@@ -386,7 +454,6 @@ describe.concurrent('join', () => {
     await succeed(...init);
     await succeed(...joinSite('site-a'));
     expect(await refuse('site-b', 'site-a')).toContain('already joined as "site-a"');
-    expect(await refuse('site-b', 'drover')).toContain("Drover's own cluster");
     expect(await refuse('site-c', 'site-b')).toContain('the plans have these: site-a, site-b');
     await stack.apply('{ apiVersion: v1, kind: Secret, metadata: { name: site-b } }');
     expect(await refuse('site-b', 'site-b')).toContain('has not created it');

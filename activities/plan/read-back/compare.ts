@@ -139,7 +139,8 @@ function compareChanged(
   if ((live === undefined || isOther) && (prior.selectedBy !== undefined || prior.key.kind === 'Pod'))
     return IGNORED;
   if (live === undefined || isTerminating(live))
-    return isPositive(scaled?.requested)
+    // With allowEmpty, the author expects that a release may remove the workload.
+    return isPositive(scaled?.requested) && write.action.resource?.allowEmpty !== true
       ? { result: 'Undone', detail: 'it was started, and is gone', endsRecovery: true }
       : { result: 'Changed', detail: 'it is gone' };
   if (isPositive(scaled?.requested) && scaled?.found === 0) return stopped(live);

@@ -58,6 +58,12 @@ const resourceActionSchema = z
       .boolean()
       .optional()
       .describe('With subresource scale: a workload that has replicas keeps their number (default false).'),
+    keepClaims: z
+      .boolean()
+      .optional()
+      .describe(
+        'With subresource scale: the action and its undo fail rather than scale down a StatefulSet that has whenScaled: Delete (default false).',
+      ),
     onConflict: z
       .enum(['Fail', 'Overwrite', 'Skip'])
       .optional()
@@ -108,7 +114,7 @@ export const kubernetesResource = {
   undoesPatchWith: ['selector', 'subresource', 'onConflict'],
   revision2Fields: ['selector', 'subresource', 'onConflict'],
   revision3Fields: ['gracePeriodSeconds'],
-  revision4Fields: ['onlyIfStopped'],
+  revision4Fields: ['onlyIfStopped', 'keepClaims'],
   resultVariables: () => ['object', 'objects'],
   summary: summarizeResource,
   creates: true,
@@ -146,9 +152,11 @@ function checkResource(resource: KubernetesResourceAction, step: StepFields, pat
     ...checkDocuments(objects, where),
     ...checkSelection(resource, sample.value, path),
     ...checkSubresource(resource, objects, where),
-    ...(resource.onlyIfStopped === true && resource.subresource !== 'scale'
-      ? [error(`${path}.onlyIfStopped`, 'InvalidField', 'applies only with subresource scale; remove it')]
-      : []),
+    ...(['onlyIfStopped', 'keepClaims'] as const)
+      .filter((field) => resource[field] === true && resource.subresource !== 'scale')
+      .map((field) =>
+        error(`${path}.${field}`, 'InvalidField', 'applies only with subresource scale; remove it'),
+      ),
     ...checkOutputSource(step, objects.filter(isObject), where),
     ...checkNames(manifest, objects, where),
     ...warnAboutUnusableParts(objects, operation, where),

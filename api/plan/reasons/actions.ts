@@ -191,6 +191,10 @@ export const KUBERNETES_ACTIONS = {
       'Correct its `clusterAffinity`, or label the clusters.',
     ],
     NoReadyCluster: ['None of the selected clusters is Ready.', 'Check the agents of those clusters.'],
+    WouldDeleteClaims: [
+      'With `whenScaled: Delete`, fewer replicas would delete claims, which `keepClaims` forbids.',
+      "Set the StatefulSet's `whenScaled` to Retain.",
+    ],
     NoSubresource: ['The kind has no such subresource.', 'Remove `resource.subresource`.'],
     NotFound: ['The object does not exist.', 'Create it, or correct its name and namespace.'],
     NothingSelected: ['The selector matches no object.', 'Correct the selector or the namespace.'],

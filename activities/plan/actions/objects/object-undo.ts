@@ -102,7 +102,7 @@ async function restoreValues(
     if (prior.operation === 'Delete' || current === undefined) {
       const mayCreate = prior.operation === 'Delete' || removesFirst(prior);
       if (current !== undefined) return await undoDeleteOfExisting(prior, current, context);
-      return mayCreate ? await recreateObject(prior, attempt) : deletedSinceEffect(key, context);
+      return mayCreate ? await recreateObject(prior, attempt) : deletedSinceEffect(prior, context);
     }
     const isUnmarked = after === undefined && !isMarkedBy(current, context.forwardKey);
     if (isUnmarked && !mayHaveLostMark(prior, current, context))

@@ -9,7 +9,7 @@ import { getObjectIfServed, toServedKey } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
 import { fieldMaskOf } from './field-mask.js';
 import { createMergePatch, planRestore } from './restore.js';
-import { partOf, readSubresourcePart } from './subresource.js';
+import { describeClaimLoss, partOf, readSubresourcePart } from './subresource.js';
 import {
   changedSinceEffect,
   deletedSinceEffect,
@@ -53,7 +53,7 @@ export async function restoreSubresource(
     const object = await getObjectIfServed(kube, key, signal);
     const current =
       object && (await readSubresourcePart(kube, toServedKey(key, object), { subresource, signal }, object));
-    if (object === undefined || current === undefined) return deletedSinceEffect(key, context);
+    if (object === undefined || current === undefined) return deletedSinceEffect(prior, context);
     const left = leaveToOtherRun(object, prior.object, context);
     if (left !== undefined) return left;
     const plan = planRestore({
@@ -66,6 +66,9 @@ export async function restoreSubresource(
     if (plan.kind === 'nothing')
       return { kind: 'already', message: `${describeKey(key)} already has its previous ${subresource}` };
     if (plan.kind === 'conflict') return changedSinceEffect(prior, object, plan.conflicts, context);
+    const loss = attempt.action.resource?.keepClaims === true ? describeClaimLoss(object, value) : undefined;
+    if (loss !== undefined)
+      return { kind: 'failed', reason: 'WouldDeleteClaims', message: `${describeKey(key)} ${loss}` };
     attempt.beforeEffect();
     try {
       const { resourceVersion, uid } = object.metadata;

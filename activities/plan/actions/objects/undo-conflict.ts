@@ -4,6 +4,7 @@ import { truncateWithEllipsis } from '../../../../api/core/text.js';
 import { quoteLiveValue } from '../../../../api/plan/quote-live-value.js';
 import { MAX_CONFLICT_FIELDS, type UndoConflict } from '../../../../api/plan/schema/undo-conflict.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
+import type { Workload } from '../../../../api/plan/workloads.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
@@ -120,14 +121,21 @@ export const unmarkedEffect = (
       : { key, canOverwrite: true, remedy: 'set its previous values manually' },
   );
 
-export const deletedSinceEffect = (key: ObjectKey, context: UndoContext): UndoEffect =>
-  context.attempt.task.forward?.ranIn !== undefined
-    ? { kind: 'skipped', message: `${describeKey(key)} does not exist` }
-    : conflictEffect(
-        `${describeKey(key)}, which the action changed, has since been deleted by another client, so it cannot be restored`,
-        context,
-        { key, canOverwrite: false, remedy: 'recreate it' },
-      );
+export function deletedSinceEffect({ key, part }: RecordedObject, context: UndoContext): UndoEffect {
+  const { task, action } = context.attempt;
+  const message = `${describeKey(key)} does not exist`;
+  if (task.forward?.ranIn !== undefined) return { kind: 'skipped', message };
+  if (action.resource?.allowEmpty === true) {
+    // A revert goes on without the object, but is not complete without a workload that ran before.
+    const hadReplicas = ((part?.value as Workload | undefined)?.spec?.replicas ?? 0) > 0;
+    return { kind: hadReplicas ? 'skipped' : 'already', message };
+  }
+  return conflictEffect(
+    `${describeKey(key)}, which the action changed, has since been deleted by another client, so it cannot be restored`,
+    context,
+    { key, canOverwrite: false, remedy: 'recreate it' },
+  );
+}
 
 type ConflictingField = NonNullable<UndoConflict['fields']>[number];
 

@@ -1,4 +1,6 @@
 /** Derives from two sites what a plan must move, and what it leaves to others. The functions are pure. */
+import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import { isObject } from '../../../../api/core/json.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import {
   deletesClaimsWhenStopped,
@@ -9,6 +11,7 @@ import {
   nameWorkload,
   podSpecOf,
 } from '../../../../api/plan/workloads.js';
+import type { KubeMeta } from '../../../../kube/object.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import type { LiveWorkload } from './gitops.js';
 import type { Autoscaler, Site } from './site.js';
@@ -57,6 +60,7 @@ export function deriveApplication(
   const listMovable = ({ workloads }: Site): LiveWorkload[] =>
     workloads.filter((one) => nameOwner(one.metadata) === undefined && !exclude.includes(nameWorkload(one)));
   const live = findLiveSite(namespace, sites, (site) => listMovable(site).filter(hasReplicas));
+  assertNotHalfMoved(live, listMovable(live));
   const other = new Set(sites.flatMap((site) => (site === live ? [] : site.workloads)).map(nameWorkload));
   const stopped = listMovable(live).filter(
     (one) => hasReplicas(one) && (isRunning(one) || other.has(nameWorkload(one))),
@@ -104,6 +108,33 @@ function assertKeepsClaims({ context }: Site, workloads: readonly LiveWorkload[]
       },
     );
 }
+
+/** New plans would take what a failed run has suspended for something that is not meant to run. */
+function assertNotHalfMoved({ context, scaledObjects }: Site, workloads: readonly LiveWorkload[]): void {
+  const names = [
+    ...workloads.filter(
+      (one) => one.spec?.suspend === true && isSetByDrover(one.metadata, ['spec', 'suspend']),
+    ),
+    ...scaledObjects.filter(
+      (one) => isPaused(one) && isSetByDrover(one.metadata, ['metadata', 'annotations', KEDA_PAUSE]),
+    ),
+  ].map(nameWorkload);
+  if (names.length > 0)
+    throw new CliError(
+      `a run has suspended ${formatTruncatedList(names, MAX_NAMED)} on context "${context}", where the application still runs`,
+      { hints: ['continue or revert that run first, or resume these by hand; nothing was written'] },
+    );
+}
+
+const isSetByDrover = ({ managedFields = [] }: KubeMeta, path: readonly string[]): boolean =>
+  managedFields.some(
+    ({ manager = '', fieldsV1 }) =>
+      manager.split('/', 1)[0] === FIELD_MANAGER &&
+      path.reduce<unknown>(
+        (fields, name) => (isObject(fields) ? fields[`f:${name}`] : undefined),
+        fieldsV1,
+      ) !== undefined,
+  );
 
 function findLiveSite(
   namespace: string,

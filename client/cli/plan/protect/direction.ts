@@ -19,9 +19,13 @@ export const nameAfter = (...parts: string[]): string => shortenDnsLabel(parts.j
 
 export const namePlan = ({ namespace }: Application, to: Site): string => nameAfter(namespace, 'to', to.name);
 
-/** A workflow gets the name of a kubeconfig Secret as a parameter, so that both plans can use it. */
-export const buildTarget = (direction: Direction, side: Side): object | undefined =>
-  direction[side].isOwn ? undefined : { kubeconfigSecretRef: { name: `{{ .params.${side} }}` } };
+/**
+ * A workflow gets the name of a kubeconfig Secret as a parameter, so that both plans can use it. The site on which Drover runs
+ * has one too, because a step without a target would act on the other site after a takeover.
+ */
+export const buildTarget = (side: Side): object => ({
+  kubeconfigSecretRef: { name: `{{ .params.${side} }}` },
+});
 
 /** Those that apply something that the plan changes. */
 export function listSyncers({ stopped, cronJobs }: Application, { gitOps }: Site): Syncer[] {

@@ -181,6 +181,12 @@ function toArgoSyncer(
 export const buildSyncSpec = ({ kind }: ObjectKey, isActive: boolean): object =>
   kind === APPLICATION.kind ? { syncPolicy: { automated: { enabled: isActive } } } : { suspend: !isActive };
 
+/** A CEL expression that is true while the syncer is suspended. */
+export const buildSuspendedTest = ({ kind }: ObjectKey): string =>
+  kind === APPLICATION.kind
+    ? '!has(object.spec.syncPolicy) || !has(object.spec.syncPolicy.automated) || (has(object.spec.syncPolicy.automated.enabled) && !object.spec.syncPolicy.automated.enabled)'
+    : '(has(object.spec.suspend) && object.spec.suspend)';
+
 /**
  * Whether a resumed syncer cannot start or stop a workload. A count in Git can change at any time, also if it matches now.
  * The cluster is the only evidence of what is in Git, and without evidence the answer is no.

@@ -125,7 +125,7 @@ export function generateFiles(
   ];
 }
 
-/** The directions share a workflow unless the sites differ, for example because Drover runs in one of them. */
+/** The directions share a workflow unless the sites differ, for example in their GitOps objects. */
 function buildWorkflows(
   stage: StageRule,
   directions: readonly Direction[],
@@ -175,8 +175,7 @@ function buildPlan(
 ): object {
   const { app, from, to } = direction;
   const own = workflows.filter(({ users }) => users.includes(direction));
-  const toTarget = ({ isOwn, name }: Site): object | undefined =>
-    isOwn ? undefined : { kubeconfigSecretRef: { name } };
+  const toTarget = ({ name }: Site): object => ({ kubeconfigSecretRef: { name } });
   return {
     [COMMENT]: `If ${from.name} is down, run this plan with --run-mode Emergency.\nThe way back is the other plan, whose success makes this one Ready again.`,
     apiVersion: API_VERSION,
@@ -190,7 +189,7 @@ function buildPlan(
       readiness: {
         [COMMENT]:
           'Drover checks the steps every 30 minutes, and warns about a workload that they do not cover.',
-        assumeDown: from.isOwn ? undefined : [from.name],
+        assumeDown: [from.name],
         protects: {
           namespace: app.namespace,
           from: toTarget(from),

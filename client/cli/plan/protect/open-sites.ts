@@ -1,9 +1,8 @@
-/** Connects to the two sites of `drover init --from-namespace`, and finds out whether Drover runs in one of them. */
-import { errorMessage } from '../../../../api/core/errors.js';
+/** Connects to the two sites of `drover init --from-namespace`. */
 import { shortenDnsLabel } from '../../../../api/plan/naming.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isForbidden } from '../../../../kube/error.js';
-import { CliError, usageError } from '../../core/cli-error.js';
+import { usageError } from '../../core/cli-error.js';
 import { NoClusterError } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { findCurrentUser } from '../../core/current-user.js';
@@ -12,8 +11,6 @@ import { readSite, type Site } from './site.js';
 
 export interface OpenedSites {
   sites: [primary: Site, standby: Site];
-  /** False if no flag and no local environment selects Drover's cluster. */
-  knowsOwnCluster: boolean;
   /** Who the caller is in Drover's cluster, or else on the primary. */
   user: string | undefined;
 }
@@ -35,21 +32,11 @@ export async function openSites(
       `--primary "${primary}" and --standby "${standby}" are the same cluster`,
       'name two clusters',
     );
-  const isOwn = ({ kube }: NamedContext): Promise<boolean> =>
-    own === undefined
-      ? Promise.resolve(false)
-      : isSameCluster(own, kube, namespace).catch((error: unknown) => {
-          throw new CliError(
-            `cannot read Drover's cluster, which may be one of the sites: ${errorMessage(error)}`,
-            { cause: error },
-          );
-        });
   const names = nameSites(primary, standby);
-  const read = async (named: NamedContext, name: string): Promise<Site> =>
-    readSite(named.kube, namespace, { name, context: named.context, isOwn: await isOwn(named) });
+  const read = (named: NamedContext, name: string): Promise<Site> =>
+    readSite(named.kube, namespace, { name, context: named.context });
   return {
     sites: await Promise.all([read(first, names[0]), read(second, names[1])]),
-    knowsOwnCluster: own !== undefined,
     user: (await findCurrentUser(own ?? first.kube))?.user,
   };
 }

@@ -40,7 +40,7 @@ async function site(
     claims: [],
     entryPoints: [],
   };
-  return { name, context: name, isOwn: false, workloads, gitOps, ...lists, ...more };
+  return { name, context: name, workloads, gitOps, ...lists, ...more };
 }
 
 /** Returns the actions of the plan that moves from east to west, by name. */
@@ -137,6 +137,8 @@ describe('Argo CD [O12.15]', () => {
       expect(actions[name].rollback?.resource).toEqual(isShared ? actions[name].resource : undefined);
     }
     expect('resume-gitops' in actions).toBe(isResumed);
+    expect('still-suspended-application-argocd-shop' in actions).toBe(!isResumed);
+    expect(actions[`suspend-new-gitops${isShared ? '-shared' : ''}`].resource.readBack).toBe(false);
     expect(warnings.some((text) => text.includes('suspended on west'))).toBe(!isResumed);
   });
 

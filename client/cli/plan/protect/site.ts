@@ -22,8 +22,6 @@ export interface Site {
   /** Names the kubeconfig Secret, and is part of a plan's name. */
   name: string;
   context: string;
-  /** Drover runs in this cluster, so its steps have no target. */
-  isOwn: boolean;
   workloads: LiveWorkload[];
   /** Only their metadata, which shows what else runs in the namespace. */
   pods: KubeObject[];
@@ -49,7 +47,7 @@ const REQUEST_MS = 30_000;
 export async function readSite(
   kube: KubeClient,
   namespace: string,
-  identity: Pick<Site, 'name' | 'context' | 'isOwn'>,
+  identity: Pick<Site, 'name' | 'context'>,
 ): Promise<Site> {
   const forbidden = new Set<string>();
   const reader = createReader(kube, identity.context, forbidden);

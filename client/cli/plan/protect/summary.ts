@@ -48,7 +48,18 @@ export function listWarnings(app: Application, sites: readonly Site[]): string[]
   return [
     ...idle.flatMap((site) => warnAboutStandby(app, site)),
     ...sites.flatMap((site) => warnAboutGitOps(app, site)),
+    ...warnAboutMissedSchedules(app),
   ];
+}
+
+/** Kubernetes counts the schedules that passed during a suspension as missed. */
+function warnAboutMissedSchedules({ cronJobs }: Application): string[] {
+  const names = cronJobs.filter(({ spec }) => spec?.startingDeadlineSeconds === undefined).map(nameWorkload);
+  return names.length === 0
+    ? []
+    : [
+        `when ${formatNames(names)} is resumed, the new site at once repeats its last scheduled Job, which the old site has run; set spec.startingDeadlineSeconds on both sites to prevent that`,
+      ];
 }
 
 function warnAboutStandby({ started, cronJobs, scaledObjects }: Application, site: Site): string[] {

@@ -11,7 +11,7 @@ import {
   type Direction,
   type Side,
 } from './direction.js';
-import { buildSyncSpec, type LiveWorkload, type Syncer } from './gitops.js';
+import { buildSuspendedTest, buildSyncSpec, type LiveWorkload, type Syncer } from './gitops.js';
 import { SCALED_OBJECT } from './site.js';
 
 export type GeneratedAction = { name: string } & Record<string, unknown>;
@@ -72,21 +72,20 @@ const listNames = (workloads: readonly LiveWorkload[]): string =>
   workloads.map(({ metadata }) => JSON.stringify(metadata.name)).join(', ');
 
 /** Every step at the old site has a short limit in an Emergency run, which goes on without it. */
-const buildStep = (direction: Direction, side: Side, name: string, type: string): GeneratedAction => ({
+const buildStep = (side: Side, name: string, type: string): GeneratedAction => ({
   name,
   type,
-  target: buildTarget(direction, side),
+  target: buildTarget(side),
   emergency: side === 'from' ? TOLERATED : undefined,
 });
 
 const buildPatch = (
-  direction: Direction,
   side: Side,
   name: string,
   objects: object[],
   fields: object = { onConflict: 'Fail' },
 ): GeneratedAction => ({
-  ...buildStep(direction, side, name, 'KubernetesResource'),
+  ...buildStep(side, name, 'KubernetesResource'),
   // A release may have removed a workload since the run's snapshot was taken. It then needs no stop.
   resource: {
     operation: 'Patch',
@@ -96,8 +95,8 @@ const buildPatch = (
   },
 });
 
-const buildPatches = (direction: Direction, side: Side, name: string, objects: object[]): GeneratedAction[] =>
-  splitInGroups(name, objects).map((group) => buildPatch(direction, side, group.name, group.items));
+const buildPatches = (side: Side, name: string, objects: object[], fields?: object): GeneratedAction[] =>
+  splitInGroups(name, objects).map((group) => buildPatch(side, group.name, group.items, fields));
 
 const withComment = (comment: string, [first, ...others]: GeneratedAction[]): GeneratedAction[] =>
   first === undefined ? [] : [{ [COMMENT]: comment, ...first }, ...others];
@@ -121,7 +120,7 @@ const after = (earlier: readonly GeneratedAction[], actions: GeneratedAction[]):
 const buildSiteCheck = (direction: Direction, side: Side, name: string, more: object): GeneratedAction => ({
   name,
   type: 'Wait',
-  target: buildTarget(direction, side),
+  target: buildTarget(side),
   ...more,
   wait: {
     for: { apiVersion: 'v1', kind: 'Namespace', name: direction.app.namespace },
@@ -154,7 +153,7 @@ function withStartGuards(direction: Direction, writes: GeneratedAction[]): Gener
   const guards = groupByKind(started).map(({ name, kind, items }) => ({
     name: `old-${name}-run`,
     type: 'Wait',
-    target: buildTarget(direction, 'from'),
+    target: buildTarget('from'),
     ...REVERT_GUARD,
     when: `phases["${marker.name}"] == "Succeeded"`,
     wait: {
@@ -170,7 +169,26 @@ function withStartGuards(direction: Direction, writes: GeneratedAction[]): Gener
       'A revert may not start what was stopped around an Emergency run. Fail back instead.',
       guards,
     ),
+    ...buildGitOpsGuards(direction),
   ];
+}
+
+/** Users resume these only after they have moved the counts in Git, which a revert cannot put back. */
+function buildGitOpsGuards({ app, to }: Direction): GeneratedAction[] {
+  const resumed = listResumedSyncers(app, to);
+  const guards = listSyncers(app, to)
+    .filter((one) => !resumed.includes(one))
+    .map(({ key }) => ({
+      name: nameAfter('still-suspended', key.kind.toLowerCase(), key.namespace ?? '', key.name),
+      type: 'Wait',
+      target: buildTarget('to'),
+      ...REVERT_GUARD,
+      wait: { for: key, condition: `object == null || ${buildSuspendedTest(key)}` },
+    }));
+  return withComment(
+    'After a revert, resumed GitOps would start the new site again. Fail back instead.',
+    guards,
+  );
 }
 
 /** A revert must not resume a syncer that also applies other applications, which may have moved meanwhile. */
@@ -178,13 +196,14 @@ function buildSuspensions(direction: Direction, side: Side, name: string): Gener
   const syncers = listSyncers(direction.app, direction[side]);
   const build = (ownName: string, isShared: boolean): GeneratedAction[] =>
     buildPatches(
-      direction,
       side,
       ownName,
       listSyncPatches(
         syncers.filter((one) => one.mayApplyOthers === isShared),
         false,
       ),
+      // Users resume it at the new site once Git has the new counts.
+      side === 'to' ? { onConflict: 'Fail', readBack: false } : undefined,
     );
   const shared = build(`${name}-shared`, true).map((action) => ({
     ...action,
@@ -193,14 +212,16 @@ function buildSuspensions(direction: Direction, side: Side, name: string): Gener
   return [...build(name, false), ...shared];
 }
 
-/** `init` refuses such a StatefulSet, but a later release can set the policy. */
+const keepClaims = (kind: string): object => (kind === 'StatefulSet' ? { keepClaims: true } : {});
+
+/** `init` refuses such a StatefulSet, but a later release can set the policy. This fails before anything is stopped. */
 function buildClaimChecks(direction: Direction): GeneratedAction[] {
   const { stopped, namespace } = direction.app;
   const withClaims = stopped.filter(({ spec }) => (spec?.volumeClaimTemplates ?? []).length > 0);
   const policy = 'object.spec.persistentVolumeClaimRetentionPolicy';
   return splitInGroups('stop-keeps-claims', withClaims).map(({ name, items }) => ({
     [COMMENT]: 'With whenScaled: Delete, stopping a StatefulSet would delete its data.',
-    ...buildStep(direction, 'from', name, 'Wait'),
+    ...buildStep('from', name, 'Wait'),
     timeout: '10s',
     wait: {
       for: { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace, selector: ALL },
@@ -215,15 +236,10 @@ export function buildSuspendActions(direction: Direction): GeneratedAction[] {
   const { app } = direction;
   const atOld = buildSuspensions(direction, 'from', 'suspend-old-gitops');
   const atNew = buildSuspensions(direction, 'to', 'suspend-new-gitops');
-  const cronJobs = buildPatches(direction, 'from', 'suspend-cronjobs', listCronPatches(direction, true));
-  const keda = buildPatches(
-    direction,
-    'from',
-    'pause-keda',
-    listKedaPatches(direction, { [KEDA_PAUSE]: 'true' }),
-  );
+  const cronJobs = buildPatches('from', 'suspend-cronjobs', listCronPatches(direction, true));
+  const keda = buildPatches('from', 'pause-keda', listKedaPatches(direction, { [KEDA_PAUSE]: 'true' }));
   const jobs = app.cronJobs.map((one) => ({
-    ...buildStep(direction, 'from', nameAfter('jobs-of', one.metadata.name), 'Wait'),
+    ...buildStep('from', nameAfter('jobs-of', one.metadata.name), 'Wait'),
     timeout: '15m',
     wait: { for: toKey(one), condition: 'object == null || !has(object.status.active)' },
   }));
@@ -248,10 +264,10 @@ export function buildStopActions(direction: Direction): GeneratedAction[] {
   const { stopped, namespace } = direction.app;
   return groupByKind(stopped).flatMap(({ name, kind, items }, index) => {
     const objects = items.map((one) => toManifest(toKey(one), { spec: { replicas: 0 } }));
-    const stop = buildPatch(direction, 'from', `stop-${name}`, objects, { subresource: 'scale' });
+    const stop = buildPatch('from', `stop-${name}`, objects, { subresource: 'scale', ...keepClaims(kind) });
     const { label, ownerName } = POD_RULES[kind] ?? {};
     const wait = {
-      ...buildStep(direction, 'from', `pods-of-${name}`, 'Wait'),
+      ...buildStep('from', `pods-of-${name}`, 'Wait'),
       emergency: TOLERATED_POD_WAIT,
       dependsOn: [stop.name],
       timeout: '10m',
@@ -281,18 +297,18 @@ export function buildStartActions(direction: Direction): GeneratedAction[] {
   const { app, to } = direction;
   // The Wait for a missing workload fails, but the others run by then.
   const fields = { subresource: 'scale', allowEmpty: true, onlyIfStopped: true, onConflict: 'Overwrite' };
-  const starts = groupByKind(app.started).map(({ name, items }) => {
+  const starts = groupByKind(app.started).map(({ name, kind, items }) => {
     const objects = items.map((one) =>
       toManifest(toKey(one), { spec: { replicas: chooseReplicas(one, to) } }),
     );
-    return buildPatch(direction, 'to', `start-${name}`, objects, fields);
+    return buildPatch('to', `start-${name}`, objects, { ...fields, ...keepClaims(kind) });
   });
   return withStartGuards(direction, [
     ...buildPatches(
-      direction,
       'to',
       'resume-keda',
       listKedaPatches(direction, { [KEDA_PAUSE]: null, [KEDA_PAUSE_AT]: null }),
+      { onConflict: 'Fail', allowEmpty: true },
     ),
     ...withComment(
       'A workload that already runs keeps its replicas. A revert stops the others, also if they have been scaled since.',
@@ -303,7 +319,7 @@ export function buildStartActions(direction: Direction): GeneratedAction[] {
 
 export const buildWaitActions = (direction: Direction): GeneratedAction[] =>
   direction.app.started.map((one) => ({
-    ...buildStep(direction, 'to', nameAfter(nameWorkload(one).replace('/', '-').toLowerCase()), 'Wait'),
+    ...buildStep('to', nameAfter(nameWorkload(one).replace('/', '-').toLowerCase()), 'Wait'),
     timeout: '10m',
     wait: { for: toKey(one), ready: true },
   }));
@@ -311,10 +327,10 @@ export const buildWaitActions = (direction: Direction): GeneratedAction[] =>
 export function buildResumeActions(direction: Direction): GeneratedAction[] {
   const syncers = listResumedSyncers(direction.app, direction.to);
   const actions = [
-    ...buildPatches(direction, 'to', 'resume-cronjobs', listCronPatches(direction, false)),
+    ...buildPatches('to', 'resume-cronjobs', listCronPatches(direction, false)),
     ...withComment(
       'Only those whose manifests cannot reset the replica counts.',
-      buildPatches(direction, 'to', 'resume-gitops', listSyncPatches(syncers, true)),
+      buildPatches('to', 'resume-gitops', listSyncPatches(syncers, true)),
     ),
   ];
   return actions.length === 0 ? [] : withStartGuards(direction, actions);

@@ -113,7 +113,7 @@ const warnAboutPlans = (plans: PlanFindings): string[] => [
   ...plans.problems.slice(0, MAX_NAMED).map((problem) => `not ready here: plan ${problem}`),
   ...warnAbout(
     plans.writeToOwnCluster,
-    "these plans write to Drover's own cluster, so their interrupted runs continue here only with --in-this-cluster; if that is intended, set spec.writesFollowTakeover",
+    "these plans write to Drover's own cluster, so a new run of them acts on this one, and an interrupted run continues only with --in-this-cluster; give steps that mean one site a target, or else set spec.writesFollowTakeover",
   ),
   ...warnAbout(
     plans.targetThisCluster,

@@ -33,9 +33,6 @@ export interface InitNamespaceOptions extends ProposalOptions {
   systemNamespace?: string;
 }
 
-const THIRD_CLUSTER =
-  "Drover's cluster is not selected, so the plans assume a third one; if Drover runs on one of the sites, pass --context";
-
 /** Exits with 1 if an edited file lacks a change of the clusters. */
 export async function initFromNamespace(
   context: CommandContext,
@@ -44,7 +41,7 @@ export async function initFromNamespace(
 ): Promise<number> {
   const wanted = readOptions(context, options);
   context.terminal.note(`reading namespace ${wanted.namespace} on ${wanted.primary} and ${wanted.standby}`);
-  const { sites, knowsOwnCluster, user } = await openSites(context, wanted);
+  const { sites, user } = await openSites(context, wanted);
   const app = deriveApplication(wanted.namespace, sites, options.exclude ?? []);
   const settings = {
     namespace: context.options.namespace ?? nameAfter(app.namespace, 'dr'),
@@ -61,7 +58,7 @@ export async function initFromNamespace(
     outStyle,
   ))
     out(`  ${line}`);
-  printWarnings(context, [...listWarnings(app, sites), ...(knowsOwnCluster ? [] : [THIRD_CLUSTER])]);
+  printWarnings(context, listWarnings(app, sites));
   if (changes.some(({ kind }) => kind === 'kept')) return EXIT.invalid;
   if (changes.every(({ kind }) => kind === 'current')) return EXIT.ok;
   out('Next:');
@@ -153,12 +150,10 @@ function listNextCommands(
   }: { app: Application; sites: readonly Site[]; dir: string; namespace: string; readsSecrets: boolean },
 ): string[] {
   const files = `-f ${quoteShellWord(dir)}`;
-  const joins = sites
-    .filter(({ isOwn }) => !isOwn)
-    .map(
-      (site) =>
-        `join ${site.name} --from-context ${quoteShellWord(site.context)} ${files}${readsSecrets ? ' --read-secrets' : ''}`,
-    );
+  const joins = sites.map(
+    (site) =>
+      `join ${site.name} --from-context ${quoteShellWord(site.context)} ${files}${readsSecrets ? ' --read-secrets' : ''}`,
+  );
   const checks = sites
     .filter((site) => site !== app.live)
     .map((site) => `ready ${namePlan(app, site)} --now`);

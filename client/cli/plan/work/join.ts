@@ -3,7 +3,7 @@ import { countOf } from '../../../../api/core/text.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { describeKey } from '../../../../kube/object.js';
 import { keyOf } from '../../../../kube/client.js';
-import { CliError, usageError } from '../../core/cli-error.js';
+import { usageError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction, type ConfirmationPrompt } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
@@ -49,15 +49,6 @@ export async function runJoinCommand(
   printWarnings(context, describeGaps(rbac, { withAdvice: false }));
   const target = await openNamedContext(context, '--from-context', options.fromContext);
   const [installation, cluster] = await Promise.all([readClusterUid(own.kube), readClusterUid(target.kube)]);
-  if (installation === cluster)
-    throw new CliError(
-      `context "${target.context}" is Drover's own cluster, which an action cannot have as its target`,
-      {
-        hints: [
-          `remove the target ${name} from the actions; "init --from-namespace" does so if --context selects Drover's cluster`,
-        ],
-      },
-    );
   const account = describeAccount({ installation, namespace, name });
   const request = { ...options, account, grants, own: own.kube, target, cluster };
   const plan = await planJoin(request);
@@ -159,6 +150,11 @@ function buildPrompt(
     warnings: [
       ...(plan.movesSecret
         ? [`Secret ${account.secret.name} leads to another cluster now, whose account stays`]
+        : []),
+      ...(server === own.kube.server
+        ? [
+            `${server} is Drover's own cluster; if the workers use this address for it too, they refuse it unless DROVER_EGRESS_ALLOW lists it`,
+          ]
         : []),
       ...(isUnreachable
         ? [`a worker in a pod cannot reach ${server}; pass --server with an address that it can`]

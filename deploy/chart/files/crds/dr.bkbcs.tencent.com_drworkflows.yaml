@@ -1014,6 +1014,9 @@ spec:
                           onlyIfStopped:
                             description: "With subresource scale: a workload that has replicas keeps their number (default false)."
                             type: boolean
+                          keepClaims:
+                            description: "With subresource scale: the action and its undo fail rather than scale down a StatefulSet that has whenScaled: Delete (default false)."
+                            type: boolean
                           onConflict:
                             description: "What the automatic undo does with an object that another client has changed since: Fail (default), Overwrite the change, or Skip the object."
                             enum:
