@@ -40,9 +40,12 @@ export interface RevertScope {
   workspaces: string[];
 }
 
+/** The outermost execution of a recovery, and the workspaces that it has yet to apply (T14.6). */
+export type PendingScope = RevertScope;
+
 /** Why the bridge created a run. */
 export type RunOrigin =
-  | { kind: 'reconcile'; run: string; recovery?: Recovery | undefined }
+  | { kind: 'reconcile'; run: string; recovery?: Recovery | undefined; pending?: PendingScope | undefined }
   /**
    * `depth` is the number of triggers between this run and one that a user requested. `followsDestroy` is set if that
    * run destroyed.
@@ -75,6 +78,8 @@ export interface ActionOrigin {
   hasUndo?: boolean;
   /** The workspaces that later actions apply, or that the same revert undoes. No trigger fires into them (T14.6). */
   ownWorkspaces?: string[];
+  /** The outermost execution, if this one is nested. */
+  root?: string;
 }
 
 /** The manual requests that a run accepts. */

@@ -59,6 +59,8 @@ export interface ActionRuns {
   /** Requests cancellation. Idempotent. Does not stop an apply in progress (T15.3). */
   cancel(run: TerraformRun, by: string): Promise<void>;
   listOwnedBy(executionUid: string): TerraformRun[];
+  /** The workspaces of the same namespace that read a workspace's outputs, with their cached runs. */
+  listReaders(namespace: string, name: string): { workspace: Workspace; runs: readonly TerraformRun[] }[];
   /** Returns those of the addresses that the workspace's state contains. */
   findInState(workspace: Workspace, addresses: string[]): Promise<string[]>;
   /** Describes the variables that the namespace's workspaces keep from some recoveries, with the command that ends them. */
@@ -131,6 +133,14 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthorizer): Actio
     },
     listOwnedBy: (owner) =>
       caches.runs.list().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === owner)),
+    listReaders: (namespace, name) =>
+      caches.workspaces
+        .list()
+        .filter(({ metadata }) => metadata.namespace === namespace)
+        .filter(({ spec }) =>
+          spec.remoteData?.some((one) => [name, `${namespace}/${name}`].includes(one.sourceWorkspace)),
+        )
+        .map((workspace) => ({ workspace, runs: deps.runIndex.of(namespace, workspace.metadata.name) })),
     findInState: async ({ metadata }, addresses) =>
       (await deps.server?.findInState(metadata.uid ?? '', addresses)) ?? addresses,
     describeKept: (namespace, isOf) => describeKeptVariables(deps, namespace, isOf),

@@ -1,6 +1,6 @@
 /** Run triggers between the workspaces of a DR plan, with the real engine (T14.6). */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { DRPlanExecution } from '../../api/plan/types.js';
+import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { actionAt, condition, openStack, poll, unique, type Stack } from '../support/stack.js';
 import { createRecoveryHelpers, failover, STANDBY, terraform } from './support/recoveries.js';
 import { createWorkspaceHelpers, type WorkspaceHelpers } from './support/workspaces.js';
@@ -31,7 +31,7 @@ async function link(source: string, target: string) {
     (trigger) => condition(trigger, 'Ready')?.status === 'True',
   );
 }
-async function createReader() {
+async function createReader(isLinked = true) {
   const net = await tf.workspace(`${STANDBY}\noutput "db" { value = var.active ? "south" : "north" }`, {
     outputsSharing: 'all',
   });
@@ -43,7 +43,7 @@ async function createReader() {
     { remoteData: [{ dataName: 'net', sourceWorkspace: net }] },
   );
   await tf.ended(await tf.start(app));
-  await link(net, app);
+  if (isLinked) await link(net, app);
   return { net, app };
 }
 const destroyOnUndo = (workspace: string, more = {}) => terraform(workspace, { undo: 'Destroy' }, more);
@@ -93,10 +93,45 @@ describe.concurrent('a trigger [T14.6]', () => {
     const rollback = terraform(app, { variables: [{ key: 'size', value: '0' }] });
     const revert = await dr.revert(await dr.run([failover(net), terraform(app, {}, { rollback })]));
     expect(condition(revert, 'FullyReverted')?.status).toBe('False');
-    expect(actionAt(revert, 0, 0, 0)?.message).toContain(
-      `workspace "${app}" was undone before these outputs changed`,
-    );
+    expect(actionAt(revert, 0, 0, 0)?.message).toContain(`workspace "${app}" last ran before the outputs`);
   });
+
+  it('is not needed to list a reader as not undone', async () => {
+    const { net, app } = await createReader(false);
+    const revert = await dr.revert(
+      await dr.run([failover(net), terraform(app, {}, { rollback: terraform(app) })]),
+    );
+    expect((await dr.cli('tf', 'output', app)).out).toContain('south');
+    expect(condition(revert, 'FullyReverted')?.status).toBe('False');
+  });
+
+  it.for(['outer', 'nested'])(
+    'of the %s plan does not get past a step that fails before its target',
+    async (level) => {
+      const { net, app } = await createPair();
+      const nest = async (action: Action) => {
+        const name = unique('inner');
+        await stack.simplePlan(name, [action]);
+        return { name, type: 'Plan', plan: { name } };
+      };
+      const fails = {
+        name: 'gate',
+        type: 'Wait',
+        timeout: '2s',
+        wait: { for: { apiVersion: 'v1', kind: 'ConfigMap', name: 'none' }, condition: 'object != null' },
+      };
+      const [first, last] = [terraform(net), terraform(app)];
+      const actions = level === 'outer' ? [first, fails, await nest(last)] : [await nest(first), fails, last];
+      await stack.ended(await dr.start(actions, {}, { failurePolicy: 'Stop' }));
+      const { items } = await stack.kube.list<TerraformRun>(
+        { apiVersion: 'iac.drover.dev/v1alpha1', kind: 'TerraformRun' },
+        { namespace: stack.namespace },
+      );
+      const source = items.find(({ spec }) => spec.workspaceRef.name === net)?.metadata.name ?? '';
+      expect((await triggerOf(source)).errorMessage).toContain('ExecutionStopped');
+      expect(await dr.listResources(app)).toEqual([]);
+    },
+  );
 
   it('does not rebuild an undone workspace through a chain', async () => {
     const net = await tf.workspace(STANDBY);

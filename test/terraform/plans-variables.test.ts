@@ -190,6 +190,31 @@ describe.concurrent('a Terraform action', () => {
     expect((await apply(site)).keptVariables).toBeUndefined();
   });
 
+  it('fails for a target that the configuration does not have [T14.9]', async () => {
+    const site = await tf.workspace(STANDBY);
+    const { status } = await stack.ended(
+      await dr.start([terraform(site, { variables: active(true), targets: ['module.standby'] })]),
+    );
+    expect([status?.phase, status?.message]).toEqual([
+      'Failed',
+      expect.stringContaining('"module.standby" is not in the configuration'),
+    ]);
+  });
+
+  it('does not count a rollback as an undo if the workspace now sets the same value [T14.6]', async () => {
+    const site = await tf.workspace(STANDBY);
+    const over = await dr.run([failover(site)]);
+    const key = {
+      apiVersion: 'iac.drover.dev/v1alpha1',
+      kind: 'Workspace',
+      namespace: stack.namespace,
+      name: site,
+    };
+    await stack.kube.patch(key, { spec: { variables: active(true) } }, { kind: 'merge' });
+    expect(condition(await dr.revert(over), 'FullyReverted')?.status).toBe('False');
+    expect(await dr.listResources(site)).toEqual(['db', 'net']);
+  });
+
   it('lists what a targeted undo leaves [T14.6]', async () => {
     const site = await tf.workspace(
       'resource "terraform_data" "vpc" {}\nresource "terraform_data" "db" { depends_on = [terraform_data.vpc] }',

@@ -28,6 +28,7 @@ import { buildRemoteData } from './remote-data.js';
 import { findStateFile, readRootModule } from './root-module.js';
 import { formatPaths } from './select-files.js';
 import type { SourceEntry } from './source.js';
+import { assertTargetsDeclared } from './targets.js';
 import {
   listMaskedEntries,
   resolveRunVariables,
@@ -121,6 +122,7 @@ async function fetchAll(server: IacServer, context: SourceContext): Promise<Fetc
   if (leftOut.length > 0)
     warnings.push(`left out state files and other files that an engine generates: ${formatPaths(leftOut)}`);
   const root = await readRootModule(entries, pin);
+  if (specs.recovery !== undefined && !pin.isDestroy) await assertTargetsDeclared(pin.targets, root, entries);
   const declared = listDeclaredVariables(root.files);
   const undeclared = listUndeclared(specs.run.variables ?? [], declared);
   const notes: SourceNotes = {

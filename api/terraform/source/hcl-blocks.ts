@@ -47,7 +47,15 @@ export function findDataBlocks(text: string): DataBlock[] {
   return scanner.dataBlocks;
 }
 
+/** Returns the `resource` and `module` blocks, with the addresses that a target has for them. */
+export function findTargetableBlocks(text: string): DataBlock[] {
+  const scanner = new BlockScanner(text);
+  scanner.find();
+  return scanner.targetableBlocks;
+}
+
 class BlockScanner {
+  readonly targetableBlocks: DataBlock[] = [];
   readonly dataBlocks: DataBlock[] = [];
   readonly requiredVersions: string[] = [];
   readonly variableNames: string[] = [];
@@ -125,6 +133,11 @@ class BlockScanner {
     const [labels, start] = [written.map((label) => label.replace(/^"/, '')), this.#at];
     this.#inner(type);
     if (type === 'variable') this.variableNames.push(labels[0] ?? '');
+    if (type === 'resource' || type === 'module')
+      this.targetableBlocks.push({
+        address: (type === 'module' ? [type, ...labels] : labels).join('.'),
+        body: this.#text.slice(start, this.#at),
+      });
     if (type === 'data')
       this.dataBlocks.push({ address: labels.join('.'), body: this.#text.slice(start, this.#at) });
   }

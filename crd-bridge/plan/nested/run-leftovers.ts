@@ -8,7 +8,6 @@ import { findCondition } from '../../core/status/conditions.js';
 import type { NestedRunObjects } from './run-objects.js';
 import { formatTerraformRun, mayHaveChangedResources, nestedRunRef } from './run-outcome.js';
 import { canonicalJson } from '../../../api/core/json.js';
-import { TARGET_UNDONE } from '../../../workflows/terraform/contract/bridge.js';
 
 /** `run` is undefined if it has been deleted. */
 interface TriggeredRun {
@@ -51,7 +50,8 @@ export async function withLeftovers(
   const left = [
     ...(await describeOutsideTargets(objects, of)),
     ...(await Promise.all(triggered.map((one) => describeTriggered(objects, one, again)))).flat(),
-    ...(await describeStaleReaders(objects, of, again)),
+    ...describeStaleReaders(objects, of, again),
+    ...describeIdleUndo(of),
   ];
   if (left.length === 0) return { kind: 'ended', outcome };
   const message = `${outcome.message ?? ''}; not undone: ${left.join('; ')}`;
@@ -123,35 +123,68 @@ async function describeTriggered(
     : [`the changes of ${what}`];
 }
 
-/** Finds the workspaces that this revert undid earlier, and that have not run since this undo changed their inputs. */
-async function describeStaleReaders(
+const hasSameOutputs = (one: TerraformRun | undefined, other: TerraformRun): boolean =>
+  canonicalJson(one?.status?.outputs ?? {}) === canonicalJson(other.status?.outputs ?? {});
+
+/** Finds the workspaces that have run with the outputs of the action, and not since the undo has changed them. */
+function describeStaleReaders(
   objects: NestedRunObjects,
   { task, undo, forward }: Undo,
   again: readonly TriggeredRun[],
-): Promise<string[]> {
-  const [before, now] = [forward[0]?.status, undo.status];
-  if (
-    canonicalJson(before?.outputs ?? {}) === canonicalJson(now?.outputs ?? {}) &&
-    !now?.withheldOutputs?.length
-  )
-    return [];
-  const targets = [undo, ...again.flatMap(({ run }) => run ?? [])]
-    .flatMap(({ status }) => status?.triggers ?? [])
-    .filter(({ errorMessage, targetRun }) =>
-      targetRun === undefined
-        ? errorMessage?.includes(TARGET_UNDONE)
-        : !isSuccessfulRunPhase(again.find(({ name }) => name === targetRun)?.run?.status?.phase),
-    );
-  const described: string[] = [];
-  for (const { target } of targets) {
-    // The target has its namespace only if it was triggered, or is in another one.
-    const [name = '', namespace = task.run.namespace] = target.split('/').toReversed();
-    if (namespace !== task.run.namespace) continue;
-    if (!objects.listUndos(task).some(({ spec }) => spec.workspaceRef.name === name)) continue;
-    if (((await objects.workspace(namespace, name))?.status?.stateVersion?.resourceCount ?? 0) > 0)
-      described.push(`workspace "${name}" was undone before these outputs changed; run it again`);
-  }
-  return described;
+): string[] {
+  const hasChangedOutputs =
+    !hasSameOutputs(forward[0], undo) || (undo.status?.withheldOutputs ?? []).length > 0;
+  if (!hasChangedOutputs) return [];
+  const repeated = again
+    .flatMap(({ run }) => run ?? [])
+    .filter(({ status }) => isSuccessfulRunPhase(status?.phase));
+  const workspaceOf = ({ spec }: TerraformRun): string => spec.workspaceRef.name;
+  const undone = objects.listUndos(task).map(workspaceOf);
+  const toBeUndone = objects
+    .listUndone(task)
+    .map(workspaceOf)
+    .filter((name) => !undone.includes(name));
+  const endOf = (run: TerraformRun | undefined): string => run?.status?.completionTime ?? '';
+  const since = forward.map(endOf).sort()[0] ?? '';
+  return [undo, ...repeated.filter(({ status }) => status?.phase === 'applied')].flatMap((source) =>
+    objects
+      .listReaders(task.run.namespace, workspaceOf(source))
+      .filter(({ workspace: { metadata, status }, runs }) => {
+        const isCurrent = [...toBeUndone, ...repeated.map(workspaceOf)].includes(metadata.name);
+        const applies = runs.filter(
+          ({ spec, status: own }) => spec.type !== 'plan_only' && isSuccessfulRunPhase(own?.phase),
+        );
+        return (
+          !isCurrent &&
+          (status?.stateVersion?.resourceCount ?? 0) > 0 &&
+          applies.some((run) => endOf(run) >= since) &&
+          !applies.some((run) => (run.status?.startTime ?? '') > endOf(source))
+        );
+      })
+      .map(
+        ({ workspace }) =>
+          `workspace "${workspace.metadata.name}" last ran before the outputs of "${workspaceOf(source)}" were undone; run it again`,
+      ),
+  );
+}
+
+/** A rollback without variables only drops the action's. The workspace may have come to set the same values itself. */
+function describeIdleUndo({ undo, forward }: Undo): string[] {
+  const applied = forward.findLast(
+    ({ spec, status }) => status?.phase === 'applied' && spec.variables !== undefined,
+  );
+  const { spec, status } = undo;
+  const isIdle =
+    applied?.spec.workspaceRef.name === spec.workspaceRef.name &&
+    spec.variables === undefined &&
+    spec.isDestroy !== true &&
+    status?.phase !== 'applied' &&
+    hasSameOutputs(applied, undo);
+  return isIdle
+    ? [
+        `what run "${applied.metadata.name}" applied, because the rollback found nothing to change; run the workspace with the earlier values of its variables`,
+      ]
+    : [];
 }
 
 /** A targeted apply also creates the dependencies of its targets, but a targeted destroy leaves them. */

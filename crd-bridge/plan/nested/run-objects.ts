@@ -10,7 +10,7 @@ import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { listChainUids, type ChainMember } from '../../../workflows/plan/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
-import { isRunForEffect } from '../../terraform/action-runs.js';
+import { isRunForEffect, type ActionRuns } from '../../terraform/action-runs.js';
 import { buildActionOrigin, listUndoneRuns, type RunPurpose } from './run-origin.js';
 import { readLiveExecution } from '../executions.js';
 import type { NestedDeps } from './objects.js';
@@ -43,6 +43,7 @@ export interface NestedRunObjects {
   /** Reads any run. */
   read(namespace: string, name: string): Promise<TerraformRun | undefined>;
   findInState(workspace: Workspace, addresses: string[]): Promise<string[]>;
+  listReaders: ActionRuns['listReaders'];
   /** The cached runs of all actions that the task's revert or rollback undoes. */
   listUndone(task: ActionTask): TerraformRun[];
   /** The cached undo runs that the task's revert or rollback has created so far. */
@@ -102,6 +103,7 @@ export function createNestedRunObjects(deps: NestedDeps): NestedRunObjects {
     workspace: (namespace, name) => actionRuns.workspace(namespace, name),
     read: (namespace, name) => actionRuns.find(namespace, name),
     findInState: (workspace, addresses) => actionRuns.findInState(workspace, addresses),
+    listReaders: (namespace, name) => actionRuns.listReaders(namespace, name),
     listUndone: (task) => listUndoneRuns(deps, task),
     listUndos: ({ run }) => actionRuns.listOwnedBy(run.uid).filter((one) => revertScopeOf(one) !== undefined),
     isOfDrill: async ({ run }) => (await deps.snapshots.read(run.snapshot)).runMode === 'Drill',

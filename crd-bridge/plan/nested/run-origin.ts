@@ -1,21 +1,15 @@
 /** Tells the Terraform controllers what a run means to its DR plan (T14.5 to T14.7). */
-import { isTerminalItem } from '../../../api/core/phase.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { isRollbackHook } from '../../../api/plan/order/hooks.js';
-import { listNestingLevels } from '../../../api/plan/runs/relations.js';
-import { workflowSpecOf } from '../../../api/plan/snapshot/references.js';
-import type { ActionAddress } from '../../../api/plan/snapshot/run.js';
-import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
-import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
-import { RenderError, renderString } from '../../../api/plan/template/render.js';
+import { findRoot, listNestingLevels } from '../../../api/plan/runs/relations.js';
 import type { Action, DRPlanExecution } from '../../../api/plan/types.js';
-import { positionOf } from '../../../api/plan/undo/undo.js';
 import type { ActionOrigin } from '../../../api/terraform/annotations.js';
 import { variableIdOf, type Recovery } from '../../../api/terraform/kept-variables.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import { listChainUids, rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { readRunOrigin } from '../../terraform/activities/create-run.js';
+import { listLaterWorkspaces } from './later-workspaces.js';
 import type { NestedDeps } from './objects.js';
 
 /** What a run is created for: an action, or the undo of one, which may have had runs and variables. */
@@ -34,7 +28,8 @@ export async function buildActionOrigin(
   const ownWorkspaces =
     purpose.kind === 'undo'
       ? listUndoneWorkspaces(deps, task)
-      : listLaterWorkspaces(await deps.snapshots.read(run.snapshot), task, parent);
+      : await listLaterWorkspaces(deps, task, parent);
+  const root = findRoot<DRPlanExecution>(deps.caches.graph, parent).metadata.name;
   return {
     kind: 'action',
     key,
@@ -47,6 +42,7 @@ export async function buildActionOrigin(
       hasUndo: purpose.action.rollback !== undefined || purpose.action.terraform?.undo === 'Destroy',
     }),
     ...(ownWorkspaces.length > 0 && { ownWorkspaces }),
+    ...(root !== name && { root }),
   };
 }
 
@@ -85,47 +81,3 @@ export const listUndoneRuns = (
 const listUndoneWorkspaces = (deps: NestedDeps, task: ActionTask): string[] => [
   ...new Set(listUndoneRuns(deps, task).map(({ spec }) => spec.workspaceRef.name)),
 ];
-
-/** Status may lag behind. An action that is listed by mistake only delays a trigger until the execution ends. */
-function listLaterWorkspaces(snapshot: Snapshot, task: ActionTask, { status }: DRPlanExecution): string[] {
-  const isLater = (at: ActionAddress): boolean => {
-    const { phase = 'Pending' } =
-      status?.stageStatuses?.[at.stage]?.workflowExecutions?.[at.workflow]?.actionStatuses?.[at.action] ?? {};
-    return positionOf(at) !== positionOf(task.at) && phase !== 'Running' && !isTerminalItem(phase);
-  };
-  const names = snapshot.plan.spec.stages.flatMap(({ workflows }, stage) =>
-    workflows.flatMap((reference, workflow) =>
-      (workflowSpecOf(snapshot, reference)?.actions ?? []).flatMap((one, action) => {
-        const at = { stage, workflow, action };
-        return appliesWholeWorkspace(one) && isLater(at)
-          ? (renderWorkspaceName(snapshot, task, at) ?? [])
-          : [];
-      }),
-    ),
-  );
-  return [...new Set(names)];
-}
-
-const appliesWholeWorkspace = (action: Action): boolean =>
-  action.terraform !== undefined &&
-  action.terraform.runType !== 'plan_only' &&
-  (action.terraform.targets ?? []).length === 0 &&
-  !isRollbackHook(action);
-
-/** Returns undefined if the name depends on a step that has not run. */
-function renderWorkspaceName(snapshot: Snapshot, { run }: ActionTask, at: ActionAddress): string | undefined {
-  const { action, params } = resolveBody(snapshot, at);
-  const scope = {
-    params,
-    outputs: {},
-    planName: run.plan.name,
-    executionName: run.name,
-    operation: run.operation,
-  };
-  try {
-    return renderString(action.terraform?.workspaceRef.name ?? '', scope);
-  } catch (error) {
-    if (error instanceof RenderError) return undefined;
-    throw error;
-  }
-}

@@ -24,7 +24,7 @@ import { toRefusedResult } from './pin.js';
 import { deriveRunSpec } from '../../../api/terraform/derive-run.js';
 import { listOwnVariables } from '../../../api/terraform/kept-variables.js';
 import { findRecovery } from '../kept/recovery.js';
-import { holdTrigger, revertScopeOf } from '../triggers/hold.js';
+import { holdTrigger, revertScopeOf, pendingScopeOf } from '../triggers/hold.js';
 
 export async function createFollowUpRun(
   deps: IacDeps,
@@ -74,7 +74,12 @@ export async function createReconcileRun(deps: IacDeps, run: CachedRun): Promise
       vcs: commit !== undefined && isSameRepository ? { ...lost.spec.vcs, commit } : undefined,
       description: `determines the outcome of run ${name}`,
     }),
-    origin: { kind: 'reconcile', run: uid, recovery: specs?.recovery ?? (await findRecovery(deps, lost)) },
+    origin: {
+      kind: 'reconcile',
+      run: uid,
+      recovery: specs?.recovery ?? (await findRecovery(deps, lost)),
+      pending: pendingScopeOf(lost),
+    },
     requester: readVerifiedRequester(deps, run) ?? SYSTEM_REQUESTER,
   });
 }

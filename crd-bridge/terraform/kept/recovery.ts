@@ -11,10 +11,7 @@ import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 type Deps = Pick<IacDeps, 'kube'>;
 
 /** Reads the execution that has created a run, if it still exists. */
-export async function readOwningExecution(
-  { kube }: Deps,
-  run: CachedRun,
-): Promise<DRPlanExecution | undefined> {
+async function readOwningExecution({ kube }: Deps, run: CachedRun): Promise<DRPlanExecution | undefined> {
   const { namespace = '', ownerReferences = [] } = run.metadata;
   const owner = ownerReferences.find(({ kind }) => kind === 'DRPlanExecution');
   if (owner === undefined) return undefined;

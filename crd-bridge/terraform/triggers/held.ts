@@ -1,16 +1,18 @@
-/** Fires a held trigger if its execution ends without the action for which it was held (T14.6). */
+/** Fires a held trigger if its execution succeeds without the action for which it was held (T14.6). */
+import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { isUndoKey } from '../../../api/plan/naming.js';
+import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import { describeFiredTrigger, type CreatedRun } from '../../../workflows/terraform/contract/bridge.js';
 import { enqueueOn, getCachedObject, type Controller } from '../../core/controller.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
 import { readRunOrigin, toSkippedRun } from '../activities/create-run.js';
 import { fireTrigger } from '../activities/follow-up.js';
-import { readOwningExecution } from '../kept/recovery.js';
 import type { IacAuthorizer } from '../review/authority.js';
 import { normalizeRunType } from '../status/run-properties.js';
 import type { CachedRun, IacDeps } from '../types.js';
+import { pendingScopeOf } from './hold.js';
 
 const POLL = { minMs: 1000, maxMs: 30_000 };
 
@@ -26,13 +28,27 @@ export function createHeldTriggerController(
   const keysOf = (run: CachedRun): string[] => (listHeld(run).length > 0 ? [keyOf(run)] : []);
 
   async function reconcile(run: CachedRun): Promise<number | undefined> {
-    const owner = await readOwningExecution(deps, run);
+    const execution = pendingScopeOf(run)?.execution ?? '';
+    const key = {
+      apiVersion: API_VERSION,
+      kind: 'DRPlanExecution',
+      namespace: run.metadata.namespace,
+      name: execution,
+    };
+    const owner = await deps.kube.get<DRPlanExecution>(key);
     const isOver = owner === undefined || isTerminalExecution(owner.status?.phase);
+    // The trigger would do what a rejected approval or a cancellation has prevented, and block a continuation.
+    const release = async (name: string, target: string): Promise<CreatedRun> =>
+      owner?.status?.phase === 'Succeeded'
+        ? fireTrigger(deps, authority, run, name)
+        : toSkippedRun({
+            reason: 'ExecutionStopped',
+            message: `execution "${execution}" has ended before it applied workspace "${target}"; continue it, or run that workspace`,
+          });
     let isWaiting = false;
     for (const { name, target } of listHeld(run)) {
       const result =
-        findReplacement(deps, run, target) ??
-        (isOver && mayAct() ? await fireTrigger(deps, authority, run, name) : undefined);
+        findReplacement(deps, run, target) ?? (isOver && mayAct() ? await release(name, target) : undefined);
       if (result === undefined) isWaiting = true;
       else await writeResult(deps, run, name, result);
     }

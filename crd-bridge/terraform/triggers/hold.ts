@@ -1,6 +1,6 @@
 /** A DR plan's own actions and undo steps come before the triggers into their workspaces (T14.6). */
 import { isUndoKey } from '../../../api/plan/naming.js';
-import type { RevertScope } from '../../../api/terraform/annotations.js';
+import type { PendingScope, RevertScope } from '../../../api/terraform/annotations.js';
 import { isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
 import {
   TARGET_UNDONE,
@@ -20,6 +20,15 @@ export function revertScopeOf(run: CachedRun): RevertScope | undefined {
     : undefined;
 }
 
+/** A reconcile run finishes the work of an action, and so has its scope. */
+export function pendingScopeOf(run: CachedRun): PendingScope | undefined {
+  const origin = readRunOrigin(run);
+  if (origin?.kind === 'reconcile') return origin.pending;
+  return origin?.kind === 'action' && !isUndoKey(origin.key)
+    ? { execution: origin.root ?? origin.execution, workspaces: origin.ownWorkspaces ?? [] }
+    : undefined;
+}
+
 export async function holdTrigger(
   deps: IacDeps,
   run: CachedRun,
@@ -27,15 +36,15 @@ export async function holdTrigger(
 ): Promise<CreatedRun | undefined> {
   const { namespace } = run.metadata;
   const target = deps.caches.triggers.get(namespace, name)?.spec.target.name ?? '';
-  const [origin, revert] = [readRunOrigin(run), revertScopeOf(run)];
+  const [pending, revert] = [pendingScopeOf(run), revertScopeOf(run)];
   if (revert !== undefined) {
     if (!revert.workspaces.includes(target) || (await isUndoneByPlainRun(deps, namespace, target, revert)))
       return undefined;
     const message = `execution "${revert.execution}" also undoes workspace "${target}"`;
     return toSkippedRun({ reason: TARGET_UNDONE, message });
   }
-  if (origin?.kind !== 'action' || origin.ownWorkspaces?.includes(target) !== true) return undefined;
-  const message = `a later action of execution "${origin.execution}" applies workspace "${target}"`;
+  if (pending?.workspaces.includes(target) !== true) return undefined;
+  const message = `a later action of execution "${pending.execution}" applies workspace "${target}"`;
   return toSkippedRun({ reason: TRIGGER_HELD, message });
 }
 
