@@ -151,7 +151,22 @@ describe('a backup', () => {
       executionHistory: [{ uid: copy.metadata.uid, phase: 'Succeeded' }],
     });
 
+    // A record of the deleted execution that the garbage collector has not reached yet.
+    const record = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      namespace: stack.namespace,
+      name: actionAt(lost, 0, 0, 1)?.outputs?.priorRef?.name ?? '',
+    };
+    const former = {
+      apiVersion: copy.apiVersion,
+      kind: copy.kind,
+      name: lost.metadata.name,
+      uid: lost.metadata.uid,
+    };
+    await stack.kube.patch(record, { metadata: { ownerReferences: [former] } }, { kind: 'merge' });
     const again = await drover('restore', file, '--merge', '--yes');
+    expect((await stack.kube.get(record))?.metadata.ownerReferences?.[0]?.uid).toBe(copy.metadata.uid);
     expect(again.err).toMatch(/drplanexecutions: 0 restored, \d+ already present/);
 
     const revert = await stack.ended(await stack.revert(copy));

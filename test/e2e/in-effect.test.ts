@@ -1,4 +1,5 @@
 /** Second attempts, ended effects, and drills beside other plans, with every result read from the target. */
+import { startRecorder } from '../support/recorder.js';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { GROUP } from '../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../api/plan/types.js';
@@ -141,6 +142,29 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     ]);
     expect(condition(await stack.ended(await stack.revert(first)), 'FullyReverted').status).toBe('True');
     expect(await replicasOf(old, standby)).toEqual([1, 0]);
+  });
+
+  it('sends the rollback of each attempt if they differ, if only in a header [S5.65]', async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const recorder = await startRecorder();
+    onTestFinished(() => recorder.close());
+    const call = (path: string) => ({
+      type: 'HTTP',
+      http: { method: 'POST', url: `${recorder.url}${path}`, headers: { 'x-owner': '{{ .executionName }}' } },
+    });
+    const lock = { name: 'lock', ...call('/lock'), rollback: call('/unlock') };
+    const plan = await createPlan([
+      lock,
+      scale(await createDeployment(0), 1),
+      awaitConfigMap(unique('missing')),
+    ]);
+    const attempts = [await run(plan), await run(plan)].map(({ metadata }) => metadata.name);
+    expect(await cli('revert', attempts[1]!, '--all-attempts', '--watch', '--strict')).toMatchObject({
+      code: 0,
+    });
+    expect(recorder.of('/unlock').map(({ headers }) => headers['x-owner'])).toEqual(attempts.toReversed());
   });
 
   it('does not bring back the drift that a rerun has repaired [S5.65]', async ({ expect }) => {

@@ -83,7 +83,8 @@ function describeUndos(run: DRPlanExecution, snapshot: Snapshot, isNewer: boolea
     // Only the run that has created an object deletes it.
     const isShared = phase === 'Succeeded' && !(isNewer && (outputs?.created ?? []).length > 0);
     try {
-      if (isCustom && targets.length > 0) undos.set(position, targets);
+      if (isCustom && targets.length > 0)
+        undos.set(position, [targets, renderValue(rollbackOf(action), scope)]);
       else if (!isCustom && isShared && action.resource !== undefined)
         undos.set(position, [targets, renderValue(action.resource, scope)]);
     } catch (error) {

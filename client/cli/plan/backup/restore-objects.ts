@@ -16,7 +16,7 @@ import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { isAlreadyExists, isConflict } from '../../../../kube/error.js';
+import { isNotFound, isAlreadyExists, isConflict } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
@@ -96,13 +96,14 @@ async function restoreEach(
   deps: RestoreDeps,
   category: string,
   prepare: (object: KubeObject) => KubeObject | undefined,
+  write: (deps: RestoreDeps, object: KubeObject) => Promise<KubeObject | undefined> = create,
 ): Promise<RestoreCounts> {
   const counts: RestoreCounts = { sort: category, made: 0, kept: 0, left: 0 };
   const total = deps.archive.count(category);
   for await (const object of deps.archive.objects(category)) {
     const desired = prepare(object);
     if (desired === undefined) counts.left += 1;
-    else if ((await create(deps, desired)) === undefined) counts.kept += 1;
+    else if ((await write(deps, desired)) === undefined) counts.kept += 1;
     else counts.made += 1;
     deps.onProgress(() => `${category}: ${counts.made + counts.kept + counts.left} of ${total}`);
   }
@@ -217,11 +218,29 @@ async function restoreStatuses(deps: RestoreDeps, { uids, withoutStatus }: Resto
 
 /** Each Secret is owned by the restored execution, so it is garbage collected with it. */
 function restorePriorState(deps: RestoreDeps, { uids }: RestoredCopies): Promise<RestoreCounts> {
-  return restoreEach(deps, BACKUP_CATEGORIES.priorState, (secret) => {
-    const owners = remapOwnerReferences(secret.metadata, uids);
-    // Without its owner, the Secret would never be used or deleted.
-    return owners === undefined || owners.length === 0 ? undefined : stripServerFields(secret, owners);
+  return restoreEach(
+    deps,
+    BACKUP_CATEGORIES.priorState,
+    (secret) => {
+      const owners = remapOwnerReferences(secret.metadata, uids);
+      // Without its owner, the Secret would never be used or deleted.
+      return owners === undefined || owners.length === 0 ? undefined : stripServerFields(secret, owners);
+    },
+    createOwned,
+  );
+}
+
+/** A Secret of a deleted execution exists until the garbage collector gets to it, and must not count as restored. */
+async function createOwned(deps: RestoreDeps, secret: KubeObject): Promise<KubeObject | undefined> {
+  const made = await create(deps, secret);
+  if (made !== undefined) return made;
+  const found = await deps.kube.get<KubeObject>(keyOf(secret));
+  const [owner, former] = [secret, found].map((one) => one?.metadata.ownerReferences?.[0]?.uid);
+  if (owner === former) return undefined;
+  await deps.kube.delete(keyOf(secret), { uid: found?.metadata.uid }).catch((error: unknown) => {
+    if (!isNotFound(error)) throw restoreStoppedError(secret, error);
   });
+  return create(deps, secret);
 }
 
 async function restorePlanStatuses(deps: RestoreDeps, { uids }: RestoredCopies): Promise<void> {
