@@ -66,7 +66,19 @@ it.each<[string, Parameters<typeof decide>[0]]>([
   ],
   ['not selected', { on: 'west', spec: failover('west'), plan: { target: 'west' } }],
   ['not selected', { on: 'west' }],
-  ['it is in the middle of Failover to east', { on: 'west', spec: failover('east') }],
+  [
+    'it is in the middle of Failover to east',
+    { on: 'west', spec: failover('east'), evacuation: { unavailable: [] } },
+  ],
+  ['request Failover to west', { on: 'west', spec: { action: 'Relocate' } }],
+  [
+    'request Failover to west',
+    {
+      on: 'west',
+      spec: { action: 'Relocate', preferredCluster: 'west' },
+      plan: { target: 'west', done: undefined },
+    },
+  ],
   [
     'it is in the middle of Relocate to west',
     { spec: { action: 'Relocate', preferredCluster: 'west' }, evacuation: { unavailable: [] } },

@@ -5,7 +5,7 @@ import { priorityOf } from './priority.js';
 import { isRunningTest, recordedPlanOf, type PlacementAction } from './recorded-plan.js';
 import { outlineOf } from './steps.js';
 import type { DRPlacementControl } from './types.js';
-import { findPrimaryOutage, readPlacementWaits } from './waits.js';
+import { readPlacementWaits } from './waits.js';
 import { findFailoverRisk, type CopyRisk } from './copy-risk.js';
 
 export interface Evacuation {
@@ -56,11 +56,14 @@ function toEntry(control: DRPlacementControl, evacuation: Evacuation): Evacuatio
   if (isDrpcPaused(control)) return refuse('it is paused for your decision');
   if (primary === undefined || peer === undefined) return refuse('Drover has not deployed or adopted it yet');
   const isLeaving = requested.action !== undefined && requested.cluster === peer && !requested.dryRun;
-  if (isLeaving && (requested.action === action || primary === peer))
+  const isLost = action === 'Failover' && unavailable.includes(from) && !unavailable.includes(peer);
+  const hasEnded = recordedPlanOf(control)?.done !== undefined;
+  if (isLeaving && (requested.action === action || (primary === peer && (hasEnded || !isLost))))
     return { control, kind: 'move', move: requested, isRequested: true };
   const move = { action, cluster: peer, dryRun: false };
-  // A relocation cannot finish without its source, and a failover continues from wherever it has stopped (P9.3).
-  if (isLeaving && action === 'Failover' && unavailable.includes(from) && !unavailable.includes(peer))
+  // No move from or to a lost cluster can finish, and a failover continues from wherever that has stopped (P9.3).
+  const isArriving = !requested.dryRun && requested.cluster === from && primary !== from;
+  if (isLost && (isLeaving || (isArriving && !isRunningTest(recordedPlanOf(control)))))
     return { control, kind: 'move', move, isRequested: false };
   if (requested.dryRun || (!isLeaving && isRunningTest(recordedPlanOf(control))))
     return refuse(
@@ -161,10 +164,7 @@ export function evacuationProgressOf(
 ): EvacuationProgress {
   const state = moveStateOf(control, move, until);
   if (state.kind === 'failed') return { stage: 'stuck', message: state.message };
-  if (state.kind === 'done')
-    return findPrimaryOutage(control)
-      ? { stage: 'stuck', message: `${move.cluster} is unavailable too` }
-      : { stage: 'available', risk: findFailoverRisk(control, move) };
+  if (state.kind === 'done') return { stage: 'available', risk: findFailoverRisk(control, move) };
   if (control.status?.observedGeneration !== control.metadata.generation) return { stage: 'queued' };
   return state.isStuck || readPlacementWaits(control).length > 0
     ? { stage: 'stuck', message: state.message }

@@ -3,7 +3,7 @@ import { findRamenCondition, primaryClusterOf, isDrpcIdle } from './control.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from './names.js';
 import { recordedPlanOf, type PlacementAction, isRunningTest } from './recorded-plan.js';
 import type { DRPlacementControl, DrpcSpec } from './types.js';
-import { findSpecRefusal } from './waits.js';
+import { findPrimaryOutage, findSpecRefusal } from './waits.js';
 import { describeMoveRisk, findCopyRisk } from './copy-risk.js';
 
 /** The move that a spec requests. Without an action, the application stays where it was deployed. */
@@ -149,9 +149,12 @@ export function moveStateOf(
   const isPlaced = status.progression !== 'WaitForReadiness';
   const isOnTarget = isPlaced && (move.action === undefined || primaryClusterOf(control) === move.cluster);
   const isAvailable = available?.status === 'True' && available.observedGeneration === metadata.generation;
-  return isOnTarget && (until === 'Available' ? isAvailable : isDrpcIdle(control))
+  if (!isOnTarget || !(until === 'Available' ? isAvailable : isDrpcIdle(control))) return moving;
+  // Available keeps its last value while the primary is silent.
+  const outage = findPrimaryOutage(control);
+  return outage === undefined
     ? { kind: 'done' }
-    : moving;
+    : { kind: 'moving', isStuck: true, message: `it is placed on ${outage.cluster}, which is unavailable` };
 }
 
 /** Whether the undo of a move can be requested now (P15.3). */
@@ -183,7 +186,7 @@ export function describeDoubt(control: DRPlacementControl, move: PlacementMove):
 
 /** The warning for a relocation, which changes a field that manifests declare (P29.6). */
 export const describeDeclaredCluster = (cluster: string): string =>
-  `if Git or a manifest declares spec.preferredCluster, set it to ${cluster} there too, and a declared spec.action to Relocate; applying the old values moves the application back`;
+  `if Git or a manifest declares spec.preferredCluster, set it to ${cluster} there too, and remove a declared spec.action; applying the old values moves the application back`;
 
 /** Whether the requested end of a test needs a user, because its primary cluster is lost (P8.3). */
 export const isEndOfTestStuck = (control: DRPlacementControl): boolean =>

@@ -1,4 +1,5 @@
-/** What keeps a test copy from replacing production by accident (P8.2). Pure. */
+/** What keeps a manifest from starting or undoing a failover by accident (P8.2, P29.6). Pure. */
+import { FIELD_MANAGER } from '../core/group.js';
 import { isObject, parseJson } from '../core/json.js';
 import { primaryClusterOf } from './control.js';
 import { isRunningTest, recordedPlanOf } from './recorded-plan.js';
@@ -12,11 +13,15 @@ export function wouldPromoteTest(control: DRPlacementControl, cluster: string): 
   return isRunningTest(plan) && plan?.target === cluster;
 }
 
-/** Whether this field manager applies the object from a manifest that has no action, as GitOps does. */
-function declaresNoAction({ metadata }: DRPlacementControl, manager: string): boolean {
-  const owned = (metadata.managedFields ?? [])
+const listOwnedFields = ({ metadata }: DRPlacementControl, manager: string | undefined): string[] =>
+  (metadata.managedFields ?? [])
     .filter((entry) => entry.manager === manager)
     .flatMap(({ fieldsV1 }) => Object.keys(isObject(fieldsV1?.['f:spec']) ? fieldsV1['f:spec'] : {}));
+
+/** Whether this field manager applies the object from a manifest that has no action, as GitOps does. */
+function declaresNoAction(control: DRPlacementControl, manager: string): boolean {
+  const { metadata } = control;
+  const owned = listOwnedFields(control, manager);
   // A client-side apply does not own a field whose value it has not changed.
   const applied = parseJson(metadata.annotations?.[LAST_APPLIED] ?? '');
   const isApplied = isObject(applied) && isObject(applied.spec) && Boolean(applied.spec.action);
@@ -34,4 +39,31 @@ export function describeAccidentalPromotion(
   if (!endsDryRun || failoverCluster !== before.spec.failoverCluster || !declaresNoAction(control, manager))
     return undefined;
   return `spec.dryRun: this edit would keep the test copy on ${failoverCluster}, and discard what ${primaryClusterOf(before)} has written since the test began, although ${manager} declares no spec.action. Remove dryRun from the manifest, or run "drover placement promote"`;
+}
+
+/** The action stays in the spec after a failover, so a manifest with the earlier cluster would start another. */
+export function describeAccidentalFailover(
+  control: DRPlacementControl,
+  before: DRPlacementControl,
+  manager: string,
+): string | undefined {
+  const [now, last] = [control.spec, before.spec];
+  const isRedirected =
+    now.action === 'Failover' && last.action === 'Failover' && now.failoverCluster !== last.failoverCluster;
+  return isRedirected && declaresNoAction(control, manager)
+    ? `spec.failoverCluster: this edit would fail over to ${now.failoverCluster}, and lose the latest writes, although ${manager} declares no spec.action. Remove failoverCluster from the manifest, or set it to ${last.failoverCluster}`
+    : undefined;
+}
+
+/** Warns if a client that applies the whole object would put its own action back after a failover. */
+export function describeDeclaredAction(control: DRPlacementControl): string | undefined {
+  const { manager } =
+    control.metadata.managedFields?.find((entry) =>
+      listOwnedFields(control, entry.manager).includes('f:drPolicyRef'),
+    ) ?? {};
+  return manager === undefined ||
+    manager.split('/', 1)[0] === FIELD_MANAGER ||
+    declaresNoAction(control, manager)
+    ? undefined
+    : `${manager} has set spec.action, and its next sync would undo the failover; remove action from that manifest, or suspend the sync`;
 }

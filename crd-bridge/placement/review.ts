@@ -29,7 +29,7 @@ import type { PlacementControllerDeps } from './deps.js';
 import { DRPC_REQUEST_RULES } from './requests.js';
 import { getCachedPlacement, listCachedDecisions } from './cached-placement.js';
 import { describeMove, moveOf } from '../../api/placement/move.js';
-import { describeAccidentalPromotion } from '../../api/placement/promotion.js';
+import { describeAccidentalFailover, describeAccidentalPromotion } from '../../api/placement/promotion.js';
 
 /** While Ramen's hub operator is running, every request is allowed unchanged. */
 export const createDrpcReview = (deps: PlacementControllerDeps): KindReview => ({
@@ -50,7 +50,12 @@ function validate({ caches }: PlacementControllerDeps, request: ReviewRequest): 
   const [refusal] = validateDrpcRequest(control, context);
   if (refusal?.kind === 'refused') return forbiddenResponse(refusal);
   const before = request.oldObject as unknown as DRPlacementControl | undefined;
-  const accident = before && describeAccidentalPromotion(control, before, request.fieldManager ?? '');
+  const manager = request.fieldManager ?? '';
+  const isDrover = manager.split('/', 1)[0] === FIELD_MANAGER;
+  const accident =
+    before &&
+    (describeAccidentalPromotion(control, before, manager) ??
+      (isDrover ? undefined : describeAccidentalFailover(control, before, manager)));
   if (accident !== undefined) return forbiddenResponse({ reason: 'RequestRefused', message: accident });
   return allowedResponse([
     ...validateDrpcSpec(control, context).flatMap(({ kind, message }) => (kind === 'awaited' ? [] : message)),

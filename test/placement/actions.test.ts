@@ -235,6 +235,28 @@ it(
   },
 );
 
+it(
+  'neither passes preflight nor succeeds for an application that is on its lost target [P15.3]',
+  LONG_TIMEOUT,
+  async () => {
+    const app = await new TestApplication(env, 'stranded').deploy();
+    const to = (name: string) =>
+      move('Relocate', app, { name, placement: { name, namespace: app.namespace, cluster: 'east' } });
+    const plan = await createPlan([app], [to('app')], [to('retired')]);
+    await env.east.updateSettings({ partition: true });
+    await app.waitForCondition('PrimaryUnreachable', 'True');
+    const { code, out } = await plan.cli('preflight', 'plan');
+    expect([code === 0, out]).toEqual([
+      false,
+      expect.stringMatching(/cannot run on east[^]*retired.* does not exist/),
+    ]);
+    await plan.run();
+    expect((await plan.ended('run'))[0]).toMatchObject({ phase: 'Failed', reason: 'Unreachable' });
+    await env.reset();
+    await app.remove();
+  },
+);
+
 /** Lets the plan of a namespace list the placements of all. */
 async function allowListing(namespace: string): Promise<void> {
   const apiGroup = 'rbac.authorization.k8s.io';

@@ -59,6 +59,14 @@ export const PATCHES = {
   'placement-short-failover': ['0.3.0', 'A failover combines the writes of several steps.'],
   'placement-keeps-abandoned': ['0.3.0', 'A deletion remembers the clusters that it has abandoned.'],
   'placement-checks-copy': ['0.4.0', "A move waits for the peer's copy, and keeps the only whole one."],
+  'placement-leaves-lost-source': [
+    '0.4.0',
+    'A failover does not wait for the last step of a relocation whose source is lost.',
+  ],
+  'placement-doubts-late-failover': [
+    '0.4.0',
+    'A failover that could not start in an outage waits for the user after it.',
+  ],
   'placement-deletion-asks-home': [
     '0.4.0',
     'A deletion first reads the primary, and lets it be failed over.',

@@ -161,6 +161,8 @@ export interface PlacementState {
   lossAcceptedFor?: number;
   /** The request that F1 or R1 has found without a usable copy (P29.2). */
   heldCopy?: { generation: number; copy: PeerCopy; isSkipped?: true };
+  /** The generation of a failover that could not start before the target of a relocation was primary (P9.5). */
+  heldInOutage?: number;
   /** Set from the first VolSync claim on. */
   volSync?: VolSyncMemory;
   /** The cluster from which objects were last copied to the peer, when the next copy is due, and its failure (P18.7). */

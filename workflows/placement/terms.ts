@@ -19,6 +19,7 @@ export type StuckReason =
   | 'CopyIncomplete'
   | 'CopyOld'
   | 'SourceStillPrimary'
+  | 'SourceRecovered'
   | 'RestorePending'
   | 'ClaimsNotStored'
   | 'ClaimsMissing'

@@ -51,7 +51,9 @@ export function listUnreadSteps(
             {
               ...own,
               undo: 'NotChecked',
-              message: `only a revert shows how a ${forward.type} action is undone`,
+              message: ['Failover', 'Relocate'].includes(forward.type ?? '')
+                ? 'relocates back, after the later actions are undone; that waits until the applications are Protected'
+                : `only a revert shows how a ${forward.type} action is undone`,
             },
           ];
     },

@@ -118,6 +118,27 @@ describe('a failover to an incomplete copy [P29.2]', () => {
   });
 });
 
+describe('a relocation that loses a cluster', () => {
+  it('lets a failover to its target replace R8, so that the source can be abandoned [P9.4]', async () => {
+    const driver = await driverAfter();
+    driver.setSpec(relocateSpec('west'));
+    await driver.until('R6', () => driver.world.works.west?.replicationState === 'primary');
+    driver.world.clusters.east.alive = false;
+    await reconcileFor(driver);
+    expect(driver.step()).toBe('R8');
+    driver.setSpec(failoverSpec('west'));
+    await reconcileFor(driver);
+    expect(driver.placement.state.shown.available).toMatchObject({
+      status: 'True',
+      observedGeneration: driver.world.generation,
+    });
+    expect(driver.step()).toBe('F8');
+    driver.world.clusters.east.alive = true;
+    await runUntilStable(driver);
+    expect([summarizePlacement(driver.world), driver.world.overwritten]).toEqual([healthyOn('west'), []]);
+  });
+});
+
 describe('a failover in the middle of a relocation that skipped R1 [P29.2]', () => {
   async function stoppedAt(step: string) {
     const driver = await duringResync();

@@ -10,6 +10,7 @@ import {
   relocateSpec,
   runAcceptingReversals,
   runUntilStable,
+  sendRequest,
   summarizePlacement,
   testFailoverSpec,
   type PartialPlacementSpec,
@@ -103,6 +104,21 @@ it('runs S1 after the application is placed, and gives the former primary its en
     'S1 {"kind":"volSync","cluster":"west","remove":["app/files"]} Written',
     'F10 {"kind":"volSync","cluster":"east"} Written',
   ]);
+});
+
+it('does not start a failover after the outage that it was meant for, unless the loss is accepted [P9.5]', async () => {
+  const driver = await requesting(relocateSpec('west'))();
+  await driver.until('R5', () => driver.step() === 'R5');
+  driver.world.clusters.west.alive = false;
+  driver.setSpec(failoverSpec('east'));
+  await reconcileTimes(driver, 30);
+  driver.world.clusters.west.alive = true;
+  await reconcileTimes(driver, 90);
+  expect(stuckOf(driver)).toMatchObject({ reason: 'SourceRecovered' });
+  expectProtectedOn(driver, 'west', 'all');
+  sendRequest(driver, { verb: 'acceptLoss', generation: driver.world.generation });
+  await runUntilStable(driver);
+  expectProtectedOn(driver, 'east', 'synced');
 });
 
 describe('claims that change', () => {

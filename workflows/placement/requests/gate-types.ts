@@ -13,6 +13,8 @@ export interface PlacementRequestContext {
   retiring: boolean;
   /** False while a history from before P29 is replayed. */
   checksCopy: () => boolean;
+  /** False while a history from before P9.4 is replayed. */
+  leavesLostSource: () => boolean;
 }
 
 /** Whether a request may begin (F1, R1, P8.1). */

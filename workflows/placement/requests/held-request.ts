@@ -1,5 +1,6 @@
 /** A request that waits for its gate or for the running plan (P9.3, P19.9, P29.2). */
 import type { PlacementContext } from '../context-types.js';
+import { clusterAnswerOf, isVrgPrimary } from '../facts.js';
 import type { PlacementIntent, PlacementState } from '../state.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { isDeletionInEffect } from './deletion-gate.js';
@@ -14,6 +15,7 @@ export const buildRequestContext = (
   obs,
   retiring: isDeletionInEffect(placement),
   checksCopy: () => placement.effects.isPatched('placement-checks-copy'),
+  leavesLostSource: () => placement.effects.isPatched('placement-leaves-lost-source'),
 });
 
 export function noteHeldCopy(state: PlacementState, generation: number, { copy }: RequestGateResult): void {
@@ -32,6 +34,12 @@ function adviseOnCopy(
   return `${lossless}. \`drover placement failover ${name} ${to} --accept-loss -n ${namespace}\` starts from the incomplete copy, and discards the whole one`;
 }
 
+/** Whether a failover to `to` would leave the target of a relocation that does not serve the application now (P9.5). */
+function leavesSilentTarget({ state: { running }, obs }: PlacementContext, to: string): boolean {
+  if (running?.sequence !== 'relocate' || running.record.target === to || obs === undefined) return false;
+  return !isVrgPrimary(clusterAnswerOf(obs, running.record.target));
+}
+
 /** Records the waiting request for status. */
 export function noteHeldRequest(
   placement: PlacementContext,
@@ -41,6 +49,13 @@ export function noteHeldRequest(
   const { effects, state, name, request } = placement;
   const { reason, cluster, seen, claims, isSkippable, copy } = gate;
   noteHeldCopy(state, generation, gate);
+  if (
+    action === 'Failover' &&
+    !dryRun &&
+    leavesSilentTarget(placement, to) &&
+    effects.isPatched('placement-doubts-late-failover')
+  )
+    state.heldInOutage = generation;
   const same = request?.generation === generation ? request : undefined;
   if (isSkippable === true && state.volSync !== undefined) state.volSync.held = { generation };
   placement.request = {
@@ -54,6 +69,9 @@ export function noteHeldRequest(
     since: same?.since ?? effects.now(),
     ...(same?.told !== undefined && { told: same.told }),
     ...(copy !== undefined && action === 'Failover' && { advice: adviseOnCopy(placement, cluster, to) }),
+    ...(reason === 'SourceRecovered' && {
+      advice: `to stay, run \`drover placement relocate ${name.name} ${cluster} -n ${name.namespace}\`; to leave without a loss, relocate to ${to}; \`drover placement failover ${name.name} ${to} --accept-loss -n ${name.namespace}\` loses the writes since the last sync`,
+    }),
     ...(isSkippable === true && {
       advice: `wait for the next sync if the other cluster is running; otherwise \`drover placement resolve ${name.name} ${state.plan}/F1/skip -n ${name.namespace}\` restores every claim that has a snapshot on ${to}, and starts the application with the others empty or incomplete`,
     }),

@@ -4,6 +4,7 @@ import {
   foundVrgOf,
   hasTrueCondition,
   isVrgPrimary,
+  isVrgReady,
   isSecondaryProven,
   describeClusterAnswer,
   describeDeletingWork,
@@ -33,6 +34,8 @@ export function checkRequestGate(
     case 'Deploy':
       return { ok: true };
     case 'Failover': {
+      const cause = checkFailoverIsStillMeant(context, home, intent);
+      if (!cause.ok) return cause;
       const target = failoverGate(context, intent.to);
       if (!target.ok) return target;
       const copies = volSyncGate(context, home, intent);
@@ -44,6 +47,23 @@ export function checkRequestGate(
       return clusters.ok ? checkRelocationCopy(context, home, intent) : clusters;
     }
   }
+}
+
+/** The outage for which the user requested the failover is over, and it would lose the writes of a healthy primary (P9.5). */
+function checkFailoverIsStillMeant(
+  { state, obs }: PlacementRequestContext,
+  home: string,
+  { generation }: PlacementIntent,
+): RequestGateResult {
+  const isLate = state.heldInOutage === generation && state.lossAcceptedFor !== generation;
+  return isLate && isVrgReady(clusterAnswerOf(obs, home))
+    ? {
+        ok: false,
+        reason: 'SourceRecovered',
+        cluster: home,
+        seen: `${home} has become a healthy primary since the failover was requested`,
+      }
+    : { ok: true };
 }
 
 /** F1: a fresh read shows that the target is confirmed Secondary or already primary. */

@@ -4,7 +4,7 @@ import { PLAN_CONFLICTS, conflictRowOf } from './conflicts.js';
 import type { ConflictResolution, ConflictColumn } from './conflicts.js';
 import type { Desired } from '../../core/contract-entity.js';
 import type { PlacementAction, PlacementDesired, RecordedPlan } from '../contract.js';
-import { otherClusterOf } from '../facts.js';
+import { clusterAnswerOf, otherClusterOf } from '../facts.js';
 import { stepNameOf } from '../moves/plan.js';
 import type { PlacementState, RunningPlan, PlacementIntent } from '../state.js';
 import type { PlacementSequenceName } from '../terms.js';
@@ -81,7 +81,11 @@ export function freshReadsForRequest(state: PlacementState, desired: Desired<Pla
       return [];
     case 'Failover':
       if (running === undefined && intent.to === state.home) return [];
-      return intent.dryRun || state.heldCopy?.generation === intent.generation ? [...clusters] : [intent.to];
+      return intent.dryRun ||
+        state.heldCopy?.generation === intent.generation ||
+        state.heldInOutage === intent.generation
+        ? [...clusters]
+        : [intent.to];
     case 'Relocate':
       return intent.to === state.home ? [] : [...clusters];
   }
@@ -216,6 +220,8 @@ function resolveConflict(
     case 'back':
       return decideReversal(context, plan, intent);
     case 'after':
+      if (replacesLastStep(context, plan, intent))
+        return { kind: 'begin', sequence: 'failoverHome', intent, home: intent.to };
       return waitFor(`plan ${plan.record.plan} must finish first`);
     case 'afterEvent':
       return {
@@ -236,6 +242,20 @@ function resolveConflict(
     case 'refused':
       return { kind: 'refused', message: TEST_IN_PROGRESS };
   }
+}
+
+/** R8 cannot end without the old primary. The failover that would follow it can, or lets the user abandon that cluster (P9.4). */
+function replacesLastStep(
+  { obs, leavesLostSource }: PlacementRequestContext,
+  plan: RunningPlan,
+  intent: PlacementIntent,
+): boolean {
+  const isAtEnd = plan.sequence === 'relocate' && outlineOf(stepNameOf(plan)).makesPeerReady === true;
+  if (!isAtEnd || columnOf(intent, plan) !== 'failoverTarget') return false;
+  const old = clusterAnswerOf(obs, otherClusterOf(plan.record.clusters, intent.to));
+  return (
+    old.kind === 'Unknown' && ['NotAvailable', 'NoManagedCluster'].includes(old.reason) && leavesLostSource()
+  );
 }
 
 const TEST_IN_PROGRESS =

@@ -39,6 +39,7 @@ const AWAITED: Partial<Record<StuckReason, string>> = {
   CopyIncomplete: '{cluster} has completed a sync',
   CopyOld: '{cluster} has completed a sync',
   SourceStillPrimary: 'you accept the loss or fail back to {cluster}',
+  SourceRecovered: 'you confirm or withdraw the failover from {cluster}',
   RestorePending: '{cluster} has restored the volumes',
   ClaimsNotStored: 'the S3 store has every protected claim',
   ClaimsMissing: '{cluster} has every protected claim',
@@ -48,7 +49,12 @@ const AWAITED: Partial<Record<StuckReason, string>> = {
 };
 
 /** Waits that do not end unless the user acts, so their advice is shown before they count as stuck. */
-const NEEDS_USER: ReadonlySet<StuckReason> = new Set(['NotFenced', 'CopyOld', 'CopyIncomplete']);
+const NEEDS_USER: ReadonlySet<StuckReason> = new Set([
+  'NotFenced',
+  'CopyOld',
+  'CopyIncomplete',
+  'SourceRecovered',
+]);
 
 export function situationOf({
   state: { running, home },

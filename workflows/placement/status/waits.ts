@@ -111,6 +111,11 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
     means: 'a failover started from an incomplete copy, and its cleanup would overwrite the only whole one',
     todo: '`drover placement failover {name} {cluster} -n {namespace}` returns to the whole copy, and loses the writes since the failover; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` keeps the incomplete data, and overwrites {cluster}. Save what you need from the other side first',
   },
+  SourceRecovered: {
+    means:
+      'a failover could not start in the middle of a relocation, whose target has since become a healthy primary',
+    todo: 'relocate to {cluster} to stay there, or repeat the failover with `--accept-loss`',
+  },
   RestorePending: {
     means: 'the target has not restored the objects or the volumes yet',
     todo: 'check the DataReady and ClusterDataReady conditions of the VolumeReplicationGroup on {cluster}, and its S3 stores',

@@ -18,7 +18,7 @@ import {
   type PlacementMove,
   isEndOfTestStuck,
 } from '../../../../api/placement/move.js';
-import { wouldPromoteTest } from '../../../../api/placement/promotion.js';
+import { describeDeclaredAction, wouldPromoteTest } from '../../../../api/placement/promotion.js';
 import { findPrimaryOutage } from '../../../../api/placement/waits.js';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { isSameRunsKey } from '../../../../api/plan/naming.js';
@@ -32,7 +32,7 @@ import { renderString } from '../../../../api/plan/template/render.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { isConflict } from '../../../../kube/error.js';
 import type { WatchPool } from '../../objects/watch-pool.js';
-import { problemFinding, untriedFinding, type PreflightFinding } from '../../../core/finding.js';
+import { problemFinding, type PreflightFinding } from '../../../core/finding.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { isAutomaticUndo, refusalResult, interruptedUndoResult } from '../objects/object-action.js';
 import { capturePriorState } from '../objects/object-perform.js';
@@ -104,6 +104,11 @@ const isRehearsedRelocate = ({ action, dryRun }: PlacementMove): boolean => acti
 const isAlreadyOnTarget = (control: DRPlacementControl, move: PlacementMove): boolean =>
   isDrpcIdle(control) && primaryClusterOf(control) === move.cluster && !move.dryRun;
 
+const targetUnavailable = ({ object, move }: MoveAttempt): Refusal => ({
+  reason: 'Unreachable',
+  message: `${object.name} cannot run on ${move.cluster}, which the hub reports as unavailable`,
+});
+
 function checkPolicy({ attempt, object }: MoveAttempt): Refusal | undefined {
   const message = attempt.policy.refuseObject({ ...object.key, metadata: object.key }, 'Patch');
   return message === undefined ? undefined : { reason: 'PolicyRefused', message };
@@ -165,6 +170,7 @@ async function run(moveAttempt: MoveAttempt): Promise<AttemptResult> {
   if (control === undefined)
     return refusalResult({ reason: 'NotFound', message: `${object.name} does not exist` });
   if (!object.hasRequested(control) && isAlreadyOnTarget(control, move)) {
+    if (findPrimaryOutage(control) !== undefined) return refusalResult(targetUnavailable(moveAttempt));
     const placement = { from: move.cluster, to: move.cluster, phase: control.status?.phase ?? '' };
     return {
       kind: 'succeeded',
@@ -361,7 +367,13 @@ async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding
   const ok = (message: string): PreflightFinding => ({ level: 'ok', reason: 'Accepted', message });
   if (isRehearsedRelocate(move)) return ok(NOT_IN_A_DRILL);
   const control = await object.read();
-  if (control === undefined) return untriedFinding(`${object.name} does not exist yet`);
+  if (control === undefined)
+    return {
+      ...problemFinding({ reason: 'NotFound', message: `${object.name} does not exist` }),
+      objectKind: object.key.kind,
+    };
+  if ((await findUnavailableClusters(moveAttempt.attempt, [control], [move.cluster])).length > 0)
+    return problemFinding(targetUnavailable(moveAttempt));
   if (isAlreadyOnTarget(control, move) || requestsMove(control.spec, move))
     return ok(`${object.name} is already on ${move.cluster}, or is moving there`);
   const refusal = checkMoveAllowed(moveAttempt, control);
@@ -370,7 +382,10 @@ async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding
     dryRun: true,
     annotations: buildMoveAnnotations(moveAttempt.attempt, control, move),
   });
-  const doubt = describeTestDoubt(moveAttempt, control) ?? describeDoubt(control, move);
+  const doubt =
+    describeTestDoubt(moveAttempt, control) ??
+    describeDoubt(control, move) ??
+    (move.action === 'Failover' ? describeDeclaredAction(control) : undefined);
   return doubt === undefined
     ? ok(
         `${object.name} would accept ${describeMove(move)}; last sync ${control.status?.lastGroupSyncTime ?? 'not known'}`,

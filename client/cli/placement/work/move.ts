@@ -1,3 +1,4 @@
+import { describeDeclaredAction } from '../../../../api/placement/promotion.js';
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { findRamenCondition, primaryClusterOf, vrgNamespaceOf } from '../../../../api/placement/control.js';
 import {
@@ -177,6 +178,7 @@ async function buildIntent(
       ...(verb === 'relocate' && control.spec.preferredCluster !== cluster
         ? [describeDeclaredCluster(cluster)]
         : []),
+      ...(isLeaving ? [describeDeclaredAction(control) ?? []].flat() : []),
       ...needed
         .filter((name) => availability.get(name) === false)
         .map((name) => `the move will wait until ${name} is available`),

@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest';
+import { describeAccidentalFailover, describeDeclaredAction } from './promotion.js';
+import type { DRPlacementControl } from './types.js';
+
+const control = (failoverCluster: string, ...inGit: string[]) =>
+  ({
+    metadata: {
+      managedFields: [
+        {
+          manager: 'flux',
+          fieldsV1: {
+            'f:spec': Object.fromEntries(['drPolicyRef', ...inGit].map((name) => [`f:${name}`, {}])),
+          },
+        },
+      ],
+    },
+    spec: { action: 'Failover', failoverCluster },
+  }) as unknown as DRPlacementControl;
+
+it('refuses a sync that restores only the cluster of a failover [P29.6]', () => {
+  const before = control('east');
+  expect(describeAccidentalFailover(control('west', 'failoverCluster'), before, 'flux')).toContain(
+    'set it to east',
+  );
+  expect(
+    describeAccidentalFailover(control('west', 'failoverCluster', 'action'), before, 'flux'),
+  ).toBeUndefined();
+  expect(describeAccidentalFailover(control('west'), before, 'kubectl-patch')).toBeUndefined();
+});
+
+it('warns if the manifest has an action [P29.6]', () => {
+  expect(describeDeclaredAction(control('east', 'action'))).toContain('flux has set spec.action');
+  expect(describeDeclaredAction(control('east'))).toBeUndefined();
+});
