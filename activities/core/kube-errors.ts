@@ -85,6 +85,8 @@ const ADMISSION_REFUSALS: readonly (readonly [pattern: RegExp, advice: string])[
   [/admission webhook ".*" denied|ValidatingAdmissionPolicy '|violates PodSecurity /, ''],
 ];
 
+const JOINED_ACCOUNTS = 'system:serviceaccount:drover-access:';
+
 function explain(error: KubeError, identity: string): string {
   if (error.code !== 403) return error.message;
   const [, advice] = ADMISSION_REFUSALS.find(([pattern]) => pattern.test(error.message)) ?? [];
@@ -92,6 +94,11 @@ function explain(error: KubeError, identity: string): string {
   if (error.message.includes('impersonate')) {
     return `${error.message}; the worker cannot impersonate ${identity}: grant it the verb "impersonate" on this service account`;
   }
+  const [, denied = identity] = /User "([^"]+)" cannot/.exec(error.message) ?? [];
+  if (denied.startsWith(JOINED_ACCOUNTS))
+    return `${error.message}; run "drover join" again with the current plans`;
+  if (identity.startsWith('system:serviceaccount:') && denied !== identity)
+    return `${error.message}; that is not the plan's account, so grant it to the user of the target's kubeconfig or, if it is the worker, add the namespace to the chart's planNamespaces`;
   if (identity.startsWith(KUBECONFIG_USER)) return `${error.message}; grant this permission to ${identity}`;
   return `${error.message}; grant ${identity} this permission with a Role and a RoleBinding in that namespace (a ClusterRole for cluster-scoped objects), or set a different spec.serviceAccountName`;
 }

@@ -77,10 +77,14 @@ export function checkContinuable(
       `was reversed by "${status.reversedBy.name}", so its remaining steps would work against that run`,
     );
   if (status.phase === 'Succeeded' && !hasUndoBegun(execution)) {
-    const tolerated = listPlacedActions(status.stageStatuses ?? []).filter(
-      (action) => action.status.reason === TOLERATED,
-    );
-    if (tolerated.length === 0) return refuse('has succeeded, so nothing is left to continue');
+    const actions = listPlacedActions(status.stageStatuses ?? []);
+    const tolerated = actions.filter((action) => action.status.reason === TOLERATED);
+    if (tolerated.length === 0)
+      return refuse(
+        actions.some((action) => action.status.type === 'Plan')
+          ? `has succeeded, and owes no step itself; "drover explain ${metadata.name}" names the nested executions that do`
+          : 'has succeeded, so nothing is left to continue',
+      );
     // The decisions of a preemption were made while the run was still going.
     if (preempt || repeatActions.length + skipActions.length === 0)
       return refuse(

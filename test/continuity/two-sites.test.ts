@@ -212,10 +212,19 @@ it('stops the surviving site only after a decision, or if the plan says so [S10.
 
 it('returns to the starting state, and names a plan that the other site has deleted [S10.5]', async () => {
   await b.kube.delete(keyOf('DRPlan', 'checked'));
+  await b.plan('live', [[post(recorder.url, 'live')]], { readiness: {} });
+  await b.run('live');
+  const reasonsAtB = async () =>
+    ((await b.getPlan('live')) as DRPlan).status?.conditions
+      ?.map(({ type, reason }) => `${type} ${reason}`)
+      .join() ?? '';
+  await poll(reasonsAtB, (reasons) => /EffectsHold/.test(reasons) && reasons.includes('PlanExecuted'));
   await Promise.all(['stops-1', 'follows-1'].map(a.ended));
   await poll(
     () => a.cli('takeover', '--dry-run'),
     ({ err }) => err.includes('the other site may have deleted them: DRPlan default/checked'),
   );
   expect((await takeOver(a)).out).toContain('DRTrigger default/weekly fires here from now on');
+  // The standby does not learn of a failback, so it checks the plan again.
+  await poll(reasonsAtB, (reasons) => !/EffectsHold|PlanExecuted|NotEvaluated/.test(reasons));
 });

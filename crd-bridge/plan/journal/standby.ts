@@ -17,6 +17,10 @@ import { isWhole } from './plan-journal.js';
 import type { Site, SiteRole } from './site.js';
 import { findHeldTerms } from './held-runs.js';
 
+/** A standby does not learn of the other site's reverts and failbacks, so it cannot know which plans are in effect. */
+export const isStandby = ({ journal }: Pick<DrDeps, 'journal'>): boolean =>
+  journal?.site.role().kind === 'standby';
+
 /** A gate that is also closed on a standby. */
 export const closeOnStandby = (gate: StartGate, site: Site | undefined): StartGate => ({
   ...gate,

@@ -13,6 +13,7 @@ import { keyOf, refOf } from '../../core/object-ref.js';
 import type { Services } from '../../core/services.js';
 import { setCondition } from '../../core/status/conditions.js';
 import { readLiveExecution } from '../executions.js';
+import { isStandby } from '../journal/standby.js';
 import { findExecutionInEffect } from '../lock/plan-state.js';
 import { readRequest } from '../readiness/schedule.js';
 import type { DrDeps } from '../types.js';
@@ -21,7 +22,7 @@ import { readBack, type ReadBackDeps } from './request.js';
 import { describeSubjects, listWithNested, withOtherRuns } from './subjects.js';
 import { countOf } from '../../../api/core/text.js';
 
-type Deps = ReadBackDeps & Pick<DrDeps, 'events' | 'writer'>;
+type Deps = ReadBackDeps & Pick<DrDeps, 'events' | 'journal' | 'writer'>;
 
 const LIMIT_MS = 20_000;
 /** The plan is written before the run's own final status. */
@@ -74,9 +75,9 @@ function findDueTime(plan: DRPlan): number {
 /** @returns the requeue delay in milliseconds */
 async function reconcilePlan(deps: Deps, plan: DRPlan): Promise<number | undefined> {
   const { caches, kube, writer } = deps;
-  if (!isChecked(plan)) {
+  if (!isChecked(plan) || isStandby(deps)) {
     await writer.status(caches.plans, refOf(plan), (now) =>
-      isChecked(now) ? undefined : withCheck(now.status),
+      isChecked(now) && !isStandby(deps) ? undefined : withCheck(now.status),
     );
     return undefined;
   }

@@ -43,12 +43,12 @@ export function buildReadinessStatus(
 /**
  * Returns the plan's status with `RecoveryReady` as of `now`, or without any readiness if the checks are disabled.
  *
- * @param result a new result, for the plan's current generation
+ * @param options.result a new result, for the plan's current generation
  */
 export function projectReadiness(
   plan: DRPlan,
   now: number,
-  result?: ReadinessStatus,
+  { result, isStandby = false }: { result?: ReadinessStatus; isStandby?: boolean },
 ): DRPlanStatus | undefined {
   if (plan.status === undefined) return undefined;
   if (plan.spec.readiness === undefined) {
@@ -65,20 +65,20 @@ export function projectReadiness(
     plan.metadata.generation;
   const condition = {
     type: RECOVERY_READY,
-    ...decideVerdict({ ...plan, status }, now),
+    ...decideVerdict({ ...plan, status }, now, isStandby),
     ...(observedGeneration !== undefined && { observedGeneration }),
   };
   return { ...status, conditions: setCondition(status.conditions, condition, new Date(now).toISOString()) };
 }
 
-function decideVerdict(plan: DRPlan, now: number): Verdict {
+function decideVerdict(plan: DRPlan, now: number, isStandby: boolean): Verdict {
   const { readiness, currentExecution } = plan.status ?? {};
   const unknown = (reason: string, message: string): Verdict => ({ status: 'Unknown', reason, message });
   const cause =
     currentExecution === undefined
       ? 'the checks need Temporal and a worker, and wait while runs are queued'
       : `the checks wait until execution "${currentExecution.name}" has ended`;
-  if (isPlanExecuted(plan.status))
+  if (isPlanExecuted(plan.status) && !isStandby)
     return unknown(
       'PlanExecuted',
       'the plan is executed; the checks continue once it is reverted or reversed',

@@ -173,7 +173,9 @@ describe('the optional checks [O5.2]', () => {
     const checks = [
       { name: 'DataWithinRPO', status: 'Unknown' as const, required: false, message: 'not read' },
     ];
-    const status = projectReadiness(plan, T0, { evaluatedAt: new Date(T0).toISOString(), checks });
+    const status = projectReadiness(plan, T0, {
+      result: { evaluatedAt: new Date(T0).toISOString(), checks },
+    });
     expect(findRecoveryReady({ status })).toMatchObject({ status: 'True', reason: 'Warnings' });
   });
 

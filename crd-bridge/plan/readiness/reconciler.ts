@@ -5,6 +5,7 @@ import type { ReadinessStatus } from '../../../api/plan/schema/readiness.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import { getCachedObject } from '../../core/controller.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
+import { isStandby } from '../journal/standby.js';
 import { isPlanExecuted } from '../lock/plan-state.js';
 import type { DrDeps } from '../types.js';
 import type { ReadinessFacts } from './facts.js';
@@ -18,7 +19,7 @@ import { digestActions } from '../drill/actions-digest.js';
 import { describeOwedByOpposite } from '../reversal/opposite-runs.js';
 
 export type ReadinessDeps = EvaluationDeps &
-  Pick<DrDeps, 'events' | 'log' | 'policies' | 'writer'> & {
+  Pick<DrDeps, 'events' | 'journal' | 'log' | 'policies' | 'writer'> & {
     /** Whether runs are waiting for workers. Evaluations would compete with them. */
     areRunsQueued: () => boolean;
     enqueue: (key: string) => void;
@@ -99,9 +100,11 @@ export function createReadinessReconciler(deps: ReadinessDeps): (key: string) =>
       return undefined;
     }
     try {
-      await writer.status(caches.plans, refOf(plan), (current) => projectReadiness(current, kube.now()));
-      if (!canEvaluate(plan)) forget(key);
-      const next = canEvaluate(plan) ? await advance(plan, key) : Infinity;
+      await writer.status(caches.plans, refOf(plan), (current) =>
+        projectReadiness(current, kube.now(), { isStandby: isStandby(deps) }),
+      );
+      if (!canEvaluate(deps, plan)) forget(key);
+      const next = canEvaluate(deps, plan) ? await advance(plan, key) : Infinity;
       if (plan.spec.readiness === undefined) return undefined;
       const [now, stale] = [kube.now(), findStaleTime(plan)];
       return Math.max(0, Math.min(next - now, stale > now ? stale - now : Infinity, MAX_DELAY_MS));
@@ -115,11 +118,11 @@ export function createReadinessReconciler(deps: ReadinessDeps): (key: string) =>
 }
 
 /** During and after a run, a dry run would report the run's own effects as problems. A fenced drill has none there. */
-const canEvaluate = ({ metadata, spec, status }: DRPlan): boolean =>
+const canEvaluate = (deps: ReadinessDeps, { metadata, spec, status }: DRPlan): boolean =>
   spec.readiness !== undefined &&
   status?.observedGeneration === metadata.generation &&
   status?.currentExecution === undefined &&
-  !isPlanExecuted(status);
+  (!isPlanExecuted(status) || isStandby(deps));
 
 async function recordResult(
   deps: ReadinessDeps,
@@ -140,7 +143,7 @@ async function recordResult(
     const isCurrent =
       current.status?.readiness?.evaluatedAt === before?.evaluatedAt &&
       digestReadinessInputs(current, deps) === evaluation.inputDigest;
-    return isCurrent ? projectReadiness(current, now, result) : undefined;
+    return isCurrent ? projectReadiness(current, now, { result, isStandby: isStandby(deps) }) : undefined;
   });
   if (written.kind !== 'written') return;
   deps.onEvaluated(findRecoveryReady(written.object)?.status === 'False' ? 'Failed' : 'Passed');
