@@ -7,6 +7,13 @@ spec:
     - { name: from, default: shop-east }
     - { name: to, default: shop-west }
   actions:
+    # With wrong parameters, the run stops here, and its revert does nothing.
+    - name: check-roles
+      type: Wait
+      timeout: 10s
+      wait: &isPrimary
+        for: { apiVersion: oceanbase.oceanbase.com/v1alpha1, kind: OBTenant, name: '{{ .params.from }}' }
+        condition: object.status.tenantRole == "PRIMARY" && !object.status.conditions.exists(c, c.reason == "Superseded")
     - name: drain
       type: KubernetesResource
       resource:
@@ -31,9 +38,7 @@ spec:
       rollback:
         type: Wait
         timeout: 2m
-        wait:
-          for: { apiVersion: oceanbase.oceanbase.com/v1alpha1, kind: OBTenant, name: '{{ .params.from }}' }
-          condition: object.status.tenantRole == "PRIMARY" && !object.status.conditions.exists(c, c.reason == "Superseded")
+        wait: *isPrimary
     - name: await-switchover
       type: Wait
       timeout: 30m
@@ -58,10 +63,12 @@ spec:
     - name: drain-again
       type: KubernetesResource
       hookType: pre-rollback
+      when: phases["check-roles"] == "Succeeded"
       resource: { operation: Apply, manifest: *drained }
     - name: request-switch-back
       type: KubernetesResource
       hookType: pre-rollback
+      when: phases["check-roles"] == "Succeeded"
       hookCleanup: { beforeCreate: true }
       resource:
         operation: Create
@@ -76,6 +83,7 @@ spec:
     - name: await-switch-back
       type: Wait
       hookType: pre-rollback
+      when: phases["check-roles"] == "Succeeded"
       timeout: 30m
       wait:
         for:

@@ -265,6 +265,12 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     const resource = { maxCPU: 2, memorySize: '2Gi', maxIops: 2048 };
     await shared.patch(OBTenant, 'shop', { spec: { pools: [{ zone: 'zone1', resource }] } });
     await shared.ready(OBTenant, 'shop');
+    await shared.create(Secret, 'empty', { stringData: { password: '' } });
+    await operate('no-password', {
+      type: 'CHANGE_PASSWORD',
+      changePwd: { tenant: 'shop', secretRef: 'empty' },
+    });
+    expect(await reasonOf('no-password')).toBe('InvalidSecret');
     await shared.create(Secret, 'renewed', { stringData: { password: `${PASSWORD}2` } });
     await operate('password', {
       type: 'CHANGE_PASSWORD',

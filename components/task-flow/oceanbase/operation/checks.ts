@@ -95,7 +95,11 @@ async function checkTenants(c: ReadContext<Operation>, names: readonly string[])
     // The demoted tenant needs this login to follow its successor, and users are replicated.
     await buildLogSourceLogin(c, first, second.object);
   }
-  await readPassword(c, changePwd?.secretRef);
+  if (changePwd?.secretRef && (await readPassword(c, changePwd.secretRef)) === '')
+    throw failed(
+      'InvalidSecret',
+      `the password in Secret "${changePwd.secretRef}" is empty, which would let anyone log in as root; set one`,
+    );
 }
 
 /**
