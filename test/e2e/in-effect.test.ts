@@ -167,6 +167,27 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     expect(recorder.of('/unlock').map(({ headers }) => headers['x-owner'])).toEqual(attempts.toReversed());
   });
 
+  it('does not restore the values from before an attempt that was repaired by hand months ago [S5.65]', async ({
+    expect,
+  }) => {
+    const old = await createDeployment(2);
+    const plan = await createPlan([scale(old, 0), awaitConfigMap(unique('missing'))]);
+    const { apiVersion, kind, metadata } = await run(plan);
+    const startTime = new Date(Date.now() - 150 * 24 * 3_600_000).toISOString();
+    await stack.kube.patch(
+      { apiVersion, kind, ...metadata },
+      { status: { startTime } },
+      { kind: 'merge', subresource: 'status' },
+    );
+    await stack.kube.patch(
+      { ...DEPLOYMENT, namespace: west, name: old },
+      { spec: { replicas: 6 } },
+      { kind: 'merge' },
+    );
+    const { code } = await cli('revert', (await run(plan)).metadata.name, '--all-attempts', '--watch');
+    expect([code, await replicasOf(old)]).toEqual([1, [6]]);
+  });
+
   it('does not bring back the drift that a rerun has repaired [S5.65]', async ({ expect }) => {
     const [old, standby] = [await createDeployment(1), await createDeployment(0)];
     const plan = await createPlan([scale(old, 0), scale(standby, 1)]);

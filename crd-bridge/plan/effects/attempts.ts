@@ -99,6 +99,15 @@ export function listRepeatedRuns(
   return repeated;
 }
 
+const INCIDENT_MS = 7 * 24 * 3_600_000;
+
+/**
+ * Whether a failed run is too old to be an attempt of the same incident. A team has then usually repaired it by hand, which
+ * Drover does not notice, and its prior state is out of date.
+ */
+export const isOfEarlierIncident = (attempt: DRPlanExecution, laterStart: number): boolean =>
+  !hasRecovered(attempt) && laterStart - startedAt(attempt) > INCIDENT_MS;
+
 export const runsWholePlan = ({ spec: { mode = 'Install' } }: DRPlanExecution): boolean => mode === 'Install';
 
 const isNamedIn = (plan: DRPlanStatus | undefined, { metadata }: DRPlanExecution): boolean =>
@@ -140,9 +149,12 @@ export async function isInEffect(
 ): Promise<boolean> {
   const { namespace = '' } = attempt.metadata;
   const family = listUnrevertedFamily(deps.caches, attempt);
-  // No failback ends a request, so those of a successful run would keep it in effect for ever.
+  // No failback ends a request, which would keep a run in effect for ever although all its objects were written again.
+  const hasOnlyRequests = !hasRecovered(attempt) && listObjectKeys(deps.caches, attempt).length === 0;
   const counts = ({ isUndo, isFinally, via }: Write): boolean =>
-    !isUndo && !isFinally && (lasting.includes(via) || !hasRecovered(attempt));
+    !isUndo &&
+    !isFinally &&
+    (lasting.includes(via) || hasOnlyRequests || (via === 'controller' && !hasRecovered(attempt)));
   const plans = new Set([attempt, ...family].map(({ spec }) => spec.planRef));
   const isOfOtherPlan = ({ metadata, spec }: CachedExecution): boolean =>
     metadata.namespace !== namespace || !plans.has(spec.planRef);

@@ -22,6 +22,7 @@ import {
   listObjectKeys,
   listWriteKeys,
   isInEffect,
+  isOfEarlierIncident,
   listRepeatedRuns,
   listUnrevertedFamily,
   runsWholePlan,
@@ -50,7 +51,9 @@ export async function findActionsOfAttempts(
   if (request.spec.allAttempts !== true) return left;
   const root = request === revert ? target : findRoot<DRPlanExecution>(caches.graph, target);
   if (isOpenRun(root) || isFencedDrill(target.status)) return left;
-  const attempts = await keepInEffect(deps, listRepeatedRuns(deps, root));
+  const repeated = listRepeatedRuns(deps, root);
+  const firstOld = repeated.findIndex((attempt) => isOfEarlierIncident(attempt, startedAt(root)));
+  const attempts = await keepInEffect(deps, firstOld < 0 ? repeated : repeated.slice(0, firstOld));
   if (attempts.every((attempt) => listObjectKeys(caches, attempt).length === 0)) return left;
   const own = describeUndos(target, snapshot, true);
   for (const { metadata, spec } of attempts.flatMap((attempt) => listUnrevertedFamily(caches, attempt))) {
@@ -151,7 +154,7 @@ export async function findRunBeneath(
 ): Promise<string | undefined> {
   const own = [run, predecessor].map((one) => one?.metadata.uid);
   for (const earlier of deps.caches.writes.walk(planKeyOf(run.metadata.namespace, run.spec.planRef))) {
-    if (own.includes(earlier.metadata.uid)) continue;
+    if (own.includes(earlier.metadata.uid) || isOfEarlierIncident(earlier, deps.kube.now())) continue;
     const hasState = listWriteKeys(deps.caches, earlier).some(
       (key) => isObjectKey(key) || isControllerKey(key),
     );
