@@ -50,7 +50,9 @@ function mutate(root: string, { name, edits }: Mutation): () => void {
 /** Runs a command and resolves to its exit code. */
 function run(root: string, program: string, args: readonly string[]): Promise<number> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
+    // A mutant's failing case needs no shrinking.
+    const env = { ...process.env, DROVER_MODEL_SHRINK_SECONDS: '0' };
+    const child = spawn(program, args, { cwd: root, env, stdio: ['ignore', 'inherit', 'inherit'] });
     child.once('error', reject);
     child.once('exit', (code) => {
       resolve(code ?? 1);
