@@ -37,7 +37,7 @@ export async function inspectWorkspace(
   const account = spec.serviceAccountName ?? status?.defaultServiceAccount;
   const identity = { namespace: metadata.namespace ?? '', workspaceName: metadata.name, account };
   const findings: PreflightFinding[] = [];
-  for (const check of [checkValues, checkRepository, checkDeclarations]) {
+  for (const check of [checkValues, checkRepository, checkDeclarations, checkLastPlan]) {
     try {
       const reader = createAccountReader(deps.cluster, identity, signal);
       findings.push(...(await check({ ...deps, workspace, variables, reader, signal })));
@@ -81,6 +81,16 @@ async function checkDeclarations(inspection: Inspection): Promise<PreflightFindi
   return undeclared.length === 0
     ? []
     : [warningFinding('failed', 'UndeclaredVariable', describeUndeclared(undeclared))];
+}
+
+function checkLastPlan({ workspace: { spec, status } }: Inspection): Promise<PreflightFinding[]> {
+  const { run, source, failure } = status?.lastFetch ?? {};
+  const message = `its newest run, "${run}", has failed with ${failure}; correct the configuration, and plan it again`;
+  return Promise.resolve(
+    failure === undefined || source !== digestOfSource(spec)
+      ? []
+      : [warningFinding('failed', 'RunFailed', message)],
+  );
 }
 
 async function readDeclared({

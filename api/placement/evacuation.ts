@@ -17,7 +17,11 @@ export interface Evacuation {
 
 export type EvacuationEntry = { control: DRPlacementControl } & (
   | { kind: 'move'; move: PlacementMove; /** The spec has this move already. */ isRequested: boolean }
-  | { kind: 'refused'; message: string }
+  | {
+      kind: 'refused';
+      message: string;
+      /** It can be failed over once the hub has noticed an outage. */ isMoving?: true;
+    }
 );
 
 /** Lists the applications that are on the cluster, or are moving from or to it, with the highest priority first. */
@@ -69,7 +73,13 @@ function toEntry(control: DRPlacementControl, evacuation: Evacuation): Evacuatio
     return refuse(
       'it is in the middle of a test failover; end the test, or keep its copy with "drover placement promote"',
     );
-  if (isLeaving || primary !== from) return refuse(`it is in the middle of ${describeMove(requested)}`);
+  if (isLeaving || primary !== from)
+    return {
+      control,
+      kind: 'refused',
+      isMoving: true,
+      message: `it is in the middle of ${describeMove(requested)}`,
+    };
   const obstacle = findObstacle(control, peer, evacuation);
   if (obstacle !== undefined) return refuse(obstacle);
   return { control, kind: 'move', move, isRequested: false };

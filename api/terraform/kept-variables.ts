@@ -7,11 +7,13 @@ import type { VariableSpec } from './schema/common.js';
 import type { KeptVariableUse } from './schema/kept-variables.js';
 
 /** The part that a run plays in a DR plan. */
-export type Recovery = { plan: string; execution: { name: string; uid: string } } & (
-  | { role: 'apply'; keepsVariables: boolean }
-  /** `variables` has the IDs of the undone action's variables. `isWhole`: the undo covers all targets of that action. */
-  | { role: 'undo'; variables: string[]; isWhole: boolean }
-);
+export type Recovery = { plan: string; execution: { name: string; uid: string } } &
+  /** `reverses`: the plans that this one fails back, and the IDs of the variables that it sets itself. */
+  (
+    | { role: 'apply'; keepsVariables: boolean; reverses?: { plans: string[]; except: string[] } | undefined }
+    /** `variables` has the IDs of the undone action's variables. `isWhole`: the undo covers all targets of that action. */
+    | { role: 'undo'; variables: string[]; isWhole: boolean }
+  );
 
 /** In a list of these, the last entry of a variable is in effect. An undo uncovers the one before it. */
 export interface KeptVariable extends Pick<Recovery, 'plan' | 'execution'> {
@@ -64,8 +66,12 @@ export const listChangedInWorkspace = (
 ): KeptVariable[] =>
   kept.filter((entry) => entry.workspaceValue !== declaredValueOf(findVariable(workspace, idOf(entry))));
 
-const isUndoneBy = (entry: KeptVariable, recovery: Recovery | undefined): boolean =>
-  recovery?.role === 'undo' && recovery.plan === entry.plan && recovery.variables.includes(idOf(entry));
+function isUndoneBy(entry: KeptVariable, recovery: Recovery | undefined): boolean {
+  if (recovery?.role === 'undo')
+    return recovery.plan === entry.plan && recovery.variables.includes(idOf(entry));
+  const { plans = [], except = [] } = recovery?.reverses ?? {};
+  return plans.includes(entry.plan) && !except.includes(idOf(entry));
+}
 
 /** The author of a pull request chooses the code that would receive them. */
 const isUnsafeForPullRequest = ({ variableType, sensitive, valueFrom }: VariableSpec): boolean =>

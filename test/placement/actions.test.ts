@@ -146,7 +146,7 @@ it(
     await plan.run({ runMode: 'Drill' });
     expect(await plan.ended('run')).toMatchObject([
       { phase: 'Succeeded' },
-      { message: 'a Drill does not relocate' },
+      { reason: 'NothingTested', message: 'a Drill does not relocate' },
     ]);
     expect((await tested.get())?.status?.progression).toBe('TestingFailover');
     await plan.revert();

@@ -81,6 +81,15 @@ describe.concurrent('readiness [T14.8]', () => {
     );
     expect(await checkReadiness([failover(project.name)])).not.toMatch(/[1-9] not checked|Warning/);
   });
+
+  it('warns if the newest run could not plan the branch', async () => {
+    const project = await createGitProject(site, {
+      'main.tf': `${STANDBY}\noutput "typo" { value = terraform_data.nets.id }`,
+    });
+    await site.tf.ended(await site.tf.start(project.name));
+    await site.tf.untilWorkspace(project.name, ({ status }) => status?.lastFetch !== undefined);
+    expect(await checkReadiness([failover(project.name)])).toContain('has failed with PlanFailed');
+  });
 });
 
 it('with a silent git host, only an Emergency run uses the last apply, and asks before it destroys [T14.7]', async () => {

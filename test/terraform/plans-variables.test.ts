@@ -188,6 +188,23 @@ describe.concurrent('a Terraform action', () => {
     expect(actionAt(ended, 0, 0, 0)?.reason).toBe('UndeclaredVariable');
     expect(await tf.event(ended.metadata.name, 'UndeclaredVariable')).toContain('"activ"');
     expect((await apply(site)).keptVariables).toBeUndefined();
+    const idle = await stack.ended(
+      await dr.start([terraform(site, { variables: [{ key: 'activ', value: 'true' }] })]),
+    );
+    expect(actionAt(idle, 0, 0, 0)).toMatchObject({ phase: 'Failed', reason: 'UndeclaredVariable' });
+  });
+
+  it('of a failback without variables ends those of a linked failover, and fails without the link [T14.5]', async () => {
+    const [site, back] = [await tf.workspace(STANDBY), unique('back')];
+    await stack.simplePlan(back, [terraform(site)]);
+    await dr.succeeded(await dr.start([failover(site)], {}, { plan: { reversedBy: [back] } }));
+    expect(actionAt(await stack.ended(await dr.start([terraform(site)])), 0, 0, 0)).toMatchObject({
+      phase: 'Failed',
+      reason: 'KeptVariable',
+    });
+    await dr.succeeded(await stack.execute(back));
+    expect(await dr.listResources(site)).toEqual(['net']);
+    expect((await apply(site)).keptVariables).toBeUndefined();
   });
 
   it('fails for a target that the configuration does not have [T14.9]', async () => {

@@ -106,9 +106,13 @@ function toFetchAnswer({ specs }: RunPin, snapshot: RunSnapshot, omitted: string
 function listWarnings({ fromLastApply, undeclared }: SourceNotes = {}): TfRunUpdate['warnings'] {
   const warnings = [
     { reason: 'LastAppliedConfiguration', message: fromLastApply } as const,
-    { reason: 'UndeclaredVariable', message: undeclared && describeUndeclared(undeclared) } as const,
-  ].flatMap(({ reason, message }) =>
-    message === undefined ? [] : { reason, message: cutText(message, 999, '…') },
+    {
+      reason: 'UndeclaredVariable',
+      message: undeclared && describeUndeclared(undeclared),
+      variables: undeclared,
+    } as const,
+  ].flatMap(({ message, ...warning }) =>
+    message === undefined ? [] : { ...warning, message: cutText(message, 999, '…') },
   );
   return warnings.length === 0 ? undefined : warnings;
 }

@@ -5,7 +5,7 @@ import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.
 import { withoutFinally } from '../progress.js';
 import { isPassive } from '../undo/action-effect.js';
 import { findEffectsHold } from '../read-back/names.js';
-import { isIncompleteDrill } from '../drill/incomplete.js';
+import { hasTestedNoPlacement, isIncompleteDrill } from '../drill/incomplete.js';
 import { TOLERATED } from '../reasons/properties.js';
 
 export type Recovery =
@@ -28,7 +28,11 @@ export function findRecovery(
   if (!needed.every(hasEndedWithoutFailure) || !Number.isFinite(at)) return { kind: 'incomplete' };
   if (conditions.some(({ type }) => type === 'RolledBack')) return { kind: 'rolledBack' };
   if (findEffectsHold({ conditions })?.reason === 'RecoveryUndone') return { kind: 'undone' };
-  if (isIncompleteDrill({ conditions, stageStatuses })) return { kind: 'nothingRan' };
+  if (
+    isIncompleteDrill({ conditions, stageStatuses }) ||
+    hasTestedNoPlacement(stageStatuses, ['Failover', 'Relocate'])
+  )
+    return { kind: 'nothingRan' };
   const earlier = stages.filter((stage) => endOf(stage) <= at);
   const showsNothing = !listActionStatuses(needed).some(showsRecovery);
   // If this stage shows nothing, the stages before it must.

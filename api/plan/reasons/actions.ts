@@ -239,6 +239,10 @@ export const SYSTEM_ACTIONS = {
       'The git host was silent, so an Emergency run used the configuration of the last apply.',
       'Run the workspace when the host is back.',
     ],
+    KeptVariable: [
+      "A Terraform action without variables has changed nothing, because the workspace keeps another plan's value.",
+      'Set the value in the action, or link the plans with `reversedBy`.',
+    ],
     UndeclaredVariable: [
       'The configuration does not declare a variable that the Terraform action sets, so its value has no effect.',
       'Correct its name in the action, or declare it.',
@@ -254,6 +258,10 @@ export const SYSTEM_ACTIONS = {
     PeerNotReady: [
       'The other cluster did not become ready for the undo.',
       'Check the placement, then revert again.',
+    ],
+    NothingTested: [
+      'A drill does not relocate, or has found no application on the cluster, so it measures no RTO.',
+      'Drill the failover while the applications are on its source.',
     ],
     PlacementBusy: ['The placement is in the middle of another action.', 'Wait for that action to end.'],
     RunCancelled: ['The Terraform run was cancelled.', TERRAFORM],

@@ -298,6 +298,7 @@ export const runStatusSchema = z
         z.object({
           reason: z.enum(['UndeclaredVariable', 'LastAppliedConfiguration']).describe('Kind of the warning.'),
           message: z.string().max(1000).describe('What happened, and what to do.'),
+          variables: z.array(z.string().max(253)).optional().describe('The undeclared variables.'),
         }),
       )
       .max(10)

@@ -349,6 +349,7 @@ export const workspaceStatusSchema = z
       .object({
         run: z.string().max(253).describe('The run that fetched it.'),
         source: z.string().max(64).describe('Digest of spec.configuration and spec.workdir at that time.'),
+        failure: z.enum(['InitFailed', 'PlanFailed']).optional().describe('Why that run could not plan it.'),
         variables: z
           .array(z.string().max(253))
           .max(MAX_DECLARED_VARIABLES)

@@ -171,7 +171,9 @@ function describeStaleReaders(
 /** A rollback without variables only drops the action's. The workspace may have come to set the same values itself. */
 function describeIdleUndo({ undo, forward }: Undo): string[] {
   const applied = forward.findLast(
-    ({ spec, status }) => status?.phase === 'applied' && spec.variables !== undefined,
+    ({ spec, status }) =>
+      status?.phase === 'applied' &&
+      (spec.variables !== undefined || status.keptVariables?.some(({ use }) => use === 'Undone')),
   );
   const { spec, status } = undo;
   const isIdle =

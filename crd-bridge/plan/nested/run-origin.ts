@@ -36,7 +36,7 @@ export async function buildActionOrigin(
     execution: name,
     // Rollbacks and their hooks run in a different workflow than the stage.
     tells: [stageWorkflowId(runId, at.stage), rollbackWorkflowId(runId, at.stage)],
-    recovery: describeRecovery(task, spec, purpose),
+    recovery: describeRecovery(task, spec, purpose, listReversedPlans(deps, parent)),
     urgency: run.runMode !== 'Emergency' ? undefined : preempts(deps, parent) ? 'preempt' : 'emergency',
     ...(purpose.kind === 'action' && {
       hasUndo: purpose.action.rollback !== undefined || purpose.action.terraform?.undo === 'Destroy',
@@ -50,7 +50,28 @@ const preempts = ({ caches }: NestedDeps, parent: DRPlanExecution): boolean =>
   parent.spec.preempt === true ||
   listNestingLevels<DRPlanExecution>(caches.graph, parent).some(({ outer }) => outer?.spec.preempt === true);
 
-function describeRecovery({ run }: ActionTask, { targets }: TerraformRunSpec, purpose: RunPurpose): Recovery {
+/** The plans whose `reversedBy` names this execution's plan, or one that it is nested in. */
+function listReversedPlans({ caches }: NestedDeps, execution: DRPlanExecution): string[] {
+  const outer = listNestingLevels<DRPlanExecution>(caches.graph, execution).flatMap(
+    (level) => level.outer ?? [],
+  );
+  const own = [execution, ...outer].map(({ spec }) => spec.planRef);
+  return caches.plans
+    .list()
+    .filter(
+      ({ metadata, spec }) =>
+        metadata.namespace === execution.metadata.namespace &&
+        spec.reversedBy?.some((name) => own.includes(name)),
+    )
+    .map(({ metadata }) => metadata.name);
+}
+
+function describeRecovery(
+  { run }: ActionTask,
+  { targets, variables = [] }: TerraformRunSpec,
+  purpose: RunPurpose,
+  reversed: string[],
+): Recovery {
   const of = { plan: run.plan.name, execution: { name: run.name, uid: run.uid } };
   if (purpose.kind === 'action') {
     const { action } = purpose;
@@ -58,6 +79,8 @@ function describeRecovery({ run }: ActionTask, { targets }: TerraformRunSpec, pu
       ...of,
       role: 'apply',
       keepsVariables: action.terraform?.keepVariables !== false && !isRollbackHook(action),
+      ...(reversed.length > 0 &&
+        !isRollbackHook(action) && { reverses: { plans: reversed, except: variables.map(variableIdOf) } }),
     };
   }
   const { undone } = purpose;

@@ -9,7 +9,8 @@ import type { ActionOutputs } from '../../../api/plan/types.js';
 import { parseJson } from '../../../api/core/json.js';
 import type { NestedOutcome, NestedRun, NestedState } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/status/conditions.js';
-import { describeKeptVariableUses } from '../../../api/terraform/kept-variable-texts.js';
+import { readRunOrigin } from '../../terraform/activities/create-run.js';
+import { describeKeptVariableUses, formatVariableNames } from '../../../api/terraform/kept-variable-texts.js';
 import { describeWorkspaceBlocker } from '../../../api/terraform/blockers.js';
 import { WAIT_REQUESTS } from '../../../api/terraform/waits.js';
 
@@ -98,6 +99,15 @@ export function terraformRunOutcome(run: TerraformRun): NestedOutcome {
   const outputs = buildOutputs(run);
   if (isSuccessfulRunPhase(phase)) {
     const { warnings = [], keptVariables = [] } = status ?? {};
+    const doubt = hasChanges(run) ? undefined : (findIgnoredVariables(run) ?? findInheritedVariables(run));
+    if (doubt !== undefined)
+      return {
+        phase: 'Failed',
+        reason: doubt.reason,
+        message: `${formatTerraformRun(run)} has no changes: ${doubt.message}`,
+        outputs,
+        effect: 'None',
+      };
     const notes = [
       ...warnings.map(({ message }) => message),
       ...describeKeptVariableUses(keptVariables.filter(({ use }) => use !== 'Undone')).map(
@@ -121,6 +131,33 @@ export function terraformRunOutcome(run: TerraformRun): NestedOutcome {
     outputs,
     effect: failedTerraformRunEffect(run),
   };
+}
+
+function hasChanges({ status }: TerraformRun): boolean {
+  const { phase, changesAdd = 0, changesChange = 0, changesDestroy = 0 } = status ?? {};
+  return phase === 'applied' || changesAdd + changesChange + changesDestroy > 0;
+}
+
+/** The warning also covers the variables that the workspace keeps from other actions. */
+const findIgnoredVariables = ({ spec, status }: TerraformRun): Refusal | undefined =>
+  status?.warnings?.find(({ variables }) => spec.variables?.some(({ key }) => variables?.includes(key)));
+
+/** Before a workspace kept variables, a failback could return to `spec.variables` by setting none. */
+function findInheritedVariables(run: TerraformRun): Refusal | undefined {
+  const { spec, status } = run;
+  const origin = readRunOrigin(run);
+  const recovery = origin?.kind === 'action' ? origin.recovery : undefined;
+  if (recovery?.role !== 'apply' || spec.variables !== undefined || spec.type === 'plan_only')
+    return undefined;
+  const kept = (status?.keptVariables ?? []).filter(
+    ({ use, plan }) => use === 'Used' && plan !== recovery.plan,
+  );
+  return (
+    kept[0] && {
+      reason: 'KeptVariable',
+      message: `it still uses ${formatVariableNames(kept)} of plan "${kept[0].plan}"; set the value that this plan needs in terraform.variables or, for a failback, name this plan in spec.reversedBy of that one`,
+    }
+  );
 }
 
 function reasonOf({ status }: TerraformRun): string {

@@ -2,6 +2,7 @@
  * Follow-up after a run finishes: notifies the server and updates the workspace's drift and in-doubt status.
  * Idempotent.
  */
+import { listOwnVariables } from '../../../api/terraform/kept-variables.js';
 import { changeKeyOf } from '../../../api/terraform/operation/result.js';
 import { digestOfDrift } from '../../../api/terraform/plans/facts.js';
 import type { StoredPlan } from '../../../api/terraform/run-pin.js';
@@ -27,7 +28,7 @@ export async function finalizeEndedRun(deps: IacDeps, run: CachedRun): Promise<v
   if (!isTerminalRunPhase(run.status?.phase) || deps.server === undefined) return;
   const plan = normalizeRunType(run.spec) === 'drift_check' ? await deps.server.planOf(uid) : undefined;
   const workspace = await findWorkspace(deps, namespace, run.spec.workspaceRef.name);
-  const lastFetch = await describeFetch(deps.server, uid);
+  const lastFetch = await describeFetch(deps.server, run);
   if (workspace !== undefined) await updateWorkspaceStatus(deps, workspace, run, { plan, lastFetch });
   await deps.server.finish(uid);
 }
@@ -43,14 +44,30 @@ export async function finalizeDeletedRun(
 }
 
 /** Readiness compares an action's variables with those of the workspace's own configuration, without fetching it. */
-async function describeFetch(server: IacServer, uid: string): Promise<WorkspaceStatus['lastFetch']> {
+async function describeFetch(
+  server: IacServer,
+  { metadata, status }: CachedRun,
+): Promise<WorkspaceStatus['lastFetch']> {
+  const { uid = '' } = metadata;
   const { specs, runName } = (await server.pinOf(uid)) ?? {};
   if (specs === undefined || runName === undefined) return undefined;
   const { git, archive } = specs.workspace.configuration;
   const isOwn =
     specs.run.configuration === undefined && (specs.run.vcs === undefined || specs.isPush === true);
   const variables = isOwn && (git ?? archive) ? (await server.snapshotOf(uid))?.notes?.declared : undefined;
-  return variables && { run: runName, source: digestOfSource(specs.workspace), variables };
+  // A run's own variables or targets may be the cause.
+  const isPlain = listOwnVariables(specs).length === 0 && specs.run.targets === undefined;
+  const failure = (['InitFailed', 'PlanFailed'] as const).find(
+    (reason) => isPlain && reason === status?.reason,
+  );
+  return (
+    variables && {
+      run: runName,
+      source: digestOfSource(specs.workspace),
+      variables,
+      ...(failure && { failure }),
+    }
+  );
 }
 
 async function updateWorkspaceStatus(

@@ -79,7 +79,11 @@ export const ADOPTION_RULES: Record<
       if (store === undefined) return { kind: 'store' };
       switch (store.kind) {
         case 'Unknown':
-          return stop('1/0', `no S3 store responds: ${store.message}`, 'StoreUnknown');
+          return stop(
+            '1/0',
+            `an S3 store does not respond, and may have the application's data: ${store.message}`,
+            'StoreUnknown',
+          );
         case 'None':
           if (wasDeployed)
             return stop(
@@ -113,7 +117,11 @@ export const ADOPTION_RULES: Record<
       const synced = foundVrgOf(obs, dst)?.vrg.lastGroupSyncTime ?? '';
       const isElsewhere = store.kind === 'Found' && store.cluster !== dst && store.at > synced;
       if (store.kind === 'Unknown')
-        return stop('1/1', `no S3 store responds: ${store.message}`, 'StoreUnknown');
+        return stop(
+          '1/1',
+          `an S3 store does not respond, and may have the application's data: ${store.message}`,
+          'StoreUnknown',
+        );
       return isElsewhere
         ? stop('1/1', `the S3 stores record a newer primary on ${store.cluster}`)
         : proceed('1/1', dst);

@@ -82,7 +82,11 @@ export interface TfRunUpdate {
     run: string;
     use: 'Used' | 'Omitted' | 'Replaced' | 'Undone';
   }[];
-  warnings?: { reason: 'UndeclaredVariable' | 'LastAppliedConfiguration'; message: string }[];
+  warnings?: {
+    reason: 'UndeclaredVariable' | 'LastAppliedConfiguration';
+    message: string;
+    variables?: string[];
+  }[];
   outputs?: Record<string, string>;
   withheldOutputs?: WithheldOutput[];
   /** The `StateSaved` condition. False while an apply's state is being finalized. */

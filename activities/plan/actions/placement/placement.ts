@@ -2,6 +2,7 @@
  * Failover and Relocate actions request a move from a DRPlacementControl once and then watch it (P15). The
  * DRPlacementControl's own workflow performs the move.
  */
+import { NOTHING_TESTED } from '../../../../api/plan/drill/incomplete.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseDuration } from '../../../../api/core/duration.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
@@ -165,7 +166,8 @@ const describePromotion = (plan: RecordedPlan | undefined): string =>
 
 async function run(moveAttempt: MoveAttempt): Promise<AttemptResult> {
   const { attempt, object, move } = moveAttempt;
-  if (isRehearsedRelocate(move)) return { kind: 'succeeded', message: NOT_IN_A_DRILL };
+  if (isRehearsedRelocate(move))
+    return { kind: 'succeeded', reason: NOTHING_TESTED, message: NOT_IN_A_DRILL };
   let control = await object.read();
   if (control === undefined)
     return refusalResult({ reason: 'NotFound', message: `${object.name} does not exist` });

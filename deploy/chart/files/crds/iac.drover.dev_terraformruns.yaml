@@ -1014,6 +1014,12 @@ spec:
                         description: What happened, and what to do.
                         maxLength: 1000
                         type: string
+                      variables:
+                        description: The undeclared variables.
+                        type: array
+                        items:
+                          maxLength: 253
+                          type: string
                     required:
                       - reason
                       - message

@@ -1200,6 +1200,12 @@ spec:
                       description: Digest of spec.configuration and spec.workdir at that time.
                       maxLength: 64
                       type: string
+                    failure:
+                      description: Why that run could not plan it.
+                      enum:
+                        - InitFailed
+                        - PlanFailed
+                      type: string
                     variables:
                       description: Input variables that the root module declares.
                       maxItems: 1000

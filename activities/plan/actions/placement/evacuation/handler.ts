@@ -1,4 +1,5 @@
 /** A Failover or Relocate action with `from`, which moves every selected application of a cluster (P28.5). */
+import { NOTHING_TESTED } from '../../../../../api/plan/drill/incomplete.js';
 import type { PlacementAction } from '../../../../../api/placement/recorded-plan.js';
 import { acceptedFinding } from '../../../../core/finding.js';
 import type { Attempt } from '../../../attempt/handler.js';
@@ -17,7 +18,9 @@ export function createEvacuationHandler(
   return {
     capture: createMoveJournal,
     run: async (attempt) =>
-      doesNothing(attempt) ? { kind: 'succeeded', message: NOT_IN_A_DRILL } : runEvacuation(attempt, action),
+      doesNothing(attempt)
+        ? { kind: 'succeeded', reason: NOTHING_TESTED, message: NOT_IN_A_DRILL }
+        : runEvacuation(attempt, action),
     inspect: async (attempt) =>
       doesNothing(attempt) ? acceptedFinding(NOT_IN_A_DRILL) : preflightEvacuation(attempt, action),
     settle: (attempt) =>

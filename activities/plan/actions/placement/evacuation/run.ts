@@ -1,4 +1,5 @@
 /** The forward direction of an evacuation (P28.5). */
+import { NOTHING_TESTED } from '../../../../../api/plan/drill/incomplete.js';
 import { ANNOTATIONS } from '../../../../../api/core/group.js';
 import type { Refusal } from '../../../../../api/core/refusal.js';
 import { countOf } from '../../../../../api/core/text.js';
@@ -53,7 +54,7 @@ export async function runEvacuation(attempt: Attempt, action: PlacementAction): 
   const result = concludeMoves(attempt, polled, countEntries(journal, 'sent') > 0 ? 'Done' : unconfirmed);
   if (result.kind !== 'succeeded' || polled.all?.length !== 0) return result;
   const message = `no application ${describePlacementScope(selection.scope)} is on ${selection.from}`;
-  return { ...result, message, isUnproven: true };
+  return { ...result, message, ...(selection.isTest ? { reason: NOTHING_TESTED } : { isUnproven: true }) };
 }
 
 /** Selects again each time, so that a success leaves nothing on the cluster, whatever has been deployed meanwhile. */

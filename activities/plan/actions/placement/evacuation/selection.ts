@@ -37,6 +37,7 @@ export interface EvacuationSelection {
   scope: PlacementScope;
   until: MoveWaitCondition;
   isTest: boolean;
+  isEmergency: boolean;
   annotate: (control: DRPlacementControl, move: PlacementMove) => Record<string, string> | undefined;
 }
 
@@ -53,6 +54,7 @@ export function renderEvacuationSelection(attempt: Attempt, action: PlacementAct
     },
     until: waitConditionOf(attempt, action),
     isTest,
+    isEmergency: task.run.runMode === 'Emergency',
     annotate: (control, move) => buildMoveAnnotations(attempt, control, move),
   };
 }
@@ -125,6 +127,17 @@ function evaluateMove(
   const { control } = entry;
   const promotion = findTestToPromote(control, selection, unavailable);
   if (promotion !== undefined) return { ...queueMove(control, promotion, selection), promotesTest: true };
+  // The hub notices an outage minutes late.
+  if (
+    entry.kind === 'refused' &&
+    entry.isMoving === true &&
+    selection.isEmergency &&
+    selection.action === 'Failover'
+  )
+    return {
+      stage: 'stuck',
+      message: `${entry.message}; waiting until that ends, or the hub reports ${selection.from} as unavailable`,
+    };
   // A drill that this run has preempted is about to end its tests.
   if (entry.kind === 'refused')
     return isInTest(control)
