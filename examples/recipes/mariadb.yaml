@@ -89,6 +89,8 @@ spec:
             }
             fence() {
               position=$(sql "$1" 'SET GLOBAL read_only = 1; SELECT @@gtid_binlog_pos')
+              # After an Emergency run, the other server is the primary already, and only the fence is owed.
+              replicates "$2" "$1" || [ "$(sql "$2" 'SELECT @@read_only + 0')" = 1 ] || return 0
               reach "$2" "$position"
               is_within "$1" "$2"
               is_within "$2" "$1" gtid_slave_pos

@@ -269,6 +269,43 @@ describe.concurrent('a tolerated step of a successful run [S9.9]', () => {
     expect((await stack.getPlan(failed.spec.planRef)).status.phase).toBe('Ready');
   });
 
+  it('is refused after its workflow has run with exchanged values', async ({ expect }) => {
+    const name = unique('switch');
+    const fence = {
+      name: 'fence',
+      type: 'HTTP',
+      emergency: { timeout: '2s', retryLimit: 0, tolerateFailure: true },
+      http: { method: 'POST', url: `${recorder.url}/fence-{{ .params.from }}?status=500` },
+    };
+    await stack.workflow(name, {
+      parameters: [{ name: 'from' }, { name: 'to' }],
+      actions: [
+        fence,
+        {
+          name: 'promote',
+          type: 'HTTP',
+          http: { method: 'POST', url: `${recorder.url}/promote-{{ .params.to }}` },
+        },
+      ],
+    });
+    const move = async (from: string, to: string) => {
+      const globalParams = Object.entries({ from, to }).map(([key, value]) => ({ name: key, value }));
+      await stack.plan(`${name}-${to}`, {
+        globalParams,
+        stages: [{ name, workflows: [{ workflowRef: { name } }] }],
+      });
+      return stack.ended(await stack.execute(`${name}-${to}`, EMERGENCY));
+    };
+    const first = await move('a', 'b');
+    await new Promise((resolve) => setTimeout(resolve, 1000));
+    await move('b', 'a');
+    const refusal = await next(first, { repeatActions: ['fence'] }).then(
+      ({ status }) => status.message,
+      String,
+    );
+    expect(refusal).toContain('in the other direction');
+  });
+
   it('is refused after a revert', async ({ expect }) => {
     const first = await failOver('f');
     await revert(first);

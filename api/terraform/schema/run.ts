@@ -1,3 +1,4 @@
+import { MAX_DECLARED_VARIABLES } from '../bounds.js';
 import { z } from 'zod';
 import { cel, conditionsSchema, time, waitsSchema } from '../../core/schema.js';
 import type { KubernetesObject } from '../../core/schema.js';
@@ -298,7 +299,11 @@ export const runStatusSchema = z
         z.object({
           reason: z.enum(['UndeclaredVariable', 'LastAppliedConfiguration']).describe('Kind of the warning.'),
           message: z.string().max(1000).describe('What happened, and what to do.'),
-          variables: z.array(z.string().max(253)).optional().describe('The undeclared variables.'),
+          variables: z
+            .array(z.string().max(253))
+            .max(MAX_DECLARED_VARIABLES)
+            .optional()
+            .describe('The undeclared variables.'),
         }),
       )
       .max(10)

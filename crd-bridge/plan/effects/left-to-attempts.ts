@@ -154,7 +154,7 @@ export async function findRunBeneath(
 ): Promise<string | undefined> {
   const own = [run, predecessor].map((one) => one?.metadata.uid);
   for (const earlier of deps.caches.writes.walk(planKeyOf(run.metadata.namespace, run.spec.planRef))) {
-    if (own.includes(earlier.metadata.uid) || isOfEarlierIncident(earlier, deps.kube.now())) continue;
+    if (own.includes(earlier.metadata.uid) || isOfEarlierIncident(earlier, startedAt(run))) continue;
     const hasState = listWriteKeys(deps.caches, earlier).some(
       (key) => isObjectKey(key) || isControllerKey(key),
     );

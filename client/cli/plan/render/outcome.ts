@@ -1,5 +1,5 @@
 import { checkContinuable } from '../../../../api/plan/continuation.js';
-import { listOwedSteps } from '../../../../api/plan/runs/owed-steps.js';
+import { isCatchUp, listOwedSteps } from '../../../../api/plan/runs/owed-steps.js';
 import { hasEffects } from '../../../../api/plan/undo/effects.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { listRunItemEdges } from '../transitions.js';
@@ -54,7 +54,10 @@ export function outcomeLines(
     next.push(
       `to do the tolerated steps once their target is back: ${formatCommand(`continue ${metadata.name} --owed --reason TEXT`)}`,
     );
-  if (canBeReverted) next.push(`to revert: ${formatCommand(`revert ${metadata.name}`)}`);
+  if (canBeReverted)
+    next.push(
+      `to revert${isCatchUp(status) ? ' the whole recovery' : ''}: ${formatCommand(`revert ${metadata.name}`)}`,
+    );
   const mayBeIncomplete =
     phase !== 'Succeeded' && status?.conditions?.some(({ reason }) => reason === 'NothingToUndo') !== true;
   if (spec.operationType === 'Revert' && mayBeIncomplete && spec.revertExecutionRef !== undefined) {

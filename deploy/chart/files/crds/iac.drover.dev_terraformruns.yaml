@@ -1016,6 +1016,7 @@ spec:
                         type: string
                       variables:
                         description: The undeclared variables.
+                        maxItems: 1000
                         type: array
                         items:
                           maxLength: 253
