@@ -115,6 +115,7 @@ describe('when the primary cluster is lost', TIMEOUT, () => {
     expect(out).toContain(`have a copy of the VolSync claims ${unsynced.namespace}/data`);
     expect(await cli('resolve', 'app', '1/F1/skip', '--yes')).toMatchObject({ code: 0 });
     await unsynced.waitForEvent('ClaimsNotRestored', `${unsynced.namespace}/data`);
-    await unsynced.waitForCondition('Progressing', 'WaitingForOldHome');
+    // The skip starts the application, but does not give up the only copy.
+    await unsynced.waitForCondition('Stuck', 'SourceStillPrimary');
   });
 });

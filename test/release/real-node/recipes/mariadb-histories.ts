@@ -135,6 +135,15 @@ export function testMariadbHistories(): void {
     expect(await runIn(b, IS_READ_ONLY)).toBe('0');
   });
 
+  it('mariadb fences an old primary that returns after an Emergency run [S9.9]', async ({ expect, onTestFinished }) => {
+    const { a, b, run } = await startMariadbs('late', onTestFinished);
+    const emergency = await whileDown(a, () => drover(`${run} ${EMERGENCY}`));
+    await waitIn(a, IS_READ_ONLY, '0');
+    await write(b, 1);
+    await drover(`continue ${emergency.name} --owed --reason back`);
+    expect([await runIn(a, IS_READ_ONLY), await runIn(b, IS_READ_ONLY)]).toEqual(['1', '0']);
+  });
+
   it('mariadb keeps its relay log, and does not revert to a primary that has diverged', async ({
     expect,
     onTestFinished,
