@@ -25,6 +25,8 @@ export async function runStatusCommand(
   else {
     for (const line of renderEnvironmentStatus(result, terminal.outStyle, context.now())) terminal.out(line);
     if (result.summary !== 'up') terminal.note(`next: ${context.formatCommand('up')}`);
+    if (result.summary === 'down')
+      terminal.note(`or, to check your own cluster: ${context.formatCommand('doctor')}`);
     if (result.installed.some(({ problem }) => problem !== undefined)) {
       terminal.note(
         `or, to stop the remaining processes after an uninstall: ${context.formatCommand('down')}`,
