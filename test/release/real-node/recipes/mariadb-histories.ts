@@ -135,7 +135,10 @@ export function testMariadbHistories(): void {
     expect(await runIn(b, IS_READ_ONLY)).toBe('0');
   });
 
-  it('mariadb fences an old primary that returns after an Emergency run [S9.9]', async ({ expect, onTestFinished }) => {
+  it('mariadb fences an old primary that returns after an Emergency run [S9.9]', async ({
+    expect,
+    onTestFinished,
+  }) => {
     const { a, b, run } = await startMariadbs('late', onTestFinished);
     const emergency = await whileDown(a, () => drover(`${run} ${EMERGENCY}`));
     await waitIn(a, IS_READ_ONLY, '0');
