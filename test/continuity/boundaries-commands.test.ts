@@ -153,7 +153,9 @@ it.concurrent.for(COMMANDS)(
     if (id === 'cmdundo7') expect(loss.takeover.out).toMatch(/cmdundo7-back .*\n.* in doubt: .*command/);
     const revert = await laptop.run(id, { ...reverting(last.metadata.name), skipActions, reason: 'checked' });
     expect(revert.status.phase, JSON.stringify(actionsOf(revert))).toBe('Succeeded');
-    expect(conditionOf(revert, 'FullyReverted')).toBe(skipActions.length === 0 ? 'True' : 'False');
+    // In cmdrun5, nobody saw the command end, and a skip does not prove that it has.
+    const isFull = skipActions.length === 0 && id !== 'cmdrun5';
+    expect(conditionOf(revert, 'FullyReverted')).toBe(isFull ? 'True' : 'False');
     expect(await listJobs()).toEqual([]);
     expect(countOf(id, 'undo-command')).toBe(1);
     for (const name of ['undo-call', 'undo-login']) expect(recorder.effects(`/${id}/${name}`), name).toBe(1);
