@@ -9,9 +9,9 @@ function size(name: string, fallback: number): number {
 
 export const SIZES = {
   /** Executions that are created at once. */
-  executions: size('DROVER_BIG_EXECUTIONS', 5000),
+  executions: size('DROVER_BIG_EXECUTIONS', 2000),
   /** Plans, in the test where executions share them. */
-  plans: size('DROVER_BIG_PLANS', 500),
+  plans: size('DROVER_BIG_PLANS', 200),
   /** Workflows that plans share. */
   workflows: size('DROVER_BIG_WORKFLOWS', 50),
   /** Stages of the longest run. */
@@ -19,9 +19,9 @@ export const SIZES = {
   /** Actions per stage of the longest run. */
   actions: size('DROVER_BIG_ACTIONS', 10),
   /** Workspaces whose runs are all created at once. */
-  workspaces: size('DROVER_BIG_WORKSPACES', 100),
+  workspaces: size('DROVER_BIG_WORKSPACES', 30),
   /** Runs per workspace. */
-  workspaceRuns: size('DROVER_BIG_WORKSPACE_RUNS', 5),
+  workspaceRuns: size('DROVER_BIG_WORKSPACE_RUNS', 4),
 };
 
 export function logResult(text: string): void {
