@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { describe, it } from 'vitest';
 import { ANNOTATIONS } from '../../../../../api/core/group.js';
-import { PLACEMENT_ANNOTATIONS } from '../../../../../api/placement/names.js';
+import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../../../../api/placement/names.js';
 import { idempotencyKey } from '../../../../../api/plan/naming.js';
 import { policyFor } from '../../../../../api/plan/policy.js';
 import type { DrillFence } from '../../../../../api/plan/types.js';
@@ -43,13 +43,13 @@ async function setUp(names: string[], placement = {}, fence?: DrillFence) {
   const [captured, reports] = [{}, [] as string[]];
   const attempt = (
     direction: 'forward' | 'undo',
-    { round = 0, timeoutMs = 60_000, restored = false } = {},
+    { round = 0, timeoutMs = 60_000, restored = false, runMode = run.runMode } = {},
   ) => {
     const abort = new AbortController();
     setTimeout(() => abort.abort('timeout'), timeoutMs).unref();
     return {
       task: {
-        run,
+        run: { ...run, runMode },
         at,
         direction,
         timeoutMs,
@@ -232,6 +232,30 @@ describe.concurrent('an evacuation in a plan', () => {
     hub.edit('b', { spec: { dryRun: null } });
     expect(await undo()).toMatchObject({ kind: 'succeeded' });
     expect([...hub.controls.values()].map((one) => one.spec.action)).toEqual([undefined, 'Failover']);
+  });
+
+  it('waits in an emergency for an application that is arriving, until the hub reports the outage [P28.5]', async ({
+    expect,
+  }) => {
+    const { hub, run, reports } = await setUp(['arriving']);
+    hub.edit('arriving', TO_EAST);
+    Object.assign(hub.controls.get('arriving').metadata.annotations, {
+      [RAMEN_ANNOTATIONS.lastCluster]: 'west',
+      [PLACEMENT_ANNOTATIONS.plan]: JSON.stringify({
+        ...SAMPLE_PLACEMENT_PLAN,
+        home: 'west',
+        target: 'east',
+        done: undefined,
+      }),
+    });
+    expect(await run()).toMatchObject({ reason: 'NotAllMoved' });
+    const result = run({ runMode: 'Emergency' });
+    await expect
+      .poll(() => reports.join(), { timeout: 30_000 })
+      .toContain('the hub reports east as unavailable');
+    expect(hub.patched).toEqual([]);
+    hub.unavailable.add('east');
+    expect([await result, hub.patched]).toMatchObject([{ kind: 'succeeded' }, ['arriving']]);
   });
 
   it('promotes a test only if its primary cluster is lost and its peer is not [P28.5]', async ({
