@@ -139,11 +139,11 @@ function planSoak(seed) {
       mutate('mutations-faults', 25, '--guards faults'),
       // The same kinds of runs at larger sizes. With the mutations, they take three hours.
       faults('long-plans', 22, `--seed ${seed} --faults 117`),
-      faults('long-replicas', 8, `--seed ${seed} --faults 36 --replicas 2`),
+      faults('long-replicas', 8, `--seed ${seed} --faults 100 --replicas 2`),
       faults('long-terraform', 10, `terraform --seed ${seed} --faults 60`),
       faults('long-placement', 12, `placement --seed ${seed} --faults 200`),
       faults('long-evacuation', 10, `placement --seed ${seed} --evacuate --journeys 12 --faults 100`),
-      faults('long-task-flow', 12, 'flow --at statements --faults 100'),
+      faults('long-task-flow', 12, 'flow --at statements'),
       faults('long-migration', 10, `migration --rounds ${seed % 8},${(seed + 4) % 8}`),
       faults('long-kafka', 6, `migration --kafka --sides ${seed % 2 === 0 ? 'before' : 'after'}`),
       fuzz('long-admission', 4, `--seed ${seed} --cases 30000`),

@@ -13,6 +13,8 @@ import type { FaultSessionResult } from './session.js';
 
 /** How long to let flows reach the hold. */
 const GATHER_MS = 4000;
+/** Without a time in which writes pass, a task of several statements starves, and no fault reaches the later flows. */
+const RECOVER_MS = 6000;
 
 /** Injects faults until both the `faults` and `strikes` counts are reached, or a violation is found. */
 export const injectFaultsAtStatements = (
@@ -67,6 +69,7 @@ async function injectFault(environment: OperatorTestEnvironment, number: number)
     () => victim !== 'oceanbase' && simulator.clear(),
   );
   await simulator.clear();
+  await sleep(RECOVER_MS);
   return tasks;
 }
 
