@@ -46,7 +46,8 @@ for (; target.seen() < cases; seed += 1) {
     seed,
     numRuns: BATCH,
     ...(values.path !== undefined && { path: values.path }),
-    interruptAfterTimeLimit: 10 * 60_000,
+    // A batch takes seconds, so this limits the shrinking of a failure.
+    interruptAfterTimeLimit: 60_000,
   });
   if (result.failed) {
     const { errorInstance, counterexamplePath } = result;

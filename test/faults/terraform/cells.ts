@@ -47,14 +47,7 @@ export interface Cell {
 }
 
 /** Moments at which the run has a live runner or engine. */
-const WITH_RUNNER: readonly Moment[] = [
-  'plan-runner',
-  'apply-runner',
-  'begin',
-  'applying',
-  'half-applied',
-  'apply-result',
-];
+const WITH_RUNNER: readonly Moment[] = ['plan-runner', 'apply-runner', 'begin', 'applying', 'half-applied'];
 const WITH_ENGINE: readonly Moment[] = ['applying', 'half-applied'];
 
 /** Returns every cell in which a fault can be injected. */
