@@ -7,7 +7,7 @@ import { createInformer } from '../../../kube/informer.js';
 import { NO_TRACING } from '../../../runtime/tracing/tracing.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
-import { sealedRun } from '../../../workflows/plan/seals/sealed.js';
+import { runSealPurpose, sealedRun } from '../../../workflows/plan/seals/sealed.js';
 import type { RunKind } from '../../core/kind.js';
 import { createMirrorEndpoint } from '../../core/status/mirror-endpoint.js';
 import { createKeyedMutex } from '../../core/queue/mutex.js';
@@ -165,7 +165,7 @@ export function createLegacyMirror(deps: DrDeps): LegacyMirror {
     const workflowId = runWorkflowId(update.run);
     caller.workflowId = workflowId;
     const run = { ...update.run, workflowId };
-    return { ...update, run: { ...run, seal: deps.sealer.seal('run', sealedRun(run)) } };
+    return { ...update, run: { ...run, seal: deps.sealer.seal(runSealPurpose(run), sealedRun(run)) } };
   };
   return {
     mirror: (update) => mirror(sealed(update)),
