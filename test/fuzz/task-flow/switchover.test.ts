@@ -61,6 +61,7 @@ const objectOf = (name: string) =>
     spec: {
       obcluster: name,
       tenantName: name,
+      tenantRole: name === 's' ? 'STANDBY' : 'PRIMARY',
       clusterId: 1,
       userSecrets: {},
       credentials: { standbyRo: 'ro' },
