@@ -63,6 +63,10 @@ export const PATCHES = {
     '0.4.0',
     'A failover does not wait for the last step of a relocation whose source is lost.',
   ],
+  'placement-clears-flag-on-reversal': [
+    '0.4.0',
+    'A failover that has replaced a relocation can be reversed.',
+  ],
   'placement-doubts-late-failover': [
     '0.4.0',
     'A failover that could not start in an outage waits for the user after it.',

@@ -178,6 +178,26 @@ it(
   },
 );
 
+it(
+  'fails back at any point of a failover that has replaced a relocation [P9.3]',
+  { timeout: 120_000 },
+  async () => {
+    for (const replaced of [1, 2, 4, 6, 8, 10, 12, 14, 16, 20])
+      for (let back = 0; back < 16; back += 1)
+        for (const loss of [[], [{ after: 4, isLost: true as const }]]) {
+          const driver = await play([
+            { after: 1, ask: relocateSpec('west') },
+            { after: replaced, ask: failoverSpec('west') },
+            { after: back, ask: failoverSpec('east') },
+            ...loss,
+          ]);
+          const found = summarizePlacement(driver.world);
+          const violations = found.violations.filter((violation) => !violation.includes('while it copied'));
+          expect({ ...found, violations }, `${replaced}, ${back}, ${loss.length}`).toEqual(healthyOn('east'));
+        }
+  },
+);
+
 it('loses no step or Event when status updates are batched [P10.1]', async () => {
   const { updates } = await driverAfter(failoverSpec('west'), relocateSpec('east'));
   const summarize = (all: typeof updates) => [

@@ -48,12 +48,14 @@ export async function driverAfter(...specs: PartialPlacementSpec[]): Promise<Pla
   return driver;
 }
 
-/** The user gives up what was written on the target of a failover that they have reversed (P29.3). */
+/** The user gives up the writes on the target of a reversed failover (P29.3), or on a recovered source (P9.5). */
 export const runAcceptingReversals = (driver: PlacementDriver): Promise<void> =>
   runUntilStable(driver, () => {
     const { stuck, running } = driver.placement.state;
     if (stuck?.reason === 'SourceStillPrimary' && running !== undefined && driver.words.length === 0)
       sendRequest(driver, { verb: 'acceptLoss', generation: running.record.generation });
+    if (stuck?.reason === 'SourceRecovered' && driver.words.length === 0)
+      sendRequest(driver, { verb: 'acceptLoss', generation: driver.world.generation });
   });
 
 export function sendRequest({ words, world }: PlacementDriver, request: PlacementStepRequest): void {

@@ -160,7 +160,7 @@ export async function reverseRelocate(placement: PlacementContext, intent: Place
   });
 }
 
-/** Reverses a failover: holds F8 and F9, and makes the source's manifest primary again if it was demoted (P9). */
+/** Reverses a failover: holds F8 and F9, and makes the source's manifest a plain primary again (P9). */
 export async function reverseFailover(placement: PlacementContext): Promise<void> {
   const { state, effects } = placement;
   const { running } = state;
@@ -177,7 +177,10 @@ export async function reverseFailover(placement: PlacementContext): Promise<void
     'DRPCTurned',
     `plan ${running.record.plan} is returning from ${target} to ${home}`,
   );
-  if (state.written[home]?.replicationState !== 'secondary') return;
+  const { replicationState, prepareForFinalSync } = state.written[home] ?? {};
+  // F1 refuses a primary with the flag of a replaced relocation, and F8, which would remove it, is held.
+  const isFlagged = prepareForFinalSync === true && effects.isPatched('placement-clears-flag-on-reversal');
+  if (replicationState !== 'secondary' && !isFlagged) return;
   const want = {
     replicationState: 'primary' as const,
     prepareForFinalSync: false,
