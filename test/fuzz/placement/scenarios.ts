@@ -49,8 +49,9 @@ export async function driverAfter(...specs: PartialPlacementSpec[]): Promise<Pla
 }
 
 /** The user gives up the writes on the target of a reversed failover (P29.3), or on a recovered source (P9.5). */
-export const runAcceptingReversals = (driver: PlacementDriver): Promise<void> =>
+export const runAcceptingReversals = (driver: PlacementDriver, also?: () => void): Promise<void> =>
   runUntilStable(driver, () => {
+    also?.();
     const { stuck, running } = driver.placement.state;
     if (stuck?.reason === 'SourceStillPrimary' && running !== undefined && driver.words.length === 0)
       sendRequest(driver, { verb: 'acceptLoss', generation: running.record.generation });

@@ -324,7 +324,13 @@ it(
           for (const name of CLUSTERS)
             driver.volSync.sites[name].isStopped &&= world.works[name]?.prepareForFinalSync === true;
         };
-        await runAcceptingReversals(driver);
+        await runAcceptingReversals(driver, () => {
+          // A workflow that was lost does not know that a test has used up the snapshot. The user goes back.
+          const { stuck, running } = driver.placement.state;
+          const back = failoverSpec(running?.record.home as ModelClusterName);
+          if (stuck?.reason === 'SnapshotMissing' && world.spec.failoverCluster !== back.failoverCluster)
+            driver.setSpec(back);
+        });
         if (driver.step() === 'T1') {
           driver.setSpec(failoverSpec(driver.placement.state.running?.record.target as ModelClusterName));
           await runAcceptingReversals(driver);
