@@ -61,13 +61,16 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'crd-bridge/plan/lock/plan-state.ts',
-        from: 'if (findBlockingHolder(status, execution) !== undefined) return undefined;',
-        to: 'if (findBlockingHolder(status, execution)?.name === "") return undefined;',
+        from: 'if (holdsPlanLock(status, execution)) return undefined;',
+        to: 'if (holdsPlanLock(status, execution) || execution.name !== "") return undefined;',
       },
     ],
     guards: [
       { kind: 'tests', files: ['crd-bridge/plan/lock/plan-state.test.ts'] },
-      { kind: 'faults', args: ['--only', 'lock×worker', '--faults', '4', '--seconds', '240'] },
+      {
+        kind: 'faults',
+        args: ['--only', 'lock×worker', '--kind', 'rivals', '--faults', '2', '--seconds', '240'],
+      },
     ],
   },
   {
