@@ -67,6 +67,10 @@ export const PATCHES = {
     '0.4.0',
     'A failover that has replaced a relocation can be reversed.',
   ],
+  'placement-keeps-stopped-source': [
+    '0.4.0',
+    'An adopted failover that has replaced a relocation is not dropped.',
+  ],
   'placement-doubts-late-failover': [
     '0.4.0',
     'A failover that could not start in an outage waits for the user after it.',

@@ -198,6 +198,26 @@ it(
   },
 );
 
+it(
+  'keeps the volumes if the workflow is lost between a failover and its withdrawal [P4.4] [P9.3]',
+  { timeout: 120_000 },
+  async () => {
+    for (let replaced = 1; replaced < 14; replaced += 1)
+      for (let lost = 0; lost < 6; lost += 1)
+        for (const ask of [failoverSpec('east'), relocateSpec('east')]) {
+          const driver = await play([
+            { after: 1, ask: relocateSpec('west') },
+            { after: replaced, ask: failoverSpec('west') },
+            { after: lost, isLost: true },
+            { after: 0, ask },
+          ]);
+          const found = summarizePlacement(driver.world);
+          const violations = found.violations.filter((violation) => !violation.includes('while it copied'));
+          expect({ ...found, violations }, `${replaced}, ${lost}`).toEqual(healthyOn('east'));
+        }
+  },
+);
+
 it('loses no step or Event when status updates are batched [P10.1]', async () => {
   const { updates } = await driverAfter(failoverSpec('west'), relocateSpec('east'));
   const summarize = (all: typeof updates) => [

@@ -77,6 +77,20 @@ function expectProtectedOn(
   }
 }
 
+/** Random runs need thousands of cases to find these. */
+const RARE_HISTORIES = [
+  [
+    [
+      [0, relocateSpec('west')],
+      [6, DEPLOY_SPEC],
+      [1, failoverSpec('west')],
+      [2, 'lost'],
+      [0, failoverSpec('east')],
+    ],
+    'east',
+  ],
+];
+
 const loseWorkflow = (): never => {
   throw new WorkflowLostError();
 };
@@ -341,6 +355,7 @@ it(
       },
     );
     const cases = process.env.DROVER_PLACEMENT_CASES;
-    await fc.assert(property, cases === undefined ? { numRuns: 100, seed: 1 } : { numRuns: Number(cases) });
+    const size = cases === undefined ? { numRuns: 100, seed: 1 } : { numRuns: Number(cases) };
+    await fc.assert(property, { ...size, examples: RARE_HISTORIES });
   },
 );

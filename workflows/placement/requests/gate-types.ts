@@ -15,6 +15,8 @@ export interface PlacementRequestContext {
   checksCopy: () => boolean;
   /** False while a history from before P9.4 is replayed. */
   leavesLostSource: () => boolean;
+  /** False while a history is replayed in which an adopted failover was always dropped. */
+  keepsStoppedSource: () => boolean;
 }
 
 /** Whether a request may begin (F1, R1, P8.1). */

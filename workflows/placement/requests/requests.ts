@@ -4,7 +4,7 @@ import { PLAN_CONFLICTS, conflictRowOf } from './conflicts.js';
 import type { ConflictResolution, ConflictColumn } from './conflicts.js';
 import type { Desired } from '../../core/contract-entity.js';
 import type { PlacementAction, PlacementDesired, RecordedPlan } from '../contract.js';
-import { clusterAnswerOf, otherClusterOf } from '../facts.js';
+import { clusterAnswerOf, hasFinalSyncFlag, otherClusterOf, vrgWorkOf } from '../facts.js';
 import { stepNameOf } from '../moves/plan.js';
 import type { PlacementState, RunningPlan, PlacementIntent } from '../state.js';
 import type { PlacementSequenceName } from '../terms.js';
@@ -214,7 +214,9 @@ function resolveConflict(
     case 'gateExchanged':
       return beginIfGatePasses(context, intent, sequenceFor(intent), plan.record.target);
     case 'dropped':
-      return { kind: 'drop' };
+      return wouldStrandSource(context, plan)
+        ? waitFor(`plan ${plan.record.plan} must finish first`)
+        : { kind: 'drop' };
     case 'turn':
       return { kind: 'turn', intent };
     case 'back':
@@ -242,6 +244,20 @@ function resolveConflict(
     case 'refused':
       return { kind: 'refused', message: TEST_IN_PROGRESS };
   }
+}
+
+/**
+ * An adopted failover does not know the relocation that it replaced, so a drop cannot resume that. It would leave a
+ * demoted source stopped, or remove a flag without which the source deletes its volumes (P4.4b).
+ */
+function wouldStrandSource(
+  { obs, keepsStoppedSource }: PlacementRequestContext,
+  { sequence, base, record: { home } }: RunningPlan,
+): boolean {
+  const { current, retained } = obs.hub.decision;
+  if (sequence !== 'failover' || base !== undefined || [current, ...retained].includes(home)) return false;
+  const isLeaving = hasFinalSyncFlag(obs, home) || vrgWorkOf(obs, home)?.replicationState === 'secondary';
+  return isLeaving && keepsStoppedSource();
 }
 
 /** R8 cannot end without the old primary. The failover that would follow it can, or lets the user abandon that cluster (P9.4). */
