@@ -18,11 +18,9 @@ jobs:
           - test:release -- --shard 2/2
           - test:soak -- --seed ${{ github.run_number }} faults-plans fault-samples fuzz-undo
           - test:soak -- mutations-unit mutations-servers mutations-faults
-          - test:soak -- --seed ${{ github.run_number }} long-plans long-replicas
-          - test:soak -- --seed ${{ github.run_number }} long-terraform long-admission long-models
-          - test:soak -- long-placement long-task-flow
-          - test:soak -- long-evacuation
-          - test:soak -- long-migration long-kafka
+          - test:soak -- --seed ${{ github.run_number }} long-plans long-replicas long-terraform long-admission
+          - test:soak -- --seed ${{ github.run_number }} long-placement long-evacuation long-task-flow long-migration long-kafka
+          - test:soak -- --seed ${{ github.run_number }} long-models long-git-models long-plan-model long-shared-cluster long-two-sites
           - test:soak -- long-load
           - bench -- flow flow-hour
           - bench -- placement placement-idle migration migration-large

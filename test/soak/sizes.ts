@@ -1,4 +1,4 @@
-/** Test sizes. The defaults are the sizes in the contract, and environment variables can reduce them. */
+/** Test sizes. The defaults are the sizes in the contract, and environment variables can change them. */
 function size(name: string, fallback: number): number {
   const text = process.env[name];
   if (text === undefined || text === '') return fallback;
