@@ -97,7 +97,9 @@ async function revert({ metadata, spec: { planRef } }: DRPlanExecution): Promise
   const done = await succeeded(
     await submit({ planRef, operationType: 'Revert', revertExecutionRef: metadata.name }),
   );
-  expect(condition(done, 'FullyReverted'), JSON.stringify(done.status)).toMatchObject({ status: 'True' });
+  // Deleting a Restore does not undo its work.
+  const status = planRef === 'velero-restore' ? 'False' : 'True';
+  expect(condition(done, 'FullyReverted'), JSON.stringify(done.status)).toMatchObject({ status });
 }
 
 const endWithoutUndo = async ({ metadata, spec: { planRef } }: DRPlanExecution) =>
