@@ -152,6 +152,13 @@ async function play(randomEvents: readonly RandomEvent[]): Promise<PlacementDriv
   return driver;
 }
 
+function expectHealthyOn({ world }: PlacementDriver, name: ModelClusterName, at: string): void {
+  const found = summarizePlacement(world);
+  // A second failover before the first sync is allowed. The user is warned about the data loss.
+  const violations = found.violations.filter((violation) => !violation.includes('while it copied'));
+  expect({ ...found, violations }, at).toEqual(healthyOn(name));
+}
+
 it(
   'keeps all invariants and can still move after random edits, outages and lost workflows [P4.3] [P4.4] [P9.3]',
   { timeout: 1_800_000 },
@@ -167,10 +174,7 @@ it(
         }
         driver.setSpec(relocateSpec(to));
         await runAcceptingReversals(driver);
-        const found = summarizePlacement(driver.world);
-        // A second failover before the first sync is allowed. The user is warned about the data loss.
-        const violations = found.violations.filter((violation) => !violation.includes('while it copied'));
-        expect({ ...found, violations }, driver.writes.slice(-30).join('\n')).toEqual(healthyOn(to));
+        expectHealthyOn(driver, to, driver.writes.slice(-30).join('\n'));
       },
     );
     const cases = process.env.DROVER_PLACEMENT_CASES;
@@ -191,9 +195,7 @@ it(
             { after: back, ask: failoverSpec('east') },
             ...loss,
           ]);
-          const found = summarizePlacement(driver.world);
-          const violations = found.violations.filter((violation) => !violation.includes('while it copied'));
-          expect({ ...found, violations }, `${replaced}, ${back}, ${loss.length}`).toEqual(healthyOn('east'));
+          expectHealthyOn(driver, 'east', `${replaced}, ${back}, ${loss.length}`);
         }
   },
 );
@@ -211,9 +213,7 @@ it(
             { after: lost, isLost: true },
             { after: 0, ask },
           ]);
-          const found = summarizePlacement(driver.world);
-          const violations = found.violations.filter((violation) => !violation.includes('while it copied'));
-          expect({ ...found, violations }, `${replaced}, ${lost}`).toEqual(healthyOn('east'));
+          expectHealthyOn(driver, 'east', `${replaced}, ${lost}`);
         }
   },
 );
