@@ -474,7 +474,7 @@ it('names bad input, and writes nothing [O12.15]', async () => {
   for (const kube of [sites.a, sites.b]) await kube.create(workload('Deployment', app, 'api', 1));
   expect(await refuse()).toContain('runs on both clusters; context "site-b" runs Deployment/api');
   expect(await refuse('--standby', 'site-a')).toContain('are the same cluster');
-  expect(await refuse('--standby', 'site-c')).toContain('site-c');
+  expect(await refuse('--standby', 'site-c')).toMatch(/site-c[^]*set KUBECONFIG=FILE/);
 
   await createAccount(sites.b, { namespace: app, name: 'viewer' }, [
     { apiGroups: ['', 'apps'], resources: ['*'], verbs: ['get', 'list'] },

@@ -53,7 +53,7 @@ export function warnBeforeRevert(
   if (names.length === 0) return [];
   const advice = skipsAll
     ? 'to end them too, add --all-attempts'
-    : `to restore the original state, run instead: drover revert ${run.metadata.name} --all-attempts`;
+    : `to restore the original state, run instead: drover revert ${run.metadata.name} --all-attempts -n ${run.metadata.namespace ?? 'default'}`;
   return [`${describeAttempts(names)} after this revert; ${advice}`];
 }
 

@@ -48,7 +48,12 @@ async function loadContext({ options, environment }: CommandContext, context: st
   });
   return loadKubeconfig(selected, context, environment.env).catch((first: unknown) =>
     loadKubeconfig(user, context, environment.env).catch((second: unknown) => {
-      throw selected.kind === 'embedded' && environment.env['KUBECONFIG'] ? second : first;
+      const error = selected.kind === 'embedded' && environment.env['KUBECONFIG'] ? second : first;
+      if (!(error instanceof CliError)) throw error;
+      throw new CliError(error.message, {
+        hints: [...error.hints, 'if the context is in another file, set KUBECONFIG=FILE for this command'],
+        cause: error,
+      });
     }),
   );
 }

@@ -105,6 +105,9 @@ it('advises no real revert to a user who skips all actions [S5.64]', async () =>
   expect(warnBeforeRevert({ unrevertedAttempts }, last, true)).toEqual([
     expect.stringMatching(/"F0".*to end them too, add --all-attempts$/),
   ]);
+  expect(warnBeforeRevert({ unrevertedAttempts }, last)[0]).toContain(
+    `--all-attempts -n ${last.metadata.namespace}`,
+  );
 });
 
 it('reads nothing for a plan whose last two runs have succeeded on different objects', async () => {

@@ -135,7 +135,7 @@ const closeLostStage = (stage: StageStatus, at: string, unstarted = 'Interrupted
   closeStage(stage, {
     at,
     running: { reason: 'Interrupted', message: 'the site was lost while this was running' },
-    pending: { reason: unstarted, message: 'the site was lost before this started' },
+    pending: { reason: unstarted, message: 'the site was lost, and the journal has no start of this' },
   });
 
 /** The workers' clocks order only the steps that the plan leaves unordered. */

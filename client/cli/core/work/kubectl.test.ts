@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asksForHelp, extractDataDirFlag } from './kubectl.js';
+import { needsNoCluster, extractDataDirFlag } from './kubectl.js';
 
 describe('extractDataDirFlag', () => {
   it.each<[string[], ReturnType<typeof extractDataDirFlag>]>([
@@ -12,12 +12,23 @@ describe('extractDataDirFlag', () => {
   });
 });
 
-describe('asksForHelp', () => {
-  it.each([[[]], [['--help']], [['help', 'apply']], [['get', '-h']]])('is true for %j', (args) => {
-    expect(asksForHelp(args)).toBe(true);
+describe('needsNoCluster', () => {
+  it.each([
+    [[]],
+    [['--help']],
+    [['help', 'apply']],
+    [['get', '-h']],
+    [['--kubeconfig', 'f', 'get']],
+    [['get', '--kubeconfig=f']],
+  ])('is true for %j', (args) => {
+    expect(needsNoCluster(args)).toBe(true);
   });
 
-  it.each([[['get', 'drpx']], [['exec', 'p', '--', 'df', '-h']]])('is false for %j', (args) => {
-    expect(asksForHelp(args)).toBe(false);
+  it.each([
+    [['get', 'drpx']],
+    [['exec', 'p', '--', 'df', '-h']],
+    [['exec', 'p', '--', 'x', '--kubeconfig=f']],
+  ])('is false for %j', (args) => {
+    expect(needsNoCluster(args)).toBe(false);
   });
 });

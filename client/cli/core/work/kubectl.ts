@@ -26,12 +26,14 @@ export function extractDataDirFlag(args: readonly string[]): { args: string[]; d
   return { args: rest, ...(dataDir !== undefined && { dataDir }) };
 }
 
-/** Whether these arguments only ask kubectl for help. */
-export function asksForHelp(args: readonly string[]): boolean {
+/** Whether these arguments only ask kubectl for help, or name a kubeconfig themselves. */
+export function needsNoCluster(args: readonly string[]): boolean {
   const [first] = args;
   const end = args.indexOf('--');
   const own = end === -1 ? args : args.slice(0, end);
-  return first === undefined || first === 'help' || own.includes('--help') || own.includes('-h');
+  return (
+    first === undefined || first === 'help' || own.some((arg) => /^(--help$|-h$|--kubeconfig(=|$))/.test(arg))
+  );
 }
 
 /** Runs kubectl against the selected cluster and returns its exit code. */
@@ -40,7 +42,7 @@ export async function runKubectlCommand(context: CommandContext, given: readonly
   const { args, dataDir } = extractDataDirFlag(given);
   const options = dataDir === undefined ? context.options : { ...context.options, dataDir };
   const source = await chooseKubeconfig(options, environment).catch((error: unknown) => {
-    if (asksForHelp(args)) return undefined;
+    if (needsNoCluster(args)) return undefined;
     throw error;
   });
   const { found } = await lookupPrograms(['kubectl'], environment.env);
@@ -50,7 +52,7 @@ export async function runKubectlCommand(context: CommandContext, given: readonly
     });
   }
   const env = { ...environment.env };
-  // Help needs no cluster. Prevent kubectl from finding one that the user did not select.
+  // Prevent kubectl from finding a cluster that the user did not select.
   if (source === undefined) env['KUBECONFIG'] = devNull;
   if (source?.kind === 'file') env['KUBECONFIG'] = source.file;
   if (source?.kind === 'embedded') env['KUBECONFIG'] = source.paths.kubeconfig;
