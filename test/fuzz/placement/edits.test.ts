@@ -113,6 +113,7 @@ type RandomEvent = { after: number } & (
   | { ask: PartialPlacementSpec }
   | { toggle: ModelClusterName }
   | { isLost: true }
+  | { isDeleted: true }
 );
 const cluster = fc.constantFrom(...CLUSTERS);
 const later = fc.nat(25);
@@ -144,6 +145,7 @@ async function play(randomEvents: readonly RandomEvent[]): Promise<PlacementDriv
     if (next === undefined) return;
     if ('ask' in next) driver.setSpec(next.ask);
     else if ('toggle' in next) world.clusters[next.toggle].alive = !world.clusters[next.toggle].alive;
+    else if ('isDeleted' in next) world.deleting = true;
     else throw new WorkflowLostError();
   };
   await driver.until('all random events', () => left.length === 0);
@@ -215,6 +217,24 @@ it(
           ]);
           expectHealthyOn(driver, 'east', `${replaced}, ${lost}`);
         }
+  },
+);
+
+it(
+  'leaves a workload if the placement is deleted after such a loss [P9.3] [P12.1]',
+  { timeout: 120_000 },
+  async () => {
+    for (let replaced = 1; replaced < 14; replaced += 1)
+      for (let lost = 0; lost < 6; lost += 1) {
+        const { world } = await play([
+          { after: 1, ask: relocateSpec('west') },
+          { after: replaced, ask: failoverSpec('west') },
+          { after: lost, isLost: true },
+          { after: 0, isDeleted: true },
+        ]);
+        const { workloads, manifests, violations } = summarizePlacement(world);
+        expect([workloads.length, manifests, violations], `${replaced}, ${lost}`).toEqual([1, [], []]);
+      }
   },
 );
 

@@ -358,17 +358,11 @@ function decideDuringTest(
 function decideDeletion(context: PlacementRequestContext, plan: RunningPlan): PlacementRequestDecision {
   const row = conflictRowOf(plan, isCleared(context, plan));
   const resolution = plan.precedesDeletion ? 'after' : PLAN_CONFLICTS[row].delete;
-  switch (resolution) {
-    case 'dropped':
-      return { kind: 'drop' };
-    case 'revert':
-      return { kind: 'revert', generation: plan.record.generation };
-    default: {
-      // A spec change from the P9 table can still end the plan sooner.
-      const { desired, state } = context;
-      if (desired.generation <= state.handled) return { kind: 'handled' };
-      const intent = placementIntentOf(desired, state);
-      return intent === undefined ? { kind: 'handled' } : resolveConflict(context, plan, intent);
-    }
-  }
+  if (resolution === 'dropped' && !wouldStrandSource(context, plan)) return { kind: 'drop' };
+  if (resolution === 'revert') return { kind: 'revert', generation: plan.record.generation };
+  // A spec change from the P9 table can still end the plan sooner.
+  const { desired, state } = context;
+  if (desired.generation <= state.handled) return { kind: 'handled' };
+  const intent = placementIntentOf(desired, state);
+  return intent === undefined ? { kind: 'handled' } : resolveConflict(context, plan, intent);
 }
