@@ -100,6 +100,7 @@ export async function connectWorker(
     readHeartbeats,
     watchUptime: () =>
       (config.site === undefined ? watchSiteUptime : followSiteUptime)({
+        mayCreate: false,
         kube,
         namespace: installation,
         signal,

@@ -92,10 +92,12 @@ export async function updateJournalState(
   kube: KubeClient,
   namespace: string,
   change: (state: JournalState) => Partial<JournalState>,
+  { mayCreate = true }: { mayCreate?: boolean | undefined } = {},
 ): Promise<JournalState> {
   for (let attempt = 1; ; attempt += 1) {
     const found = await kube.get<ConfigMap>(keyOf(namespace));
     const state = decodeJournalState(found);
+    if (found === undefined && !mayCreate) return state;
     const next = { ...state, ...change(state) };
     const data = { 'state.json': canonicalJson(next) };
     try {

@@ -72,6 +72,16 @@ it('follows the site in a worker that may only read [S10.12]', async () => {
   expect((await start({ ...kube, create: refuse, replace: refuse })).holds()).toBe(false);
 });
 
+it('leaves it to a bridge to create the ConfigMap, and then keeps the pulse in a worker [S10.12]', async () => {
+  await start(kube, (deps) => watchSiteUptime({ ...deps, mayCreate: false }));
+  await pass(10);
+  expect(stored).toBeUndefined();
+  (await start()).kill();
+  const created = stored;
+  await pass(10);
+  expect(stored).not.toEqual(created);
+});
+
 it('holds in a site worker that has outlived the site, which does not hide the outage [S10.12]', async () => {
   const processes = await startSite();
   const remote = await start(kube, followSiteUptime);

@@ -17,6 +17,8 @@ interface UptimeDeps {
   kube: KubeClient;
   namespace: string;
   signal: AbortSignal;
+  /** False for a worker, whose attempt would show in the audit log as a denied request. */
+  mayCreate?: boolean;
 }
 
 const PULSE_MS = 2_000;
@@ -50,7 +52,7 @@ function repeatUntil(signal: AbortSignal, call: () => Promise<void>, onTick?: ()
   tick();
 }
 
-export function watchSiteUptime({ kube, namespace, signal }: UptimeDeps): SiteUptime {
+export function watchSiteUptime({ kube, namespace, signal, mayCreate }: UptimeDeps): SiteUptime {
   let since: number | undefined;
   let isInForce: Parameters<SiteUptime['noteClaims']>[0] | undefined;
   let awakeAt = 0;
@@ -75,12 +77,10 @@ export function watchSiteUptime({ kube, namespace, signal }: UptimeDeps): SiteUp
   async function beat(): Promise<void> {
     const found = await readJournalState(kube, namespace);
     if (compare(found) === undefined || Date.now() - refusedAt < REFUSED_MS) return;
-    await updateJournalState(kube, namespace, (state) => ({ pulse: compare(state) ?? state.pulse })).catch(
-      (error: unknown) => {
-        // No worker may create the ConfigMap, which a new bridge is about to do.
-        if (isForbidden(error) && found.pulse !== undefined) refusedAt = Date.now();
-      },
-    );
+    const change = (state: JournalState): Partial<JournalState> => ({ pulse: compare(state) ?? state.pulse });
+    await updateJournalState(kube, namespace, change, { mayCreate }).catch((error: unknown) => {
+      if (isForbidden(error)) refusedAt = Date.now();
+    });
   }
 
   repeatUntil(signal, beat, noticeSleep);
