@@ -1,5 +1,6 @@
 /** Reads the quotas of a namespace in an action's cluster. No action needs this permission, so its absence is no error. */
 import type { Container } from '../../../api/plan/workloads.js';
+import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { Attempt } from '../attempt/handler.js';
@@ -15,13 +16,25 @@ type LimitRange = KubeObject & {
   spec?: { limits?: { type?: string; default?: Amounts; defaultRequest?: Amounts }[] };
 };
 
+/** The worker may list the quotas of a namespace with plans. It asks first there, to keep denied requests out of the audit log. */
+function listReaders(
+  kind: string,
+  namespace: string | undefined,
+  { kube, management, action, task }: Attempt,
+): KubeClient[] {
+  if (action.target !== undefined) return [kube];
+  return kind === 'ResourceQuota' && namespace === task.run.namespace
+    ? [management, kube]
+    : [kube, management];
+}
+
 async function listIfPossible<T>(
   kind: string,
   namespace: string | undefined,
-  { kube, management, action, signal }: Attempt,
+  attempt: Attempt,
 ): Promise<T[] | undefined> {
-  // The worker may list the quotas of a namespace with plans.
-  for (const reader of action.target === undefined ? [kube, management] : [kube])
+  const { signal } = attempt;
+  for (const reader of listReaders(kind, namespace, attempt))
     try {
       return (await reader.list<T>({ apiVersion: 'v1', kind }, { namespace, signal })).items;
     } catch (error) {

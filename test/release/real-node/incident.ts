@@ -81,10 +81,14 @@ export function testIncident(): void {
       expect(await readMap('promoted')).toBe('{"ticket":"INC-7"}');
 
       await kubectl(`patch configmap incident -p '{"data": {"active": "manual"}}'`);
-      await operate(page, 'Revert');
+      await button(page, 'Revert').click();
+      await see(page, /went on without[^]*primary.shop.svc/, 'dialog');
+      await page.getByLabel('Continue anyway').check();
+      await confirmButton(page).click();
       await button(page, 'Overwrite').click();
       await see(page, /data.active\s+"east"\s+"west"\s+"manual"/, 'dialog');
       await page.getByLabel('Reason').fill('east is back');
+      await page.getByLabel('Continue anyway').check();
       await confirmButton(page).click();
       await seePhase(page, 'Succeeded');
       expect([await readMap('incident'), await readMap('promoted')]).toEqual(['{"active":"east"}', '']);
