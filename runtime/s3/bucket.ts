@@ -1,5 +1,6 @@
 /** A client for one S3 bucket. The installation configures the endpoint, not a user, so no egress policy applies. */
 import { createHash } from 'node:crypto';
+import type { ClientRequest } from 'node:http';
 import type { Readable } from 'node:stream';
 import { createAgents, type AwsConnection } from './connection.js';
 
@@ -68,6 +69,14 @@ export async function openS3Bucket(
     responseChecksumValidation: 'WHEN_REQUIRED',
     requestHandler: createAgents(address),
   });
+  client.middlewareStack.add(
+    (next) => async (args) => {
+      const result = await next(args);
+      retireConnectionAfter412(result.response as RawResponse);
+      return result;
+    },
+    { step: 'deserialize', priority: 'low' },
+  );
   /** Alibaba Cloud OSS rejects `If-None-Match`. */
   let acceptsCondition = true;
   async function upload(
@@ -132,6 +141,16 @@ export async function openS3Bucket(
   return bucket;
 }
 
+interface RawResponse {
+  statusCode: number;
+  body?: { req?: ClientRequest };
+}
+
+/** MinIO closes it without notice, and the pool would hand it to the very next request. */
+function retireConnectionAfter412({ statusCode, body }: RawResponse): void {
+  if (statusCode === 412 && body?.req !== undefined) body.req.shouldKeepAlive = false;
+}
+
 const hasName = (error: unknown, name: string): boolean => error instanceof Error && error.name === name;
 
 export function describeS3Error(error: unknown): string {
@@ -141,7 +160,7 @@ export function describeS3Error(error: unknown): string {
 
 /** 409 is the answer to two conditional writes of one key at the same time. */
 const ROUTINE_STATUS_CODES: ReadonlySet<unknown> = new Set([409, 429, 500, 502, 503, 504]);
-/** MinIO closes its connection after a 412, which the next request then meets. */
+/** A server may close an idle connection just as a request begins. */
 const ROUTINE_NETWORK_CODES: ReadonlySet<unknown> = new Set(['ECONNRESET', 'EPIPE']);
 
 /** Whether a healthy store gives this error now and then. */

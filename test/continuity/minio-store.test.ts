@@ -1,6 +1,6 @@
 /** The journal's store on a versioned MinIO, and behind a gate that answers as other stores do. */
 import { ListObjectVersionsCommand } from '@aws-sdk/client-s3';
-import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import {
   addressMark,
   createBeatWriter,
@@ -9,6 +9,7 @@ import {
 } from '../../runtime/journal/heartbeat.js';
 import { openJournal } from '../../runtime/journal/journal.js';
 import type { JournalStore } from '../../runtime/journal/store.js';
+import { openS3Bucket } from '../../runtime/s3/bucket.js';
 import { parseBucketUrl } from '../../runtime/s3/settings.js';
 import { MINIO_BUCKET, startMinioBucket, type MinioBucket } from '../../scripts/minio.js';
 import { startBucketGate } from './support/bucket-gate.js';
@@ -42,6 +43,24 @@ it('goes on after MinIO has closed the connection of a repeated write [S10.1]', 
     await store.write('twice/record', {});
     expect(await store.list('twice/')).toEqual(['twice/record']);
   }
+});
+
+it('needs no retry in a burst of repeated writes [S10.1]', async () => {
+  const address = {
+    endpoint: parseBucketUrl(bucket.env.DROVER_JOURNAL_URL).endpoint,
+    name: MINIO_BUCKET,
+    keepAlive: true,
+  };
+  const client = await openS3Bucket(address, await bucket.s3.config.credentials());
+  onTestFinished(() => client.close());
+  const put = () =>
+    client.put('burst', { body: Buffer.from('x'), contentType: 'text/plain' }, AbortSignal.timeout(30_000));
+  expect(await put()).toBe('created');
+  await Promise.all(
+    Array.from({ length: 8 }, async () => {
+      for (let round = 0; round < 25; round += 1) expect(await put()).toBe('exists');
+    }),
+  );
 });
 
 it('repeats a 503, accepts a 404 for a deletion, and names a refusal at once [S10.1]', async () => {
