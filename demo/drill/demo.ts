@@ -124,8 +124,13 @@ async function drill(demo: DrillDemo): Promise<void> {
   heading('4. End the hold, so that the drill cleans up');
   await runAs(demo, author, 0, 'clean-up', name, '--wait', '--yes');
   await runAs(demo, author, 0, 'watch', name);
+  const left = await listVersions(kube, DRILL_NAMESPACE);
   report([
-    checkEqual(`${DRILL_NAMESPACE} is empty again`, await listVersions(kube, DRILL_NAMESPACE), []),
+    buildCheck(
+      `${DRILL_NAMESPACE} has only the finished Job and that of its rollback, which expire in an hour`,
+      left.length === 2 && left.every((one) => one.startsWith(`${name}-promote-database-`)),
+      left,
+    ),
     checkEqual('the test traffic manager is back on site-a', await testWeights(), {
       'site-a': 100,
       'site-b': 0,

@@ -12,6 +12,8 @@ spec:
       timeout: 5m
       job:
         namespace: '{{ .params.namespace }}'
+        # A rollback replaces the deletion of the Job, so each drill would leave one behind.
+        ttlSecondsAfterFinished: 3600
         template:
           spec:
             backoffLimit: 0
