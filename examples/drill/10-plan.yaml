@@ -30,6 +30,7 @@ spec:
       rollback:
         job:
           namespace: '{{ .params.namespace }}'
+          ttlSecondsAfterFinished: 3600
           script:
             image: shop.example/database-tools:2.1.0
             env: { SITE: '{{ .params.to }}' }
