@@ -35,10 +35,11 @@ it('resolves to a bridge and a worker from the image of this version, with the k
       environment: { TEMPORAL_ADDRESS: 'temporal:7233', DROVER_KUBECONFIG: '/etc/drover/kubeconfig' },
       volumes: [{ source: servers.kubeconfig, target: '/etc/drover/kubeconfig', read_only: true }],
     });
-    expect(existsSync(join(service?.build?.context ?? '', service?.build?.dockerfile ?? 'missing'))).toBe(
-      true,
-    );
   }
+  const { context = '', dockerfile = 'missing' } = services.bridge?.build ?? {};
+  expect(existsSync(join(context, dockerfile))).toBe(true);
+  expect(services.worker).toMatchObject({ pull_policy: 'never' });
+  expect(services.worker).not.toHaveProperty('build');
   expect(services.temporal).toMatchObject({
     environment: { DB: 'postgres12_pgx', POSTGRES_SEEDS: 'postgresql' },
   });
