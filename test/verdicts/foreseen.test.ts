@@ -1,5 +1,6 @@
 /** Readiness warns of failures that no single dry run shows, and the run that follows proves it right. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
+import { createAccount } from '../support/accounts.js';
 import { drover } from '../support/drover.js';
 import { actionAt, condition, openStack, poll, unique, type Stack } from '../support/stack.js';
 
@@ -69,6 +70,27 @@ describe.concurrent('readiness', () => {
     const { message } = actionAt(await own.ended(await own.execute(name)), 0, 0, 1);
     expect(message).toMatch(/exceeded quota: team.*raise that ResourceQuota/);
     expect(message).not.toContain('grant');
+  });
+
+  it("warns of a quota in the plan's namespace that only the worker may list [O5.9]", async ({
+    expect,
+    onTestFinished,
+  }) => {
+    const own = await openStack('pod-quota');
+    onTestFinished(() => own.close());
+    const { kube, namespace } = own;
+    await own.apply(
+      '{ apiVersion: v1, kind: ResourceQuota, metadata: { name: cpu }, spec: { hard: { requests.cpu: "1" } } }',
+    );
+    const resources = ['jobs', 'pods', 'pods/log', 'events', 'secrets', 'serviceaccounts', 'limitranges'];
+    await createAccount(kube, { namespace, name: 'dr' }, [
+      { apiGroups: ['', 'batch'], resources, verbs: ['*'] },
+    ]);
+    const job = { readOnly: true, script: { image: 'busybox:1', source: 'true' } };
+    await own.simplePlan('script', [{ name: 'run', type: 'Job', job }], {
+      plan: { readiness: {}, serviceAccountName: 'dr' },
+    });
+    expect((await check(own, 'script')).warned).toContain('0/0/0 PodQuota');
   });
 
   it('reports the quota as not checked with the RBAC of release 0.3.0 [O5.9]', async ({

@@ -55,8 +55,8 @@ export interface Attempt {
   /** Obtains cloud credentials for the plan's ServiceAccount. Absent outside a worker. */
   cloud?: CloudIdentity | undefined;
   /**
-   * Client for the management cluster, with the controller's identity. Only for resources of the run itself, such as
-   * the plan's Secrets.
+   * Client for the management cluster, with the controller's identity. Only for resources of the run itself, and for
+   * namespaces and their quotas.
    */
   management: KubeClient;
   /** Stores the state of objects before and after actions. */

@@ -84,6 +84,7 @@ async function checkAsAccount(
     snapshot,
     namespace: run.namespace,
     ...account,
+    management: deps.kube,
     egress: deps.egress,
     // Credentials from an earlier check would hide that a trust has been revoked.
     cloud: createCredentialBroker(deps)(run),

@@ -15,7 +15,8 @@ const NOTICE_SHARE = 0.1;
 export async function checkCredentials({
   action,
   scope,
-  management: kube,
+  kube: actionKube,
+  planKube: kube = actionKube,
   signal,
   task,
 }: Attempt): Promise<PreflightFinding[]> {

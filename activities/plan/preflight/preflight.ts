@@ -57,7 +57,9 @@ export interface PreflightOptions {
   namespace: string;
   /** Kubernetes client with the identity that the actions will use. */
   kube: KubeClient;
-  /** That identity, for messages. */
+  /** The worker's own client, for the reads that a run also makes with it. Absent outside a worker. */
+  management?: KubeClient;
+  /** The identity of `kube`, for messages. */
   identity: string;
   /** The policy for plans in that namespace. */
   policy: Policy;
@@ -213,7 +215,7 @@ function buildPreflightAttempt(
   run: RunIdentity,
   at: ActionTask['at'],
   { action, params, untyped, passed, finally: isFinal, manager = '' }: ActionBody,
-  { kube, identity, policy, cloud, signal, snapshot }: PreflightOptions,
+  { kube, management = kube, identity, policy, cloud, signal, snapshot }: PreflightOptions,
 ): Attempt {
   return {
     task: {
@@ -249,7 +251,7 @@ function buildPreflightAttempt(
     identity,
     policy,
     cloud,
-    management: kube,
+    management,
     priors: NO_PRIOR_STORE,
     isRepeated: false,
     log: pino({ level: 'silent' }),

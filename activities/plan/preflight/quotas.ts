@@ -16,16 +16,14 @@ type LimitRange = KubeObject & {
   spec?: { limits?: { type?: string; default?: Amounts; defaultRequest?: Amounts }[] };
 };
 
-/** The worker may list the quotas of a namespace with plans. It asks first there, to keep denied requests out of the audit log. */
+/** The worker may list the quotas of the plan's namespace. It asks first there, to keep denied requests out of the audit log. */
 function listReaders(
   kind: string,
   namespace: string | undefined,
   { kube, management, action, task }: Attempt,
 ): KubeClient[] {
-  if (action.target !== undefined) return [kube];
-  return kind === 'ResourceQuota' && namespace === task.run.namespace
-    ? [management, kube]
-    : [kube, management];
+  const isOwn = action.target === undefined && namespace === task.run.namespace;
+  return isOwn && kind === 'ResourceQuota' ? [...new Set([management, kube])] : [kube];
 }
 
 async function listIfPossible<T>(
