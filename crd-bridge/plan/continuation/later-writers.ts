@@ -14,6 +14,7 @@ import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { readSnapshot, type EffectDeps } from '../effects/load.js';
 import { readLiveExecution } from '../executions.js';
 import { findLaterWriter } from '../effects/query.js';
+import { mayHaveActed } from '../status/stub.js';
 import { catchesUp } from './catch-up.js';
 import type { Succession } from './predecessor.js';
 
@@ -57,7 +58,7 @@ async function findMirroredRun(
   const later = deps.caches.executions
     .list()
     .filter((run) => run.metadata.namespace === namespace && startedAt(run) > startedAt(predecessor))
-    .filter((run) => isRealRun(run) && !isRevertedOrReversed(run) && run.stub?.hasEffects !== false);
+    .filter((run) => isRealRun(run) && !isRevertedOrReversed(run) && mayHaveActed(run));
   for (const { metadata } of later) {
     const run = await readLiveExecution(deps.kube, namespace, metadata.name);
     const its = run && (await readSnapshot(deps, run));

@@ -6,6 +6,7 @@ import { isOpenRun, startedAt } from '../../../api/plan/runs/links.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
 import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
+import { mayHaveActed } from '../status/stub.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { findEffectsHold } from '../../../api/plan/read-back/names.js';
 
@@ -54,12 +55,7 @@ const findLaterOppositeRun = (
 ): CachedExecution | undefined =>
   listOppositePlans(plans, plan)
     .flatMap(({ metadata }) => graph.unrevertedOfPlan(metadata.namespace, metadata.name))
-    .find(
-      (run) =>
-        isRealRun(run) &&
-        startedAt(run) > startedAt(earlier) &&
-        (isOpenRun(run) || (run.stub?.hasEffects === true && run.stub.hasOnlyWaited !== true)),
-    );
+    .find((run) => isRealRun(run) && startedAt(run) > startedAt(earlier) && mayHaveActed(run));
 
 /** An Emergency run stops such runs instead. A catch-up has that mode too, but is no emergency. */
 export function checkOppositeRuns(

@@ -35,6 +35,10 @@ const hasChangedAnything = ({ stageStatuses, undone }: DRPlanExecutionStatus): b
   listEffectPositions(stageStatuses, undone, (action) => !isPassive(action) && mayHaveEffect(action)).length >
   0;
 
+/** Whether a run is still open, or has an effect other than those of Waits, Approvals and messages. */
+export const mayHaveActed = ({ stub }: CachedExecution): boolean =>
+  stub === undefined || (stub.hasEffects && stub.hasOnlyWaited !== true);
+
 /**
  * Keeps an active execution in full and reduces a finished one to a stub, so that finished executions use little
  * memory. A field that is missing from a stub may exist on the object, so a stub is never the basis for a write.
