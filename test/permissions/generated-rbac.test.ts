@@ -2,13 +2,15 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { startCommand } from '../../client/cli/testing/run-command.js';
 import { API_VERSION } from '../../api/core/group.js';
 import type { Action, DRPlanExecution, DRPlanSpec } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
+import { pollUntilEqual } from '../support/poll-expect.js';
 import { servers } from '../support/servers.js';
+import { APPS, openSites } from '../support/sites.js';
 import { openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
@@ -140,6 +142,44 @@ describe('with exactly the generated RBAC [O12.12]', () => {
     expect(await list('apps/v1', 'Deployment')).toMatchObject([{ spec: { replicas: 0 } }]);
     await expectSuccess(stack.revert(run));
     expect(await list('apps/v1', 'Deployment')).toMatchObject([{ spec: { replicas: 2 } }]);
+  });
+
+  it('previews, runs and reverts a replaced Subscription and its Localization', async () => {
+    const sites = await openSites(stack.kube, { sites: ['a', 'b'], feeds: ['web'] });
+    onTestFinished(() => sites.close());
+    const feed = sites.feed('web');
+    const to = (site: string) => ({
+      feeds: [feed],
+      subscribers: [{ clusterAffinity: sites.affinity(site) }],
+    });
+    const metadata = { name: 'web', namespace: stack.namespace };
+    await stack.create({ apiVersion: APPS, kind: 'Subscription', metadata, spec: to('a') });
+    const deployed = () => Promise.all([sites.deployed('a'), sites.deployed('b')]);
+    const overrides = [{ name: 'mode', type: 'MergePatch', value: 'data: {mode: active}' }];
+    const run = await runWithGeneratedRbac([
+      {
+        name: 'activate',
+        type: 'Localization',
+        localization: { name: 'web', namespace: sites.namespaceOf('b'), feed, overrides },
+      },
+      {
+        name: 'move',
+        type: 'Subscription',
+        waitReady: true,
+        subscription: { operation: 'Replace', ...metadata, ...to('b') },
+      },
+    ]);
+    await pollUntilEqual(deployed, [{}, { web: { mode: 'active' } }]);
+    await expectSuccess(stack.revert(run));
+    await pollUntilEqual(deployed, [{ web: { mode: 'standby' } }, {}]);
+    const before = await list(APPS, 'Subscription');
+    const preview = await expectSuccess(stack.execute('p', { mode: 'Install', runMode: 'Preview' }));
+    expect(JSON.stringify(preview.status)).toContain('0 actions would fail, 0 with warnings, 0 not tried');
+    expect(await list(APPS, 'Subscription')).toMatchObject(
+      before.map(({ metadata: { uid }, spec }) => ({ metadata: { uid }, spec })),
+    );
+    await stack.kube.delete({ apiVersion: APPS, kind: 'Subscription', ...metadata });
+    await pollUntilEqual(deployed, [{}, {}]);
   });
 
   it('runs a script with a secret, and its rollback', async () => {

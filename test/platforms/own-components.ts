@@ -32,6 +32,9 @@ export async function startOwnComponents(
     const child = spawn(process.execPath, [`dist/programs/${name}.js`], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: {
+        // For --coverage.
+        NODE_OPTIONS: process.env.NODE_OPTIONS,
+        VERIFY_COVERAGE: process.env.VERIFY_COVERAGE,
         ...identitySettings(servers.dataDir, role),
         DROVER_KUBECONFIG: apiServer ? await writeKubeconfigVia(apiServer, kubeconfig) : kubeconfig,
         DROVER_NAMESPACE: systemNamespace,

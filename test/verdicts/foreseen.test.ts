@@ -33,8 +33,8 @@ async function createPlan(on: Stack, actions: object[]): Promise<string> {
 
 /** No warning may change the exit code. */
 async function check(on: Stack, name: string) {
-  const { code, err } = await drover('ready', name, '--now', '-n', on.namespace);
-  if (code !== 0) throw new Error(`drover ready exited with ${code}: ${err}`);
+  const { code, out, err } = await drover('ready', name, '--now', '-n', on.namespace);
+  if (code !== 0) throw new Error(`drover ready exited with ${code}: ${err}${out}`);
   const plan = await on.getPlan(name);
   const { findings = [], checks } = plan.status?.readiness ?? {};
   return {
@@ -86,7 +86,7 @@ describe.concurrent('readiness', () => {
     await createAccount(kube, { namespace, name: 'dr' }, [
       { apiGroups: ['', 'batch'], resources, verbs: ['*'] },
     ]);
-    const job = { readOnly: true, script: { image: 'busybox:1', source: 'true' } };
+    const job = { namespace, readOnly: true, script: { image: 'busybox:1', source: 'true' } };
     await own.simplePlan('script', [{ name: 'run', type: 'Job', job }], {
       plan: { readiness: {}, serviceAccountName: 'dr' },
     });
