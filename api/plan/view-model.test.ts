@@ -304,6 +304,18 @@ describe('the views of plans and triggers', () => {
     });
   });
 
+  it('warns of each firing alert that has no proposal', () => {
+    const since = '2026-01-01T00:00:00Z';
+    const firingAlerts = [
+      { labels: 'alertname="SiteDown"', since },
+      { labels: 'alertname="Lag"', since, proposal: 'shop-1' },
+    ];
+    const trigger = { metadata: { name: 't' }, spec: { planRef: 'shop' }, status: { firingAlerts } };
+    expect(buildTriggerView(trigger).problems).toMatchObject([
+      { tone: 'warning', reason: 'AlarmNotProposed', message: 'alertname="SiteDown"', since },
+    ]);
+  });
+
   it('distinguishes a suspended trigger from a broken one [O10.7]', () => {
     const toneOf = (reason: string): string => {
       const status = { conditions: [sampleCondition('Active', 'False', reason)] };
