@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { loadKubeConfig } from '../../kube/config.js';
-import { createAccount } from '../support/accounts.js';
 import { drover } from '../support/drover.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { repairStack, stop } from '../support/stack-processes.js';
 import { http, openStack, poll, type Stack } from '../support/stack.js';
+import { tokenWithRules } from '../support/tokens.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -46,28 +46,12 @@ it('continue shows the recorded phases if admission cannot say what will run', a
 it('backup says which permissions it needs, and leaves no file', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'drover-hints-'));
   onTestFinished(() => rm(folder, { recursive: true }));
-  const { kube, namespace } = stack;
-  await createAccount(kube, { namespace, name: 'nobody' }, []);
   // The backup reads these before it lists anything.
-  await stack.apply(`
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata: { name: ${namespace} }
-rules: [{ apiGroups: ['*'], resources: [namespaces, customresourcedefinitions], verbs: [get] }]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata: { name: ${namespace} }
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: ${namespace} }
-subjects: [{ kind: ServiceAccount, namespace: ${namespace}, name: nobody }]`);
-  const path = `/api/v1/namespaces/${namespace}/serviceaccounts/nobody/token`;
-  const { status } = await kube.raw<{ status: { token: string } }>({
-    method: 'POST',
-    path,
-    body: { spec: {} },
-  });
+  const { token } = await tokenWithRules(stack, [
+    { apiGroups: ['*'], resources: ['namespaces', 'customresourcedefinitions'], verbs: ['get'] },
+  ]);
   const config = loadKubeConfig({ file: servers.kubeconfig });
-  config.users = config.users.map(({ name }) => ({ name, token: status.token }));
+  config.users = config.users.map(({ name }) => ({ name, token }));
   const [kubeconfig, archive] = ['kubeconfig', 'drover.tar'].map((name) => join(folder, name));
   await writeFile(kubeconfig, config.exportConfig());
   expect(await drover('backup', archive, '--with-secrets', '--kubeconfig', kubeconfig)).toMatchObject({

@@ -1,13 +1,17 @@
-/** Cluster tokens for callers of Drover's non-resource URLs. */
+/** Tokens of service accounts with cluster-wide permissions. */
+import type { RbacRule } from './accounts.js';
 import { unique } from './stack.js';
 import type { Stack } from './stack.js';
 
 const RBAC = 'rbac.authorization.k8s.io';
 
 /** Creates a service account that may get these non-resource URLs, and returns a token for it. */
-export async function clusterToken(
+export const clusterToken = (stack: Pick<Stack, 'kube' | 'namespace'>, nonResourceURLs: string[]) =>
+  tokenWithRules(stack, [{ nonResourceURLs, verbs: ['get'] }]);
+
+export async function tokenWithRules(
   { kube, namespace }: Pick<Stack, 'kube' | 'namespace'>,
-  nonResourceURLs: string[],
+  rules: (RbacRule | { nonResourceURLs: string[]; verbs: string[] })[],
 ): Promise<{ name: string; token: string }> {
   const name = unique('caller');
   await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace } });
@@ -15,7 +19,7 @@ export async function clusterToken(
     apiVersion: `${RBAC}/v1`,
     kind: 'ClusterRole',
     metadata: { name },
-    rules: [{ nonResourceURLs, verbs: ['get'] }],
+    rules,
   });
   await kube.create({
     apiVersion: `${RBAC}/v1`,

@@ -5,6 +5,7 @@ import { warningFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import { readSecretKey } from '../../core/secrets.js';
 import type { Attempt } from '../attempt/handler.js';
+import { secretReaderOf } from '../secrets/action-secrets.js';
 import { DEFAULT_KUBECONFIG_KEY, readTargetKubeconfig } from '../../../kube/target-kubeconfig.js';
 import { isObject } from '../../../api/core/json.js';
 
@@ -12,20 +13,11 @@ const NOTICE_MS = 14 * 24 * 3_600_000;
 /** A short-lived certificate is always close to its end, so the notice is at most this part of its life. */
 const NOTICE_SHARE = 0.1;
 
-export async function checkCredentials({
-  action,
-  scope,
-  kube: actionKube,
-  planKube: kube = actionKube,
-  signal,
-  task,
-}: Attempt): Promise<PreflightFinding[]> {
+export async function checkCredentials(attempt: Attempt): Promise<PreflightFinding[]> {
+  const { action, scope } = attempt;
+  const { kube, signal, namespace } = secretReaderOf(attempt);
   const read = async (name: string, key: string): Promise<string | undefined> => {
-    const found = await readSecretKey({ name, key }, 'with a certificate', {
-      kube,
-      signal,
-      namespace: task.run.plan.namespace,
-    });
+    const found = await readSecretKey({ name, key }, 'with a certificate', { kube, signal, namespace });
     return 'kind' in found ? undefined : found.text;
   };
   const { target, http } = action;
