@@ -54,7 +54,8 @@ const triggerOf = (run: string) =>
     ({ status }) => status !== undefined && status !== 'pending' && status !== 'held',
   ) as Promise<{ status: string; targetRun: string; errorMessage?: string }>;
 
-describe.concurrent('a trigger [T14.6]', () => {
+// These tests queue for the engines of one host, so each takes about as long as all of them.
+describe.concurrent('a trigger [T14.6]', { timeout: 360_000 }, () => {
   it('is held for a later action, and does not fire in the revert', async () => {
     const { net, app } = await createPair();
     const over = await dr.run([destroyOnUndo(net), destroyOnUndo(app)]);

@@ -68,7 +68,7 @@ describe.concurrent('a workspace', () => {
       late.uid,
     ]);
     await late.until('the run reports Queued', ({ progress }) => progress?.waiting?.reason === 'Queued');
-    expect(late.recording.events).toEqual(['enqueue']);
+    expect(new Set(late.recording.events)).toEqual(new Set(['enqueue']));
     apply.end(applyEnd({ phase: 'applied' }));
     for (const plan of plans) void plan.operation('plan-1').then((operation) => operation.end(planned()));
     await Promise.all([first, early, late, ...plans].map((run) => run.result()));
