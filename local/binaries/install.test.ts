@@ -2,7 +2,7 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { findPrograms } from './binaries.js';
+import { buildOpenTofu, findPrograms } from './binaries.js';
 import { installPrograms } from './install.js';
 import { lookupPrograms, type MinimumVersions, type ProgramName } from './lookup.js';
 import type { Downloader } from '../../runtime/download.js';
@@ -154,5 +154,20 @@ it('reports a cache that is not writable', async () => {
   const unwritable = { ...env, XDG_CACHE_HOME: join(folder, 'file') };
   await expect(findPrograms({ names: ['kwok'], env: unwritable, progress: () => undefined })).rejects.toThrow(
     /^the binary cache .* is not writable .*; set XDG_CACHE_HOME to a writable directory$/,
+  );
+});
+
+it('builds OpenTofu once', async () => {
+  const build = () => buildOpenTofu({ env, progress: () => undefined });
+  const [first, second] = await Promise.all([build(), build()]);
+  expect([second, await build()]).toEqual([first, first]);
+  expect(await readFile(first, 'utf8')).toBe('#!/bin/sh\n');
+  expect(await built()).toEqual(['github.com/opentofu/opentofu/cmd/tofu']);
+});
+
+it('says how to get OpenTofu without Go', async () => {
+  await rm(join(folder, 'bin', 'go'));
+  await expect(buildOpenTofu({ env, progress: () => undefined })).rejects.toThrow(
+    /^tofu \S+ cannot be built: .*Install Go .*DROVER_ENGINES$/,
   );
 });

@@ -56,6 +56,28 @@ describe('a migration', () => {
     expect(out).toContain(`Safely back on the source: ${cluster}`);
   });
 
+  it('does not adopt a workflow that another client has started under its ID [M6.5] [M11.1]', async () => {
+    const { cluster, migration, run } = await registering();
+    const queued = await environment.migrate([cluster]);
+    await queued.waitForMessage('MigrationStarted', migration.name);
+    const idOf = async (one: MigrationHandle) =>
+      `${one.name}/${(await one.read()).metadata.uid?.slice(0, 8)}`;
+    const foreign = await environment.temporal.workflow.start('foreign', {
+      workflowId: run.workflowId.replace(await idOf(migration), await idOf(queued)),
+      taskQueue: 'unserved',
+    });
+    await environment.setDelays([cluster], { reconnect: '0s' });
+    await migration.ended();
+    const { status } = await queued.ended();
+    expect(status?.phase).toBe('Failed');
+    expect(JSON.stringify(status?.conditions)).toContain(
+      `RunLost: another client has started a workflow with ID ${foreign.workflowId}`,
+    );
+    expect(await queued.locks()).toEqual([]);
+    expect(await migration.audit()).toEqual([]);
+    await foreign.terminate();
+  });
+
   it('with a damaged ConfigMap shows an error instead of an empty table [M1.7] [M7.2]', async () => {
     const migration = await environment.migrate(['missing']);
     await migration.ended();

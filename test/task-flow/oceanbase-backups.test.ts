@@ -51,9 +51,9 @@ const failsWith = (name: string, text: string) =>
     name,
     ({ status }) => status?.status === 'restore failed' && JSON.stringify(status.conditions).includes(text),
   );
-const backUpNow = (name: string, tenantName: string) =>
+const backUpNow = (name: string, tenantName: string, type = 'FULL') =>
   space.create(OBTenantBackup, name, {
-    spec: { type: 'FULL', obClusterName: 'east', tenantName, tenantSecret: 'root' },
+    spec: { type, obClusterName: 'east', tenantName, tenantSecret: 'root' },
   });
 const sent = async (name: string, pattern: RegExp) =>
   (await environment.simulator.log(space.namespace))
@@ -100,6 +100,25 @@ describe.concurrent('backups and restores', LONG_TIMEOUT, () => {
     expect((await sent('cron', /archiving|destination/)).slice(-3).join()).toBe(
       'set archive destination,set backup destination,start archiving',
     );
+  });
+
+  test('[F7.16] backups of the types ARCHIVE and CLEAN only report jobs', async ({ expect }) => {
+    await protect('watched');
+    await space.ready(OBTenantBackupPolicy, 'watched');
+    await backUpNow('its-archive', 'watched', 'ARCHIVE');
+    await backUpNow('its-cleanup', 'watched', 'CLEAN');
+    const archiveIs = (phase: string) =>
+      space.until(OBTenantBackup, 'its-archive', ({ status }) => status?.status === phase);
+    expect((await archiveIs('RUNNING')).status).toMatchObject({
+      archiveLogJob: { status: 'DOING' },
+      startedAt: expect.stringMatching(/^\d{4}-/),
+    });
+    await space.until(OBTenantBackup, 'its-cleanup', ({ status }) =>
+      JSON.stringify(status?.conditions ?? []).includes('the database has no such job yet'),
+    );
+    await changePolicy('watched', { suspend: true });
+    await archiveIs('SUSPEND');
+    expect(await sent('watched', /^backup/)).toEqual(['backup']);
   });
 
   test('[F7.13] lost responses repeat neither a backup nor a restore, and the restored standby can take over', async ({

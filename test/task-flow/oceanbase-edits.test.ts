@@ -519,6 +519,23 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     expect(await statements(space, /^delete server/)).toEqual([]);
   });
 
+  test('[F7.15] a new unitNum resizes the pools, and one that the zone cannot hold is named', async ({
+    expect,
+  }) => {
+    const space = await openSites(['db'], { replicas: [2] });
+    await addTenant(space, 'shop', tenantSpec('shop', 'db'));
+    const resize = (unitNum: number) => space.patch(OBTenant, 'shop', { spec: { unitNum } });
+    await resize(3);
+    expect(await space.waitForReason(OBTenant, 'shop', 'BackingOff')).toMatch(
+      /NotEnoughServers.*spec\.unitNum/,
+    );
+    for (const unitNum of [2, 1]) {
+      await resize(unitNum);
+      expect((await space.ready(OBTenant, 'shop')).status?.resourcePool).toMatchObject([{ unitNum }]);
+    }
+    expect(await statements(space, /^alter pool/)).toHaveLength(2);
+  });
+
   test('[F7.2] kubectl replace keeps the values that it omits', async ({ expect }) => {
     const space = await OperatorTestNamespace.open(environment);
     await space.create(Secret, 'root', { stringData: { password: PASSWORD } });

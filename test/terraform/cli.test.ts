@@ -1,17 +1,18 @@
 /** `drover tf` as a user runs it: in its own process, against the bridge, worker, server and this machine's engine. */
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { drover } from '../support/drover.js';
 import { type CliResult } from '../support/drover-in.js';
 import { servers } from '../support/servers.js';
-import { openStack, type Stack } from '../support/stack.js';
+import { condition, openStack, poll, type Stack } from '../support/stack.js';
 import { findLocalTerraform } from './support/runner-env.js';
+import { createWorkspaceHelpers } from './support/workspaces.js';
 
 const run = promisify(execFile);
 const NETWORK = `
@@ -181,6 +182,13 @@ describe('drover tf', () => {
     }
   });
 
+  it('lists the engine that runs use', async () => {
+    expect((await drover('engines', 'get')).out).toContain(engine);
+    expect(JSON.parse((await drover('engines', 'get', '-o', 'json')).out)).toContainEqual(
+      expect.objectContaining({ path: engine, digest: expect.stringMatching(/[0-9a-f]{64}$/) }),
+    );
+  });
+
   it('completes the name of a workspace in bash', async () => {
     const script = `drover() { '${process.execPath}' bin/drover.js "$@"; }
       eval "$(drover completion bash)"
@@ -201,5 +209,96 @@ describe('drover tf', () => {
     const unauthorized = await tf('state', 'pull', 'network', '--account', 'default');
     expect(unauthorized).toMatchObject({ code: 3 });
     expect(unauthorized.err).toContain('request to drover-server failed (403)');
+  });
+});
+
+describe('drover tf, on workspaces of their own', () => {
+  it('turns a trigger off for one run', async () => {
+    const iac = createWorkspaceHelpers(stack);
+    const source = await iac.workspace(NETWORK, { autoApply: false });
+    const target = await iac.workspace(NETWORK);
+    await iac.create('RunTrigger', 'next', { source: { name: source }, target: { name: target } });
+    await poll(
+      () => iac.get('RunTrigger', 'next'),
+      (trigger) => condition(trigger, 'Ready')?.status === 'True',
+    );
+    await expectExit(5, 'run', source, '--name', 'alone', '--yes');
+    expect(await expectExit(0, 'triggers', 'alone')).toMatch(new RegExp(`next +${target} +pending`));
+    expect(await tf('triggers', 'alone', '--off', 'other', '--yes')).toMatchObject({
+      code: 3,
+      err: expect.stringContaining('available triggers: next'),
+    });
+    await expectExit(0, 'triggers', 'alone', '--off', 'next', '--yes');
+    await iac.until('alone', ({ triggers }) => triggers?.[0]?.temporarilyDisabled === true);
+    await expectExit(0, 'approve', 'alone', '--watch', '--yes');
+    expect(await expectExit(0, 'triggers', 'alone')).toContain('skipped, disabled');
+    expect(await expectExit(0, 'get', 'runs')).not.toContain(target);
+  });
+
+  it('ends a cancelled run whose plan hangs [T15.2]', async () => {
+    const iac = createWorkspaceHelpers(stack);
+    let isAsked = false;
+    const silent = createServer(() => void (isAsked = true));
+    await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
+    onTestFinished(() => void silent.close().closeAllConnections());
+    const workspace = await iac.workspace(`data "terraform_remote_state" "slow" {
+      backend = "http"
+      config  = { address = "http://127.0.0.1:${(silent.address() as AddressInfo).port}", retry_max = 0 }
+    }`);
+    const name = await iac.start(workspace);
+    await poll(() => isAsked);
+    await expectExit(0, 'cancel', name, '--yes');
+    expect((await iac.ended(name)).phase).toBe('cancelled');
+  });
+
+  it('imports saved responses as the manual shows, and overwrites no file', async () => {
+    const [answers, repos, imported] = ['answers', 'repos', 'imported'].map((name) => join(folder, name));
+    await mkdir(answers);
+    await mkdir(join(repos, 'legacy'), { recursive: true });
+    await writeFile(join(repos, 'legacy', 'main.tf'), NETWORK);
+    await run(engine, ['apply', '-auto-approve'], { cwd: join(repos, 'legacy') });
+    const stateFile = join(repos, 'legacy', 'terraform.tfstate');
+    const content = JSON.parse(await readFile(stateFile, 'utf8'));
+    await rm(stateFile);
+    const save = (name: string, data: object) => writeFile(join(answers, name), JSON.stringify({ data }));
+    await save('workspaces.json', {
+      items: [{ workspace_id: 'ws-1', name: 'legacy', execution_mode: 'local' }],
+    });
+    await save('state.json', {
+      workspace_id: 'ws-1',
+      version: 7,
+      lineage: content.lineage,
+      serial: content.serial,
+      content,
+    });
+    const command = [
+      'import',
+      answers,
+      '--to',
+      imported,
+      '--configurations',
+      repos,
+      '--service-account',
+      'default',
+    ];
+
+    expect((await tf(...command)).err).toContain('1 objects, 1 states: 0 missing');
+    expect(await drover('kubectl', 'apply', '-f', imported)).toMatchObject({ code: 0 });
+    await expectExit(
+      0,
+      'state',
+      'push',
+      'legacy',
+      '--file',
+      join(imported, 'states/legacy/7.tfstate'),
+      '--yes',
+    );
+    expect(await expectExit(0, 'plan', 'legacy', '--yes')).toMatch(/no changes/i);
+
+    expect((await tf(...command)).err).toContain('already exists and will not be overwritten');
+    await writeFile(join(answers, 'torn.json'), '{');
+    expect(await expectExit(1, 'import', answers, '--configurations', repos)).toContain(
+      'torn.json: not valid JSON',
+    );
   });
 });

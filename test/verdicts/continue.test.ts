@@ -176,6 +176,25 @@ describe.concurrent('a continuation', () => {
     await expect(next(later)).rejects.toThrow('undone at least in part');
   });
 
+  it('is refused if its predecessor is missing, ran another plan or has lost its snapshot [S9.1]', async ({
+    expect,
+  }) => {
+    const first = await fail([write('lost-missing', 'Replace')]);
+    await expect(next(first, { continueExecutionRef: 'typo' })).rejects.toThrow(
+      'there is no DRPlanExecution "typo"',
+    );
+    const other = await plan([post('lost-other')]);
+    await expect(stack.execute(other, { continueExecutionRef: first.metadata.name })).rejects.toThrow(
+      `ran plan "${first.spec.planRef}", not "${other}"`,
+    );
+    await stack.kube.delete({
+      ...mapKey(first.status.snapshotRef.name),
+      apiVersion: 'apps/v1',
+      kind: 'ControllerRevision',
+    });
+    await expect(next(first)).rejects.toThrow(`the snapshot of execution "${first.metadata.name}" is lost`);
+  });
+
   it('repeats an unanswered request only on demand, and with its key [S9.3]', async ({ expect }) => {
     const first = await fail([post('d-promote', 'held', { timeout: '5s' }), post('d-dns')]);
     await expect(next(first)).rejects.toThrow(/d-promote\) may have taken effect/);

@@ -15,7 +15,7 @@ import { openTestKeyring } from './state-server.js';
 export async function startAgentProcess(
   kube: KubeClient,
   { pool, folder, env = {} }: { pool: string; folder: string; env?: Record<string, string> },
-): Promise<{ kill: () => Promise<void> }> {
+): Promise<{ kill: () => Promise<void>; stop: () => Promise<number | null> }> {
   const keyring = await openTestKeyring(dataPaths(servers.dataDir).server.keys);
   await writeFile(join(folder, 'token'), await mintServerToken(keyring, { purpose: 'pool', id: pool }));
   const agent = spawn(process.execPath, [join(packageRoot(), 'dist', 'programs', 'worker.js')], {
@@ -32,10 +32,15 @@ export async function startAgentProcess(
     },
     stdio: 'ignore',
   });
-  const ended = new Promise<void>((resolve) => agent.once('exit', () => resolve()));
+  const ended = new Promise<number | null>((resolve) => agent.once('exit', resolve));
   return {
-    kill() {
+    async kill() {
       agent.kill('SIGKILL');
+      await ended;
+    },
+    /** @returns the exit code */
+    stop() {
+      agent.kill('SIGTERM');
       return ended;
     },
   };
