@@ -78,7 +78,7 @@ it('without an engine downloads one from the mirror in its settings, and stops o
   await mkdir(host);
   await symlink(execFileSync('which', ['gpgv'], { encoding: 'utf8' }).trim(), join(host, 'gpgv'));
   const mirror = await startReleaseMirror(host);
-  onTestFinished(mirror.close);
+  onTestFinished(() => mirror.close());
   const { path, version } = (await ensureRealProviders()).engines.terraform;
   const { archive } = await mirror.publish('terraform', version, await readFile(path));
   const agent = await startAgent({

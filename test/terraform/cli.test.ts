@@ -240,7 +240,7 @@ describe('drover tf, on workspaces of their own', () => {
     let isAsked = false;
     const silent = createServer(() => void (isAsked = true));
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
-    onTestFinished(() => void silent.close().closeAllConnections());
+    onTestFinished(() => silent.close().closeAllConnections());
     const workspace = await iac.workspace(`data "terraform_remote_state" "slow" {
       backend = "http"
       config  = { address = "http://127.0.0.1:${(silent.address() as AddressInfo).port}", retry_max = 0 }
@@ -258,7 +258,7 @@ describe('drover tf, on workspaces of their own', () => {
     await writeFile(join(repos, 'legacy', 'main.tf'), NETWORK);
     await run(engine, ['apply', '-auto-approve'], { cwd: join(repos, 'legacy') });
     const stateFile = join(repos, 'legacy', 'terraform.tfstate');
-    const content = JSON.parse(await readFile(stateFile, 'utf8'));
+    const content = JSON.parse(await readFile(stateFile, 'utf8')) as { lineage: string; serial: number };
     await rm(stateFile);
     const save = (name: string, data: object) => writeFile(join(answers, name), JSON.stringify({ data }));
     await save('workspaces.json', {

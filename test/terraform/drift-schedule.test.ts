@@ -28,8 +28,8 @@ async function makeCheckDue(name: string) {
     { kind: 'merge' },
   );
   // A workflow reads the time of the last check only when it starts, and the bridge replaces one that has ended.
-  const { temporal } = (await tf.waitForReadyReason(name, 'Valid')).status;
-  await stack.temporal.workflow.getHandle(temporal.workflowId).terminate();
+  const ready = await tf.waitForReadyReason(name, 'Valid');
+  await stack.temporal.workflow.getHandle(ready.status?.temporal?.workflowId ?? '').terminate();
   const { status } = await tf.untilWorkspace(name, (now) =>
     ['success', 'skipped'].includes(now.status?.drift?.checkStatus ?? ''),
   );

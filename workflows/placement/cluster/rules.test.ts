@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decideDrClusterActions } from './rules.js';
+import { decideDrClusterActions, refusedDrClusterActions } from './rules.js';
 import type { ClusterMemory, DrClusterActions } from './rules.js';
 import type { DrClusterDesired } from '../contract.js';
 import type { DrClusterObservation } from '../contract/cluster.js';
@@ -198,5 +198,18 @@ describe('a DRCluster', () => {
       decideDrClusterActions(gone, { generation: 3, spec: { s3ProfileName: 's3', digest: 'd' } }, FRESH)
         .canRelease,
     ).toBe(true);
+  });
+});
+
+it('a read that the hub refuses is reported, changes nothing and is tried again [P11.5]', () => {
+  const refusal = { reason: 'Forbidden', message: 'cannot list manifestworks' };
+  const fenced = { ...FRESH, wasFenced: true };
+  expect(refusedDrClusterActions(refusal, 3, fenced)).toMatchObject({
+    update: { conditions: { Validated: { status: 'False', ...refusal, observedGeneration: 3 } } },
+    writes: [],
+    removes: [],
+    memory: fenced,
+    isInProgress: true,
+    canRelease: false,
   });
 });
