@@ -47,7 +47,7 @@ export async function removeStorageFinalizer(
 /** Creates the agent, which also reports which claims are in use. */
 export function createClaimAgent(
   context: SimAgentContext,
-  onDeleting: (image: string) => void,
+  onClaim: (claim: SimClaim) => void,
 ): SimAgent & ClaimUsage {
   const { own, log } = context;
   const pods = createPods(context, () => deployments);
@@ -80,8 +80,7 @@ export function createClaimAgent(
       claimQueue.add(key);
       const { namespace, name } = splitCacheKey(key);
       const claim = claims.get(namespace, name);
-      const image = volumes.get(undefined, claim?.spec.volumeName ?? '')?.spec.csi?.volumeHandle;
-      if (image !== undefined && claim?.metadata.deletionTimestamp !== undefined) onDeleting(image);
+      if (claim?.status?.phase === 'Bound') onClaim(claim);
       for (const { metadata, spec } of volumes.list())
         if (`${spec.claimRef?.namespace}/${spec.claimRef?.name}` === key)
           volumeQueue.add(`/${metadata.name}`);

@@ -44,7 +44,7 @@ export async function runSimAgents(
   const config = await readSimConfig<SimAgentsConfig>(configFile);
   const settings = new SimSettingsHolder(mergeSimSettings(DEFAULT_SIM_SETTINGS, config.knobs));
   const { cluster, peer, volumes: folder, shared } = config;
-  let enqueueVrgs: (image: string) => void = () => undefined;
+  let onImageChange: (image: string) => void = () => undefined;
   const storage = await SimStorage.open({
     cluster,
     folder,
@@ -52,7 +52,7 @@ export async function runSimAgents(
     peer,
     settings,
     log,
-    onChange: (image) => enqueueVrgs(image),
+    onChange: (image) => onImageChange(image),
   });
   const mover = new SimMover({ cluster, folder: join(dirname(folder), 'volsync'), peer, storage, settings });
   const own = await openLocalCluster(config.own);
@@ -69,9 +69,12 @@ export async function runSimAgents(
     storage,
     log,
   };
-  const claims = createClaimAgent(context, (image) => enqueueVrgs(image));
+  const claims = createClaimAgent(context, (claim) => vrgs.enqueueVrgs(claim));
   const vrgs = createVrgAgent(context, claims);
-  enqueueVrgs = vrgs.enqueueVrgs;
+  onImageChange = (image) => {
+    const claim = claims.findClaimOfImage(image);
+    if (claim !== undefined) vrgs.enqueueVrgs(claim);
+  };
   const agents: SimAgent[] = [
     storage,
     claims,

@@ -7,7 +7,14 @@ import { DelayTracker, type SimAgent, type SimAgentContext } from '../agent.js';
 import { createSimCache, splitCacheKey } from '../cache.js';
 import { toSortedJson } from '../canonical.js';
 import { removeStorageFinalizer, type ClaimUsage } from '../claims.js';
-import { SIM_KINDS, setSimCondition, type SimCondition, type SimVrg, type SimVrgStatus } from '../kinds.js';
+import {
+  SIM_KINDS,
+  setSimCondition,
+  type SimCondition,
+  type SimClaim,
+  type SimVrg,
+  type SimVrgStatus,
+} from '../kinds.js';
 import { archiveVrg, deleteVrgFromStores, releaseClaim, listSelectedClaims } from './protect.js';
 import { createSimWorkQueue } from '../queue.js';
 import type { VrgReconcileContext } from './reconcile.js';
@@ -37,31 +44,32 @@ const EMPTY_SELECTORS = {
   volumeGroupSnapshotClassSelector: {},
 };
 
-/** Creates the agent. `enqueueVrgs` enqueues the VRGs that select an image's claim, or all VRGs if no image is given. */
+const selects = ({ metadata, spec }: SimVrg, claim: SimClaim): boolean =>
+  [metadata.namespace, ...(spec.protectedNamespaces ?? [])].includes(claim.metadata.namespace) &&
+  matchesSimSelector(spec.pvcSelector ?? {}, claim.metadata.labels);
+
+/** Creates the agent. `enqueueVrgs` enqueues the VRGs that select a claim. */
 export function createVrgAgent(
   context: SimAgentContext,
   usage: ClaimUsage,
-): SimAgent & { enqueueVrgs: (image?: string) => void } {
+): SimAgent & { enqueueVrgs: (claim: SimClaim) => void } {
   const { own, settings, log } = context;
   const deps: VrgReconcileContext = { context, usage, delays: new DelayTracker(), classes: new Map() };
   /** The version that was last uploaded to the stores, by VRG. */
   const archived = new Map<string, string>();
   const queue = createSimWorkQueue({ name: 'vrg', log, handle: (key) => reconcile(deps, archived, key) });
   const vrgs = createSimCache<SimVrg>({ ...SIM_KINDS.vrg, kube: own, log, onKey: (key) => queue.add(key) });
-  const enqueueVrgs = (image?: string): void => {
-    const claim = image === undefined ? undefined : usage.findClaimOfImage(image)?.metadata;
-    const selects = ({ metadata, spec }: SimVrg): boolean =>
-      claim !== undefined &&
-      [metadata.namespace, ...(spec.protectedNamespaces ?? [])].includes(claim.namespace) &&
-      matchesSimSelector(spec.pvcSelector ?? {}, claim.labels);
-    for (const { metadata } of image === undefined ? vrgs.list() : vrgs.list().filter(selects))
-      queue.add(`${metadata.namespace}/${metadata.name}`);
-  };
+  const enqueue = (some: readonly SimVrg[]): void =>
+    some.forEach(({ metadata }) => queue.add(`${metadata.namespace}/${metadata.name}`));
   return {
-    enqueueVrgs,
+    enqueueVrgs: (claim) => enqueue(vrgs.list().filter((vrg) => selects(vrg, claim))),
     run: (signal) => {
       // Resume work that a setting was blocking as soon as the settings change.
-      signal.addEventListener('abort', settings.onChange(enqueueVrgs), { once: true });
+      signal.addEventListener(
+        'abort',
+        settings.onChange(() => enqueue(vrgs.list())),
+        { once: true },
+      );
       return Promise.all([vrgs.run(signal), queue.run(signal)]);
     },
   };
