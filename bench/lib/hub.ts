@@ -98,10 +98,11 @@ export async function openPlacementHub({ system, progress }: Bench): Promise<Pla
       );
       return names;
     },
-    async waitForSyncs(names) {
-      for (const name of names)
-        await controls.until(name, ({ status }) => status?.lastGroupSyncTime !== undefined);
-    },
+    waitForSyncs: (names) =>
+      withProgressStep(progress, `waiting for a sync of ${names.length} applications`, async () => {
+        for (const name of names)
+          await controls.until(name, ({ status }) => status?.lastGroupSyncTime !== undefined);
+      }),
     place,
     async move(name, action, cluster) {
       const began = performance.now();

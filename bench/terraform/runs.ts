@@ -81,7 +81,7 @@ const SLOW_PLAN = Array.from(
   { length: 200 },
   (_, n) => `resource "terraform_data" "link${n}" {
     count      = 1
-    input      = length(setproduct(range(60 + count.index), range(60)))
+    input      = length(setproduct(range(150 + count.index), range(150)))
     depends_on = [${n === 0 ? '' : `terraform_data.link${n - 1}`}]
   }`,
 ).join('\n');
@@ -97,7 +97,7 @@ export async function measureTerraformCancel(site: TerraformBench): Promise<Figu
     await site.request(name, 'cancel', 'true');
     const { stage } = (await site.reaches(name, 'cancelled')).object.status ?? {};
     if (stage !== 'planning')
-      site.bench.note(`${name} had finished planning when the cancel request arrived`);
+      site.bench.note(`${name} was at the stage ${stage} when the cancel request arrived`);
     return lastEngineAt(watch) - cancelledAt;
   });
   return [{ name: 'cancel to engine gone', value: median(times), unit: 'ms', better: 'lower' }];
