@@ -7,7 +7,7 @@ import { mkdir, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { poll, pollFor } from '../support/poll.js';
+import { pollFor } from '../support/poll.js';
 import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
 import type { KubeObject } from '../../kube/object.js';
 import { openStack, type Stack } from '../support/stack.js';
@@ -15,6 +15,7 @@ import { startAgentProcess } from './support/agent-process.js';
 import { fastAndSlowResources } from './support/configurations.js';
 import { ensureRealProviders } from './support/real-providers.js';
 import { startReleaseMirror } from './support/release-mirror.js';
+import { createWorkspaceHelpers } from './support/workspaces.js';
 
 const POOL = 'north';
 const API = `${TERRAFORM_GROUP}/v1alpha1`;
@@ -41,19 +42,7 @@ const create = (kind: string, name: string, spec: object): Promise<KubeObject> =
   stack.create<KubeObject>({ apiVersion: API, kind, metadata: { name, namespace: stack.namespace }, spec });
 const readLines = async (file: string): Promise<string[]> =>
   (await readFile(join(folder, file), 'utf8').catch(() => '')).split('\n').filter((line) => line !== '');
-const finalStatusOf = async (name: string) =>
-  (
-    await poll(
-      () =>
-        stack.kube.get<KubeObject & { status?: { phase?: string } }>({
-          apiVersion: API,
-          kind: 'TerraformRun',
-          namespace: stack.namespace,
-          name,
-        }),
-      (run) => !['pending', 'running', undefined].includes(run?.status?.phase),
-    )
-  )?.status;
+const finalStatusOf = (name: string) => createWorkspaceHelpers(stack).ended(name);
 
 it("executes the runs of its pool, and after a kill during an apply the host's next agent resumes without repeating work [T2.5] [T16.1] [T7.4]", async () => {
   await create('Workspace', 'network', {
@@ -101,7 +90,7 @@ it('without an engine downloads one from the mirror in its settings, and stops o
   });
   await create('TerraformRun', 'two', { workspaceRef: { name: 'downloaded' } });
   const status = await finalStatusOf('two');
-  expect(status?.phase, JSON.stringify(status)).toBe('applied');
+  expect(status.phase, JSON.stringify(status)).toBe('applied');
   expect(mirror.requests).toContain(archive);
   expect(await agent.stop()).toBe(0);
 });
