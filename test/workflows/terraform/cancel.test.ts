@@ -28,7 +28,7 @@ describe.concurrent('cancelling a run', () => {
     await run.until('the run is enqueued', () => run.recording.events.includes('enqueue'));
     await run.handle.signal('cancel', { reason: 'wrong', requestedBy: 'ann' });
     expect(await run.result()).toMatchObject({ phase: 'cancelled', message: 'cancelled by ann: wrong' });
-    expect([...new Set(run.recording.events)]).toEqual(['enqueue', 'leave']);
+    expect(run.recording.events).toEqual(['enqueue', 'leave']);
   });
 
   it('cancels its running tasks and ends the run [T15.1]', async ({ expect }) => {
