@@ -137,7 +137,7 @@ function planSoak(seed) {
       taking(15, onServers('load', filesOf('load'), smallLoad)),
       mutate('mutations-servers', 25, '--guards servers'),
       mutate('mutations-faults', 16, '--guards faults'),
-      // The same kinds of runs at larger sizes. With the mutations, they take three hours.
+      // The same kinds of runs at larger sizes. With the mutations, they take a little over three hours.
       faults('long-plans', 14, `--seed ${seed} --faults 117`),
       faults('long-replicas', 7, `--seed ${seed} --faults 100 --replicas 2`),
       faults('long-terraform', 10, `terraform --seed ${seed} --faults 60`),
@@ -171,7 +171,7 @@ function planSoak(seed) {
         }),
       ),
       models('long-models', 4, '3000'),
-      taking(12, onServers('long-load', filesOf('load'), alone)),
+      taking(22, onServers('long-load', filesOf('load'), alone)),
     ),
   ];
 }
