@@ -1,5 +1,6 @@
 /** Reconciles the plans whose drills or failed attempts depend on what other executions write. */
 import { isRealRun } from '../../../api/plan/effects/recorded.js';
+import { createCacheSubset } from '../../../kube/cache-index.js';
 import { enqueueOn, type WatchHandler } from '../../core/controller.js';
 import { keyOf } from '../../core/object-ref.js';
 import { listOpenDrills } from '../drill/give-way.js';
@@ -18,7 +19,15 @@ export const watchEffects = ({ caches }: Pick<DrDeps, 'caches'>): WatchHandler[]
       (object.status?.snapshotRef ?? object.stub?.writes) ? listOpenDrills(caches).map(planOf) : [],
     { afterMs: DRILL_CHECK_DELAY_MS },
   ),
-  enqueueOn(caches.executions, (change) => {
+  watchAttempts(caches),
+];
+
+function watchAttempts(caches: DrDeps['caches']): WatchHandler {
+  const listPlansWithAttempts = createCacheSubset(
+    caches.plans,
+    ({ status }) => status?.unrevertedAttempts !== undefined,
+  );
+  return enqueueOn(caches.executions, (change) => {
     const { object } = change;
     const before = change.kind === 'set' ? change.previous : undefined;
     if (!isRealRun(object) || (object.stub?.writes ?? before?.stub?.writes) === undefined) return [];
@@ -28,7 +37,6 @@ export const watchEffects = ({ caches }: Pick<DrDeps, 'caches'>): WatchHandler[]
       object.status?.phase === 'Succeeded' &&
       object.status.revertedBy === undefined &&
       listRepeatedRuns({ caches }, object).length === 0;
-    const listing = caches.plans.list().filter(({ status }) => status?.unrevertedAttempts !== undefined);
-    return [...(isFirstSuccess ? [] : [planOf(object)]), ...listing.map(keyOf)];
-  }),
-];
+    return [...(isFirstSuccess ? [] : [planOf(object)]), ...listPlansWithAttempts().map(keyOf)];
+  });
+}

@@ -10,7 +10,8 @@ const plan = (name: string) =>
 const runs = (name: string) => ({ actions: [{ name: 'a', type: 'Plan', plan: { name } }] });
 const cacheOf = (all: Record<string, object>) => ({
   get: (_, name: string) => all[name],
-  list: () => Object.values(all),
+  onChange: (handler: (change: object) => void) =>
+    Object.values(all).forEach((one) => handler({ kind: 'set', object: one })),
 });
 
 it('validates a plan again only after a change of an object that it depends on', () => {

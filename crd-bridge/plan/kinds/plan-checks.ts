@@ -7,6 +7,7 @@ import type { WorkflowSpecLookup } from '../../../api/plan/order/nested-plans.js
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
 import { validatePlan } from '../../../api/plan/validate/index.js';
 import { checkPolicy } from '../../../api/plan/validate/policy/policy.js';
+import { createCacheIndex } from '../../../kube/cache-index.js';
 import type { Change } from '../../../kube/informer.js';
 import { noServiceAccountMessage } from '../start/account.js';
 import type { DrDeps, DrSettings } from '../types.js';
@@ -39,20 +40,27 @@ const MAX_WORKFLOW_FETCHES = 50;
 type Deps = Pick<DrDeps, 'caches' | 'kube' | 'policies' | 'settings'>;
 type Read = `${'workflow' | 'plan'}/${string}/${string}`;
 
+const listWorkflowReads = (plan: DRPlan): Read[] =>
+  listWorkflowRefs(plan).map(({ namespace, name }): Read => `workflow/${namespace}/${name}`);
+
 /** Creates a validator that reads workflows, plans and policies from the caches. */
 export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanChecks {
   const { caches } = deps;
   // A plan's status changes twice in every run. A result stays valid until a spec that it depends on changes.
   const checked = new Map<string, { reads: Read[]; version: string; problems: Problem[] }>();
-  // UIDs of plans that nest or name other plans. Only these depend on changes to other plans.
-  const nesting = new Set<string>();
+  // The plans that nest or name other plans, by UID. Only these depend on changes to other plans.
+  const nesting = new Map<string, Pick<DRPlan['metadata'], 'namespace' | 'name'>>();
+  const listReaders = createCacheIndex(caches.plans, listWorkflowReads);
 
   const usableWorkflow: WorkflowSpecLookup = (namespace, name) => {
     const found = caches.workflows.get(namespace, name);
     return found === undefined || errorsOf(workflows.problems(found)).length > 0 ? undefined : found.spec;
   };
   const nestingPlans = (): DRPlan[] =>
-    caches.plans.list().filter(({ metadata }) => nesting.has(metadata.uid ?? ''));
+    [...nesting].flatMap(([uid, { namespace, name }]) => {
+      const plan = caches.plans.get(namespace, name);
+      return plan?.metadata.uid === uid ? [plan] : [];
+    });
 
   return {
     problems: (plan) => findPlanProblems(deps, workflows, plan, []),
@@ -61,10 +69,10 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
       const known = checked.get(uid);
       if (known !== undefined && known.version === versionOf(caches, plan, known.reads))
         return known.problems;
-      const seen = listWorkflowRefs(plan).map(({ namespace, name }): Read => `workflow/${namespace}/${name}`);
+      const seen = listWorkflowReads(plan);
       const problems = findPlanProblems(deps, workflows, plan, seen);
       if (plan.spec.reversedBy !== undefined || findNestedPlans(plan, usableWorkflow).length > 0)
-        nesting.add(uid);
+        nesting.set(uid, plan.metadata);
       else nesting.delete(uid);
       const reads = [...new Set(seen)];
       checked.set(uid, { reads, version: versionOf(caches, plan, reads), problems });
@@ -72,11 +80,7 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
     },
     learnMissing: (plan) => fetchMissingWorkflows(deps, plan),
     workflowChanged({ namespace, name }) {
-      const users = caches.plans
-        .list()
-        .filter((plan) =>
-          listWorkflowRefs(plan).some((ref) => ref.name === name && ref.namespace === namespace),
-        );
+      const users = listReaders(`workflow/${namespace}/${name}`);
       // Plans that nest the workflow's users may now be nested deeper, or be part of a cycle.
       return users.length === 0 ? [] : [...new Set([...users, ...nestingPlans()])];
     },

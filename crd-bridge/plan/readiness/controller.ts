@@ -1,6 +1,7 @@
 import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { DRPolicy } from '../../../api/plan/schema/policy.js';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
+import { createCacheSubset } from '../../../kube/cache-index.js';
 import type { Cacheable, Change, Informer } from '../../../kube/informer.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { enqueueOn } from '../../core/controller.js';
@@ -32,7 +33,7 @@ export function createReadinessController(
     enqueue: (key) => enqueue(key),
     onEvaluated: createReadinessMetrics(metrics.registry, () => caches.plans.list()),
   });
-  const listPlans = (): DRPlan[] => caches.plans.list().filter(usesReadiness);
+  const listPlans = createCacheSubset(caches.plans, usesReadiness);
   return {
     cache: caches.plans,
     name: 'DRPlanReadiness',

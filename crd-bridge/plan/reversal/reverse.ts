@@ -3,6 +3,8 @@
  * reconciler derives the same from the runs, which covers a crash, a restore, and a `reversedBy` that is added later.
  */
 import type { DRPlan } from '../../../api/plan/types.js';
+import { createCacheIndex } from '../../../kube/cache-index.js';
+import { objectStoreKey } from '../../../kube/object-store.js';
 import { enqueueOn, type WatchHandler } from '../../core/controller.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';
@@ -21,13 +23,10 @@ type Deps = Pick<DrDeps, 'caches' | 'events' | 'writer'>;
 /** Two plans that name each other are created one after the other. */
 const PAIRING_MS = 10_000;
 
-const listReversedPlans = ({ plans }: Deps['caches'], { metadata, spec }: CachedExecution): DRPlan[] =>
-  plans
-    .list()
-    .filter((plan) => plan.metadata.namespace === metadata.namespace)
-    .filter(
-      (plan) => plan.metadata.name !== spec.planRef && plan.spec.reversedBy?.includes(spec.planRef) === true,
-    );
+const listFailbackKeys = ({ metadata, spec }: DRPlan): string[] =>
+  (spec.reversedBy ?? [])
+    .filter((name) => name !== metadata.name)
+    .map((name) => objectStoreKey(metadata.namespace, name));
 
 /** Call it before the status of a successful run shows its end, so that a script can run the other plan next. */
 export async function reverseAtFinish(
@@ -38,7 +37,9 @@ export async function reverseAtFinish(
   if (!canReverse(run)) return;
   const { name, uid = '' } = run.metadata;
   const failback = { name, uid, startTime: run.status?.startTime, completionTime };
-  for (const plan of listReversedPlans(deps.caches, run)) await reconcileReversal(deps, plan, failback);
+  const own = objectStoreKey(run.metadata.namespace, run.spec.planRef);
+  const reversed = deps.caches.plans.list().filter((plan) => listFailbackKeys(plan).includes(own));
+  for (const plan of reversed) await reconcileReversal(deps, plan, failback);
 }
 
 export async function reconcileReversal(
@@ -104,15 +105,17 @@ export function warnAboutUnknownFailbacks(
 }
 
 /** Reconciles a plan when one of its runs is reversed, and when its failback starts, ends or is reverted. */
-export const watchReversals = ({ caches }: Pick<DrDeps, 'caches'>): WatchHandler =>
-  enqueueOn(caches.executions, (change) => {
+export function watchReversals({ caches }: Pick<DrDeps, 'caches'>): WatchHandler {
+  const listReversedPlans = createCacheIndex(caches.plans, listFailbackKeys);
+  return enqueueOn(caches.executions, (change) => {
     const { object } = change;
     const before = change.kind === 'set' ? change.previous : undefined;
     if (!canReverse(object) && object.status?.reversedBy === undefined) return [];
     if (before !== undefined && describeState(before) === describeState(object)) return [];
-    const own = object.status?.reversedBy && `${object.metadata.namespace}/${object.spec.planRef}`;
-    return [...(own === undefined ? [] : [own]), ...listReversedPlans(caches, object).map(keyOf)];
+    const own = objectStoreKey(object.metadata.namespace, object.spec.planRef);
+    return [...(object.status?.reversedBy === undefined ? [] : [own]), ...listReversedPlans(own).map(keyOf)];
   });
+}
 
 const describeState = ({ status, stub }: CachedExecution): string =>
   [
