@@ -100,7 +100,7 @@ async function oneByOne(
   await hub.waitForSyncs(names);
   await sleep(REST_MS);
   const runs = await Promise.all(names.map((name) => hub.run(name)));
-  const writes = await hub.writes();
+  const finishCount = await countWritesFor(hub, names);
   const { figures } = await withProgressStep(bench.progress, `${prefix}, one by one`, () =>
     measureCosts(bench, { prefix, runs: names.length, per: 'each', ownWrites: names.length }, async () => {
       for (const name of names) {
@@ -113,6 +113,7 @@ async function oneByOne(
       }
     }),
   );
+  const writes = await finishCount();
   await viewLatency.close();
   const histories = await Promise.all(runs.map(({ history }) => history()));
   return [
@@ -127,12 +128,7 @@ async function oneByOne(
       `${prefix} fresh answers`,
       times.map(({ asking }) => asking),
     ),
-    {
-      name: `${prefix} own writes`,
-      value: ((await hub.writes()) - writes) / names.length,
-      unit: 'requests',
-      better: 'lower',
-    },
+    { name: `${prefix} own writes`, value: writes / names.length, unit: 'requests', better: 'lower' },
     ...latencyFigures(
       `${prefix} placed`,
       times.map(({ placed }) => placed),
@@ -143,6 +139,19 @@ async function oneByOne(
     ),
     ...figures,
   ];
+}
+
+/** Leaves out the status writes of the other applications, which go on syncing. @returns a function that ends the count */
+async function countWritesFor(hub: PlacementHub, names: string[]): Promise<() => Promise<number>> {
+  const before = await hub.writes();
+  let others = 0;
+  const stop = hub.controls.onChange(({ object }) => {
+    if (!names.includes(object.metadata.name)) others += 1;
+  });
+  return async () => {
+    stop();
+    return (await hub.writes()) - before - others;
+  };
 }
 
 async function allAtOnce(bench: Bench, hub: PlacementHub, names: string[]): Promise<Figure[]> {
