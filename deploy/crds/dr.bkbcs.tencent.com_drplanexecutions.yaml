@@ -1166,6 +1166,9 @@ spec:
                                           waitingSince:
                                             description: When that wait began.
                                             type: string
+                                          isBlocked:
+                                            description: One of its Terraform runs waits for a user or for another run.
+                                            type: boolean
                                           coverage:
                                             description: How much of the plan a fenced drill has exercised.
                                             type: object

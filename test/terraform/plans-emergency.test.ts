@@ -47,6 +47,24 @@ describe.concurrent('an Emergency run [T14.7]', () => {
     });
   });
 
+  it('has explain name that plan from two nested plans above', async () => {
+    const { workspace, pending } = await createBusyWorkspace();
+    const nest = async (action: Action): Promise<Action> => {
+      const name = unique('inner');
+      await site.stack.simplePlan(name, [action]);
+      return { name, type: 'Plan', plan: { name } };
+    };
+    const over = await dr.start([await nest(await nest(failover(workspace)))], EMERGENCY);
+    await site.stack.until(
+      over,
+      (now) => actionAt(now, 0, 0, 0)?.outputs?.planExecutionRef?.isBlocked === true,
+    );
+    expect((await dr.cli('explain', over.metadata.name)).out).toContain(`drover tf cancel ${pending}`);
+    await site.cli('cancel', pending, '--yes');
+    const ended = await dr.succeeded(over);
+    expect(actionAt(ended, 0, 0, 0)?.outputs?.planExecutionRef).not.toHaveProperty('isBlocked');
+  });
+
   it('with preempt discards that plan, and tells its author why', async () => {
     const { workspace, pending } = await createBusyWorkspace();
     const over = await dr.run([failover(workspace)], { ...EMERGENCY, preempt: true });

@@ -62,6 +62,10 @@ export const plan = {
         phase: z.string().describe('Last observed phase of the execution.'),
         waitingFor: z.string().optional().describe('What the execution waits for, if it needs a user.'),
         waitingSince: z.string().optional().describe('When that wait began.'),
+        isBlocked: z
+          .boolean()
+          .optional()
+          .describe('One of its Terraform runs waits for a user or for another run.'),
         coverage: drillCoverageSchema.optional(),
         commandMayRun: z.boolean().optional().describe('One of its commands is not known to have ended.'),
         ranNothing: z.boolean().optional().describe('It succeeded, but its actions were left out.'),

@@ -39,9 +39,16 @@ export function listRunProblems(
   ]);
 }
 
-const listBlockedTerraformActions = ({ stageStatuses = [] }: DRPlanExecutionStatus): ViewProblem[] =>
+/** Includes the Plan actions whose executions have such an action. */
+export const listBlockedTerraformActions = ({
+  stageStatuses = [],
+}: DRPlanExecutionStatus = {}): ViewProblem[] =>
   listPlacedActions(stageStatuses)
-    .filter(({ status }) => status.phase === 'Running' && status.outputs?.run?.isBlocked === true)
+    .filter(
+      ({ status }) =>
+        status.phase === 'Running' &&
+        (status.outputs?.run ?? status.outputs?.planExecutionRef)?.isBlocked === true,
+    )
     .map(({ position, name, status }) => ({
       subject: `Action "${name}" waits`,
       step: position,

@@ -8,6 +8,7 @@ import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { NestedOutcome, NestedRef, NestedState } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { hasDoneWork } from '../../../api/plan/objectives/recovery.js';
+import { listBlockedTerraformActions } from '../../../api/plan/view/problems.js';
 import { listRunWaits } from '../../../api/plan/view/waits.js';
 import { isIncompleteDrill } from '../../../api/plan/drill/incomplete.js';
 
@@ -33,6 +34,7 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
   const progressing = findCondition(status?.conditions, 'Progressing');
   const unreachable = status?.unreachable?.[0];
   const [wait] = listRunWaits(execution);
+  const [blocked] = listBlockedTerraformActions(status);
   const parts = [
     `${formatNestedExecution(execution)} is ${status?.phase ?? 'Pending'}${progress === undefined ? '' : ` (${progress} actions)`}`,
     unreachable === undefined ? '' : describeUnreachable(unreachable),
@@ -42,6 +44,7 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
     pendingApprovals(status?.stageStatuses ?? []).length > 0
       ? `it is waiting for approval: drover approve ${metadata.name}`
       : '',
+    blocked?.message ?? '',
     // The parent reports a change only if this message differs.
     wait === undefined ? '' : `it has needed a user since ${wait.since}`,
   ];
@@ -50,6 +53,7 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
     ref: {
       ...nestedExecutionRef(execution),
       ...(wait && { waitingFor: wait.kind, waitingSince: wait.since }),
+      ...(blocked && { isBlocked: true }),
       // The action keeps this reference if it gives up the execution.
       ...(mayCommandRun(status?.stageStatuses, 'openRun') && { commandMayRun: true }),
     },

@@ -6,6 +6,7 @@ import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/con
 import { findCondition } from '../../core/status/conditions.js';
 import { executionLogFields } from '../log-fields.js';
 import type { CachedExecution, DrDeps } from '../types.js';
+import { listBlockedTerraformActions } from '../../../api/plan/view/problems.js';
 import { listRunWaits } from '../../../api/plan/view/waits.js';
 
 /** On startup, only executions that ended within this period trigger a refresh signal. */
@@ -69,6 +70,7 @@ function stateFingerprint(execution: CachedExecution): string {
     metadata.uid,
     status?.phase,
     status?.waitingFor && listRunWaits(execution)[0]?.since,
+    listBlockedTerraformActions(status)[0]?.message,
     progressing?.status === 'False' && progressing.reason !== 'Unreachable' ? progressing.reason : '',
   ]);
 }
