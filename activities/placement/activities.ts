@@ -69,7 +69,7 @@ function toStoreAnswer(newest: Awaited<ReturnType<typeof findNewestPrimary>>): S
     case 'none':
       return { kind: 'None' };
     case 'unknown':
-      return { kind: 'Unknown', message: newest.message };
+      return { ...newest, kind: 'Unknown' };
     case 'found': {
       const { vrg } = newest;
       const annotations = vrg.metadata.annotations ?? {};

@@ -1,9 +1,12 @@
-/** One day, on a clock that runs a thousand times faster. */
+/** A cluster that stays away. Its day passes on a clock that runs a thousand times faster. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
+import { findRamenCondition } from '../../api/placement/control.js';
 import { dataPaths } from '../../local/data/paths.js';
+import { SIM_KINDS } from '../../local/placement/kinds.js';
+import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
 import { startPlacementTestEnv } from './support/environment.js';
 
@@ -41,5 +44,26 @@ it(
           /^.*"level":[56]0.*$/gm,
         ),
       ).toBeNull();
+  },
+);
+
+it(
+  'deploys a new application while the peer and its store are down, and protects it later [P3.7]',
+  { timeout: 600_000 },
+  async () => {
+    const env = await startPlacementTestEnv();
+    onTestFinished(() => env.close());
+    await new TestApplication(env, 'earlier').deploy();
+    await env.west.kill();
+    const app = await new TestApplication(env, 'new').create();
+    await app.until(({ status }) => status?.phase === 'Deployed');
+    expect(await app.decisions()).toEqual(['east']);
+    await poll(
+      () => env.east.kube.get({ ...SIM_KINDS.claim, namespace: app.namespace, name: 'data' }),
+      (claim) => claim?.status?.phase === 'Bound',
+    );
+    expect(findRamenCondition(await app.get(), 'Protected')?.status).not.toBe('True');
+    await env.restartKilled();
+    await app.waitUntilIdleOn('east');
   },
 );

@@ -31,7 +31,9 @@ describe('finding the newest primary across S3 stores', () => {
     expect(selectNewestPrimary([NONE, UNKNOWN].map((answer) => ({ name: 's', answer })))).toEqual({
       kind: 'unknown',
       message: 's: request timed out',
+      isNoneElsewhere: true,
     });
+    expect(selectNewestPrimary([{ name: 's', answer: UNKNOWN }])).not.toHaveProperty('isNoneElsewhere');
   });
 
   it('ignores secondaries and test copies [P3.7]', () => {

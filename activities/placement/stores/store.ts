@@ -18,7 +18,8 @@ const STORE_TIMEOUT_MS = 10_000;
 export type NewestPrimary =
   | { kind: 'found'; vrg: VolumeReplicationGroup; profile: string }
   | { kind: 'none' }
-  | { kind: 'unknown'; message: string };
+  /** `isNoneElsewhere`: another store responded, and has no record. */
+  | { kind: 'unknown'; message: string; isNoneElsewhere?: true };
 
 export interface S3StoreContext {
   hub: PlacementHubClient;
@@ -130,7 +131,9 @@ export function selectNewestPrimary(answers: readonly { name: string; answer: St
   const problems = answers.flatMap(({ name, answer }) =>
     answer.kind === 'unknown' ? [`${name}: ${answer.message}`] : [],
   );
-  return problems.length > 0 ? { kind: 'unknown', message: problems.join('; ') } : { kind: 'none' };
+  if (problems.length === 0) return { kind: 'none' };
+  const isNoneElsewhere = answers.some(({ answer }) => answer.kind === 'none');
+  return { kind: 'unknown', message: problems.join('; '), ...(isNoneElsewhere && { isNoneElsewhere }) };
 }
 
 const updatedAt = ({ status }: VolumeReplicationGroup): number =>

@@ -140,7 +140,9 @@ interface Case {
   spec?: PartialPlacementSpec;
   unreachable?: ModelClusterName[];
   empty?: ModelClusterName[];
-  store?: 'unknown' | 'none' | 'west';
+  store?: 'unknown' | 'none' | 'one down' | 'west';
+  /** The new hub has no sign of the earlier deployment either. */
+  isNew?: boolean;
   roles?: Partial<Record<ModelClusterName, 'primary' | 'secondary'>>;
 }
 
@@ -150,12 +152,13 @@ async function withoutPlan({
   unreachable = [],
   empty = [],
   store,
+  isNew = false,
   roles = {},
 }: Case): Promise<PlacementDriver> {
   const driver = await driverAfter();
   const { world } = driver;
   restoreHub(world, {
-    annotations: { [RECORDED_ANNOTATIONS.lastCluster]: 'east' },
+    annotations: isNew ? {} : { [RECORDED_ANNOTATIONS.lastCluster]: 'east' },
     spec: { digest: 'd', ...spec },
   });
   for (const name of CLUSTERS) {
@@ -171,6 +174,7 @@ async function withoutPlan({
   if (store !== undefined)
     world.store = {
       known: store !== 'unknown',
+      isOneDown: store === 'one down',
       ...(store === 'west' && { primary: { cluster: store, at: '2100' } }),
     };
   driver.restart();
@@ -184,6 +188,14 @@ it.each<[string, Case]>([
   ['AllowFailover', { empty: ['east', 'west'], spec: failoverSpec('west') }],
   ['Stop', { unreachable: ['east'], empty: ['west'], store: 'unknown' }],
   ['Stop', { unreachable: ['east'], empty: ['west'], store: 'none' }],
+  ['Continue', { unreachable: ['west'], empty: ['east'], store: 'one down', isNew: true }],
+  ['Stop', { unreachable: ['west'], empty: ['east'], store: 'one down' }],
+  ['Stop', { unreachable: ['west'], empty: ['east'], store: 'unknown', isNew: true }],
+  ['Stop', { unreachable: ['east'], empty: ['west'], store: 'one down', isNew: true }],
+  [
+    'Stop',
+    { unreachable: ['east'], empty: ['west'], store: 'one down', isNew: true, spec: failoverSpec('west') },
+  ],
   ['AllowFailover', { unreachable: ['east'], empty: ['west'] }],
   ['AllowFailover', { unreachable: ['east'], empty: ['west'], spec: failoverSpec('west') }],
   ['Continue', { unreachable: ['west'], empty: ['east'] }],

@@ -113,7 +113,12 @@ export interface PlacementWorld {
   deleting: boolean;
   released: boolean;
   uid: string;
-  store: { known: boolean; claims: string[]; primary?: { cluster: ModelClusterName; at: string } };
+  store: {
+    known: boolean;
+    isOneDown?: boolean;
+    claims: string[];
+    primary?: { cluster: ModelClusterName; at: string };
+  };
   /** Invariant violations. Tests expect none. */
   violations: string[];
   nextLine: number;
@@ -733,7 +738,10 @@ function writeDecision(
 
 export function queryModelStore({ store, clusters }: PlacementWorld): StoreAnswer {
   if (!store.known) return { kind: 'Unknown', message: 'no store responds' };
-  if (store.primary === undefined) return { kind: 'None' };
+  if (store.primary === undefined)
+    return store.isOneDown
+      ? { kind: 'Unknown', message: 'one store is down', isNoneElsewhere: true }
+      : { kind: 'None' };
   const { cluster, at } = store.primary;
   return {
     kind: 'Found',

@@ -73,12 +73,14 @@ export const ADOPTION_RULES: Record<
   },
   '1/0': {
     description:
-      'Stores are Unknown, or empty although the application was deployed: Stop. Stores are empty: Stop if the unreachable cluster is the destination, otherwise Continue. Stores have a primary: Continue if the action is unchanged and that primary is the destination and responds, otherwise AllowFailover',
+      'A new application without `action` is deployed if its destination responds and one store has no record of it. Otherwise, stores are Unknown, or empty although the application was deployed: Stop. Stores are empty: Stop if the unreachable cluster is the destination, otherwise Continue. Stores have a primary: Continue if the action is unchanged and that primary is the destination and responds, otherwise AllowFailover',
     decide: (facts) => {
       const { store, dst, unreachable, wasDeployed, isSameAction } = facts;
       if (store === undefined) return { kind: 'store' };
       switch (store.kind) {
         case 'Unknown':
+          // A primary writes to every store, so one empty store is evidence while a site is down for weeks.
+          if (store.isNoneElsewhere === true && isNewOnLiveCluster(facts)) return proceed('1/0', undefined);
           return stop(
             '1/0',
             `an S3 store does not respond, and may have the application's data: ${store.message}`,
@@ -147,6 +149,9 @@ export const ADOPTION_RULES: Record<
     },
   },
 };
+
+const isNewOnLiveCluster = ({ desired, dst, unreachable, wasDeployed }: AdoptionFacts): boolean =>
+  !wasDeployed && desired.spec.action === undefined && dst !== undefined && !unreachable.includes(dst);
 
 const proceed = (row: AdoptionRow, home: string | undefined): Outcome => ({ kind: 'Continue', row, home });
 export const allowFailover = (row: AdoptionRow, message: string): Outcome => ({

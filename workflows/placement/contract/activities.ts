@@ -202,7 +202,8 @@ export type StoreAnswer =
       volSyncClaims?: VolSyncClaims;
     }
   | { kind: 'None' }
-  | { kind: 'Unknown'; message: string };
+  /** `isNoneElsewhere`: another store responded, and has no record. */
+  | { kind: 'Unknown'; message: string; isNoneElsewhere?: true };
 
 /**
  * These run on the worker's task queue. Observe and store take up to 15 s, write and remove up to 30 s. `store` makes

@@ -143,8 +143,8 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
     todo: 'correct the cause that the error names; the copy is retried every minute',
   },
   StoreUnknown: {
-    means: 'no S3 store responds, and the next step depends on its content',
-    todo: 'make one of the S3 stores reachable',
+    means: 'an S3 store does not respond, and the next step depends on its content',
+    todo: 'make the S3 store reachable',
   },
   Forbidden: {
     means: 'the service account lacks a permission on the hub',
