@@ -1,5 +1,7 @@
 /** The Failover and Relocate actions in DR plans (P15). */
+import { readFile } from 'node:fs/promises';
 import { afterEach, beforeAll, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { API_VERSION } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
 import type { Action, ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
@@ -171,6 +173,38 @@ it(
     await env.west.updateSettings({ restoreDelay: 0 });
     await app.waitUntilIdleOn('west');
     expect(await plan.revert()).toMatchObject([{ phase: 'Succeeded' }]);
+    await app.waitUntilIdleOn('east');
+    await app.remove();
+  },
+);
+
+it(
+  'undoes no later step while the documented hook finds an old site that is not ready [P28.7]',
+  LONG_TIMEOUT,
+  async () => {
+    const app = await new TestApplication(env, 'guarded').deploy();
+    const page = await readFile(new URL('../../docs/placement/evacuation.md', import.meta.url), 'utf8');
+    const [hook] = parse(/^- name: peers-are-ready$[^`]+/m.exec(page)[0]);
+    Object.assign(hook.wait.for, { namespace: app.namespace });
+    const pause = { type: 'Wait', wait: { duration: '1ms' } };
+    const plan = await createPlan(
+      [app],
+      [move('Failover', app, { placement: { from: 'east' } })],
+      [{ name: 'dns', ...pause, rollback: pause }, hook],
+    );
+    await allowListing(app.namespace);
+    await app.allowLossOfLinesNotOn('west');
+    await env.east.updateSettings({ partition: true });
+    await plan.run();
+    expect((await plan.ended('run'))[0]).toMatchObject({ phase: 'Succeeded' });
+    const listUndone = async (name: string) =>
+      (await plan.revert(name)).filter(({ phase }) => phase === 'Succeeded').map((action) => action.name);
+    expect(await listUndone('early')).toEqual([]);
+    await env.reset();
+    await app.waitUntilIdleOn('west');
+    expect(await listUndone('late')).toEqual(
+      expect.arrayContaining(['peers-are-ready', 'dns', app.namespace]),
+    );
     await app.waitUntilIdleOn('east');
     await app.remove();
   },
