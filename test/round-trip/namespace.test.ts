@@ -212,6 +212,47 @@ describe.concurrent('generated plans', () => {
     expect(await readStates()).toEqual([{ web: 2 }, { web: 0 }]);
   });
 
+  it('repeat no Job that the old site has run, and start the one that it has missed [O12.15]', async ({
+    expect,
+  }) => {
+    const names = ['done', 'due'];
+    const { app, away, home, protect, run } = await deploy((namespace, isLive) => [
+      ...listWeb(namespace, isLive),
+      ...names.map((name) => cronJob(namespace, name, !isLive)),
+    ]);
+    await protect();
+    const key = (name: string) => ({ apiVersion: 'batch/v1', kind: 'CronJob', namespace: app, name });
+    const year = new Date().getUTCFullYear();
+    const newYear = (yearsAgo: number) => `${year - yearsAgo}-01-01T00:00:00Z`;
+    const setLastRun = async (kube: KubeClient, name: string, yearsAgo: number) => {
+      await kube.patch(
+        key(name),
+        { status: { lastScheduleTime: newYear(yearsAgo) } },
+        { kind: 'merge', subresource: 'status' },
+      );
+      await kube.patch(key(name), { spec: { schedule: '@yearly', timeZone: 'UTC' } }, { kind: 'merge' });
+    };
+    const listStarted = async (kube: KubeClient) =>
+      (await kube.list({ apiVersion: 'batch/v1', kind: 'Job' }, { namespace: app })).items.map(
+        ({ metadata }) => metadata.ownerReferences[0].name,
+      );
+    for (const name of names) await setLastRun(sites.b, name, 2);
+    await setLastRun(sites.a, 'done', 0);
+    // A run in the wrong direction must not put the standby's older time on the live site.
+    await run(home);
+    await sites.a.patch(key('due'), { spec: { suspend: true } }, { kind: 'merge' });
+    await setLastRun(sites.a, 'due', 1);
+    await run(away);
+    expect(
+      await poll(
+        () => listStarted(sites.b),
+        (started) => started.length > 0,
+      ),
+    ).toEqual(['due']);
+    expect((await sites.b.get(key('done'))).status.lastScheduleTime).toBe(newYear(0));
+    expect(await listStarted(sites.a)).toEqual([]);
+  });
+
   it('stop an old site from which a release has removed workloads [O12.15] [S8.13]', async ({ expect }) => {
     const { stack, app, dir, init, away, protect, run, readStates } = await deploy((namespace, isLive) => [
       ...listWeb(namespace, isLive),

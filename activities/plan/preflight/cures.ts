@@ -16,15 +16,20 @@ const ABOUT_EXISTENCE: ReadonlySet<string> = new Set([
 export function isUnrelated({ step: { body }, result }: CheckedStep, later: CheckedStep): boolean {
   const { type, server, writes, findings } = result;
   const isElsewhere = server !== undefined && server !== later.result.server;
+  const { resource, wait } = body.action;
+  // A write of a status creates and deletes nothing, even if its manifest is known only in a run.
   if (type === 'KubernetesResource')
     return (
       writes.length === 0 &&
-      (isElsewhere || findings.every(({ level }) => level === 'ok' || level === 'warning'))
+      (isElsewhere ||
+        resource?.subresource === 'status' ||
+        findings.every(({ level }) => level === 'ok' || level === 'warning'))
     );
   const holdsAlready = findings.every(
     ({ level, verdict = 'passed' }) => level === 'ok' && verdict === 'passed',
   );
-  return body.action.wait?.for !== undefined && (isElsewhere || holdsAlready || isRollbackHook(body.action));
+  const onlyReads = wait?.for?.name !== undefined && wait.condition === 'true';
+  return wait?.for !== undefined && (isElsewhere || holdsAlready || onlyReads || isRollbackHook(body.action));
 }
 
 export function mayCure(

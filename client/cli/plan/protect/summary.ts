@@ -52,13 +52,13 @@ export function listWarnings(app: Application, sites: readonly Site[]): string[]
   ];
 }
 
-/** Kubernetes counts the schedules that passed during a suspension as missed. */
+/** Only a Planned run copies the time of the last Job. */
 function warnAboutMissedSchedules({ cronJobs }: Application): string[] {
   const names = cronJobs.filter(({ spec }) => spec?.startingDeadlineSeconds === undefined).map(nameWorkload);
   return names.length === 0
     ? []
     : [
-        `when ${formatNames(names)} is resumed, the new site at once repeats its last scheduled Job, which the old site has run; set spec.startingDeadlineSeconds on both sites to prevent that`,
+        `when an Emergency run or a revert resumes ${formatNames(names)}, that site at once repeats its last scheduled Job, which the other site has run; set spec.startingDeadlineSeconds on both sites to prevent that`,
       ];
 }
 

@@ -232,6 +232,41 @@ function buildClaimChecks(direction: Direction): GeneratedAction[] {
   }));
 }
 
+const LAST_SCHEDULE =
+  'object != null && has(object.status.lastScheduleTime) ? object.status.lastScheduleTime : ""';
+const nameJobsWait = ({ metadata }: LiveWorkload): string => nameAfter('jobs-of', metadata.name);
+
+/**
+ * Kubernetes counts the schedules that passed during a suspension as missed, also those that the other site has run. A time
+ * only moves forward, because a run in the wrong direction would otherwise make the live site repeat a Job.
+ */
+function buildScheduleCopy(cronJob: LiveWorkload): GeneratedAction[] {
+  const [key, jobs] = [toKey(cronJob), nameJobsWait(cronJob)];
+  const isPlanned = 'runMode != "Emergency"';
+  const read = {
+    ...buildStep('to', nameAfter('last-run-of', cronJob.metadata.name), 'Wait'),
+    dependsOn: [jobs],
+    when: isPlanned,
+    wait: { for: key, condition: 'true' },
+    outputs: { isBehind: `object != null && (${LAST_SCHEDULE}) < outputs["${jobs}"].values.last` },
+  };
+  const status = { lastScheduleTime: `{{ .outputs.${jobs}.values.last }}` };
+  const fields = { subresource: 'status', readBack: false };
+  const copy = {
+    ...buildPatch(
+      'to',
+      nameAfter('copy-last-run-of', cronJob.metadata.name),
+      [toManifest(key, { status })],
+      fields,
+    ),
+    dependsOn: [read.name],
+    when: `${isPlanned} && outputs["${read.name}"].values.isBehind`,
+    // The time stays true after a revert, which therefore need not wait for the new site.
+    rollback: { type: 'Wait', target: buildTarget('from'), wait: read.wait },
+  };
+  return [read, copy];
+}
+
 export function buildSuspendActions(direction: Direction): GeneratedAction[] {
   const { app } = direction;
   const atOld = buildSuspensions(direction, 'from', 'suspend-old-gitops');
@@ -239,9 +274,10 @@ export function buildSuspendActions(direction: Direction): GeneratedAction[] {
   const cronJobs = buildPatches('from', 'suspend-cronjobs', listCronPatches(direction, true));
   const keda = buildPatches('from', 'pause-keda', listKedaPatches(direction, { [KEDA_PAUSE]: 'true' }));
   const jobs = app.cronJobs.map((one) => ({
-    ...buildStep('from', nameAfter('jobs-of', one.metadata.name), 'Wait'),
+    ...buildStep('from', nameJobsWait(one), 'Wait'),
     timeout: '15m',
     wait: { for: toKey(one), condition: 'object == null || !has(object.status.active)' },
+    outputs: { last: LAST_SCHEDULE },
   }));
   const check = buildSiteCheck(direction, 'to', 'new-site-answers', {
     [COMMENT]: 'Nothing is stopped unless the new site can take over.',
@@ -256,6 +292,10 @@ export function buildSuspendActions(direction: Direction): GeneratedAction[] {
     ),
     ...after(atOld.length === 0 ? checks : atOld, [...cronJobs, ...keda]),
     ...withComment('Suspending a CronJob does not end the Jobs that it has started.', after(cronJobs, jobs)),
+    ...withComment(
+      'The new site would repeat the last Job of a CronJob, unless it learns when that was.',
+      app.cronJobs.flatMap(buildScheduleCopy),
+    ),
     ...(atNew.length === 0 ? [] : [buildRevertGuard(direction)]),
   ];
 }
