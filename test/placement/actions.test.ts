@@ -184,7 +184,7 @@ it(
   async () => {
     const app = await new TestApplication(env, 'guarded').deploy();
     const page = await readFile(new URL('../../docs/placement/evacuation.md', import.meta.url), 'utf8');
-    const [hook] = parse(/^- name: peers-are-ready$[^`]+/m.exec(page)[0]);
+    const [hook] = parse(/^- name: peers-are-ready$[^`]+/m.exec(page)[0]) as Action[];
     Object.assign(hook.wait.for, { namespace: app.namespace });
     const pause = { type: 'Wait', wait: { duration: '1ms' } };
     const plan = await createPlan(

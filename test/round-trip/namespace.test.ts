@@ -5,6 +5,8 @@ import { appendFile, readdir, readFile, writeFile } from 'node:fs/promises';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { DRPlanExecution } from '../../api/plan/types.js';
+import { listPlacedActions } from '../../api/plan/undo/placed-actions.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import { createAccount } from '../support/accounts.js';
@@ -251,6 +253,42 @@ describe.concurrent('generated plans', () => {
     ).toEqual(['due']);
     expect((await sites.b.get(key('done'))).status.lastScheduleTime).toBe(newYear(0));
     expect(await listStarted(sites.a)).toEqual([]);
+  });
+
+  it('go on if a user skips the wait for a Job [O12.15]', async ({ expect }) => {
+    const { stack, app, away, protect, readStates } = await deploy((namespace, isLive) => [
+      ...listWeb(namespace, isLive),
+      { ...cronJob(namespace, 'report', !isLive), metadata: { namespace, name: 'report.daily' } },
+    ]);
+    await protect();
+    const key = { apiVersion: 'batch/v1', kind: 'CronJob', namespace: app, name: 'report.daily' };
+    const neverEnds = { schedule: '@yearly', jobTemplate: { spec: { suspend: true } } };
+    await sites.a.patch(key, { spec: neverEnds }, { kind: 'merge' });
+    const status = { lastScheduleTime: '2020-01-01T00:00:00Z' };
+    await sites.a.patch(key, { status }, { kind: 'merge', subresource: 'status' });
+    await poll(
+      () => sites.a.get(key),
+      (now) => now.status.active !== undefined,
+    );
+    const moving = await stack.execute(away);
+    const findWait = (run: DRPlanExecution) =>
+      listPlacedActions(run.status?.stageStatuses ?? []).find(({ name }) => name.startsWith('jobs-of'));
+    const { position } = findWait(
+      await stack.until(moving, (now) => findWait(now)?.status.phase === 'Running'),
+    );
+    await succeed(
+      'skip',
+      moving.metadata.name,
+      '--action',
+      String(position),
+      '--reason',
+      'slow',
+      '--yes',
+      '-n',
+      stack.namespace,
+    );
+    expect((await approveToEnd(stack, moving)).status.phase).toBe('Succeeded');
+    expect((await readStates())[1]).toEqual({ web: 2, 'report.daily': true });
   });
 
   it('stop an old site from which a release has removed workloads [O12.15] [S8.13]', async ({ expect }) => {

@@ -242,11 +242,11 @@ const nameJobsWait = ({ metadata }: LiveWorkload): string => nameAfter('jobs-of'
  */
 function buildScheduleCopy(cronJob: LiveWorkload): GeneratedAction[] {
   const [key, jobs] = [toKey(cronJob), nameJobsWait(cronJob)];
-  const isPlanned = 'runMode != "Emergency"';
   const read = {
     ...buildStep('to', nameAfter('last-run-of', cronJob.metadata.name), 'Wait'),
     dependsOn: [jobs],
-    when: isPlanned,
+    // A user may skip the wait for a long Job, which then has no outputs.
+    when: `runMode != "Emergency" && phases["${jobs}"] == "Succeeded"`,
     wait: { for: key, condition: 'true' },
     outputs: { isBehind: `object != null && (${LAST_SCHEDULE}) < outputs["${jobs}"].values.last` },
   };
@@ -260,7 +260,7 @@ function buildScheduleCopy(cronJob: LiveWorkload): GeneratedAction[] {
       fields,
     ),
     dependsOn: [read.name],
-    when: `${isPlanned} && outputs["${read.name}"].values.isBehind`,
+    when: `phases["${read.name}"] == "Succeeded" && outputs["${read.name}"].values.isBehind`,
     // The time stays true after a revert, which therefore need not wait for the new site.
     rollback: { type: 'Wait', target: buildTarget('from'), wait: read.wait },
   };
