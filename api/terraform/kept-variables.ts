@@ -8,9 +8,17 @@ import type { KeptVariableUse } from './schema/kept-variables.js';
 
 /** The part that a run plays in a DR plan. */
 export type Recovery = { plan: string; execution: { name: string; uid: string } } &
-  /** `reverses`: the plans that this one fails back, and the IDs of the variables that it sets itself. */
+  /**
+   * `reverses`: the plans that this one fails back, and the IDs of the variables that it sets itself.
+   * `nestedWith`: the other plans of its outermost execution.
+   */
   (
-    | { role: 'apply'; keepsVariables: boolean; reverses?: { plans: string[]; except: string[] } | undefined }
+    | {
+        role: 'apply';
+        keepsVariables: boolean;
+        reverses?: { plans: string[]; except: string[] } | undefined;
+        nestedWith?: string[] | undefined;
+      }
     /** `variables` has the IDs of the undone action's variables. `isWhole`: the undo covers all targets of that action. */
     | { role: 'undo'; variables: string[]; isWhole: boolean }
   );
@@ -99,6 +107,19 @@ export function resolveKeptVariables(
       return use === undefined ? [] : { ...summarizeKeptVariable(entry), use, appliedBy: entry.appliedBy };
     }),
   };
+}
+
+/**
+ * Lists the values of unrelated plans that an action's run has inherited. Before a workspace kept variables, a failback
+ * could return to `spec.variables` by setting none, so these may be just what the action is meant to end.
+ */
+export function listInheritedFromOtherPlans(
+  recovery: Recovery | undefined,
+  uses: readonly KeptVariableUse[] = [],
+): KeptVariableUse[] {
+  if (recovery?.role !== 'apply') return [];
+  const related = [recovery.plan, ...(recovery.nestedWith ?? [])];
+  return uses.filter(({ use, plan }) => use === 'Used' && !related.includes(plan));
 }
 
 /** Returns the variables of a pinned run without the kept ones. */

@@ -22,6 +22,7 @@ import { awaitServerResponse, refusedAnswer } from '../refusals.js';
 import { createAccountReader, type AccountReader, type ClusterReader } from './account.js';
 import { selectSource, type SourceContext } from './fetch-source.js';
 import { readGitCredentials } from './git-credentials.js';
+import { assertNoMisnamedVariable, trackRenames } from './misnamed-variables.js';
 import { packArchive } from './pack.js';
 import { mayDownloadModules } from './references.js';
 import { buildRemoteData } from './remote-data.js';
@@ -134,7 +135,9 @@ async function fetchAll(server: IacServer, context: SourceContext): Promise<Fetc
     stateFile: findStateFile(fetched.allPaths, root.folder),
     declared: declared.length > MAX_DECLARED_VARIABLES ? undefined : declared,
     undeclared: undeclared.length === 0 ? undefined : undeclared,
+    renamed: trackRenames(earlier?.variables, declared),
   };
+  if (!pin.isDestroy) assertNoMisnamedVariable(specs, { ...notes, declared });
   if (earlier === undefined || (specs.isPush === undefined && notes.newlyConverted !== undefined))
     throwIfNotesMatter(notes);
   const remote = await buildRemoteData(server, run, specs.remoteData, root);

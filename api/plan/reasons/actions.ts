@@ -240,7 +240,7 @@ export const SYSTEM_ACTIONS = {
       'Run the workspace when the host is back.',
     ],
     KeptVariable: [
-      "A Terraform action without variables has changed nothing, because the workspace keeps another plan's value.",
+      'A Terraform action has used a value that the workspace keeps for another plan. It fails if it sets no variable and changes nothing.',
       'Set the value in the action, or link the plans with `reversedBy`.',
     ],
     UndeclaredVariable: [

@@ -39,6 +39,7 @@ function toStep(item: Item, place: Pick<ViewStep, 'id' | 'parent' | 'level' | 'n
         'OtherPod',
         'ShellMissing',
         'UndeclaredVariable',
+        'KeptVariable',
         'LastAppliedConfiguration',
         'WithoutData',
       ].includes(reason ?? '')

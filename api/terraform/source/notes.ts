@@ -23,9 +23,13 @@ export interface SourceNotes {
   /** The input variables of the root module, and those of the run that are not among them. */
   declared?: string[] | undefined;
   undeclared?: string[] | undefined;
+  /** Variables of earlier applies that are gone, and those that appeared in their place (T14.9). */
+  renamed?: { from: string; to: string[] }[] | undefined;
   /** The git host was silent, so the files are those of the last apply (T14.7). */
   fromLastApply?: string | undefined;
 }
+
+export type VariableNotes = Pick<SourceNotes, 'declared' | 'renamed'>;
 
 /** A run from git that has started an apply, or found that the state matches its commit. */
 export interface ReachedCommit {
@@ -44,6 +48,8 @@ export interface EarlierRuns {
   reached: ReachedCommit[];
   /** The last run that made the state match its files, if these came from git. An apply of release 0.2.0 has no notes. */
   lastApply?: { notes?: SourceNotes | undefined } | undefined;
+  /** What the files of the last apply declared, wherever they came from. */
+  variables?: VariableNotes | undefined;
   /** The secrets of earlier applies that the state still contains. */
   secrets: string[];
   /** Further fields of those secrets, which withhold no output. */

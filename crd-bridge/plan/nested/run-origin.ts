@@ -1,7 +1,8 @@
 /** Tells the Terraform controllers what a run means to its DR plan (T14.5 to T14.7). */
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { isRollbackHook } from '../../../api/plan/order/hooks.js';
-import { findRoot, listNestingLevels } from '../../../api/plan/runs/relations.js';
+import { listPartLinks } from '../../../api/plan/runs/links.js';
+import { findRoot, listFamily, listNestingLevels } from '../../../api/plan/runs/relations.js';
 import type { Action, DRPlanExecution } from '../../../api/plan/types.js';
 import type { ActionOrigin } from '../../../api/terraform/annotations.js';
 import { variableIdOf, type Recovery } from '../../../api/terraform/kept-variables.js';
@@ -29,14 +30,20 @@ export async function buildActionOrigin(
     purpose.kind === 'undo'
       ? listUndoneWorkspaces(deps, task)
       : await listLaterWorkspaces(deps, task, parent);
-  const root = findRoot<DRPlanExecution>(deps.caches.graph, parent).metadata.name;
+  const outermost = findRoot<DRPlanExecution>(deps.caches.graph, parent);
+  const root = outermost.metadata.name;
+  const family = listFamily(deps.caches.graph, namespace, listPartLinks(outermost), 'chain');
+  const plans = {
+    reversed: listReversedPlans(deps, parent),
+    nestedWith: [...new Set(family.map((one) => one.spec.planRef))].filter((plan) => plan !== run.plan.name),
+  };
   return {
     kind: 'action',
     key,
     execution: name,
     // Rollbacks and their hooks run in a different workflow than the stage.
     tells: [stageWorkflowId(runId, at.stage), rollbackWorkflowId(runId, at.stage)],
-    recovery: describeRecovery(task, spec, purpose, listReversedPlans(deps, parent)),
+    recovery: describeRecovery(task, spec, purpose, plans),
     urgency: run.runMode !== 'Emergency' ? undefined : preempts(deps, parent) ? 'preempt' : 'emergency',
     ...(purpose.kind === 'action' && {
       hasUndo: purpose.action.rollback !== undefined || purpose.action.terraform?.undo === 'Destroy',
@@ -70,7 +77,7 @@ function describeRecovery(
   { run }: ActionTask,
   { targets, variables = [] }: TerraformRunSpec,
   purpose: RunPurpose,
-  reversed: string[],
+  { reversed, nestedWith }: { reversed: string[]; nestedWith: string[] },
 ): Recovery {
   const of = { plan: run.plan.name, execution: { name: run.name, uid: run.uid } };
   if (purpose.kind === 'action') {
@@ -81,6 +88,7 @@ function describeRecovery(
       keepsVariables: action.terraform?.keepVariables !== false && !isRollbackHook(action),
       ...(reversed.length > 0 &&
         !isRollbackHook(action) && { reverses: { plans: reversed, except: variables.map(variableIdOf) } }),
+      ...(nestedWith.length > 0 && { nestedWith }),
     };
   }
   const { undone } = purpose;

@@ -10,7 +10,8 @@ import { parseJson } from '../../../api/core/json.js';
 import type { NestedOutcome, NestedRun, NestedState } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { readRunOrigin } from '../../terraform/activities/create-run.js';
-import { describeKeptVariableUses, formatVariableNames } from '../../../api/terraform/kept-variable-texts.js';
+import { describeInherited, describeKeptVariableUses } from '../../../api/terraform/kept-variable-texts.js';
+import { listInheritedFromOtherPlans } from '../../../api/terraform/kept-variables.js';
 import { describeWorkspaceBlocker } from '../../../api/terraform/blockers.js';
 import { WAIT_REQUESTS } from '../../../api/terraform/waits.js';
 
@@ -99,8 +100,9 @@ export function terraformRunOutcome(run: TerraformRun): NestedOutcome {
   const outputs = buildOutputs(run);
   if (isSuccessfulRunPhase(phase)) {
     const { warnings = [], keptVariables = [] } = status ?? {};
-    const doubt = hasChanges(run) ? undefined : (findIgnoredVariables(run) ?? findInheritedVariables(run));
-    if (doubt !== undefined)
+    const inherited = findInheritedVariables(run);
+    const doubt = findIgnoredVariables(run) ?? (run.spec.variables === undefined ? inherited : undefined);
+    if (doubt !== undefined && !hasChanges(run))
       return {
         phase: 'Failed',
         reason: doubt.reason,
@@ -114,9 +116,10 @@ export function terraformRunOutcome(run: TerraformRun): NestedOutcome {
         (text) => `it ${text}`,
       ),
     ];
+    const warning = warnings[0] ?? inherited;
     return {
       phase: 'Succeeded',
-      ...(warnings[0] !== undefined && { reason: warnings[0].reason }),
+      ...(warning !== undefined && { reason: warning.reason }),
       message: [`${formatTerraformRun(run)} is ${phase}: ${status?.message ?? ''}`, ...notes].join('; '),
       outputs,
     };
@@ -142,22 +145,12 @@ function hasChanges({ status }: TerraformRun): boolean {
 const findIgnoredVariables = ({ spec, status }: TerraformRun): Refusal | undefined =>
   status?.warnings?.find(({ variables }) => spec.variables?.some(({ key }) => variables?.includes(key)));
 
-/** Before a workspace kept variables, a failback could return to `spec.variables` by setting none. */
+/** If the plan of an action without variables has changes, a user has acknowledged these values. */
 function findInheritedVariables(run: TerraformRun): Refusal | undefined {
-  const { spec, status } = run;
   const origin = readRunOrigin(run);
-  const recovery = origin?.kind === 'action' ? origin.recovery : undefined;
-  if (recovery?.role !== 'apply' || spec.variables !== undefined || spec.type === 'plan_only')
-    return undefined;
-  const kept = (status?.keptVariables ?? []).filter(
-    ({ use, plan }) => use === 'Used' && plan !== recovery.plan,
-  );
-  return (
-    kept[0] && {
-      reason: 'KeptVariable',
-      message: `it still uses ${formatVariableNames(kept)} of plan "${kept[0].plan}"; set the value that this plan needs in terraform.variables or, for a failback, name this plan in spec.reversedBy of that one`,
-    }
-  );
+  if (origin?.kind !== 'action' || run.spec.type === 'plan_only') return undefined;
+  const kept = listInheritedFromOtherPlans(origin.recovery, run.status?.keptVariables);
+  return kept.length === 0 ? undefined : { reason: 'KeptVariable', message: `it ${describeInherited(kept)}` };
 }
 
 function reasonOf({ status }: TerraformRun): string {

@@ -35,7 +35,9 @@ export async function describeEarlierRuns(store: StateStore, pin: RunPin): Promi
     (snapshot && run !== undefined && (await isAcceptedDrift(store, run)) ? recorded.at(-1)?.run : run);
   const newest = pin.specs?.isEmergency === true ? await findNewest() : undefined;
   const standIn = newest === undefined ? undefined : await describeStandIn(store, newest, pin);
-  if (run === undefined || snapshot?.commit === undefined) return { reached: recorded, ...secrets, standIn };
+  const variables = { declared: snapshot?.notes?.declared, renamed: snapshot?.notes?.renamed };
+  const ofAnySource = { ...secrets, standIn, variables };
+  if (run === undefined || snapshot?.commit === undefined) return { reached: recorded, ...ofAnySource };
   const { commit, notes, at } = snapshot;
   // It has no record if release 0.2.0 ran it, or if a user freed its slot.
   const unrecorded: ReachedCommit[] = recorded.some((one) => one.run === run || one.at > at)
@@ -43,7 +45,7 @@ export async function describeEarlierRuns(store: StateStore, pin: RunPin): Promi
     : [{ run, commit, at, isComplete: false }];
   // A plan without changes shows that converting is harmless, and an apply with targets does not.
   const matched = unrecorded.length === 0 ? recorded.findLast(({ isComplete }) => isComplete) : undefined;
-  return { reached: [...recorded, ...unrecorded], lastApply: matched ?? { notes }, ...secrets, standIn };
+  return { reached: [...recorded, ...unrecorded], lastApply: matched ?? { notes }, ...ofAnySource };
 }
 
 /** Such an apply changes the state, but no resource, so the files of the apply before it still match. */
