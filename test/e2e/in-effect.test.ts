@@ -39,6 +39,8 @@ const replicasOf = (...names: string[]) =>
           .replicas,
     ),
   );
+const setReplicas = (name: string, replicas: number) =>
+  stack.kube.patch({ ...DEPLOYMENT, namespace: west, name }, { spec: { replicas } }, { kind: 'merge' });
 const patch = (name: string, replicas: number, subresource?: 'scale') => ({
   type: 'KubernetesResource',
   resource: {
@@ -48,6 +50,10 @@ const patch = (name: string, replicas: number, subresource?: 'scale') => ({
   },
 });
 const scale = (name: string, replicas: number) => ({ name, ...patch(name, replicas, 'scale') });
+const patchWithUndo = (name: string, ...args: Parameters<typeof patch>) => {
+  const { type, resource } = patch(...args);
+  return { name, type, resource: { ...resource, onConflict: 'Fail' } };
+};
 const awaitConfigMap = (name: string) => ({
   name: 'check',
   type: 'Wait',
@@ -117,11 +123,7 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     const [old, standby] = [await createDeployment(1), await createDeployment(0)];
     const plan = await createPlan([scale(old, 0), scale(standby, 1)]);
     const first = (await run(plan)).metadata.name;
-    await stack.kube.patch(
-      { ...DEPLOYMENT, namespace: west, name: standby },
-      { spec: { replicas: 0 } },
-      { kind: 'merge' },
-    );
+    await setReplicas(standby, 0);
     const second = (await run(plan, { rerun: 'Allowed' })).metadata.name;
     await untilPlan(plan, ({ status }) => status.unrevertedAttempts?.[0].name === first);
     expect(await cli('revert', second, '--all-attempts', '--watch', '--strict')).toMatchObject({ code: 0 });
@@ -179,39 +181,96 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
       { status: { startTime } },
       { kind: 'merge', subresource: 'status' },
     );
-    await stack.kube.patch(
-      { ...DEPLOYMENT, namespace: west, name: old },
-      { spec: { replicas: 6 } },
-      { kind: 'merge' },
-    );
+    await setReplicas(old, 6);
     const { code } = await cli('revert', (await run(plan)).metadata.name, '--all-attempts', '--watch');
     expect([code, await replicasOf(old)]).toEqual([1, [6]]);
   });
 
-  it('does not bring back the drift that a rerun has repaired [S5.65]', async ({ expect }) => {
-    const [old, standby] = [await createDeployment(1), await createDeployment(0)];
-    const plan = await createPlan([scale(old, 0), scale(standby, 1)]);
-    await run(plan);
-    for (const [name, replicas] of [
-      [old, 1],
-      [standby, 5],
-    ] as const)
-      await stack.kube.patch(
-        { ...DEPLOYMENT, namespace: west, name },
-        { spec: { replicas } },
-        { kind: 'merge' },
+  it.for([
+    ['--skip', undefined, 6],
+    ['--skip', 'scale', 6],
+    ['--overwrite', 'scale', 2],
+  ] as const)(
+    'stops at a value that someone has set between the attempts, until %s decides (subresource %s) [S5.65]',
+    async ([flag, subresource, replicas], { expect }) => {
+      const [old, standby] = [await createDeployment(2), await createDeployment(0)];
+      const stop = patchWithUndo('stop', old, 0, subresource);
+      const plan = await createPlan([stop, scale(standby, 1), awaitConfigMap(unique('missing'))]);
+      const first = (await run(plan)).metadata.name;
+      await setReplicas(old, 6);
+      await run(plan);
+      const { code, text } = await cli(
+        'revert',
+        (await run(plan)).metadata.name,
+        '--all-attempts',
+        '--watch',
       );
+      expect([code, await replicasOf(old, standby)], text).toEqual([1, [6, 0]]);
+      expect(text).toContain(`drover revert ${first}`);
+      await cli('revert', first, flag, 'stop', '--reason', 'checked', '--watch');
+      expect(await replicasOf(old, standby)).toEqual([replicas, 0]);
+      expect((await stack.get(named(first))).status.revertedBy).toBeDefined();
+    },
+  );
+
+  it('needs no decision if the first attempt was undone by hand [S5.65]', async ({ expect }) => {
+    const [old, standby] = [await createDeployment(1), await createDeployment(0)];
+    const plan = await createPlan([scale(old, 0), patchWithUndo('start', standby, 1)]);
+    await run(plan);
+    await Promise.all([setReplicas(old, 1), setReplicas(standby, 0)]);
     const second = (await run(plan, { rerun: 'Allowed' })).metadata.name;
     await untilPlan(plan, ({ status }) => status.unrevertedAttempts?.[0].repeatedBy === second);
-    const revert = unique('revert');
-    const result = await cli('revert', second, '--all-attempts', '--watch', '--strict', '--name', revert);
-    expect(result, result.text).toMatchObject({ code: 0 });
-    const newer = await stack.get(named(revert));
-    expect([0, 1].map((index) => actionAt(newer, 0, 0, index).reason)).toEqual([
-      'LeftToAttempt',
-      'LeftToAttempt',
+    const result = await cli('revert', second, '--all-attempts', '--watch', '--strict');
+    expect([result.code, await replicasOf(old, standby)], result.text).toEqual([0, [1, 0]]);
+  });
+
+  it('does not start the old site beside the drift that a rerun has repaired [S5.65]', async ({ expect }) => {
+    const [old, standby] = [await createDeployment(1), await createDeployment(0)];
+    const plan = await createPlan([scale(old, 0), scale(standby, 1)]);
+    const first = (await run(plan)).metadata.name;
+    await Promise.all([setReplicas(old, 1), setReplicas(standby, 5)]);
+    const second = (await run(plan, { rerun: 'Allowed' })).metadata.name;
+    await untilPlan(plan, ({ status }) => status.unrevertedAttempts?.[0].repeatedBy === second);
+    const { text } = await cli('revert', second, '--all-attempts', '--watch');
+    expect(text).toContain(`with the values that execution "${second}" found`);
+    expect(await replicasOf(old, standby)).toEqual([0, 5]);
+    const result = await cli(
+      'revert',
+      first,
+      '--overwrite',
+      standby,
+      '--reason',
+      'drift',
+      '--watch',
+      '--strict',
+    );
+    expect([result.code, await replicasOf(old, standby)], result.text).toEqual([0, [1, 0]]);
+  });
+
+  it('restores an object that only the selector of a newer attempt has found [S5.65]', async ({ expect }) => {
+    const labels = { shop: unique('shop') };
+    const createLabelled = async () => {
+      const name = await createDeployment(2);
+      await stack.kube.patch(
+        { ...DEPLOYMENT, namespace: west, name },
+        { metadata: { labels } },
+        { kind: 'merge' },
+      );
+      return name;
+    };
+    const manifest = JSON.stringify({ ...DEPLOYMENT, metadata: { namespace: west }, spec: { replicas: 0 } });
+    const resource = { operation: 'Patch', selector: { matchLabels: labels }, manifest };
+    const web = await createLabelled();
+    const plan = await createPlan([
+      { name: 'stop', type: 'KubernetesResource', resource },
+      awaitConfigMap(unique('missing')),
     ]);
-    expect(await replicasOf(old, standby)).toEqual([1, 0]);
+    await run(plan);
+    const api = await createLabelled();
+    const second = (await run(plan)).metadata.name;
+    expect(await replicasOf(web, api)).toEqual([0, 0]);
+    const result = await cli('revert', second, '--all-attempts', '--watch', '--strict');
+    expect([result.code, await replicasOf(web, api)], result.text).toEqual([0, [2, 2]]);
   });
 
   it('does not lift the fence of a live failover when a rerun fails [S5.65]', async ({ expect }) => {

@@ -4,7 +4,8 @@
  */
 import type { StepInput } from '../actions/step-input.js';
 import type { HookPosition } from '../order/hooks.js';
-import type { Action, ActionOutputs, ActionStatus, ActionType, Scalar, StageStatus } from '../types.js';
+import type { Action, ActionOutputs, ActionType, Scalar, StageStatus } from '../types.js';
+import type { UndoRecord } from '../undo/trace.js';
 import type { ParameterType } from '../schema/common.js';
 
 /** The value of `outputs.<action>` for each action: its outputs and its phase. */
@@ -265,7 +266,7 @@ export interface UndoStep {
   at: ActionAddress;
   input: ActionInput;
   /** What the forward run recorded. */
-  forward: ActionStatus;
+  forward: UndoRecord;
   /** The recorded outputs, from actions of the same workflow, that the rollback reads. */
   outputs: OutputViews;
   /** Additional outputs by action name, as indexes into the stage's `views`. */

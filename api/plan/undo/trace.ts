@@ -1,6 +1,17 @@
 /** The part of an action's record that its undo depends on. It is sent with the undo and is sealed. */
 import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../types.js';
 
+/** A newer run that has repeated an action, and has left its undo to the run that is being reverted (S5.65). */
+export interface Repeat {
+  /** The execution after which its effects are named. */
+  execution: { name: string; uid: string };
+  round?: number | undefined;
+  priorRef: NonNullable<ActionOutputs['priorRef']>;
+}
+
+/** `repeats` is newest first. */
+export type UndoRecord = ActionStatus & { repeats?: Repeat[] };
+
 /** Reduces an action's status to what its undo needs. A large run has thousands of these in one input. */
 export function buildUndoRecord(forward: ActionStatus): ActionStatus {
   const { name, phase, effect, round, overrides, outputs, clusterStatuses } = forward;

@@ -6,7 +6,7 @@ import { buildUndoViews, buildForwardViews } from '../snapshot/views.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../types.js';
 import { classifyEffect, isUnobserved } from './action-effect.js';
 import { WORK_NOT_UNDONE } from './job-work.js';
-import { buildUndoRecord } from './trace.js';
+import { buildUndoRecord, type Repeat } from './trace.js';
 import { withPassedValues } from '../snapshot/passed-values.js';
 import { LEFT_IN_OTHER_CLUSTER, leftInOtherClusters } from './other-cluster.js';
 import { undoNeedsOutputsOf } from './needed-outputs.js';
@@ -35,6 +35,8 @@ export interface UndoRequest {
   skip?: readonly string[] | undefined;
   /** The earlier attempts that undo the same actions, by position. */
   leftTo?: ReadonlyMap<string, string> | undefined;
+  /** The newer runs that have left their undo to this one, by position. */
+  repeats?: ReadonlyMap<string, Repeat[]> | undefined;
   /** Positions of the rollback hooks that an earlier undo left unfinished. */
   unfinishedHooks?: readonly string[] | undefined;
   /** Whether to undo the actions that may have run unobserved. */
@@ -55,6 +57,7 @@ interface Exempt {
   undoneElsewhere: ReadonlySet<string>;
   skip: ReadonlySet<string>;
   leftTo: UndoRequest['leftTo'];
+  repeats: UndoRequest['repeats'];
 }
 
 /**
@@ -74,6 +77,7 @@ export function planUndo(request: UndoRequest): UndoStageInput[] {
         undoneElsewhere: new Set(request.undoneElsewhere),
         skip: new Set(request.skip),
         leftTo: request.leftTo,
+        repeats: request.repeats,
         unfinishedHooks: new Set(request.unfinishedHooks),
         undoUnknown: request.undoUnknown === true,
         hasFixedOrder: request.hasFixedOrder === true,
@@ -177,7 +181,9 @@ function planWorkflow(
         : leaveToAttempt(action, exempt.leftTo?.get(positionOf(at))));
     if (skip !== undefined || action === undefined) return { ...initial, phase: 'Skipped', ...skip };
     const { outputs } = buildUndoViews(action, done, a);
-    const step = { at, input: forUndo(action), forward: buildUndoRecord(forward), outputs };
+    const repeats = action.rollback === undefined ? exempt.repeats?.get(positionOf(at)) : undefined;
+    const record = { ...buildUndoRecord(forward), ...(repeats && { repeats }) };
+    const step = { at, input: forUndo(action), forward: record, outputs };
     steps.push({ ...(order !== undefined && { order }), step });
     return { ...initial, phase: 'Pending' };
   });

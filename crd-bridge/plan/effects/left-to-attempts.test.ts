@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import { compileWork } from '../start/work.js';
 import { createHistory, writeDeployment, type SampleStep } from '../testing/histories.js';
-import { findActionsOfAttempts, findRunBeneath, withPodsLeftByNewerRuns } from './left-to-attempts.js';
+import { listActionsLeftTo, withPodsOf } from './left-by-newer-runs.js';
+import { findActionsOfAttempts, findRunBeneath } from './left-to-attempts.js';
 
 const request = (path: string) => ({
   type: 'HTTP',
@@ -89,7 +90,7 @@ it.each([
       plan: 'p',
       spec: { operationType: 'Revert' },
     });
-    const { status } = await withPodsLeftByNewerRuns(history.deps, run);
+    const { status } = withPodsOf(await listActionsLeftTo(history.deps, run), run);
     expect(listActionStatuses(status?.stageStatuses)[0]?.outputs?.execPods).toEqual(pods);
   },
 );

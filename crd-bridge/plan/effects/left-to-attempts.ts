@@ -7,13 +7,13 @@ import { rollbackOf } from '../../../api/plan/actions/action-defaults.js';
 import { listPlannedActions } from '../../../api/plan/effects/planned-actions.js';
 import { isControllerKey, isObjectKey, planKeyOf } from '../../../api/plan/effects/recorded.js';
 import { listWrites } from '../../../api/plan/effects/writes.js';
-import { byNewestStart, isOpenRun, startedAt } from '../../../api/plan/runs/links.js';
+import { isOpenRun, startedAt } from '../../../api/plan/runs/links.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
 import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { RenderError } from '../../../api/plan/template/render-scope.js';
 import { renderValue } from '../../../api/plan/template/render.js';
-import type { ActionStatus, DRPlanExecution } from '../../../api/plan/types.js';
+import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { isFencedDrill } from '../drill/result.js';
 import { readLiveExecution } from '../executions.js';
@@ -29,9 +29,6 @@ import {
 } from './attempts.js';
 import { readSnapshot, toComparedRun, type EffectDeps } from './load.js';
 import { isUnobserved } from '../../../api/plan/undo/action-effect.js';
-import { MAX_ATTEMPTS } from '../../../api/plan/schema/attempts.js';
-import { listActionStatuses, mapStageActions } from '../../../api/plan/status-actions.js';
-import { LEFT_TO_ATTEMPT, positionOf } from '../../../api/plan/undo/undo.js';
 
 /**
  * Finds the actions that a revert with `allAttempts` leaves to the revert of an earlier attempt.
@@ -96,50 +93,6 @@ function describeUndos(run: DRPlanExecution, snapshot: Snapshot, isNewer: boolea
     }
   }
   return undos;
-}
-
-/**
- * Adds to an attempt the pods of the newer runs that have left a rollback to it, which must return to those too.
- *
- * @throws KubeError
- */
-export async function withPodsLeftByNewerRuns(
-  { caches, kube }: EffectDeps,
-  target: DRPlanExecution,
-): Promise<DRPlanExecution> {
-  const { metadata, spec, status } = target;
-  const { stageStatuses = [] } = status ?? {};
-  if (listActionStatuses(stageStatuses).every(({ outputs }) => outputs?.execPods === undefined))
-    return target;
-  const newer = caches.graph
-    .ofPlan(metadata.namespace, spec.planRef)
-    .filter((run) => run.status?.revertedBy !== undefined && startedAt(run) > startedAt(target))
-    .sort(byNewestStart)
-    .slice(-MAX_ATTEMPTS);
-  const added = new Map<string, string[]>();
-  for (const run of newer) {
-    const [forward = [], undo = []] = await Promise.all(
-      [run.metadata.name, run.status?.revertedBy?.name ?? ''].map(async (name) =>
-        listPlacedActions(
-          (await readLiveExecution(kube, metadata.namespace, name))?.status?.stageStatuses ?? [],
-        ),
-      ),
-    );
-    const left = new Set(
-      undo.filter((one) => one.status.reason === LEFT_TO_ATTEMPT).map(({ position }) => position),
-    );
-    for (const { position, status: own } of forward.filter((one) => left.has(one.position)))
-      added.set(position, [...(added.get(position) ?? []), ...(own.outputs?.execPods ?? [])]);
-  }
-  const withPods = (action: ActionStatus, position: string): ActionStatus => {
-    const own = action.outputs?.execPods;
-    const execPods = own && [...new Set([...own, ...(added.get(position) ?? [])])];
-    return execPods === undefined ? action : { ...action, outputs: { ...action.outputs, execPods } };
-  };
-  const stages = stageStatuses.map((one, stage) =>
-    mapStageActions(one, (action, at) => withPods(action, positionOf({ stage, ...at }))),
-  );
-  return { ...target, status: { ...status, stageStatuses: stages } };
 }
 
 /**

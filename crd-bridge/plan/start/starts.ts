@@ -49,11 +49,8 @@ import { stopOverlappingDrills } from '../drill/give-way.js';
 import { preemptDrill } from '../drill/preempt.js';
 import { avoidRealRuns, awaitOuterRealRun } from '../drill/real-runs.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
-import {
-  findActionsOfAttempts,
-  findRunBeneath,
-  withPodsLeftByNewerRuns,
-} from '../effects/left-to-attempts.js';
+import { findActionsOfAttempts, findRunBeneath } from '../effects/left-to-attempts.js';
+import { groupRepeats, listActionsLeftTo, withPodsOf } from '../effects/left-by-newer-runs.js';
 import { checkOppositeRuns, listOppositeRuns } from '../reversal/opposite-runs.js';
 
 /** Takes a new execution from its creation to the start of its run. */
@@ -228,9 +225,11 @@ async function lockAndPrepare(
 ): Promise<StartDecision | { kind: 'locked'; toStart: RunToStart }> {
   const located = deps.snapshots.locate(snapshot);
   if (!located.ok) throw new StartRejectedError(located.refusal);
+  const left = target === undefined ? [] : await listActionsLeftTo(deps, target);
   const compiled =
     predecessor === undefined
-      ? compileWork(snapshot, target && (await withPodsLeftByNewerRuns(deps, target)), execution.spec, {
+      ? compileWork(snapshot, target && withPodsOf(left, target), execution.spec, {
+          repeats: groupRepeats(left),
           // Without a journal, a restored cluster replaces the old one.
           cluster: deps.journal && deps.cluster,
           leftTo: target && (await findActionsOfAttempts(deps, execution, target, snapshot)),

@@ -67,7 +67,11 @@ export function compileWork(
     DRPlanExecution['spec'],
     'skipActions' | 'overwriteActions' | 'undoUnknown' | 'params' | 'force'
   > = {},
-  { cluster, leftTo }: { cluster?: string | undefined } & Pick<UndoRequest, 'leftTo'> = {},
+  {
+    cluster,
+    leftTo,
+    repeats,
+  }: { cluster?: string | undefined } & Pick<UndoRequest, 'leftTo' | 'repeats'> = {},
 ): RunWork {
   const compiled = compileRun({ snapshot });
   if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));
@@ -104,6 +108,7 @@ export function compileWork(
     undoUnknown,
     skip: expandSkips(choices.skip, stages),
     leftTo,
+    repeats,
     hasFixedOrder: continues !== undefined || reason === 'JournalGap',
     isLost: hasUnknownEnd(reason) || continues !== undefined,
   }).map((stage) => withSteps(stage, withLostOutputs));
@@ -182,7 +187,7 @@ const withLostOutputs = (step: UndoStep): UndoStep =>
  * ownership metadata.
  */
 function asUnknownOutcome(step: UndoStep): UndoStep {
-  const { outputs: _, ...forward } = step.forward;
+  const { outputs: _, repeats: _r, ...forward } = step.forward;
   return { ...step, forward: { ...forward, phase: 'Failed', effect: 'Unknown' } };
 }
 

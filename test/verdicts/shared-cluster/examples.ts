@@ -11,6 +11,10 @@ export const EXAMPLES: Record<string, History> = {
     steps: ['stop'],
     commands: [{ ...failover, fault: 'refusal' }, failover, { do: 'retention' }],
   },
+  'a repair between two attempts': {
+    steps: ['stop'],
+    commands: [{ ...failover, fault: 'refusal' }, change('repair'), failover],
+  },
   'a deleted owner and its dependent': { steps: ['owner'], commands: [failover] },
   'a deleted claim': { steps: ['claim'], commands: [failover] },
 

@@ -25,6 +25,7 @@ const CHANGES = {
   autoscaler: 'start',
   release: 'point',
   edit: 'route',
+  repair: 'stop',
   sidecarWebhook: 'point',
   capWebhook: 'start',
   slowFinalizer: 'entry',
@@ -79,6 +80,10 @@ const { constant, constantFrom } = fc;
 
 const change = constantFrom(...(Object.keys(CHANGES) as Change[]));
 const changeCommand = record<Command>({ do: constant('change'), what: change });
+const betweenAttempts = weighted<Command>(
+  [1, constant({ do: 'change', what: 'repair' })],
+  [1, changeCommand],
+);
 const drill = record<Command>({
   do: constant('drill'),
   plan: constantFrom('rehearsal', 'rehearsal', 'failover'),
@@ -112,8 +117,17 @@ const upTo = <T>(maxLength: number, item: fc.Arbitrary<T>) => fc.array(item, { m
 
 const commands = weighted<(Command | Command[] | undefined)[]>(
   [11, fc.tuple(maybe(50, weighted([3, changeCommand], [2, drill])), attempt(25), upTo(3, later))],
-  // A second attempt, after which retention may remove the first.
-  [4, fc.tuple(attempt(100), attempt(10), maybe(50, constant({ do: 'retention' })), upTo(1, later))],
+  // A second attempt, before which someone may act, and after which retention may remove the first.
+  [
+    4,
+    fc.tuple(
+      attempt(100),
+      maybe(50, betweenAttempts),
+      attempt(10),
+      maybe(50, constant({ do: 'retention' })),
+      upTo(1, later),
+    ),
+  ],
   // No interference, in which every warning is a false alarm.
   [3, fc.tuple(failover, upTo(2, weighted([3, routine], [1, failover])))],
 ).map((parts) => parts.flat().filter(Boolean));

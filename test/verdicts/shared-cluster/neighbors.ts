@@ -21,6 +21,9 @@ const IN_GIT = {
   gitOpsOfRoute: ['ConfigMap', 'route', { data: { site: 'a' } }],
 } as const;
 
+/** The replicas with which a person starts the old site by hand. No plan or controller writes this number. */
+export const REPAIRED = 3;
+
 function ignoreNotFound(error: unknown): undefined {
   if (!isNotFound(error)) throw error;
 }
@@ -49,6 +52,10 @@ export function createNeighbors(kube: KubeClient, webhook: Webhook, live: Site, 
       const data = { site: `postgres://shop:12/${plantSecret(live.id, 'url')}@db-c` };
       return atBoth((site) => patch('kubectl-edit', site.key('ConfigMap', 'route'), { data }));
     },
+    repair: () =>
+      atBoth((site) =>
+        patch('kubectl-edit', site.key('Deployment', 'old'), { spec: { replicas: REPAIRED } }),
+      ),
     sidecarWebhook: () => webhook.enable('sidecar', `${live.id}-new`),
     capWebhook: () => webhook.enable('cap', `${live.id}-new`),
     async slowFinalizer() {

@@ -9,7 +9,7 @@ import type { Stack } from '../../support/stack.js';
 import { annotate } from '../../support/steering.js';
 import { hasEnded, ifRefused } from '../model/operator.js';
 import type { Plan } from './histories.js';
-import type { Neighbors } from './neighbors.js';
+import { REPAIRED, type Neighbors } from './neighbors.js';
 
 /** How long a finalizer keeps an action waiting. */
 const FINALIZER_MS = 1500;
@@ -91,7 +91,7 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
 
   /**
    * Reverts a run, and gets past each conflict. It overwrites what a controller or a release has changed, but not a
-   * person's edit of the route. @returns the last revert that was admitted
+   * person's edit or repair. @returns the last revert that was admitted
    */
   async function revert(
     plan: Plan,
@@ -114,7 +114,8 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
       const failed = ended && listActions(ended).find(({ phase }) => phase === 'Failed');
       if (failed === undefined) break;
       const { name, outputs } = failed;
-      const overwrites = outputs?.conflict?.canOverwrite === true && name !== 'route';
+      const isRepair = outputs?.conflict?.fields?.some(({ found }) => found === String(REPAIRED));
+      const overwrites = outputs?.conflict?.canOverwrite === true && name !== 'route' && !isRepair;
       choices.overwriteActions = choices.overwriteActions.filter((other) => other !== name);
       choices[overwrites ? 'overwriteActions' : 'skipActions'].push(name);
     }

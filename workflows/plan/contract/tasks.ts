@@ -13,13 +13,13 @@ import type {
 } from '../../../api/plan/snapshot/run.js';
 import type {
   ActionOutputs,
-  ActionStatus,
   ActionType,
   ApprovalAction,
   ParamOverride,
   Scalar,
   Unreachable,
 } from '../../../api/plan/types.js';
+import type { UndoRecord } from '../../../api/plan/undo/trace.js';
 import type { RecordedContents } from '../../../api/plan/undo/contents.js';
 import type { DuplicateOutputField } from '../../../api/plan/undo/lean-outputs.js';
 import { expandOutputs } from '../../../api/plan/undo/lean-outputs.js';
@@ -68,7 +68,7 @@ export interface ActionTask {
   /** What `capture` recorded. */
   prior?: PriorRef;
   /** For an undo: what the forward run recorded. */
-  forward?: ActionStatus;
+  forward?: UndoRecord;
   /** For an automatic undo: how long to wait for a workload that it scales. It is part of `timeoutMs`. */
   workloadWaitMs?: number;
   /** For the undo of an action that created a Namespace or CRD. Absent if the bridge could not supply it. */

@@ -17,6 +17,7 @@ import { objectErrorToResult } from './object-errors.js';
 import { restoreObject } from './object-undo.js';
 import { deleteCreatedObject } from './undo/delete-created.js';
 import { withOwnersLast } from './undo/recreate.js';
+import { listRepeatedWrites, undoAfterRepeats, type RepeatedWrite } from './undo/repeated-writes.js';
 import { verifyUndo } from './undo/verify-undo.js';
 import { isEffectUnknown, leaveToOtherRun, unmarkedEffect } from './undo-conflict.js';
 import type { UndoContext, UndoEffect } from './undo-conflict.js';
@@ -55,9 +56,14 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
     finalizerWaitMs: options.bounds.finalizerWaitMs,
     beforeDelete: options.beforeDelete,
   };
+  const repeated = await listRepeatedWrites(recorded.state, context);
+  const isOwn = ({ key }: RepeatedWrite): boolean =>
+    recorded.state?.documents.some((one) => isSameKey(one.key, key)) === true;
   const steps: Step[] = [
-    ...buildRestoreSteps(await withDeletedByOthers(recorded.state, attempt), context, options),
+    ...buildRestoreSteps(await withDeletedByOthers(recorded.state, attempt), repeated, context, options),
     ...(await buildDeleteSteps(recorded.state, context, options)),
+    // A selector can find more objects in a newer run.
+    ...repeated.flatMap((one) => (isOwn(one) ? [] : one.undo)).reverse(),
   ];
   const isRecordMissing =
     recorded.state === undefined && !forwardSucceeded(attempt) && undoesRestoredRun(task.run);
@@ -235,6 +241,7 @@ function mayHaveCreated(found: KubeObject, wasAbsent: boolean, context: UndoCont
 /** Builds the steps that restore objects to their recorded state. */
 function buildRestoreSteps(
   recorded: PriorState | undefined,
+  repeated: readonly RepeatedWrite[],
   context: UndoContext,
   { beforeRestore }: UndoOptions,
 ): Step[] {
@@ -242,9 +249,9 @@ function buildRestoreSteps(
     const { object, key } = document;
     if (object === null) return [];
     const after = recorded?.after.find((one) => isSameKey(one.key, key));
-    return [
-      async () => (await beforeRestore?.(object)) ?? restoreObject({ ...document, object }, after, context),
-    ];
+    const undoOwn: Step = () => restoreObject({ ...document, object }, after, context);
+    const newer = repeated.filter((one) => isSameKey(one.key, key));
+    return [async () => (await beforeRestore?.(object)) ?? undoAfterRepeats(newer, undoOwn, context)];
   });
 }
 

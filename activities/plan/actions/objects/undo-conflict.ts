@@ -41,7 +41,7 @@ export interface UndoContext {
 export const WRITE_TRIES = 5;
 
 /** A user's choice for one revert outranks the author's. */
-function conflictPolicyOf({ task, action }: Attempt): 'Fail' | 'Overwrite' | 'Skip' {
+export function conflictPolicyOf({ task, action }: Attempt): 'Fail' | 'Overwrite' | 'Skip' {
   if (task.run.target?.overwrite?.includes(positionOf(task.at)) === true) return 'Overwrite';
   return action.resource?.onConflict ?? 'Fail';
 }

@@ -1,0 +1,88 @@
+/** What the revert of an attempt takes over from the newer runs that have left their undo to it (S5.65). */
+import { byNewestStart, findOriginalExecutionUid, startedAt } from '../../../api/plan/runs/links.js';
+import { MAX_ATTEMPTS } from '../../../api/plan/schema/attempts.js';
+import { mapStageActions } from '../../../api/plan/status-actions.js';
+import type { ActionStatus, DRPlanExecution } from '../../../api/plan/types.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
+import type { Repeat } from '../../../api/plan/undo/trace.js';
+import { LEFT_TO_ATTEMPT, positionOf } from '../../../api/plan/undo/undo.js';
+import { toRunChain } from '../continuation/chain.js';
+import { readLiveExecution } from '../executions.js';
+import { expandStages } from '../status/size-guard.js';
+import { isOfEarlierIncident } from './attempts.js';
+import type { EffectDeps } from './load.js';
+
+export interface LeftAction {
+  run: DRPlanExecution;
+  position: string;
+  status: ActionStatus;
+}
+
+/**
+ * Newest first.
+ *
+ * @throws KubeError
+ */
+export async function listActionsLeftTo(
+  { caches, kube }: EffectDeps,
+  target: DRPlanExecution,
+): Promise<LeftAction[]> {
+  const { metadata, spec } = target;
+  const newer = caches.graph
+    .ofPlan(metadata.namespace, spec.planRef)
+    .filter((run) => run.status?.revertedBy !== undefined && startedAt(run) > startedAt(target))
+    .filter((run) => !isOfEarlierIncident(target, startedAt(run)))
+    .sort(byNewestStart)
+    .slice(-MAX_ATTEMPTS);
+  const read = (name = ''): Promise<DRPlanExecution | undefined> =>
+    readLiveExecution(kube, metadata.namespace, name);
+  const actions: LeftAction[] = [];
+  for (const cached of newer) {
+    const revert = await read(cached.status?.revertedBy?.name);
+    const left = new Set(
+      listPlacedActions(revert?.status?.stageStatuses ?? [])
+        .filter(({ status }) => status.reason === LEFT_TO_ATTEMPT)
+        .map(({ position }) => position),
+    );
+    const run = left.size === 0 ? undefined : await read(cached.metadata.name);
+    if (run === undefined) continue;
+    for (const { position, status } of listPlacedActions(expandStages(run)))
+      if (left.has(position)) actions.push({ run, position, status });
+  }
+  return actions;
+}
+
+/** Adds to an attempt the pods of the newer runs, because its rollback must return to those too. */
+export function withPodsOf(left: readonly LeftAction[], target: DRPlanExecution): DRPlanExecution {
+  const { status } = target;
+  const inPods = left.filter((one) => one.status.outputs?.execPods !== undefined);
+  if (inPods.length === 0) return target;
+  const withPods = (action: ActionStatus, position: string): ActionStatus => {
+    const own = action.outputs?.execPods;
+    const added = inPods.flatMap((one) => (one.position === position && one.status.outputs?.execPods) || []);
+    const execPods = own && [...new Set([...own, ...added])];
+    return execPods === undefined ? action : { ...action, outputs: { ...action.outputs, execPods } };
+  };
+  const stageStatuses = (status?.stageStatuses ?? []).map((one, stage) =>
+    mapStageActions(one, (action, at) => withPods(action, positionOf({ stage, ...at }))),
+  );
+  return { ...target, status: { ...status, stageStatuses } };
+}
+
+/** Returns where the newer runs have recorded what they found, by position. */
+export function groupRepeats(left: readonly LeftAction[]): Map<string, Repeat[]> {
+  const repeats = new Map<string, Repeat[]>();
+  for (const { run, position, status } of left) {
+    const { outputs: { priorRef } = {}, round, ranIn, leftIn } = status;
+    if (priorRef === undefined || (ranIn ?? leftIn) !== undefined) continue;
+    repeats.set(position, [...(repeats.get(position) ?? []), { execution: ownerOf(run), round, priorRef }]);
+  }
+  return repeats;
+}
+
+function ownerOf(run: DRPlanExecution): Repeat['execution'] {
+  const { metadata, status: { continues } = {} } = run;
+  const own = { name: metadata.name, uid: findOriginalExecutionUid(run) ?? metadata.uid ?? '' };
+  const { name, uid } = continues === undefined ? own : toRunChain(continues);
+  return { name, uid };
+}
