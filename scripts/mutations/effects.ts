@@ -7,6 +7,18 @@ const guards: readonly MutationGuard[] = [
 
 export const EFFECT_MUTATIONS: readonly Mutation[] = [
   {
+    name: 'repaired',
+    breaks: 'the revert of two attempts loses a value that was set between them',
+    edits: [
+      {
+        file: 'activities/plan/actions/objects/undo/repeated-writes.ts',
+        from: "conflictPolicyOf(attempt) === 'Overwrite' ? [] : repeated",
+        to: "conflictPolicyOf(attempt) !== 'Skip' ? [] : repeated",
+      },
+    ],
+    guards,
+  },
+  {
     name: 'reverted',
     breaks: 'an undo takes a retired API version for a deleted object',
     edits: [

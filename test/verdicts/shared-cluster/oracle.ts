@@ -80,9 +80,23 @@ function listDifferences(found: unknown, wanted: unknown, path: string): string[
   return [`${path} is ${show(found)}, and ${show(wanted)} without Drover`];
 }
 
+const NOTHING_LEFT = ['LeftToAttempt', 'AlreadyUndone', 'NothingToUndo', 'NotExecuted', 'NoEffect'];
+
+/** In a revert of several attempts, only the last one reports the result. */
+const leavesRestToAttempts = ({ spec, status }: DRPlanExecution): boolean =>
+  spec.allAttempts === true &&
+  status.phase === 'Succeeded' &&
+  status.stageStatuses
+    .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
+    .flatMap(({ actionStatuses = [] }) => actionStatuses)
+    .every(({ phase, reason }) =>
+      phase === 'Succeeded' ? reason === undefined : NOTHING_LEFT.includes(reason),
+    );
+
 /** Retention may remove a run only if no revert needs it, or once two successful runs have superseded it. */
 function isReportedUndone(run: Run, runs: Run[]): boolean {
-  if (run.revert !== undefined) return isTrue(run.revert, 'FullyReverted');
+  if (run.revert !== undefined)
+    return isTrue(run.revert, 'FullyReverted') || leavesRestToAttempts(run.revert);
   if (isTrue(run.execution, 'RolledBack') || isTrue(run.execution, 'CleanedUp')) return true;
   const since = runs.slice(runs.indexOf(run)).filter(({ plan, isDrill }) => plan === run.plan && !isDrill);
   return run.isRemoved === true && since.filter(hasSucceeded).length < 2;

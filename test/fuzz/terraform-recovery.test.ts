@@ -1,0 +1,130 @@
+/**
+ * Generated months of one workspace: commits, pushes, failovers and failbacks (T14.5, T14.9). The product's rules decide,
+ * and a stand-in for the engine applies. test/terraform/plans-variables.test.ts has such cases with the real engine.
+ */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import {
+  assertNoMisnamedVariable,
+  trackRenames,
+} from '../../activities/terraform/fetch/misnamed-variables.js';
+import { IAC_ANNOTATIONS } from '../../api/terraform/annotations.js';
+import { keepAfterRun, resolveKeptVariables, withoutEnded } from '../../api/terraform/kept-variables.js';
+import { listUndeclared } from '../../api/terraform/variables.js';
+import { terraformRunOutcome } from '../../crd-bridge/plan/nested/run-outcome.js';
+import { listKeptVariableAcks } from '../../crd-bridge/terraform/kept/acks.js';
+
+const EVENTS = [
+  'commit',
+  'rename',
+  'push',
+  'correctPlans',
+  'failover',
+  'misspeltFailover',
+  'surplusFailover',
+  'explicitFailback',
+  'linkedFailback',
+  'unlinkedFailback',
+] as const;
+
+/** One variable switches the standby on. `hasPending` stands for a change of other resources that is not applied yet. */
+const createWorld = () => ({
+  variable: 'active',
+  nameInPlans: 'active',
+  hasPending: false,
+  hasStandby: false,
+  kept: [],
+  lastApply: { declared: ['active'] },
+  appliedNames: new Set(['active']),
+});
+type World = ReturnType<typeof createWorld>;
+
+/** Nobody acknowledges anything, so a plan that waits is discarded. */
+function run(world: World, name: string, own: { key: string; value: string }[], recovery?) {
+  const request = { variables: own, recovery, isPullRequest: false };
+  const { inherited, uses } = resolveKeptVariables(withoutEnded(world.kept), request);
+  const variables = [...inherited, ...own];
+  const specs = { run: { variables }, kept: uses, recovery };
+  const declared = [world.variable];
+  const undeclared = listUndeclared(variables, declared);
+  const notes = { declared, undeclared, renamed: trackRenames(world.lastApply, declared) };
+  try {
+    assertNoMisnamedVariable(specs, notes);
+  } catch {
+    return 'refused';
+  }
+  const wanted = variables.find(({ key }) => key === world.variable)?.value === 'true';
+  const isApplied = world.hasPending || wanted !== world.hasStandby;
+  const facts = { change: 0, destroy: Number(world.hasStandby && !wanted) };
+  if (isApplied && listKeptVariableAcks({ specs } as never, facts, notes).length > 0) return 'waits';
+  if (isApplied) Object.assign(world, { hasPending: false, hasStandby: wanted, lastApply: notes });
+  if (isApplied) world.appliedNames.add(world.variable);
+  world.kept = keepAfterRun(world.kept, {
+    name,
+    outcome: isApplied ? 'applied' : 'unchanged',
+    variables: own.filter(({ key }) => !undeclared.includes(key)),
+    workspaceVariables: [],
+    recovery,
+  } as never);
+  return terraformRunOutcome({
+    metadata: {
+      name,
+      annotations: { [IAC_ANNOTATIONS.origin]: JSON.stringify({ kind: 'action', recovery }) },
+    },
+    spec: { workspaceRef: { name: 'site' }, variables: own.length === 0 ? undefined : own },
+    status: {
+      phase: isApplied ? 'applied' : 'planned_and_finished',
+      keptVariables: uses,
+      warnings: undeclared.length === 0 ? [] : [{ reason: 'UndeclaredVariable', variables: undeclared }],
+    },
+  } as never).phase;
+}
+
+function runAction(world: World, event: (typeof EVENTS)[number], name: string) {
+  const { nameInPlans: key, variable } = world;
+  const isFailover = /failover/i.test(event);
+  const own = {
+    failover: [{ key, value: 'true' }],
+    misspeltFailover: [{ key: `${variable}e`, value: 'true' }],
+    surplusFailover: [
+      { key, value: 'true' },
+      { key: 'region', value: 'west' },
+    ],
+    explicitFailback: [{ key, value: 'false' }],
+  }[event];
+  const recovery = {
+    role: 'apply',
+    plan: isFailover ? 'failover' : 'failback',
+    execution: { name },
+    keepsVariables: true,
+    reverses: event === 'linkedFailback' ? { plans: ['failover'], except: [] } : undefined,
+  };
+  const isCorrect = event === 'linkedFailback' || (key === variable && !/misspelt|unlinked/.test(event));
+  const hasWork = world.hasStandby !== isFailover;
+  const result = run(world, name, own ?? [], recovery);
+  // A name that no apply has had cannot be told from a surplus variable, which only causes a warning.
+  const looksSurplus = own?.[0].key === key && key !== variable && !world.appliedNames.has(key);
+  if (result === 'Succeeded' && !looksSurplus)
+    expect(world.hasStandby, `${name} has succeeded`).toBe(isFailover);
+  if (isCorrect && hasWork && world.kept.every((one) => one.variable.key === variable))
+    expect(result, `${name} is correct`).toBe('Succeeded');
+}
+
+it('no action succeeds without its effect, no correct one is stopped, and no push ends a recovery', () => {
+  fc.assert(
+    fc.property(fc.array(fc.constantFrom(...EVENTS), { maxLength: 14, size: 'max' }), (events) => {
+      const world = createWorld();
+      for (const [index, event] of events.entries()) {
+        const { hasStandby } = world;
+        if (event === 'commit') world.hasPending = true;
+        else if (event === 'rename') world.variable = `standby${index}_on`;
+        else if (event === 'correctPlans') world.nameInPlans = world.variable;
+        else if (event === 'push') {
+          run(world, `push-${index}`, []);
+          expect(world.hasStandby, `push-${index}`).toBe(hasStandby);
+        } else runAction(world, event, `${event}-${index}`);
+      }
+    }),
+    { numRuns: 3000 },
+  );
+});
