@@ -9,7 +9,12 @@ import {
   trackRenames,
 } from '../../activities/terraform/fetch/misnamed-variables.js';
 import { IAC_ANNOTATIONS } from '../../api/terraform/annotations.js';
-import { keepAfterRun, resolveKeptVariables, withoutEnded } from '../../api/terraform/kept-variables.js';
+import {
+  keepAfterRun,
+  resolveKeptVariables,
+  withoutEnded,
+  type KeptVariable,
+} from '../../api/terraform/kept-variables.js';
 import { listUndeclared } from '../../api/terraform/variables.js';
 import { terraformRunOutcome } from '../../crd-bridge/plan/nested/run-outcome.js';
 import { listKeptVariableAcks } from '../../crd-bridge/terraform/kept/acks.js';
@@ -33,7 +38,7 @@ const createWorld = () => ({
   nameInPlans: 'active',
   hasPending: false,
   hasStandby: false,
-  kept: [],
+  kept: [] as KeptVariable[],
   lastApply: { declared: ['active'] },
   appliedNames: new Set(['active']),
 });
