@@ -5,7 +5,7 @@
  * does not report whether a failed request was sent, which decides whether a command may have started.
  */
 import type { Duplex } from 'node:stream';
-import { getGlobalDispatcher, ping, upgrade, WebSocket } from 'undici';
+import { Agent, ping, upgrade, WebSocket } from 'undici';
 import type { Dispatcher } from 'undici';
 import { abortable } from '../abortable.js';
 import { runSpdyStreams } from './spdy.js';
@@ -42,10 +42,12 @@ const PING_MS = 5000;
 const MAX_MESSAGE_BYTES = 32 * 1024;
 const MAX_REFUSAL_CHARACTERS = 16 * 1024;
 const CLOSED_ABNORMALLY = 1006;
+/** The global dispatcher may be that of Node.js's own, older undici, which calls handlers in another way. */
+const DEFAULT_DISPATCHER = new Agent();
 
 /** @throws a network error, or the reason of the signal */
 export async function openChannels(
-  { url, headers, dispatcher = getGlobalDispatcher() }: ChannelEndpoint,
+  { url, headers, dispatcher = DEFAULT_DISPATCHER }: ChannelEndpoint,
   options: ChannelOptions,
 ): Promise<Handshake> {
   const { signal, input, onSent } = options;

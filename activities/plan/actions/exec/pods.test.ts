@@ -1,4 +1,5 @@
 /** Commands in several pods, and the pods of a rollback. */
+import { Dispatcher, getGlobalDispatcher, setGlobalDispatcher } from 'undici';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import type { Action, ActionOutputs } from '../../../../api/plan/types.js';
@@ -21,6 +22,17 @@ const pod = (name: string, role = 'primary') => runningPod(name, { labels: { rol
 const pending = (name: string): KubeObject => ({ ...pod(name), status: { phase: 'Pending' } });
 const succeeds = (session: PodSession) => session.exit(0);
 const podsOf = (sessions: PodSession[]) => sessions.map((session) => session.pod).sort();
+
+it('needs no interceptors of the global dispatcher, which may be that of an older undici', async ({
+  onTestFinished,
+}) => {
+  const global = getGlobalDispatcher();
+  const older = { dispatch: global.dispatch.bind(global), compose: () => new Dispatcher() };
+  setGlobalDispatcher(older as never);
+  onTestFinished(() => setGlobalDispatcher(global));
+  const { kube } = await servePodApi([pod('a')], succeeds);
+  expect(await runStep(kube, exec())).toMatchObject({ kind: 'succeeded' });
+});
 
 describe('select: All [S11.2]', () => {
   const emergency = { runMode: 'Emergency' };
