@@ -81,6 +81,7 @@ export const PATCHES = {
   ],
   'placement-leaves-stopped-volumes': ['0.4.0', 'A deletion leaves the VRGs of an abandoned relocation.'],
   'placement-names-unpromoted': ['0.4.0', 'A failover reports why its target does not promote its volumes.'],
+  'placement-resumes-after-retain': ['0.4.0', 'An adopted failover whose F4 is written resumes at F5.'],
   'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
 
   // Hub migration

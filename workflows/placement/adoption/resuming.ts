@@ -51,7 +51,10 @@ export async function adoptRunningPlan(placement: PlacementContext, plan: Record
   const { state, effects, obs } = placement;
   if (obs === undefined) return;
   const now = effects.now();
-  const name = findResumeStep(plan, obs);
+  const confirmed = findResumeStep(plan, obs);
+  // Before the write of F4, a plan can be dropped, which would leave the source with only its retained decision.
+  const isRetained = outlineOf(confirmed).failsOver === 'retain' && obs.hub.decision.current === undefined;
+  const name = isRetained && effects.isPatched('placement-resumes-after-retain') ? 'F5' : confirmed;
   const { desired } = effects;
   const isEnding = isForeign(placement, plan) && isEndOfTestRequested(placement, plan, obs);
   // A restored spec counts as handled, unless it ends a test.

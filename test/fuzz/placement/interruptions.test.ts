@@ -1,0 +1,28 @@
+/** Plans that are interrupted more than once, by requests, outages and lost workflows. */
+import { expect, it } from 'vitest';
+import { WorkflowLostError, type PlacementDriver } from './driver.js';
+import { driverAfter, failoverSpec, runUntilStable, summarizePlacement } from './scenarios.js';
+
+/** Loses the workflow before the first effect for which `test` passes. */
+function loseWorkflowWhen(driver: PlacementDriver, test: () => boolean, then?: () => void): void {
+  const { beforeEffect } = driver;
+  driver.beforeEffect = (what) => {
+    beforeEffect(what);
+    if (!test()) return;
+    driver.beforeEffect = beforeEffect;
+    then?.();
+    throw new WorkflowLostError();
+  };
+}
+
+it('does not drop an adopted failover that has retained the decision of its source [P9.3]', async () => {
+  const driver = await driverAfter();
+  driver.setSpec(failoverSpec('west'));
+  loseWorkflowWhen(
+    driver,
+    () => driver.world.decision.current === undefined,
+    () => (driver.world.deleting = true),
+  );
+  await runUntilStable(driver);
+  expect(summarizePlacement(driver.world)).toMatchObject({ decisions: ['west'], violations: [] });
+});
