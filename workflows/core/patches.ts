@@ -82,6 +82,10 @@ export const PATCHES = {
   'placement-leaves-stopped-volumes': ['0.4.0', 'A deletion leaves the VRGs of an abandoned relocation.'],
   'placement-names-unpromoted': ['0.4.0', 'A failover reports why its target does not promote its volumes.'],
   'placement-resumes-after-retain': ['0.4.0', 'An adopted failover whose F4 is written resumes at F5.'],
+  'placement-records-fence-first': [
+    '0.4.0',
+    'An adopted plan is recorded before its decisions are restored.',
+  ],
   'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
 
   // Hub migration

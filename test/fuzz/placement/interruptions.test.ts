@@ -1,7 +1,14 @@
 /** Plans that are interrupted more than once, by requests, outages and lost workflows. */
 import { expect, it } from 'vitest';
 import { WorkflowLostError, type PlacementDriver } from './driver.js';
-import { driverAfter, failoverSpec, runUntilStable, summarizePlacement } from './scenarios.js';
+import {
+  driverAfter,
+  failoverSpec,
+  healthyOn,
+  relocateSpec,
+  runUntilStable,
+  summarizePlacement,
+} from './scenarios.js';
 
 /** Loses the workflow before the first effect for which `test` passes. */
 function loseWorkflowWhen(driver: PlacementDriver, test: () => boolean, then?: () => void): void {
@@ -25,4 +32,16 @@ it('does not drop an adopted failover that has retained the decision of its sour
   );
   await runUntilStable(driver);
   expect(summarizePlacement(driver.world)).toMatchObject({ decisions: ['west'], violations: [] });
+});
+
+it('resumes a relocation whose workflow is lost again while it is adopted [P13.3]', async () => {
+  const driver = await driverAfter();
+  const { world } = driver;
+  driver.setSpec(relocateSpec('west'));
+  await driver.until('R5', () => world.works.east?.replicationState === 'secondary');
+  const { token } = world.decision;
+  driver.restart();
+  loseWorkflowWhen(driver, () => world.decision.token !== token);
+  await runUntilStable(driver);
+  expect(summarizePlacement(world)).toEqual(healthyOn('west'));
 });

@@ -91,8 +91,11 @@ export async function adoptRunningPlan(placement: PlacementContext, plan: Record
     before: { shown: state.shown },
   };
   const lost = findLostDecision(plan, name, obs);
-  if (lost !== undefined)
-    await writePlacementObject(placement, { kind: 'decision', ...lost }, 'restore lost decisions');
+  // The next epoch trusts no plan whose fence is lower than that of the decision.
+  const recordsFirst = lost !== undefined && effects.isPatched('placement-records-fence-first');
+  const restoreDecisions = () =>
+    lost && writePlacementObject(placement, { kind: 'decision', ...lost }, 'restore lost decisions');
+  if (lost !== undefined && !recordsFirst) await restoreDecisions();
   state.shown = { ...state.shown, phase: phaseOf(plan.sequence), actionStartTime: plan.startedAt };
   const index = stepIndexOf(own, name);
   if (isUnavailableAt(plan.sequence, index, obs)) {
@@ -102,6 +105,7 @@ export async function adoptRunningPlan(placement: PlacementContext, plan: Record
   }
   enterStep(placement, atStep(running, index, now));
   await recordPlacementAnnotations(placement, { [RECORDED_ANNOTATIONS.plan]: JSON.stringify(own) });
+  if (recordsFirst) await restoreDecisions();
 }
 
 /** Whether a plan that resumes at this step has left the source and not yet reached the target. */
