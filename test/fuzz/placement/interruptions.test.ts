@@ -45,3 +45,18 @@ it('resumes a relocation whose workflow is lost again while it is adopted [P13.3
   await runUntilStable(driver);
   expect(summarizePlacement(world)).toEqual(healthyOn('west'));
 });
+
+it('finishes an adopted failover that has replaced R6 before it deletes the placement [P9.3] [P12.1]', async () => {
+  const driver = await driverAfter();
+  const { world } = driver;
+  driver.setSpec(relocateSpec('west'));
+  await driver.until('R6', () => world.works.west?.replicationState === 'primary');
+  driver.setSpec(failoverSpec('east'));
+  loseWorkflowWhen(
+    driver,
+    () => world.plans.at(-1)?.sequence === 'failover',
+    () => (world.deleting = true),
+  );
+  await runUntilStable(driver);
+  expect(summarizePlacement(world)).toMatchObject({ workloads: ['east'], violations: [] });
+});

@@ -247,17 +247,19 @@ function resolveConflict(
 }
 
 /**
- * An adopted failover does not know the relocation that it replaced, so a drop cannot resume that. It would leave a
- * demoted source stopped, or remove a flag without which the source deletes its volumes (P4.4b).
+ * An adopted failover does not know the relocation that it replaced, so a drop cannot resume that. It would leave the
+ * application stopped, or remove a flag without which the source deletes its volumes (P4.4b).
  */
 function wouldStrandSource(
   { obs, keepsStoppedSource }: PlacementRequestContext,
   { sequence, base, record: { home } }: RunningPlan,
 ): boolean {
-  const { current, retained } = obs.hub.decision;
+  const { current, retained, token } = obs.hub.decision;
   if (sequence !== 'failover' || base !== undefined || [current, ...retained].includes(home)) return false;
   const isLeaving = hasFinalSyncFlag(obs, home) || vrgWorkOf(obs, home)?.replicationState === 'secondary';
-  return isLeaving && keepsStoppedSource();
+  // A restored hub has no decision either, but then it has no token.
+  const isStopped = token !== undefined && current === undefined && retained.length === 0;
+  return (isLeaving || isStopped) && keepsStoppedSource();
 }
 
 /** R8 cannot end without the old primary. The failover that would follow it can, or lets the user abandon that cluster (P9.4). */
