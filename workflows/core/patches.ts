@@ -86,6 +86,7 @@ export const PATCHES = {
     '0.4.0',
     'An adopted plan is recorded before its decisions are restored.',
   ],
+  'placement-resumes-turned': ['0.4.0', 'A reversed relocation resumes without the gate of R3.'],
   'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
 
   // Hub migration

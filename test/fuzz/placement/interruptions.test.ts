@@ -60,3 +60,27 @@ it('finishes an adopted failover that has replaced R6 before it deletes the plac
   await runUntilStable(driver);
   expect(summarizePlacement(world)).toMatchObject({ workloads: ['east'], violations: [] });
 });
+
+it('resumes a relocation that was reversed at R3 when the failover that replaced it is dropped [P9.3]', async () => {
+  const driver = await driverAfter();
+  const { world } = driver;
+  driver.setSpec(relocateSpec('west'));
+  loseWorkflowWhen(
+    driver,
+    () => world.decision.current === undefined,
+    () => driver.setSpec(relocateSpec('east')),
+  );
+  await driver.until('the loss', () => world.spec.preferredCluster === 'east');
+  const { beforeEffect } = driver;
+  driver.beforeEffect = (what) => {
+    beforeEffect(what);
+    if (driver.step() !== 'R3' || world.plans.at(-1)?.target !== 'east') return;
+    driver.beforeEffect = beforeEffect;
+    driver.setSpec(failoverSpec('west'));
+  };
+  world.activated = false;
+  await driver.until('F3', () => driver.step() === 'F3');
+  driver.setSpec(relocateSpec('east'));
+  await runUntilStable(driver);
+  expect(summarizePlacement(world)).toEqual(healthyOn('east'));
+});

@@ -114,7 +114,11 @@ async function resume(placement: PlacementContext, dropped: RunningPlan): Promis
   const index =
     base.isBack === true && outlineOf(name).cleansOldPrimary ? stepIndexOf(base.record, 'F8') : base.index;
   state.shown = { ...dropped.before.shown };
-  enterStep(placement, atStep({ ...renumbered, steps: renumbered.steps.slice(0, -1) }, index, now));
+  const restarted = atStep({ ...renumbered, steps: renumbered.steps.slice(0, -1) }, index, now);
+  // The gate of R3 needs a Secondary target, but that of a reversed relocation is its source.
+  const isTurned = outlineOf(name).clearsDecision === true && base.record.home === base.record.target;
+  const skipsGate = isTurned && effects.isPatched('placement-resumes-turned');
+  enterStep(placement, skipsGate ? { ...restarted, part: 'write' } : restarted);
   await recordPlacementAnnotations(placement, {
     [RECORDED_ANNOTATIONS.plan]: JSON.stringify(renumbered.record),
   });
