@@ -87,6 +87,7 @@ export const PATCHES = {
     'An adopted plan is recorded before its decisions are restored.',
   ],
   'placement-resumes-turned': ['0.4.0', 'A reversed relocation resumes without the gate of R3.'],
+  'placement-cleans-up-first': ['0.4.0', 'A relocation to the primary waits for an abandoned cleanup.'],
   'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
 
   // Hub migration

@@ -7,6 +7,7 @@ import {
   healthyOn,
   relocateSpec,
   runUntilStable,
+  sendRequest,
   summarizePlacement,
 } from './scenarios.js';
 
@@ -83,4 +84,23 @@ it('resumes a relocation that was reversed at R3 when the failover that replaced
   driver.setSpec(relocateSpec('east'));
   await runUntilStable(driver);
   expect(summarizePlacement(world)).toEqual(healthyOn('east'));
+});
+
+async function failOverFromLostEast(): Promise<PlacementDriver> {
+  const driver = await driverAfter();
+  driver.world.clusters.east.alive = false;
+  driver.setSpec(failoverSpec('west'));
+  await driver.until('F8', () => driver.world.works.east?.replicationState === 'secondary');
+  return driver;
+}
+
+it('cleans up an abandoned cluster before a relocation to the primary [P12.3]', async () => {
+  const driver = await failOverFromLostEast();
+  sendRequest(driver, { verb: 'abandon', what: 'east' });
+  driver.setSpec(relocateSpec('west'));
+  for (let n = 0; n < 20; n += 1) await driver.reconcile();
+  driver.world.clusters.east.alive = true;
+  await runUntilStable(driver);
+  expect(summarizePlacement(driver.world)).toEqual(healthyOn('west'));
+  expect(driver.placement.state.shown.phase).toBe('Relocated');
 });

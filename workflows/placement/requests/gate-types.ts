@@ -17,6 +17,8 @@ export interface PlacementRequestContext {
   leavesLostSource: () => boolean;
   /** False while a history is replayed in which an adopted failover was always dropped. */
   keepsStoppedSource: () => boolean;
+  /** False while a history is replayed in which a relocation to the primary began before an abandoned cleanup. */
+  cleansUpFirst: () => boolean;
 }
 
 /** Whether a request may begin (F1, R1, P8.1). */

@@ -16,6 +16,7 @@ export const buildRequestContext = (
   retiring: isDeletionInEffect(placement),
   checksCopy: () => placement.effects.isPatched('placement-checks-copy'),
   leavesLostSource: () => placement.effects.isPatched('placement-leaves-lost-source'),
+  cleansUpFirst: () => placement.effects.isPatched('placement-cleans-up-first'),
   keepsStoppedSource: () => placement.effects.isPatched('placement-keeps-stopped-source'),
 });
 

@@ -134,11 +134,22 @@ function decideWhileIdle(
           kind: 'refused',
           message: 'spec.action is Relocate, but nothing is deployed yet; remove spec.action to deploy',
         };
-      if (intent.to === state.home)
-        return { kind: 'begin', sequence: 'relocateHome', intent, home: intent.to };
+      if (intent.to === state.home) return decideRelocationInPlace(context, intent);
       return beginIfGatePasses(context, intent, 'relocate', findSourceCluster(context, intent.to));
     }
   }
+}
+
+/** Only the cleanup of a failover removes a retained decision, and that resumes only while no plan runs (P12.3). */
+function decideRelocationInPlace(
+  { state, obs, cleansUpFirst }: PlacementRequestContext,
+  intent: PlacementIntent,
+): PlacementRequestDecision {
+  const cluster = obs.hub.decision.retained.find((name) => name !== intent.to);
+  if (state.last?.done !== 'Abandoned' || cluster === undefined || !cleansUpFirst())
+    return { kind: 'begin', sequence: 'relocateHome', intent, home: intent.to };
+  const seen = `${cluster} was abandoned, and must return and be cleaned up first`;
+  return { kind: 'wait', intent, wait: { ok: false, reason: 'ClusterUnreachable', cluster, seen } };
 }
 
 /**
