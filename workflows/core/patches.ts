@@ -88,6 +88,10 @@ export const PATCHES = {
   ],
   'placement-resumes-turned': ['0.4.0', 'A reversed relocation resumes without the gate of R3.'],
   'placement-cleans-up-first': ['0.4.0', 'A relocation to the primary waits for an abandoned cleanup.'],
+  'placement-demotes-abandoned': [
+    '0.4.0',
+    'An abandoned cluster is demoted although a failback was waiting for it.',
+  ],
   'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
 
   // Hub migration

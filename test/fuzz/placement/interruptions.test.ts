@@ -104,3 +104,15 @@ it('cleans up an abandoned cluster before a relocation to the primary [P12.3]', 
   expect(summarizePlacement(driver.world)).toEqual(healthyOn('west'));
   expect(driver.placement.state.shown.phase).toBe('Relocated');
 });
+
+it('cleans up a cluster that was abandoned while a failback waited for it [P12.3]', async () => {
+  const driver = await failOverFromLostEast();
+  driver.setSpec(failoverSpec('east'));
+  await driver.until('the reversal', () => driver.world.works.east?.replicationState === 'primary');
+  sendRequest(driver, { verb: 'abandon', what: 'east' });
+  driver.setSpec(failoverSpec('west'));
+  await driver.reconcile();
+  driver.world.clusters.east.alive = true;
+  for (let n = 0; n < 60; n += 1) await driver.reconcile();
+  expect(summarizePlacement(driver.world)).toEqual(healthyOn('west'));
+});

@@ -160,8 +160,14 @@ async function abandon(placement: PlacementContext, what: string): Promise<void>
   }
   if (effects.retiring() !== undefined && !state.abandoned.includes(what)) state.abandoned.push(what);
   if (!isCleaningUp(state, what)) return;
+  // A failback that waits for the cluster has made its manifest primary again.
+  const isSpare =
+    state.written[what]?.replicationState === 'primary' && running?.record.copy?.kind !== 'Incomplete';
   // Abandoning gives up the whole copy too. Without this manifest, the cluster would stay primary if it returned.
-  if (state.stuck?.reason === 'SourceStillPrimary')
+  if (
+    state.stuck?.reason === 'SourceStillPrimary' ||
+    (isSpare && effects.isPatched('placement-demotes-abandoned'))
+  )
     await writePlacementObject(
       placement,
       { kind: 'vrg', cluster: what, want: FAILOVER_SECONDARY },
