@@ -15,10 +15,15 @@ export function copyOriginOf(plan: RecordedPlan | undefined, primary: string): C
   if (sequence === 'failoverHome') return { cause: 'failover', at: demotedAt };
   // The record of an adoption names the last action, but has moved nothing.
   if (target !== primary || home === target) return plan.before.copyOrigin;
+  if (restartsSyncingCopy(plan)) return { cause: 'failover', at: demotedAt };
   if (sequence === 'failover' || sequence === 'promote') return { cause: 'failover', at };
   // The source of a relocation keeps its volumes, but VolSync restores only from a snapshot, which needs a sync.
   return { cause: plan.volSync ? 'relocation with VolSync' : 'relocation', at };
 }
+
+/** A failover from a source that a relocation has stopped may sync to that source before F8 discards its copy. */
+export const restartsSyncingCopy = ({ sequence, decision }: RecordedPlan): boolean =>
+  sequence === 'failover' && decision.current === null && decision.retained.length === 0;
 
 /** The copy that a plan moves to. A reversal carries the copy of the plan that it reverses, which is its source's. */
 export const targetCopyOf = (plan: RecordedPlan | undefined): PeerCopy | undefined =>

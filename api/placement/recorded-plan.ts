@@ -46,7 +46,7 @@ export interface RecordedPlan {
   before: PlanBefore;
   /** What a move found when it began, unless the copy was current (P29.3). */
   copy?: PeerCopy;
-  /** In `revert` and `failoverHome`: when the peer was seen to be demoted, which restarts a copy that may have been syncing. */
+  /** In `revert`, `failoverHome` and a failover from a stopped source: when the peer was seen to be demoted, which restarts a copy that may have been syncing. */
   demotedAt?: string | undefined;
   /** RFC 3339. */
   startedAt: string;

@@ -116,3 +116,19 @@ it('cleans up a cluster that was abandoned while a failback waited for it [P12.3
   for (let n = 0; n < 60; n += 1) await driver.reconcile();
   expect(summarizePlacement(driver.world)).toEqual(healthyOn('west'));
 });
+
+it('counts no sync from before F8 of a failover whose source was already Secondary [P29.1] [P29.3]', async () => {
+  const driver = await driverAfter();
+  const { world } = driver;
+  const { east, west } = world.clusters;
+  driver.setSpec(relocateSpec('west'));
+  await driver.until('R5', () => world.works.east?.replicationState === 'secondary');
+  driver.setSpec(failoverSpec('west'));
+  await driver.until('a sync', () => west.view?.vrg?.syncedAt !== undefined);
+  world.isLinkDown = true;
+  await runUntilStable(driver);
+  expect(east.resyncing).toBe(true);
+  driver.setSpec(failoverSpec('east'));
+  for (let n = 0; n < 60; n += 1) await driver.reconcile();
+  expect([driver.placement.state.stuck?.reason, world.overwritten]).toEqual(['CopyIncomplete', []]);
+});

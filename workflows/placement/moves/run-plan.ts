@@ -38,6 +38,7 @@ import {
 import { findUnrestoredClaims, noteProvenRestore } from '../claims.js';
 import { findHeldRevert } from '../requests/revert-gate.js';
 import { listClaims } from '../volsync.js';
+import { restartsSyncingCopy } from '../../../api/placement/recorded-copy.js';
 
 const USUAL_PROMOTION_MS = 15_000;
 
@@ -240,7 +241,8 @@ function handleProof(placement: PlacementContext, before: RunningPlan, after: Ru
   const name = stepNameOf(before);
   const { home, target, dryRun } = before.record;
   const isDemoted =
-    ['revert', 'failoverHome'].includes(before.sequence) && outlineOf(name).makesPeerReady === true;
+    (['revert', 'failoverHome'].includes(before.sequence) || restartsSyncingCopy(before.record)) &&
+    outlineOf(name).makesPeerReady === true;
   state.running = isDemoted ? { ...after, record: { ...after.record, demotedAt: obs?.at } } : after;
   clearWait(placement);
   if (outlineOf(name).restoresTarget && obs !== undefined) {
