@@ -58,6 +58,10 @@ function decide({
 
 it.each<[string, Parameters<typeof decide>[0]]>([
   ['request Failover to west', {}],
+  [
+    'request Failover to west',
+    { spec: { action: 'Relocate' }, plan: { sequence: 'relocate', done: undefined }, peer: 'False' },
+  ],
   ['request Failover to west', { spec: failover('east') }],
   ['follow Failover to west', { spec: failover('west'), peer: 'False' }],
   [

@@ -66,7 +66,8 @@ function toEntry(control: DRPlacementControl, evacuation: Evacuation): Evacuatio
     return { control, kind: 'move', move: requested, isRequested: true };
   const move = { action, cluster: peer, dryRun: false };
   // No move from or to a lost cluster can finish, and a failover continues from wherever that has stopped (P9.3).
-  const isArriving = !requested.dryRun && requested.cluster === from && primary !== from;
+  const isArriving =
+    !requested.dryRun && requested.cluster === from && (primary !== from || isReturning(control, from));
   if (isLost && (isLeaving || (isArriving && !isRunningTest(recordedPlanOf(control)))))
     return { control, kind: 'move', move, isRequested: false };
   if (requested.dryRun || (!isLeaving && isRunningTest(recordedPlanOf(control))))
@@ -83,6 +84,14 @@ function toEntry(control: DRPlacementControl, evacuation: Evacuation): Evacuatio
   const obstacle = findObstacle(control, peer, evacuation);
   if (obstacle !== undefined) return refuse(obstacle);
   return { control, kind: 'move', move, isRequested: false };
+}
+
+/** Whether a plan is bringing the application back to the primary that it has begun to leave. */
+function isReturning(control: DRPlacementControl, primary: string): boolean {
+  const plan = recordedPlanOf(control);
+  return (
+    plan?.done === undefined && plan?.target === primary && ['relocate', 'failover'].includes(plan.sequence)
+  );
 }
 
 function findObstacle(
