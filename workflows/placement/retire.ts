@@ -57,7 +57,10 @@ export async function deletePlacement(placement: PlacementContext): Promise<void
 
 /** A relocation deletes the claims with the workload. From then on, only the VRGs keep the volumes (P12.7). */
 const holdsStoppedVolumes = ({ last, decision }: PlacementState): boolean =>
-  last?.done === 'Abandoned' && decision?.current === null && decision.retained.length === 0;
+  decision?.current === null &&
+  decision.retained.length === 0 &&
+  // A decision without a token was never written, or was lost with the hub.
+  (last?.done === 'Abandoned' || decision.token !== '');
 
 const VRGS_LEFT =
   'the application is stopped, so both VolumeReplicationGroups and their ManifestWorks stay: deleting them would delete its volumes. See "Manual recovery" in the Drover manual';

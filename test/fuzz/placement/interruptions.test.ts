@@ -132,3 +132,18 @@ it('counts no sync from before F8 of a failover whose source was already Seconda
   for (let n = 0; n < 60; n += 1) await driver.reconcile();
   expect([driver.placement.state.stuck?.reason, world.overwritten]).toEqual(['CopyIncomplete', []]);
 });
+
+it('leaves the VRGs of a stopped application if another plan has followed the abandoned one [P12.7]', async () => {
+  const driver = await driverAfter();
+  const { world } = driver;
+  driver.setSpec(relocateSpec('west'));
+  await driver.until('R4', () => driver.step() === 'R4' && !world.clusters.east.workload);
+  world.clusters.east.alive = false;
+  world.deleting = true;
+  sendRequest(driver, { verb: 'abandon', what: 'plan' });
+  driver.setSpec(relocateSpec('east'));
+  await driver.until('the next plan', () => driver.placement.state.running?.sequence === 'relocateHome');
+  world.clusters.east.alive = true;
+  await runUntilStable(driver);
+  expect(world).toMatchObject({ released: true, violations: [], works: { east: { deleting: false } } });
+});
