@@ -92,6 +92,10 @@ export const PATCHES = {
     '0.4.0',
     'An abandoned cluster is demoted although a failback was waiting for it.',
   ],
+  'placement-holds-late-deletion': [
+    '0.4.0',
+    'A deletion that arrives during a read waits for the primary too.',
+  ],
   'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
 
   // Hub migration

@@ -53,7 +53,8 @@ export async function reconcilePlacement(placement: PlacementContext): Promise<b
   if (placement.mustAdopt && !(await adoptPlacement(placement))) return false;
   await handleManualRequests(placement);
   if (placement.mustAdopt) return false;
-  if (effects.retiring() !== undefined) placement.heldDeletion = await findHeldDeletion(placement);
+  const wasRetiring = effects.retiring() !== undefined;
+  if (wasRetiring) placement.heldDeletion = await findHeldDeletion(placement);
   if (isDeletionInEffect(placement) && state.running === undefined) {
     delete state.paused;
     await deletePlacement(placement);
@@ -76,6 +77,9 @@ export async function reconcilePlacement(placement: PlacementContext): Promise<b
   else {
     await recordLostEnd(placement, obs);
     for (const cluster of listUnadoptedClusters(placement)) await adoptLate(placement, obs, cluster);
+    // The primary has not been read for a deletion that has arrived since (P12.6).
+    const isNewDeletion = !wasRetiring && effects.retiring() !== undefined;
+    if (isNewDeletion && effects.isPatched('placement-holds-late-deletion')) return false;
     if (await evaluateRequest(placement, obs)) await repairAndContinue(placement, obs);
   }
   return false;

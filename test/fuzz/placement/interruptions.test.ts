@@ -147,3 +147,18 @@ it('leaves the VRGs of a stopped application if another plan has followed the ab
   await runUntilStable(driver);
   expect(world).toMatchObject({ released: true, violations: [], works: { east: { deleting: false } } });
 });
+
+it('drops no failover from a silent primary for a deletion that arrives during a read [P12.6]', async () => {
+  const driver = await driverAfter();
+  const { world, beforeEffect } = driver;
+  world.clusters.east.alive = false;
+  world.activated = false;
+  driver.setSpec(failoverSpec('west'));
+  await driver.until('F3', () => driver.step() === 'F3');
+  driver.beforeEffect = (what) => {
+    beforeEffect(what);
+    world.deleting ||= what === 'observe';
+  };
+  for (let n = 0; n < 5; n += 1) await driver.reconcile();
+  expect(driver.step()).toBe('F3');
+});
