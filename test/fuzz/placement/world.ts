@@ -32,7 +32,7 @@ import {
 
 export const CLUSTERS = ['east', 'west'] as const;
 export type ModelClusterName = (typeof CLUSTERS)[number];
-const peerOf = (name: string): ModelClusterName => (name === 'east' ? 'west' : 'east');
+export const peerOf = (name: string): ModelClusterName => (name === 'east' ? 'west' : 'east');
 
 interface Work extends VrgWant {
   uid: string;
@@ -59,6 +59,8 @@ interface Vrg extends VrgWant {
   /** When the peer last received all lines. */
   syncedAt?: number;
   uid?: string;
+  /** More than `rdSpec` has changed since the observed generation. Otherwise a secondary keeps its copy. */
+  isRoleChanged?: boolean;
 }
 
 export interface ModelCluster {
@@ -199,9 +201,8 @@ export function applyWork(world: PlacementWorld, name: ModelClusterName): void {
     rdSpec: work.rdSpec,
   };
   const test = work.test ?? before?.test;
-  const isChanged =
-    before === undefined ||
-    (Object.keys(spec) as (keyof typeof spec)[]).some((key) => before[key] !== spec[key]);
+  const changed = (Object.keys(spec) as (keyof typeof spec)[]).filter((key) => before?.[key] !== spec[key]);
+  const isChanged = before === undefined || changed.length > 0;
   cluster.vrg = {
     ...(before ?? {
       generation: 0,
@@ -218,6 +219,7 @@ export function applyWork(world: PlacementWorld, name: ModelClusterName): void {
     token: work.token,
     drpcUid: work.drpcUid,
     generation: (before?.generation ?? 0) + (isChanged ? 1 : 0),
+    isRoleChanged: before?.isRoleChanged === true || changed.some((key) => key !== 'rdSpec'),
   };
 }
 
@@ -228,6 +230,8 @@ export function reconcileVrg(world: PlacementWorld, name: ModelClusterName): voi
   if (!cluster.alive || cluster.lazy || vrg === undefined) return;
   if (vrg.observedGeneration !== vrg.generation) {
     vrg.observedGeneration = vrg.generation;
+    if (vrg.state === 'Secondary' && vrg.isRoleChanged === false) return;
+    vrg.isRoleChanged = false;
     vrg.dataReady = false;
     vrg.dataProtected = false;
     vrg.clusterDataReady = false;

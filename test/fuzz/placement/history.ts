@@ -1,0 +1,253 @@
+/**
+ * Plays a generated history of requests, outages and lost workflows, and checks the rules that hold throughout. The user
+ * reads the DRPlacementControl with the functions that the CLI uses.
+ */
+import { ANNOTATIONS } from '../../../api/core/group.js';
+import { awaitsCluster, planEvacuation } from '../../../api/placement/evacuation.js';
+import { moveOf, moveStateOf } from '../../../api/placement/move.js';
+import { RAMEN_ANNOTATIONS } from '../../../api/placement/names.js';
+import type { DRPlacementControl } from '../../../api/placement/types.js';
+import { applyDrpcUpdate, applyObservedStatus } from '../../../crd-bridge/placement/control-status.js';
+import { WorkflowLostError, type PlacementDriver } from './driver.js';
+import { failoverSpec, sendRequest, type PartialPlacementSpec } from './scenarios.js';
+import { CLUSTERS, peerOf, type ModelClusterName, type PlacementWorld } from './world.js';
+
+/** Each `yield` lets the reconciler run one effect. */
+export type Script<T = void> = Generator<void, T>;
+
+class ScriptEnded extends Error {}
+
+/** More effects than any step needs while its clusters respond. */
+const QUIET_EFFECTS = 14;
+
+export class PlacementHistory {
+  readonly driver: PlacementDriver;
+  readonly world: PlacementWorld;
+  readonly log: string[] = [];
+  /** The user has given up data, so that the rules on copies no longer apply. */
+  hasAcceptedLoss = false;
+  hasAbandonedPlan = false;
+  readonly abandoned = new Set<ModelClusterName>();
+  /** The latest request, if it is a failover that was requested after the deletion. */
+  rescue: { generation: number; to: ModelClusterName } | undefined;
+  /** The primary, if it has been down since before the deletion. */
+  private silentPrimary: ModelClusterName | undefined;
+  /** A failover from the target of a relocation that was down, and the effects since that cluster serves again. */
+  private late: { generation: number; source: ModelClusterName; servedFor: number } | undefined;
+  private readonly stalledFor = { east: 0, west: 0 };
+  private isWorkflowLost = false;
+  private status: DRPlacementControl['status'];
+  private updatesRead = 0;
+
+  constructor(driver: PlacementDriver) {
+    this.driver = driver;
+    this.world = driver.world;
+  }
+
+  /** Runs the script between effects, because one reconcile of a deletion lasts until the object is released. */
+  async play(script: Script): Promise<void> {
+    const { driver } = this;
+    const { beforeEffect } = driver;
+    driver.beforeEffect = (what) => {
+      for (const name of CLUSTERS) this.world.clusters[name].lazy = this.stalledFor[name]-- > 0;
+      beforeEffect(what);
+      // The user restarts a stopped schedule, as SyncStopped advises.
+      for (const [name, site] of Object.entries(this.world.volSync?.sites ?? {}))
+        site.isStopped &&= this.world.works[name as ModelClusterName]?.prepareForFinalSync === true;
+      this.checkRules();
+      if (script.next().done === true) throw new ScriptEnded();
+      if (!this.isWorkflowLost) return;
+      this.isWorkflowLost = false;
+      throw new WorkflowLostError();
+    };
+    try {
+      while (!(await driver.reconcile()));
+    } catch (error) {
+      if (!(error instanceof ScriptEnded)) throw error;
+    } finally {
+      driver.beforeEffect = beforeEffect;
+    }
+  }
+
+  /** Waits until the plan has reached another step so many times, or has stopped. */
+  *waitForSteps(steps: number): Script {
+    const position = (): string => `${this.driver.placement.state.plan} ${this.driver.step()}`;
+    for (let left = steps, quiet = 0; left > 0 && quiet < QUIET_EFFECTS; quiet += 1) {
+      const before = position();
+      yield;
+      if (position() !== before) [left, quiet] = [left - 1, 0];
+    }
+  }
+
+  note(event: string): void {
+    const { running, stuck } = this.driver.placement.state;
+    const position = running && `${running.sequence} to ${running.record.target}, ${this.driver.step()}`;
+    this.log.push(`${event} (${position ?? 'no plan'}${stuck ? `, ${stuck.reason}` : ''})`);
+  }
+
+  violate(rule: string): void {
+    if (!this.world.violations.includes(rule)) this.world.violations.push(rule);
+  }
+
+  get primary(): ModelClusterName {
+    return this.world.annotations[RAMEN_ANNOTATIONS.lastCluster] as ModelClusterName;
+  }
+
+  readControl(): DRPlacementControl {
+    const { driver, world } = this;
+    const now = new Date(world.now).toISOString();
+    for (const update of driver.updates.slice(this.updatesRead))
+      this.status = applyDrpcUpdate({ status: this.status } as DRPlacementControl, update, now);
+    this.updatesRead = driver.updates.length;
+    const waits = JSON.stringify(driver.updates.at(-1)?.waits ?? []);
+    const metadata = {
+      name: 'app',
+      uid: world.uid,
+      generation: world.generation,
+      annotations: { ...world.annotations, [ANNOTATIONS.waits]: waits },
+      deletionTimestamp: world.deleting ? now : undefined,
+    };
+    const control = { metadata, spec: world.spec, status: this.status } as unknown as DRPlacementControl;
+    const getManaged = (_: unknown, name: ModelClusterName) => {
+      const status = world.clusters[name].available ? 'True' : 'Unknown';
+      return { status: { conditions: [{ type: 'ManagedClusterConditionAvailable', status }] } };
+    };
+    const caches = { managed: { get: getManaged }, views: { get: () => undefined } };
+    return { ...control, status: applyObservedStatus(control, caches as never, now) };
+  }
+
+  request(spec: PartialPlacementSpec): void {
+    const { driver, world } = this;
+    this.note(`request ${JSON.stringify(spec)}`);
+    const { running } = driver.placement.state;
+    driver.setSpec(spec);
+    [this.rescue, this.late] = [undefined, undefined];
+    if (spec.action !== 'Failover' || spec.dryRun === true) return;
+    const [{ generation }, to] = [world, spec.failoverCluster as ModelClusterName];
+    const source = peerOf(to);
+    // The advice for an incomplete copy names what a failback loses.
+    this.hasAcceptedLoss ||= running?.record.copy?.kind === 'Incomplete' && running.record.home === to;
+    if (world.deleting) this.rescue = { generation, to };
+    if (running?.sequence === 'relocate' && running.record.target === source && !world.clusters[source].alive)
+      this.late = { generation, source, servedFor: 0 };
+  }
+
+  deleteObject(): void {
+    this.note('delete');
+    this.world.deleting = true;
+    if (!this.world.clusters[this.primary].alive) this.silentPrimary = this.primary;
+  }
+
+  loseWorkflow(): void {
+    this.note('lose the workflow');
+    this.isWorkflowLost = true;
+    // Only the workflow knows that these requests came after a deletion, or during an outage.
+    [this.rescue, this.late] = [undefined, undefined];
+  }
+
+  stopCluster(name: ModelClusterName): void {
+    this.note(`stop ${name}`);
+    this.world.clusters[name].alive = false;
+  }
+
+  /** A cluster's views may respond before its other agents have caught up. */
+  startCluster(name: ModelClusterName, stalledFor = 0): void {
+    this.note(`start ${name}${stalledFor > 0 ? ' slowly' : ''}`);
+    this.world.clusters[name].alive = true;
+    this.stalledFor[name] = stalledFor;
+    if (this.silentPrimary === name) this.silentPrimary = undefined;
+  }
+
+  /** `drover placement failover --from`. @returns why it refuses the application, if it does */
+  evacuate(from: ModelClusterName): string | undefined {
+    const unavailable = CLUSTERS.filter((name) => !this.world.clusters[name].available);
+    const [entry] = planEvacuation([this.readControl()], { from, action: 'Failover', unavailable });
+    this.note(`evacuate ${from}: ${entry?.kind === 'refused' ? entry.message : entry?.kind}`);
+    if (entry?.kind === 'move' && !entry.isRequested) this.request(failoverSpec(peerOf(from)));
+    return entry?.kind === 'refused' ? entry.message : undefined;
+  }
+
+  /** `drover placement abandon --from`, which warns of a loss only if the cluster has the only whole copy. */
+  abandonCluster(name: ModelClusterName): void {
+    const { running } = this.driver.placement.state;
+    const hasWholeCopy = running?.record.copy?.kind === 'Incomplete';
+    // The user does not give up the only whole copy while failing back to it.
+    if (!awaitsCluster(this.readControl(), name) || (hasWholeCopy && running.isBack)) return;
+    this.note(`abandon ${name}`);
+    this.hasAcceptedLoss ||= hasWholeCopy;
+    this.abandoned.add(name);
+    if (name !== this.silentPrimary) this.silentPrimary = undefined;
+    sendRequest(this.driver, { verb: 'abandon', what: name });
+  }
+
+  abandonPlan(): void {
+    this.note('abandon the plan');
+    this.hasAbandonedPlan = true;
+    sendRequest(this.driver, { verb: 'abandon', what: 'plan' });
+  }
+
+  /** Skips the wait of a failover for VolSync claims, which accepts the loss of those claims alone (P19.9). */
+  skipClaims(): void {
+    this.note('skip F1');
+    sendRequest(this.driver, { verb: 'skip', plan: this.driver.placement.state.plan, step: 'F1' });
+  }
+
+  toggleLink(): void {
+    const { world } = this;
+    world.isLinkDown = !world.isLinkDown;
+    if (world.volSync !== undefined) world.volSync.isInterrupted = world.isLinkDown;
+    this.note(`${world.isLinkDown ? 'cut' : 'repair'} the storage link`);
+  }
+
+  /** Accepts the loss that the placement waits for, if any (P9.5, P29.3). */
+  acceptLoss(): void {
+    const { driver, world } = this;
+    const { stuck, running } = driver.placement.state;
+    const generation = {
+      SourceStillPrimary: running?.record.generation,
+      SnapshotMissing: running?.record.generation,
+      SourceRecovered: world.generation,
+    }[stuck?.reason as string];
+    if (generation === undefined || driver.words.length > 0) return;
+    this.note('accept the loss');
+    this.hasAcceptedLoss = true;
+    sendRequest(driver, { verb: 'acceptLoss', generation });
+  }
+
+  /** The violations, except for losses that the contract allows. */
+  listViolations(): string[] {
+    const { violations, deleting, decision } = this.world;
+    const allowed = [
+      // A second failover before the first sync. The user is warned about the data loss.
+      'while it copied',
+      // A deletion gives up the volumes of an abandoned cluster (P12.3), and those that the application has left.
+      ...(deleting ? [...this.abandoned].map((name) => `^(P4.4a?|I4): .*(for|of) ${name}`) : []),
+      ...(decision.current === undefined ? [] : [`^P12.7: .* ${peerOf(decision.current)}`]),
+    ];
+    return violations.filter((violation) => !allowed.some((pattern) => new RegExp(pattern).test(violation)));
+  }
+
+  checkReportedMove(): void {
+    const control = this.readControl();
+    const move = moveOf(control.spec);
+    if (move.action === undefined || move.dryRun || moveStateOf(control, move, 'Available').kind !== 'done')
+      return;
+    if (!this.world.clusters[move.cluster as ModelClusterName].available)
+      this.violate(`P15: a move to ${move.cluster} is reported as done while that cluster is unavailable`);
+  }
+
+  private checkRules(): void {
+    const { world, silentPrimary, late } = this;
+    if (this.hasAcceptedLoss) return;
+    if (world.overwritten.length > 0) this.violate('P29.3: the only whole copy was overwritten');
+    if (silentPrimary === this.primary && world.works[peerOf(silentPrimary)]?.deleting !== false)
+      this.violate(`P12.6: the copy of ${silentPrimary} was deleted while that primary was down`);
+    if (late === undefined) return;
+    const { alive, workload, vrg } = world.clusters[late.source];
+    const hasBegun = world.plans.at(-1)?.generation === late.generation;
+    if (hasBegun && late.servedFor > 0)
+      this.violate(`P9.5: a failover from ${late.source} began after its outage had ended`);
+    if (hasBegun) this.late = undefined;
+    late.servedFor = alive && workload && vrg?.state === 'Primary' ? late.servedFor + 1 : 0;
+  }
+}
