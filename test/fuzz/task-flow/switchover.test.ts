@@ -1,58 +1,21 @@
 /**
  * The real switchover against the simulator's database, with unreachable sides, delayed statements and cancellations.
  */
-import { devNull } from 'node:os';
 import type { Attempt } from 'drover/operator';
 import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
-import { openSimulatedDatabase } from '../../../local/oceanbase/database.js';
 import type { Connection } from '../../../local/oceanbase/database.js';
-import { SqlError } from '../../../local/oceanbase/errors.js';
 import type { Connect, Row } from '../../../components/task-flow/oceanbase/database/connection.js';
 import { createDriver } from '../../../components/task-flow/oceanbase/database/driver.js';
 import { ServerError } from '../../../components/task-flow/oceanbase/database/errors.js';
 import { InterpreterDriver } from './interpreter-driver.js';
+import { addressOf, openPair, SIDES, unwrap } from './pair.js';
 import { operation } from '../../../components/task-flow/oceanbase/operation/definition.js';
 import { initialFlowState } from '../../../workflows/task-flow/state.js';
 
 afterEach(() => void vi.useRealTimers());
 
 const STATEMENT_MS = 600_000;
-const SIDES = ['p', 's'];
-const addressOf = (side: string | undefined) => `192.0.2.${SIDES.indexOf(side ?? '') + 1}`;
-
-function unwrap<T>(result: T | SqlError): T {
-  if (result instanceof SqlError) throw new ServerError(result.errno, result.message);
-  return result;
-}
-
-/** Tenant `p` in cluster `p`, and its standby `s` in cluster `s`. Both clusters have the same ID. */
-function openPair() {
-  const database = openSimulatedDatabase({
-    journal: devNull,
-    findPod: (address) => ({ cluster: `n/${address}/u`, addresses: [address], env: { CLUSTER_ID: '1' } }),
-  });
-  const run = (side: string, sql: string, user = 'root') =>
-    unwrap(unwrap(database.logIn({ address: addressOf(side), user, password: '' })).query(sql));
-  for (const side of SIDES) {
-    run(side, `ALTER SYSTEM BOOTSTRAP ZONE 'z' SERVER '${addressOf(side)}:2882'`);
-    run(side, "CREATE USER operator IDENTIFIED BY 'secret'");
-    run(side, 'GRANT ALL ON *.* TO operator');
-    run(side, "CREATE RESOURCE UNIT u MAX_CPU = 1, MEMORY_SIZE = '5G'");
-    run(side, "CREATE RESOURCE POOL pool UNIT = 'u', UNIT_NUM = 1, ZONE_LIST = ('z')");
-  }
-  const options = "RESOURCE_POOL_LIST = ('pool'), COMMENT = 'u'";
-  run('p', `CREATE TENANT p ${options}`);
-  run('p', "CREATE USER standbyro IDENTIFIED BY 'secret'", 'root@p');
-  run('p', 'GRANT SELECT ON oceanbase.* TO standbyro', 'root@p');
-  const source = `SERVICE=${addressOf('p')}:2881 USER=standbyro@p PASSWORD=secret`;
-  run('s', `CREATE STANDBY TENANT s LOG_RESTORE_SOURCE = '${source}' ${options}`);
-  return {
-    database,
-    run,
-    roles: () => SIDES.map((side, index) => database.clusters()[index]?.tenants[side]?.role).join(),
-  };
-}
 
 /** Stands for the OBCluster, OBServer and OBTenant of a side, and for any Secret. */
 const objectOf = (name: string) =>
