@@ -124,17 +124,19 @@ export const waitZonesRunning = wait('wait obzone running', {
 });
 
 /** Moving `sys` takes long enough for a user to put a zone back into the spec. */
-async function listStillLeaving(c: Context, planned: readonly Ref[]): Promise<Ref[]> {
+async function requireStillLeaving(c: Context, planned: readonly Ref[]): Promise<void> {
   const { pairs } = await differences(c);
-  return planned.filter(({ uid }) => !pairs.some(({ zone }) => zone.metadata.uid === uid));
+  if (planned.some(({ uid }) => pairs.some(({ zone }) => zone.metadata.uid === uid)))
+    throw failed('SpecChanged', 'a zone is in the spec again; the retry gives it back its replica of sys');
 }
 
 export const modifySysReplicas = task<{ delete: Ref[] }>('modify sys tenant replica', {
   ...MOVES_DATA,
   async run(c) {
-    const leaving = await listStillLeaving(c, c.plan.delete);
+    // The next task relies on sys having left every planned zone, even if the spec changes again.
+    await requireStillLeaving(c, c.plan.delete);
     const zones = (await remainingZones(c)).filter(
-      ({ metadata }) => !leaving.some(({ uid }) => uid === metadata.uid),
+      ({ metadata }) => !c.plan.delete.some(({ uid }) => uid === metadata.uid),
     );
     return placeSysReplicas(
       c,
@@ -146,8 +148,7 @@ export const modifySysReplicas = task<{ delete: Ref[] }>('modify sys tenant repl
 
 export const deleteZones = task<{ delete: Ref[] }>('delete obzone', {
   async run(c) {
-    if ((await listStillLeaving(c, c.plan.delete)).length < c.plan.delete.length)
-      throw failed('SpecChanged', 'a zone is in the spec again; the retry gives it back its replica of sys');
+    await requireStillLeaving(c, c.plan.delete);
     for (const zone of c.plan.delete) await c.remove(OBZone, zone);
   },
 });
