@@ -87,21 +87,21 @@ async function failsATest(root: string, args: readonly string[]): Promise<boolea
   return (JSON.parse(readFileSync(report, 'utf8')) as { numFailedTests: number }).numFailedTests > 0;
 }
 
+const selectTests = ({ files, titled }: { files: readonly string[]; titled?: string }): string[] => [
+  ...(titled === undefined ? [] : ['--testNamePattern', titled]),
+  ...files,
+];
+
 async function detectsMutation(root: string, guard: MutationGuard): Promise<boolean> {
   switch (guard.kind) {
     case 'tests':
-      return failsATest(root, guard.files);
+      return failsATest(root, selectTests(guard));
     case 'built':
       await build(root);
       return detectsMutation(root, { kind: 'tests', files: guard.files });
     case 'servers':
       await build(root);
-      return failsATest(root, [
-        '--config',
-        'vitest.integration.config.ts',
-        ...(guard.titled === undefined ? [] : ['--testNamePattern', guard.titled]),
-        ...guard.files,
-      ]);
+      return failsATest(root, ['--config', 'vitest.integration.config.ts', ...selectTests(guard)]);
     case 'faults': {
       await build(root);
       if ((await run(root, bin('tsc'), ['-p', 'tsconfig.faults.json', '--noCheck'])) !== 0)

@@ -14,12 +14,12 @@ export interface MutationEdit {
   to: string;
 }
 
-/** A test that fails if it detects the mutation. */
+/** A test that fails if it detects the mutation. `titled` selects the tests whose title contains it. */
 export type MutationGuard =
-  | { kind: 'tests'; files: readonly string[] }
+  | { kind: 'tests'; files: readonly string[]; titled?: string }
   /** Tests that need the build but no servers. */
   | { kind: 'built'; files: readonly string[] }
-  /** Tests against the real servers. `titled` selects the tests whose title contains it. */
+  /** Tests against the real servers. */
   | { kind: 'servers'; files: readonly string[]; titled?: string }
   /** The fault harness, with these arguments. */
   | { kind: 'faults'; args: readonly string[] };

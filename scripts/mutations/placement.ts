@@ -1,5 +1,7 @@
 import type { Mutation } from './mutation.js';
 
+const HISTORIES = 'test/fuzz/placement/histories.test.ts';
+
 export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'pl-token',
@@ -93,5 +95,66 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
       },
     ],
     guards: [{ kind: 'tests', files: ['test/fuzz/placement'] }],
+  },
+  {
+    name: 'pl-last-copy',
+    breaks: "a deletion removes the peer's copy while the primary is silent",
+    edits: [
+      {
+        file: 'workflows/placement/requests/deletion-gate.ts',
+        from: "answer.kind !== 'Unknown' || !hasCopy",
+        to: "answer.kind !== 'Unknown' || hasCopy",
+      },
+    ],
+    guards: [{ kind: 'tests', files: [HISTORIES], titled: 'last copy' }],
+  },
+  {
+    name: 'pl-stopped',
+    breaks: 'a deletion removes the VRGs that keep the volumes of a stopped application',
+    edits: [
+      { file: 'workflows/placement/retire.ts', from: 'if (!leavesVrgs) {', to: 'if (state.fence > 0) {' },
+    ],
+    guards: [{ kind: 'tests', files: [HISTORIES], titled: 'last copy' }],
+  },
+  {
+    name: 'pl-returned',
+    breaks: 'a failback to an abandoned cluster overwrites what was written since',
+    edits: [
+      {
+        file: 'workflows/placement/requests/copy-gate.ts',
+        from: "(last?.done === 'Abandoned' ? last : undefined)",
+        to: "(last?.done === 'Turned' ? last : undefined)",
+      },
+      {
+        file: 'workflows/placement/requests/copy-gate.ts',
+        from: '(record?.target ?? home)',
+        to: '(home && record?.target)',
+      },
+    ],
+    guards: [{ kind: 'tests', files: [HISTORIES], titled: 'last copy' }],
+  },
+  {
+    name: 'pl-stranded',
+    breaks: 'a deletion drops an adopted failover whose source has stopped',
+    edits: [
+      {
+        file: 'workflows/placement/requests/requests.ts',
+        from: ' && !wouldStrandSource(context, plan)',
+        to: '',
+      },
+    ],
+    guards: [{ kind: 'tests', files: [HISTORIES], titled: 'one workload' }],
+  },
+  {
+    name: 'pl-late',
+    breaks: 'a failover begins after the outage that it was requested for',
+    edits: [
+      {
+        file: 'workflows/placement/requests/held-request.ts',
+        from: 'state.heldInOutage = generation;',
+        to: 'state.heldInOutage = -1;',
+      },
+    ],
+    guards: [{ kind: 'tests', files: [HISTORIES], titled: 'VolSync claims' }],
   },
 ];

@@ -97,4 +97,28 @@ export const TASK_FLOW_MUTATIONS: readonly Mutation[] = [
     ],
     guards: [{ kind: 'servers', files: ['test/task-flow/kit.test.ts'], titled: 'only the recorded run' }],
   },
+  {
+    name: 'flow-stale',
+    breaks: 'a failover succeeds on a primary that an earlier failover has left behind',
+    edits: [
+      {
+        file: 'components/task-flow/oceanbase/operation/checks.ts',
+        from: '  await requireCurrent(c, names[0]);',
+        to: "  if (type === 'SWITCHOVER') await requireCurrent(c, names[0]);",
+      },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/task-flow/operations.test.ts'] }],
+  },
+  {
+    name: 'flow-put-back',
+    breaks: 'a zone is deleted although it is in the spec again',
+    edits: [
+      {
+        file: 'components/task-flow/oceanbase/cluster/tasks.ts',
+        from: 'zone.metadata.uid === uid)))',
+        to: 'zone.metadata.uid === `${uid}?`)))',
+      },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/task-flow/zones.test.ts'] }],
+  },
 ];
