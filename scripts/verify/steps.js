@@ -127,7 +127,7 @@ function planSoak(seed) {
         ),
         fuzz('fuzz-admission', 2, `--seed ${seed} --cases 10000`),
         fuzz('fuzz-undo', 1, `--seed ${seed} --cases 2000 --undo`),
-        models('fuzz-models', 3, '1000'),
+        models('fuzz-models', 5, '1000'),
       ],
       [mutate('mutations-unit', 9, '--guards tests,built')],
     ],

@@ -96,6 +96,14 @@ export const PATCHES = {
     '0.4.0',
     'A deletion that arrives during a read waits for the primary too.',
   ],
+  'placement-ignores-cleared-flag': [
+    '0.4.0',
+    'An adoption begins no relocation for a flag that was just cleared.',
+  ],
+  'placement-refuses-stopped-home': [
+    '0.4.0',
+    'A stopped application is not moved to the cluster that it has left.',
+  ],
   'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
 
   // Hub migration

@@ -13,7 +13,7 @@ import { EpochOver } from './epoch-over.js';
 import { writePlacementObject } from './writes.js';
 import type { PlacementContext } from './context-types.js';
 import type { PlacementState } from './state.js';
-import { findUnsafeDeletion, prepareDeletion } from './upkeep/safe-deletion.js';
+import { findUnsafeDeletion, holdsStoppedVolumes, prepareDeletion } from './upkeep/safe-deletion.js';
 import { handlePlacementManualRequest } from './requests/manual-requests.js';
 
 /** The steps of a deletion, in order. docs/reference/placement-steps.md is generated from this table. */
@@ -54,13 +54,6 @@ export async function deletePlacement(placement: PlacementContext): Promise<void
   mirrorPlacementStatus(placement);
   await effects.release();
 }
-
-/** A relocation deletes the claims with the workload. From then on, only the VRGs keep the volumes (P12.7). */
-const holdsStoppedVolumes = ({ last, decision }: PlacementState): boolean =>
-  decision?.current === null &&
-  decision.retained.length === 0 &&
-  // A decision without a token was never written, or was lost with the hub.
-  (last?.done === 'Abandoned' || decision.token !== '');
 
 const VRGS_LEFT =
   'the application is stopped, so both VolumeReplicationGroups and their ManifestWorks stay: deleting them would delete its volumes. See "Manual recovery" in the Drover manual';

@@ -133,19 +133,40 @@ it('counts no sync from before F8 of a failover whose source was already Seconda
   expect([driver.placement.state.stuck?.reason, world.overwritten]).toEqual(['CopyIncomplete', []]);
 });
 
-it('leaves the VRGs of a stopped application if another plan has followed the abandoned one [P12.7]', async () => {
+it.each([relocateSpec, failoverSpec])(
+  'leaves the VRGs of a stopped application whose spec names the cluster that it has left (%#) [P12.7]',
+  async (toSpec) => {
+    const driver = await driverAfter();
+    const { world } = driver;
+    driver.setSpec(relocateSpec('west'));
+    await driver.until('R4', () => driver.step() === 'R4' && !world.clusters.east.workload);
+    world.clusters.east.alive = false;
+    world.deleting = true;
+    sendRequest(driver, { verb: 'abandon', what: 'plan' });
+    driver.setSpec(toSpec('east'));
+    await driver.until('the refusal', () => driver.placement.state.refused !== undefined);
+    world.clusters.east.alive = true;
+    await runUntilStable(driver);
+    expect(world).toMatchObject({ released: true, violations: [], works: { east: { deleting: false } } });
+  },
+);
+
+it('does not stop an application whose cluster still shows the flag of a dropped relocation [P4.4]', async () => {
   const driver = await driverAfter();
   const { world } = driver;
+  const { east } = world.clusters;
   driver.setSpec(relocateSpec('west'));
-  await driver.until('R4', () => driver.step() === 'R4' && !world.clusters.east.workload);
-  world.clusters.east.alive = false;
-  world.deleting = true;
-  sendRequest(driver, { verb: 'abandon', what: 'plan' });
-  driver.setSpec(relocateSpec('east'));
-  await driver.until('the next plan', () => driver.placement.state.running?.sequence === 'relocateHome');
-  world.clusters.east.alive = true;
+  loseWorkflowWhen(driver, () => {
+    if (!east.lazy && east.view?.vrg?.prepareForFinalSync === true) {
+      east.lazy = true;
+      driver.setSpec(relocateSpec('east'));
+    }
+    return driver.placement.state.running?.sequence === 'relocateHome';
+  });
+  for (let n = 0; n < 30; n += 1) await driver.reconcile();
+  east.lazy = false;
   await runUntilStable(driver);
-  expect(world).toMatchObject({ released: true, violations: [], works: { east: { deleting: false } } });
+  expect(summarizePlacement(world)).toEqual(healthyOn('east'));
 });
 
 it('drops no failover from a silent primary for a deletion that arrives during a read [P12.6]', async () => {

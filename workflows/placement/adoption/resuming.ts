@@ -8,7 +8,9 @@ import {
   foundVrgOf,
   hasFinalSyncFlag,
   isSecondaryProven,
+  isUnflaggedPrimary,
   otherClusterOf,
+  vrgWorkOf,
 } from '../facts.js';
 import { recordPlacementAnnotations, queuePlacementEvent } from '../context.js';
 import { writePlacementObject } from '../writes.js';
@@ -220,7 +222,10 @@ async function idleOrComplete(placement: PlacementContext, home: string, phase: 
   const { current, retained } = obs.hub.decision;
   const isComplete =
     isSecondaryProven(clusterAnswerOf(obs, peer)) && current === home && retained.length === 0;
-  if (hasFinalSyncFlag(obs, home)) return beginPlanInPlace(placement, home, 'relocate');
+  // The cluster may still show the flag of a dropped relocation. Removing its decision would then delete the volumes (P4.4a).
+  const isDropped = current === home && isUnflaggedPrimary(vrgWorkOf(obs, home));
+  if (hasFinalSyncFlag(obs, home) && !(isDropped && effects.isPatched('placement-ignores-cleared-flag')))
+    return beginPlanInPlace(placement, home, 'relocate');
   if (!isComplete)
     return beginPlanInPlace(
       placement,

@@ -19,6 +19,8 @@ export interface PlacementRequestContext {
   keepsStoppedSource: () => boolean;
   /** False while a history is replayed in which a relocation to the primary began before an abandoned cleanup. */
   cleansUpFirst: () => boolean;
+  /** False while a history is replayed in which a plan in place began for a stopped application. */
+  refusesStoppedHome: () => boolean;
 }
 
 /** Whether a request may begin (F1, R1, P8.1). */

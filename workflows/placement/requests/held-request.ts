@@ -17,6 +17,7 @@ export const buildRequestContext = (
   checksCopy: () => placement.effects.isPatched('placement-checks-copy'),
   leavesLostSource: () => placement.effects.isPatched('placement-leaves-lost-source'),
   cleansUpFirst: () => placement.effects.isPatched('placement-cleans-up-first'),
+  refusesStoppedHome: () => placement.effects.isPatched('placement-refuses-stopped-home'),
   keepsStoppedSource: () => placement.effects.isPatched('placement-keeps-stopped-source'),
 });
 

@@ -8,6 +8,7 @@ import { clusterAnswerOf, hasFinalSyncFlag, otherClusterOf, vrgWorkOf } from '..
 import { stepNameOf } from '../moves/plan.js';
 import type { PlacementState, RunningPlan, PlacementIntent } from '../state.js';
 import type { PlacementSequenceName } from '../terms.js';
+import { holdsStoppedVolumes } from '../upkeep/safe-deletion.js';
 import { checkRequestGate } from './request-gates.js';
 import type { PeerCopy } from '../../../api/placement/peer-copy.js';
 import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
@@ -110,11 +111,17 @@ export function decidePlacementRequest(context: PlacementRequestContext): Placem
   return decideWhileIdle(context, intent);
 }
 
+const STOPPED =
+  'an abandoned plan has left the application stopped, so it cannot stay on this cluster. See "Manual recovery" in the Drover manual';
+
 function decideWhileIdle(
   context: PlacementRequestContext,
   intent: PlacementIntent,
 ): PlacementRequestDecision {
   const { state } = context;
+  // A plan in place would take the flag from a primary whose claims are deleted (P4.4b).
+  if (intent.to === state.home && holdsStoppedVolumes(state) && context.refusesStoppedHome())
+    return { kind: 'refused', message: STOPPED };
   switch (intent.action) {
     case 'Deploy':
       return { kind: 'begin', sequence: 'deploy', intent, home: intent.to };

@@ -60,3 +60,10 @@ export async function prepareDeletion(
   if (result.kind === 'adopt')
     await report({ reason: 'WorkConflict', seen: 'another controller has written its ManifestWork' });
 }
+
+/** A relocation deletes the claims with the workload. From then on, only the VRGs keep the volumes (P12.7). */
+export const holdsStoppedVolumes = ({ last, decision }: PlacementState): boolean =>
+  decision?.current === null &&
+  decision.retained.length === 0 &&
+  // A decision without a token was never written, or was lost with the hub.
+  (last?.done === 'Abandoned' || decision.token !== '');
