@@ -115,7 +115,7 @@ export const hasFinalSyncFlag = (obs: PlacementObservation, cluster: string): bo
   );
 
 /** Whether a manifest is primary without a final sync flag. Removing its decision then deletes its volumes (P4.4a). */
-export const isUnflaggedPrimary = (vrg: VrgWant | undefined): boolean =>
+export const isUnflaggedPrimary = (vrg: VrgWant | WorkFacts | undefined): boolean =>
   vrg?.replicationState === 'primary' && !vrg.prepareForFinalSync && !vrg.runFinalSync;
 
 export const findPrimaryVrg = (obs: PlacementObservation): VrgFacts | undefined =>
