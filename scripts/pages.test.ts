@@ -35,7 +35,7 @@ const DEPLOYED = [
 ];
 /** Variables that the CLI, the tests or docker-compose.yml read, rather than a component. */
 const OTHER_VARIABLES =
-  /^DROVER_(MODEL_.*|DEBUG|DOWNLOAD_(MIRROR|CHECKSUMS)|ENGINES|(TEST|BIG|FUZZ)_[A-Z_]+|RECORD|SCREENSHOTS|KUBECONFIG_FILE|NODE|RELEASE_KEY|TF_ACCOUNT|USER|VERSION)$/;
+  /^DROVER_(MODEL_.*|DEBUG|DOWNLOAD_(MIRROR|CHECKSUMS)|ENGINES|(TEST|BIG|FUZZ)_[A-Z_]+|RECORD|SCREENSHOTS|KUBECONFIG_FILE|NODE|PLACEMENT_CASES|RELEASE_KEY|TF_ACCOUNT|USER|VERSION)$/;
 
 describe('Markdown pages', () => {
   it('link to files and headings that exist', () => {
