@@ -22,7 +22,7 @@ x-postgres: &postgres
   POSTGRES_PWD: ${POSTGRES_PASSWORD:-temporal}
 
 x-drover: &drover
-  image: drover:${DROVER_VERSION:-0.4.0}
+  image: drover:${DROVER_VERSION:-0.5.0}
   restart: unless-stopped
   # Must be able to read the kubeconfig.
   user: ${DROVER_USER:-1000:1000}

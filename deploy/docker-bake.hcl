@@ -1,7 +1,7 @@
 # Builds the image for both architectures:
 #
 #   docker buildx bake --file deploy/docker-bake.hcl                          # build without pushing
-#   IMAGE=registry.example.com/drover VERSION=0.4.0 docker buildx bake --file deploy/docker-bake.hcl --push
+#   IMAGE=registry.example.com/drover VERSION=0.5.0 docker buildx bake --file deploy/docker-bake.hcl --push
 
 variable "IMAGE" { default = "drover" }
 variable "VERSION" { default = "dev" }

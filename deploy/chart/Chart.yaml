@@ -2,8 +2,8 @@ apiVersion: v2
 name: drover
 description: A durable disaster-recovery engine for Kubernetes, on Temporal
 type: application
-version: 0.4.0
-appVersion: 0.4.0
+version: 0.5.0
+appVersion: 0.5.0
 kubeVersion: '>=1.31.0-0'
 keywords: [disaster-recovery, failover, temporal, workflow]
 annotations:

@@ -23,7 +23,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: bridge
-          image: drover:0.4.0
+          image: drover:0.5.0
           args: [dist/programs/crd-bridge.js]
           env:
             - { name: TEMPORAL_ADDRESS, value: 'temporal-frontend.temporal:7233' }

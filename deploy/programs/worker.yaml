@@ -24,7 +24,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: worker
-          image: drover:0.4.0
+          image: drover:0.5.0
           args: [dist/programs/worker.js]
           env:
             - { name: TEMPORAL_ADDRESS, value: 'temporal-frontend.temporal:7233' }

@@ -1,7 +1,7 @@
 # The Drover image plus the tools that Terraform runs need: git, for workers that fetch repositories, and an engine and
 # a shell for provisioners, for Jobs. The build context is a folder of engine binaries named terraform... or tofu...:
-#   docker build -f deploy/terraform/Dockerfile --build-arg DROVER=drover:0.4.0 -t drover-terraform:0.4.0 engines/
-ARG DROVER=drover:0.4.0
+#   docker build -f deploy/terraform/Dockerfile --build-arg DROVER=drover:0.5.0 -t drover-terraform:0.5.0 engines/
+ARG DROVER=drover:0.5.0
 # A Debian base image with apt, whose glibc is at least as new as the Node.js of DROVER needs.
 ARG BASE_IMAGE=debian:trixie-slim
 FROM ${DROVER} AS drover

@@ -62,7 +62,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: server
-          image: drover:0.4.0
+          image: drover:0.5.0
           args: [dist/programs/drover-server.js]
           env:
             - name: DROVER_STORE_URL

@@ -23,7 +23,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: gateway
-          image: drover:0.4.0
+          image: drover:0.5.0
           args: [dist/programs/gateway.js]
           env:
             - { name: DROVER_KAFKA_CONFIG, value: /etc/transport/kafka.json }

@@ -22,7 +22,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: agent
-          image: drover:0.4.0
+          image: drover:0.5.0
           args: [dist/programs/hub-agent.js]
           env:
             - { name: DROVER_HUB, valueFrom: { configMapKeyRef: { name: drover-global, key: hub } } }

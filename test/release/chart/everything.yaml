@@ -7,10 +7,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -52,10 +52,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -93,10 +93,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -120,10 +120,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -175,10 +175,10 @@ metadata:
   name: drover-oceanbase-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -199,10 +199,10 @@ metadata:
   name: drover-oceanbase-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -229,10 +229,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -255,10 +255,10 @@ metadata:
   name: drover-to-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -283,10 +283,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -307,10 +307,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -331,10 +331,10 @@ metadata:
   name: drover-oceanbase-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -355,10 +355,10 @@ metadata:
   name: drover-oceanbase-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -379,10 +379,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -403,10 +403,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -428,10 +428,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -446,10 +446,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -463,10 +463,10 @@ metadata:
   name: oceanbase-operator-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -479,10 +479,10 @@ metadata:
   name: oceanbase-operator-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -495,10 +495,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -511,10 +511,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -528,10 +528,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -546,10 +546,10 @@ kind: ClusterRole
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -679,10 +679,10 @@ kind: ClusterRole
 metadata:
   name: oceanbase-operator-worker
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -771,10 +771,10 @@ kind: ClusterRole
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -862,10 +862,10 @@ kind: ClusterRole
 metadata:
   name: drover-codec
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -884,10 +884,10 @@ kind: ClusterRole
 metadata:
   name: drover-alarms
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -906,10 +906,10 @@ kind: ClusterRole
 metadata:
   name: drover-bridge-journal
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -927,10 +927,10 @@ kind: ClusterRole
 metadata:
   name: drover-profiles
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -950,10 +950,10 @@ kind: ClusterRole
 metadata:
   name: drover-profiler
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -970,10 +970,10 @@ kind: ClusterRole
 metadata:
   name: drover-view
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1000,10 +1000,10 @@ kind: ClusterRole
 metadata:
   name: drover-edit
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1050,10 +1050,10 @@ kind: ClusterRole
 metadata:
   name: drover-operator
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1101,10 +1101,10 @@ kind: ClusterRole
 metadata:
   name: drover-driller
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1133,10 +1133,10 @@ kind: ClusterRole
 metadata:
   name: drover-planner
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1174,10 +1174,10 @@ kind: ClusterRole
 metadata:
   name: drover-approver
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1214,10 +1214,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1245,10 +1245,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker-clusternet
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1268,10 +1268,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker-plans
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1296,10 +1296,10 @@ kind: ClusterRole
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1326,10 +1326,10 @@ kind: ClusterRole
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1344,10 +1344,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-codec
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1366,10 +1366,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-alarms
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1389,10 +1389,10 @@ kind: ClusterRoleBinding
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1411,10 +1411,10 @@ kind: ClusterRoleBinding
 metadata:
   name: oceanbase-operator-worker
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1434,10 +1434,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1456,10 +1456,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-profiles
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1481,10 +1481,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1503,10 +1503,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-worker-clusternet
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1525,10 +1525,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1548,10 +1548,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1566,10 +1566,10 @@ kind: Role
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1600,10 +1600,10 @@ kind: Role
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1640,10 +1640,10 @@ kind: Role
 metadata:
   name: drover-public-info
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1662,10 +1662,10 @@ kind: Role
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1693,10 +1693,10 @@ kind: Role
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1718,10 +1718,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1741,10 +1741,10 @@ metadata:
   name: drover-worker-tokens
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1763,10 +1763,10 @@ metadata:
   name: drover-account-users
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1786,10 +1786,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: bank
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1807,10 +1807,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1824,10 +1824,10 @@ kind: RoleBinding
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1847,10 +1847,10 @@ kind: RoleBinding
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1870,10 +1870,10 @@ kind: RoleBinding
 metadata:
   name: drover-public-info
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1894,10 +1894,10 @@ kind: RoleBinding
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1917,10 +1917,10 @@ kind: RoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1942,10 +1942,10 @@ metadata:
   name: drover-worker-plans
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1965,10 +1965,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1992,10 +1992,10 @@ metadata:
   name: drover-worker-tokens
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2016,10 +2016,10 @@ metadata:
   name: drover-operators
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2043,10 +2043,10 @@ metadata:
   name: drover-account-users
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2071,10 +2071,10 @@ metadata:
   name: drover-worker-plans
   namespace: bank
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2094,10 +2094,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: bank
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2122,10 +2122,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -2142,10 +2142,10 @@ metadata:
   name: drover-codec
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2165,10 +2165,10 @@ metadata:
   name: drover-alarms
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2188,10 +2188,10 @@ metadata:
   name: drover-vcs
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2210,10 +2210,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -2232,10 +2232,10 @@ metadata:
   name: oceanbase-operator
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -2254,10 +2254,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -2277,10 +2277,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2299,10 +2299,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2316,10 +2316,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.4.0
+        helm.sh/chart: drover-0.5.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: bridge
@@ -2526,10 +2526,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -2543,10 +2543,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.4.0
+        helm.sh/chart: drover-0.5.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: console
@@ -2682,10 +2682,10 @@ metadata:
   name: drover-oceanbase-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -2701,10 +2701,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.4.0
+        helm.sh/chart: drover-0.5.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: oceanbase-bridge
@@ -2844,10 +2844,10 @@ metadata:
   name: drover-oceanbase-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -2861,10 +2861,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.4.0
+        helm.sh/chart: drover-0.5.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: oceanbase-worker
@@ -2996,10 +2996,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -3013,10 +3013,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.4.0
+        helm.sh/chart: drover-0.5.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: server
@@ -3136,10 +3136,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -3153,10 +3153,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.4.0
+        helm.sh/chart: drover-0.5.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: worker
@@ -3310,10 +3310,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -3342,10 +3342,10 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: oceanbase-operator
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3425,10 +3425,10 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3664,10 +3664,10 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: oceanbase-operator
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3750,10 +3750,10 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3935,10 +3935,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -3960,10 +3960,10 @@ metadata:
   name: drover-webhook-authority
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3982,10 +3982,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -4010,10 +4010,10 @@ metadata:
   name: drover-self-signed
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -4027,10 +4027,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -4044,10 +4044,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -4066,10 +4066,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience

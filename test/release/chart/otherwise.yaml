@@ -7,10 +7,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -45,10 +45,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
@@ -91,10 +91,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
@@ -114,10 +114,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
@@ -167,10 +167,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -190,10 +190,10 @@ metadata:
   name: drover-to-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -217,10 +217,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -240,10 +240,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -263,10 +263,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -287,10 +287,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -302,10 +302,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -318,10 +318,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -333,10 +333,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -349,10 +349,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -366,10 +366,10 @@ kind: ClusterRole
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -456,10 +456,10 @@ kind: ClusterRole
 metadata:
   name: drover-bridge-journal
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -474,10 +474,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -503,10 +503,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker-plans
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -530,10 +530,10 @@ kind: ClusterRole
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -559,10 +559,10 @@ kind: ClusterRole
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -576,10 +576,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 roleRef:
@@ -597,10 +597,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 roleRef:
@@ -618,10 +618,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 roleRef:
@@ -640,10 +640,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -660,10 +660,10 @@ kind: Role
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -699,10 +699,10 @@ kind: Role
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -729,10 +729,10 @@ kind: Role
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -752,10 +752,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -768,10 +768,10 @@ kind: RoleBinding
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -790,10 +790,10 @@ kind: RoleBinding
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -812,10 +812,10 @@ kind: RoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -835,10 +835,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -853,10 +853,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -874,10 +874,10 @@ metadata:
   name: drover-bridge-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -897,10 +897,10 @@ metadata:
   name: drover-worker-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -920,10 +920,10 @@ metadata:
   name: drover-server-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -943,10 +943,10 @@ metadata:
   name: drover-console-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -966,10 +966,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -987,10 +987,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -1009,10 +1009,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -1025,10 +1025,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.4.0
+        helm.sh/chart: drover-0.5.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: bridge
@@ -1147,10 +1147,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -1163,10 +1163,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.4.0
+        helm.sh/chart: drover-0.5.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: console
@@ -1269,10 +1269,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1286,10 +1286,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.4.0
+        helm.sh/chart: drover-0.5.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: server
@@ -1395,10 +1395,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -1411,10 +1411,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.4.0
+        helm.sh/chart: drover-0.5.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: worker
@@ -1520,10 +1520,10 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 webhooks:
@@ -1758,10 +1758,10 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 webhooks:
@@ -1942,10 +1942,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.4.0
+    helm.sh/chart: drover-0.5.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
