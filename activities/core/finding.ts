@@ -26,6 +26,8 @@ export interface PreflightFinding {
   objectKind?: string | undefined;
   /** The object that a Delete or a Wait names and that does not exist. Readiness decides whether that is a fault. */
   absent?: AbsentObject;
+  /** The entries that `accept` lacks for what the action would do. */
+  unaccepted?: string[];
 }
 
 export interface AbsentObject {

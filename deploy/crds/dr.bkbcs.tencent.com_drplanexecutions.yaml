@@ -379,6 +379,14 @@ spec:
                     minLength: 1
                     maxLength: 253
                     type: string
+                accept:
+                  description: Risks that this run may take, such as DeletesData:shop/data-db-0.
+                  maxItems: 256
+                  type: array
+                  items:
+                    minLength: 1
+                    maxLength: 1024
+                    type: string
                 reason:
                   description: Why the execution was requested, for the record.
                   maxLength: 1024
@@ -1339,6 +1347,14 @@ spec:
                                         required:
                                           - object
                                           - canOverwrite
+                                      unaccepted:
+                                        description: The entries of accept for what the step has refused, kept or left out.
+                                        maxItems: 256
+                                        type: array
+                                        items:
+                                          minLength: 1
+                                          maxLength: 1024
+                                          type: string
                                       values:
                                         description: The outputs that the action declares, by name.
                                         x-kubernetes-preserve-unknown-fields: true
@@ -1781,6 +1797,14 @@ spec:
                     - warnings
                     - problems
                     - untried
+                unaccepted:
+                  description: The entries that spec.accept lacks for what was refused or left out.
+                  maxItems: 256
+                  type: array
+                  items:
+                    minLength: 1
+                    maxLength: 1024
+                    type: string
                 reason:
                   description: Stable CamelCase reason for the result.
                   type: string
@@ -2050,6 +2074,14 @@ spec:
                           canOverwrite:
                             description: "Conflict: overwriteActions resolves it."
                             type: boolean
+                          unaccepted:
+                            description: The entries of accept without which the revert keeps the object.
+                            maxItems: 256
+                            type: array
+                            items:
+                              minLength: 1
+                              maxLength: 1024
+                              type: string
                         required:
                           - at
                           - action

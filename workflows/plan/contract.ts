@@ -93,6 +93,8 @@ export interface RunIdentity {
   /** The ServiceAccount in the plan's namespace that actions run as. If absent, they use the controller's identity. */
   serviceAccountName?: string;
   chain?: RunChain;
+  /** The risks that the execution accepts. */
+  accept?: string[];
   /** Set if the installation has a journal (S10). */
   journal?: {
     mode: 'BestEffort' | 'Required';

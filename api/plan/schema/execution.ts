@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { MODES } from '../order/hooks.js';
 import { cel, conditionsSchema, objectReferenceSchema, time } from '../../core/schema.js';
 import { parameterSchema } from './common.js';
+import { riskListField } from './consent.js';
 import { continuationStatusFields } from './continuation.js';
 import { proposalSpecSchema, proposalStatusSchema } from './proposal.js';
 import { objectivesStatusSchema } from './objectives.js';
@@ -118,6 +119,7 @@ export const executionSpecSchema = z
     overwriteActions: actionListField(
       'Revert: actions whose prior values are restored even if they have changed since',
     ),
+    accept: riskListField('Risks that this run may take, such as DeletesData:shop/data-db-0.'),
     reason: z.string().max(1024).optional().describe('Why the execution was requested, for the record.'),
   })
   .meta(
@@ -166,6 +168,7 @@ export const executionStatusSchema = z
     summary: executionSummarySchema.optional(),
     objectives: objectivesStatusSchema.optional(),
     preflight: preflightReportSchema.optional(),
+    unaccepted: riskListField('The entries that spec.accept lacks for what was refused or left out.'),
     reason: z.string().optional().describe('Stable CamelCase reason for the result.'),
     message: z.string().optional().describe('Human-readable details.'),
     conditions: conditionsSchema.optional(),

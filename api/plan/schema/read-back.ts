@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { time } from '../../core/schema.js';
+import { riskListField } from './consent.js';
 
 export const MAX_READINGS = 200;
 
@@ -12,6 +13,7 @@ const revertStepSchema = z
     undo: z.string().describe('Conflict, Delete, Leave, NotChecked, Recreate, Restore, Rollback or Nothing.'),
     message: z.string().optional().describe('The fields, or the cause. It never has their values.'),
     canOverwrite: z.boolean().optional().describe('Conflict: overwriteActions resolves it.'),
+    unaccepted: riskListField('The entries of accept without which the revert keeps the object.'),
   })
   .describe('What a revert would do with one object or action.');
 export type RevertStep = z.infer<typeof revertStepSchema>;

@@ -4,6 +4,7 @@ import type { ActionDescriptor } from '../actions/descriptor.js';
 import { descriptorOf, filterActionTypes } from '../actions/table.js';
 import type { ACTIONS, ActionType } from '../actions/table.js';
 import { objectReferenceSchema, PRESERVE, time } from '../../core/schema.js';
+import { riskListField } from './consent.js';
 import { MAX_EARLIER_PARTS } from './continuation.js';
 import { MAX_UNCONFIRMED_STOPS, unreachableSchema } from './outage.js';
 import { paramOverrideSchema } from './steering.js';
@@ -55,6 +56,7 @@ export const actionOutputsSchema = z
     secretOutputsIn: z.string().optional().describe('Name of the Secret that has the secret outputs.'),
     priorRef: priorRefSchema.optional(),
     conflict: undoConflictSchema.optional(),
+    unaccepted: riskListField('The entries of accept for what the step has refused, kept or left out.'),
     values: z
       .looseObject({})
       .optional()

@@ -65,6 +65,7 @@ function collectBlockReferences(action: Action, path: string, isRollback: boolea
     mention(blockOf(action), where),
     ...(action.secrets === undefined ? [] : [mention(action.secrets, `${path}.secrets`)]),
     ...(action.target === undefined ? [] : [mention(action.target, `${path}.target`)]),
+    ...(action.accept === undefined ? [] : [mention(action.accept, `${path}.accept`)]),
     ...expressions.map(({ path: at, expression }): FieldReferences => ({
       path: `${path}.${at}`,
       ...resultExpressionReferences(expression),

@@ -53,6 +53,7 @@ export function buildRunIdentity(
       ? { runMode: execution.spec.runMode ?? 'Planned' }
       : { runMode: 'Drill', fence: work.fence }),
     ...(requester !== undefined && { requestedBy: requester }),
+    ...(execution.spec.accept !== undefined && { accept: execution.spec.accept }),
     ...(account !== undefined && { serviceAccountName: account }),
     ...(work.continuation !== undefined && { chain: toRunChain(work.continuation.chain) }),
     ...(work.target !== undefined && { target: work.target }),

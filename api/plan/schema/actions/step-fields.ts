@@ -5,6 +5,7 @@ import { retryPolicySchema } from './retry-policy.js';
 import { secretKeySchema } from './secret-key.js';
 import { siteSchema } from './site.js';
 import { targetSchema } from './target.js';
+import { riskListField } from '../consent.js';
 import { runModeStepFields } from '../drill.js';
 
 const hookCleanupSchema = z
@@ -98,6 +99,9 @@ export const stepFields = {
       `Makes the action a hook that runs only in its mode, before or after the regular actions: ${HOOK_TYPES.join(', ')}. Rollback hooks run around a Revert.`,
     ),
   hookCleanup: hookCleanupSchema.optional(),
+  accept: riskListField(
+    'Risks that the action and its undo may take, such as DeletesData:shop/data-db-0. The entry NoRollback states that the action needs no undo.',
+  ),
   ...runModeStepFields,
 };
 

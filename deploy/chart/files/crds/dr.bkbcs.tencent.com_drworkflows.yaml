@@ -2037,6 +2037,14 @@ spec:
                           onFailure:
                             description: Delete the created objects if the action fails (default false).
                             type: boolean
+                      accept:
+                        description: Risks that the action and its undo may take, such as DeletesData:shop/data-db-0. The entry NoRollback states that the action needs no undo.
+                        maxItems: 256
+                        type: array
+                        items:
+                          minLength: 1
+                          maxLength: 1024
+                          type: string
                       drill:
                         description: "In a fenced drill: Run, DryRun or Skip. Approval, Notify, Plan and a Wait for a duration run by default; other actions follow the plan's drill.default."
                         enum:
