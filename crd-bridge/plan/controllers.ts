@@ -88,7 +88,7 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
   const readDeps = { ...deps, workflows: services.workflows };
   const workflows = createWorkflowKind(deps);
   const plans = createPlanKind(deps, workflows);
-  const executions = createExecutionKind(deps, createExecutionStarts(deps));
+  const executions = createExecutionKind(deps, createExecutionStarts(readDeps));
   const verifier = createCallerVerifier({
     ...deps,
     caller: () => activityInfo().workflowExecution,

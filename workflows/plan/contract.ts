@@ -222,6 +222,8 @@ export interface RunInput {
   vouchers?: Record<number, StageSeals | undefined>;
   /** Absent in runs started by an earlier release. */
   steering?: SteeringRules;
+  /** The run first checks that it has consent for what it would delete. */
+  checksRisks?: true;
   /** Set for the Execute of a fenced drill. */
   drill?: DrillTimes;
   mirror: RunMirrorOptions;

@@ -12,9 +12,10 @@ import {
   SealRejected,
 } from '../attempt/task-verifier.js';
 import type { ActivityDeps } from '../deps.js';
-import { checkSnapshot } from './check-snapshot.js';
+import { checkSnapshot, checkSnapshotRisks } from './check-snapshot.js';
 import type { SnapshotCheckDeps } from './check-snapshot.js';
 import type { WorkspaceInspector } from './preflight-workspace.js';
+import type { RunIdentity } from '../../../workflows/plan/contract.js';
 
 /** Creates the activities that check a plan without running it. */
 export function createPreflightActivities(
@@ -33,18 +34,24 @@ export function createPreflightActivities(
     policies: createPolicyCache(deps.kube),
     confirmIdentity: createIdentityCheck(),
   };
+  const findSealProblem = (run: RunIdentity): Promise<string | undefined> =>
+    verifier.run(run, 0).then(
+      () => undefined,
+      (error: unknown) => {
+        if (error instanceof SealRejected) return error.message;
+        throw error instanceof SealNotYetVerified ? retryVerificationLater(error) : error;
+      },
+    );
   return {
     async preflight({ run }) {
-      try {
-        await verifier.run(run, 0);
-      } catch (error) {
-        if (error instanceof SealNotYetVerified) throw retryVerificationLater(error);
-        if (error instanceof SealRejected)
-          return { kind: 'failed', reason: 'NotSealed', message: error.message };
-        throw error;
-      }
-      return checkSnapshot(run, checkDeps, 'run');
+      const message = await findSealProblem(run);
+      return message === undefined
+        ? checkSnapshot(run, checkDeps, 'run')
+        : { kind: 'failed', reason: 'NotSealed', message };
     },
+    // The first action of a forged run reports the seal.
+    checkRisks: async ({ run }) =>
+      (await findSealProblem(run)) === undefined ? checkSnapshotRisks(run, checkDeps) : undefined,
     async checkReadiness(input) {
       await assertSealedInput(input, { sealer, purpose: 'readiness', covered: sealedReadinessInput });
       const outcome = await checkSnapshot(input.run, checkDeps, 'readiness');

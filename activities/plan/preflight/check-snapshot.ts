@@ -23,6 +23,9 @@ import { checkCoverage } from './coverage/check.js';
 import { judgeEmergency, withSurvivingProblems } from './emergency.js';
 import type { OutageForecast } from '../../../api/plan/schema/outage.js';
 import type { WorkspaceInspector } from './preflight-workspace.js';
+import type { Refusal } from '../../../api/core/refusal.js';
+import type { ConsentRefusal } from '../../../api/plan/consent.js';
+import { checkRisks } from './risks.js';
 
 export interface SnapshotCheckDeps extends PlanAccountDeps {
   snapshots: SnapshotStore;
@@ -33,6 +36,8 @@ export interface SnapshotCheckDeps extends PlanAccountDeps {
 type Purpose = 'run' | 'readiness';
 
 const HEARTBEAT_MS = 2000;
+/** A run waits for this check, so a silent cluster must not use up the time of a whole preflight. */
+const RISK_CHECK_MS = 30_000;
 const MAX_VERDICT_CHARACTERS = 1200;
 
 /**
@@ -40,29 +45,66 @@ const MAX_VERDICT_CHARACTERS = 1200;
  * @throws CancelledFailure if the activity is cancelled; KubeError if the snapshot or the policies are temporarily
  *   unreadable
  */
-export async function checkSnapshot(
+export const checkSnapshot = (
   run: RunIdentity,
   deps: SnapshotCheckDeps,
   purpose: Purpose,
-): Promise<PreflightOutcome> {
+): Promise<PreflightOutcome> =>
+  monitorCheck(PREFLIGHT_MS, (signal) => checkAsAccount(run, signal, deps, purpose)).catch((error: unknown) => {
+    if (error instanceof SnapshotError) return failed('SnapshotLost', error.message);
+    throw error;
+  });
+
+/** If the account or the snapshot is unusable, the first action fails with that cause. */
+export const checkSnapshotRisks = (
+  run: RunIdentity,
+  deps: SnapshotCheckDeps,
+): Promise<ConsentRefusal | undefined> =>
+  monitorCheck(RISK_CHECK_MS, async (signal) => {
+    const options = await openPreflight(run, signal, deps);
+    return 'reason' in options ? undefined : checkRisks(options, run.nesting !== undefined);
+  }).catch((error: unknown) => {
+    if (error instanceof SnapshotError) return undefined;
+    throw error;
+  });
+
+async function monitorCheck<T>(timeoutMs: number, check: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const monitor = startAttemptMonitor({
-    timeoutMs: PREFLIGHT_MS,
+    timeoutMs,
     details: () => undefined,
     heartbeats: steadyHeartbeats(HEARTBEAT_MS),
   });
   try {
-    const outcome = await checkAsAccount(run, monitor.signal, deps, purpose);
+    const outcome = await check(monitor.signal);
     // Only after a timeout are the unchecked actions a result. Otherwise the next attempt checks them.
     const aborted = monitor.signal.reason as AbortReason | undefined;
     if (aborted === 'cancelled') throw new CancelledFailure('the preflight was cancelled');
     if (aborted !== undefined && aborted !== 'timeout') throw new Error('the preflight was interrupted');
     return outcome;
-  } catch (error) {
-    if (error instanceof SnapshotError) return failed('SnapshotLost', error.message);
-    throw error;
   } finally {
     monitor.stop();
   }
+}
+
+async function openPreflight(
+  run: RunIdentity,
+  signal: AbortSignal,
+  deps: SnapshotCheckDeps,
+): Promise<PreflightOptions | Refusal> {
+  const account = await openPlanAccount(run, signal, deps);
+  if ('reason' in account) return account;
+  return {
+    snapshot: await deps.snapshots.read(run.snapshot),
+    namespace: run.namespace,
+    accept: run.accept,
+    ...account,
+    management: deps.kube,
+    egress: deps.egress,
+    // Credentials from an earlier check would hide that a trust has been revoked.
+    cloud: createCredentialBroker(deps)(run),
+    skipsSites: true,
+    signal,
+  };
 }
 
 async function checkAsAccount(
@@ -71,28 +113,17 @@ async function checkAsAccount(
   deps: SnapshotCheckDeps,
   purpose: Purpose,
 ): Promise<PreflightOutcome> {
-  const account = await openPlanAccount(run, signal, deps);
-  if ('reason' in account) return failed(account.reason, account.message);
-  const snapshot = await deps.snapshots.read(run.snapshot);
+  const opened = await openPreflight(run, signal, deps);
+  if ('reason' in opened) return failed(opened.reason, opened.message);
+  const { snapshot, kube } = opened;
   const assumeDown = purpose === 'run' ? snapshot.assumeDown : snapshot.plan.spec.readiness?.assumeDown;
   const outage =
     assumeDown &&
-    (await predictOutage(snapshot, assumeDown, { kube: account.kube, definitions: account.kube, signal }));
+    (await predictOutage(snapshot, assumeDown, { kube, definitions: kube, signal }));
   if (purpose === 'run' && outage?.forecast.verdict === 'Invalid')
     return failed('InvalidField', `spec.assumeDown: ${outage.forecast.message}`);
-  const options: PreflightOptions = {
-    snapshot,
-    namespace: run.namespace,
-    ...account,
-    management: deps.kube,
-    egress: deps.egress,
-    // Credentials from an earlier check would hide that a trust has been revoked.
-    cloud: createCredentialBroker(deps)(run),
-    skipsSites: true,
-    // Readiness also checks a Planned run, with every target.
-    leaveOut: purpose === 'run' ? outage?.leaveOut : undefined,
-    signal,
-  };
+  // Readiness also checks a Planned run, with every target.
+  const options = { ...opened, leaveOut: purpose === 'run' ? outage?.leaveOut : undefined };
   return purpose === 'run'
     ? withForecast(summarizePreflight(await preflight(options), snapshot), outage?.forecast)
     : checkReadiness(options, deps, outage);

@@ -55,6 +55,8 @@ export interface PreflightOptions {
   snapshot: Snapshot;
   /** The namespace of the executions. */
   namespace: string;
+  /** The risks that the execution accepts. */
+  accept?: string[] | undefined;
   /** Kubernetes client with the identity that the actions will use. */
   kube: KubeClient;
   /** The worker's own client, for the reads that a run also makes with it. Absent outside a worker. */
@@ -163,7 +165,8 @@ async function checkStep(step: PlannedStep, pass: Pass): Promise<ActionPreflight
   return isTolerated(body.action, snapshot) ? { ...result, findings: result.findings.map(tolerate) } : result;
 }
 
-const buildPreflightRun = ({ snapshot, namespace }: PreflightOptions): RunIdentity => ({
+const buildPreflightRun = ({ snapshot, namespace, accept }: PreflightOptions): RunIdentity => ({
+  ...(accept !== undefined && { accept }),
   cluster: 'preflight',
   namespace,
   name: `${snapshot.plan.name}-preflight`.slice(-63),

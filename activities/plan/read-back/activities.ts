@@ -14,6 +14,7 @@ export function createReadBackActivities(deps: ActivityDeps): ReadBackActivities
   const { kube, sealer } = deps;
   const readDeps: ReadBackDeps = {
     kube,
+    egress: deps.egress,
     controllerIdentity: deps.controllerIdentity,
     confirmIdentity: createIdentityCheck(),
     policies: createPolicyCache(kube),

@@ -21,10 +21,13 @@ import { createClusterOpener, NotReadable } from './targets.js';
 import type { ActionCluster, OpenCluster, TargetDeps } from './targets.js';
 import { forecastContents, forecastUndos } from './undo-forecast.js';
 import { isNamespace } from '../../../api/plan/undo/contents.js';
+import type { EgressPolicy } from '../../core/egress.js';
+import { probeTarget } from './probe.js';
 
 export interface ReadBackDeps extends TargetDeps {
   snapshots: SnapshotStore;
   priors: PriorStore;
+  egress: EgressPolicy;
 }
 
 /** An action with its records. One of another site has no cluster, because only that site's workers may connect. */
@@ -101,6 +104,11 @@ async function loadAction(source: WritingAction, context: Context): Promise<Load
       ...given,
       serviceAccountName: snapshot.plan.spec.serviceAccountName ?? given.serviceAccountName,
     };
+    if (source.isProbe === true) {
+      const cluster = await context.open(run, source, body);
+      await probeTarget({ run, source, body }, cluster, context);
+      return { source, site, writes: [], cluster };
+    }
     const { name, uid } = effectOwnerOf(run);
     const owner = { namespace: run.namespace, execution: { name, uid }, at };
     const found = source.priorRef && (await context.priors.find(owner, source.priorRef, { byDigest: true }));

@@ -70,6 +70,12 @@ const approvalActionSchema = z
       .enum(['Reject', 'Approve'])
       .optional()
       .describe('Outcome when the timeout expires (default Reject).'),
+    readOnly: z
+      .boolean()
+      .optional()
+      .describe(
+        'false: the approvers do work by hand, such as moving data, so an undo stops here (default true).',
+      ),
   })
   .describe('Waits for users to approve or reject. Changes nothing.');
 /** Approval action (not in bcs-drplan-controller). */

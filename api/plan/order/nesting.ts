@@ -16,6 +16,8 @@ export interface Nesting {
   plans: string[];
   /** For a drill: the parent's clean-up reverts it. */
   parentCleansUp?: true;
+  /** For a revert: the parent's undo restores something after it. */
+  isFollowed?: true | undefined;
   /** For a drill: the parameters that neither a user nor `drill.params` chose. */
   productionParams?: string[];
 }

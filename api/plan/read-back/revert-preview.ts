@@ -1,7 +1,7 @@
 /** Says what a revert would do with each object and action (S14.5). */
 import { MAX_READINGS, type RevertPreview, type RevertStep } from '../schema/read-back.js';
 import type { UndoStageInput } from '../snapshot/run.js';
-import type { DRPlanExecutionStatus } from '../types.js';
+import type { DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
 import { withoutFinally } from '../progress.js';
 import { mayCommandOutlive } from '../undo/action-effect.js';
 import { isRequestKind } from '../undo/job-work.js';
@@ -10,18 +10,19 @@ import { positionOf } from '../undo/undo.js';
 import { UNDO_FORECASTS, type Readings, type UndoForecast } from './types.js';
 import { writesObjects } from './writing-actions.js';
 import { countUnlisted } from './readings.js';
+import { formatRisk } from '../consent.js';
+import { isMissingUndo, MISSING_UNDO_RISK } from '../undo/missing-undo.js';
 
 type Step = RevertStep & { undo: UndoForecast };
 
 /** The steps that have no object to read, from the plan of a revert. */
 export function listUnreadSteps(
-  execution: string,
-  status: DRPlanExecutionStatus,
+  { metadata: { name: execution }, spec: { planRef: plan }, status = {} }: DRPlanExecution,
   undo: readonly UndoStageInput[],
 ): Step[] {
   const planned = new Map(undo.flatMap(({ steps }) => steps.map((step) => [positionOf(step.at), step])));
   return listPlacedActions(status.stageStatuses ?? []).flatMap(
-    ({ position, name, status: forward }): Step[] => {
+    ({ position, path, name, status: forward }): Step[] => {
       const [stage = 0, workflow = 0, index = 0] = position.split('/').map(Number);
       const own = { execution, at: position, action: name };
       const step = planned.get(position);
@@ -32,6 +33,10 @@ export function listUnreadSteps(
           ] ?? {};
         const isLeft = ['NoRollback', 'MayHaveRun'].includes(reason ?? '');
         return isLeft ? [{ ...own, undo: 'Leave', message }] : [];
+      }
+      if (isMissingUndo(step)) {
+        const unaccepted = [formatRisk('NoRollback', `${plan}/${path}`)];
+        return [{ ...own, undo: 'Conflict', message: `it has no undo, and ${MISSING_UNDO_RISK}`, unaccepted }];
       }
       if (step.hook === true) return [{ ...own, undo: 'Rollback', message: 'runs as a rollback hook' }];
       const doubt = mayCommandOutlive(forward, 'endedRun')

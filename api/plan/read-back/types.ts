@@ -17,6 +17,8 @@ export interface WritingAction extends Pick<ActionOutputs, 'priorRef' | 'created
   /** No undo touches it, because it is in a `finally` stage. */
   staysInEffect?: true | undefined;
   isUndone?: true | undefined;
+  /** Only ask whether its target answers. It has a reading only if the target does not. */
+  isProbe?: true | undefined;
   /** The cluster that Drover was in when the action ran, if it has moved since. */
   ranIn?: string | undefined;
   /** Its writes that other runs have ended. */

@@ -31,6 +31,7 @@ const ENDS = {
   Preempted: 'Reported',
   PreflightFailed: 'Reported',
   PreviewProblems: 'Reported',
+  Refused: 'Reported',
   RestoredCopy: 'Incomplete',
   Reverted: 'Reported',
   RunLost: 'Outdated',

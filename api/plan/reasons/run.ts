@@ -109,6 +109,10 @@ export const RUN_ENDED = {
       'The preview found actions that would fail.',
       'Fix the problems in `status.preflight`.',
     ],
+    Refused: [
+      'The check before the first write found a step that needs consent, or an entry of `accept` that matches nothing.',
+      'Remove the cause, or run the plan again with the `--accept` entries that the message lists.',
+    ],
     JournalGap: [
       'Its site was lost, and the journal may lack its last actions.',
       'Check their targets, then continue or revert it.',
@@ -152,7 +156,7 @@ export const SKIPS = {
       'The action failed, and the plan tolerates that in an emergency.',
       'Check whether its work must be done later.',
     ],
-    UndoNone: ['A Terraform action is undone only with `undo: Destroy`.'],
+    UndoNone: ['A Terraform action without `undo` stays in effect.', 'Set `undo` to `Destroy`, or to `None` if it needs no undo.'],
     WhenFalse: ['The `when` condition is false.'],
   },
 } satisfies ReasonGroup;

@@ -206,8 +206,8 @@ export const REVERTS = {
       'Check its target. To run its undo anyway, revert with `--undo-unknown`.',
     ],
     NoRollback: [
-      'The action defines no rollback, so its effect remains.',
-      'Undo it yourself, and add a `rollback` to the action.',
+      'The action has no undo, so its effect remains, and the steps before it are not undone.',
+      'Undo it by hand, and revert with the `--accept` entry that the message lists. Add a `rollback` to the action, or `accept: [NoRollback]`.',
     ],
     NoSnapshot: ['The execution has no record of what it ran.', 'Undo its changes yourself.'],
     NotExecuted: ['The action never ran, so it needs no undo.'],
@@ -252,7 +252,7 @@ export const REVERTS = {
     ],
     WorkNotUndone: [
       'A Job, or a request such as a Velero Restore, was deleted without a rollback, which does not reverse what it did. Or a command was never seen to end.',
-      'Undo its work yourself. Add a `rollback` to the action, or set `job.readOnly` if the Job changes nothing.',
+      'Undo its work yourself. Add a `rollback` to the action, or `accept: [NoRollback]` if it needs no undo.',
     ],
     Superseded: [
       'Another request has changed the placement since this action.',
@@ -260,7 +260,7 @@ export const REVERTS = {
     ],
     TargetGivenUp: [
       'The run went on without a target that is not known to be back, so its revert can stop the only live site.',
-      'Check that target. If it is still down, cancel the revert.',
+      'Revert when the target is back, or with the `--accept` entry that the message lists.',
     ],
     TargetBeingDeleted: ['The execution to revert is being deleted.', 'Undo its changes yourself.'],
     TargetNotAnExecute: [

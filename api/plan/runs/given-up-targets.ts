@@ -1,37 +1,15 @@
 /** What a revert risks if its run went on without a target (S14.7). */
 import { formatTruncatedList } from '../../core/text.js';
 import { isRollbackHook } from '../order/hooks.js';
-import { describeTarget } from '../outage.js';
-import type { ActionStatus, DRPlanExecution } from '../types.js';
+import type { DRPlanExecution } from '../types.js';
 import { isPassive, mayHaveEffect } from '../undo/action-effect.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
-import { listPassedUnanswered } from './unanswered-steps.js';
 
 export const TARGET_GIVEN_UP = 'TargetGivenUp';
 const MAX_NAMED = 5;
 
-function nameTarget({ name, unreachable, outputs }: ActionStatus): string {
-  if (unreachable !== undefined) return describeTarget(unreachable);
-  const nested = outputs?.planExecutionRef?.name;
-  return nested === undefined ? `the target of action "${name}"` : `a target of execution "${nested}"`;
-}
-
-export const warnAboutGivenUpTargets = (run: DRPlanExecution): string[] => [
-  ...warnAboutUnanswered(run),
-  ...warnAboutFailedOver(run),
-];
-
-/** A catch-up replaces the status of a tolerated step, so a target that has answered since is no longer named. */
-function warnAboutUnanswered({ metadata, spec, status }: DRPlanExecution): string[] {
-  const targets = [...new Set(listPassedUnanswered(status?.stageStatuses, spec.runMode).map(nameTarget))];
-  if (targets.length === 0) return [];
-  return [
-    `execution "${metadata.name}" went on without ${formatTruncatedList(targets, MAX_NAMED)}, which is not known to be back; a revert can then stop the only live site, so check that first`,
-  ];
-}
-
 /** The undo of a Failover waits for the old cluster, and by then the later steps have sent the traffic there. */
-function warnAboutFailedOver({ spec, status = {} }: DRPlanExecution): string[] {
+export function warnAboutGivenUpTargets({ spec, status = {} }: DRPlanExecution): string[] {
   const actions = listPlacedActions(status.stageStatuses ?? []);
   const isGuarded = actions.some((one) => one.type === 'Wait' && isRollbackHook(one.status));
   if (spec.runMode === 'Drill' || isGuarded) return [];

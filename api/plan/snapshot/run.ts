@@ -204,6 +204,10 @@ export interface ActionInput {
   skip?: { reason: string; message: string };
   /** The action changes nothing (an HTTP read, a wait, a notification), so there is nothing to undo. */
   harmless?: true;
+  /** It may change something that no undo reverses, so an undo stops there. Absent in the runs of earlier releases. */
+  lacksUndo?: true;
+  /** It has no undo, and the plan states that it needs none. */
+  needsNoUndo?: true;
   /** A Job without a rollback that may change something. Its undo deletes it and leaves its work. */
   leavesWork?: true;
   /** How long the automatic undo waits for a workload that it scales. Absent if the plan waits for none. */
@@ -273,6 +277,8 @@ export interface UndoStep {
   shared?: Record<string, number>;
   /** A rollback hook: the action is run, not undone. */
   hook?: true;
+  /** Later steps restore something, so this one fails if it cannot undo its action. Set only where that can happen. */
+  isFollowed?: true;
   /** For a hook: the recorded phases that its `when` reads, in the same form as in a task. */
   phases?: Record<string, string>;
   packedPhases?: string;

@@ -1,10 +1,11 @@
 /** Compiles what the automatic undo of an action needs to know about its plan. */
-import { rollbackOf, timeoutOf } from '../actions/action-defaults.js';
+import { changesNothing, rollbackOf, timeoutOf } from '../actions/action-defaults.js';
 import { drillSpecOf } from '../drill/fenced.js';
 import type { ActionInput } from '../snapshot/run.js';
 import type { Snapshot } from '../snapshot/snapshot-types.js';
 import type { Action } from '../types.js';
 import { findRequestWithoutRollback, leavesJobWork } from './job-work.js';
+import { lacksUndo, needsNoUndo } from './missing-undo.js';
 
 const WORKLOAD_KINDS = new Set(['Pod', 'Deployment', 'StatefulSet', 'ReplicaSet']);
 /** A manifest that names such a kind, or leaves its kind to a placeholder. */
@@ -13,13 +14,17 @@ const MAY_HAVE_CONTENTS = /\b(Namespace|CustomResourceDefinition)\b|^\s*(kind:.*
 export function compileUndoSettings(
   action: Action,
   snapshot: Snapshot,
-): Pick<ActionInput, 'leavesWork' | 'workloadWaitMs' | 'readsContents'> {
+): Pick<ActionInput, 'lacksUndo' | 'needsNoUndo' | 'leavesWork' | 'workloadWaitMs' | 'readsContents'> {
   const isRequest = leavesJobWork(action) || findRequestWithoutRollback(action) !== undefined;
-  const leavesWork = isRequest && drillSpecOf(snapshot) === undefined;
+  // What a fenced drill cannot undo is inside its fence, and must not keep it from cleaning up.
+  const isReal = drillSpecOf(snapshot) === undefined;
+  const leavesWork = isRequest && isReal;
   const workloadWaitMs = mayScale(action) ? findWorkloadWaitMs(snapshot) : undefined;
   const readsContents =
     rollbackOf(action) === undefined && MAY_HAVE_CONTENTS.test(action.resource?.manifest ?? '');
   return {
+    ...(isReal && lacksUndo(action, changesNothing(action)) && { lacksUndo: true }),
+    ...(needsNoUndo(action) && { needsNoUndo: true }),
     ...(leavesWork && { leavesWork }),
     ...(workloadWaitMs !== undefined && { workloadWaitMs }),
     ...(readsContents && { readsContents }),

@@ -5,7 +5,8 @@ import type { ActionInput, StageInput, UndoStageInput, UndoStep, WorkflowInput }
 import { buildUndoViews, buildForwardViews } from '../snapshot/views.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../types.js';
 import { classifyEffect, isUnobserved } from './action-effect.js';
-import { WORK_NOT_UNDONE } from './job-work.js';
+import { ROLLBACK_ADVICE, WORK_NOT_UNDONE } from './job-work.js';
+import { listFollowedSteps, mayHaveDoneWork } from './missing-undo.js';
 import { buildUndoRecord, type Repeat } from './trace.js';
 import { withPassedValues } from '../snapshot/passed-values.js';
 import { LEFT_IN_OTHER_CLUSTER, leftInOtherClusters } from './other-cluster.js';
@@ -33,6 +34,10 @@ export interface UndoRequest {
   undoneElsewhere?: readonly string[] | undefined;
   /** Positions whose undo the user has asked to leave out. */
   skip?: readonly string[] | undefined;
+  /** Positions that have no undo, which the user has accepted. */
+  accepted?: readonly string[] | undefined;
+  /** Whether the undo of a parent run goes on after this one. */
+  isFollowed?: boolean | undefined;
   /** The earlier attempts that undo the same actions, by position. */
   leftTo?: ReadonlyMap<string, string> | undefined;
   /** The newer runs that have left their undo to this one, by position. */
@@ -56,6 +61,9 @@ interface Exempt {
   undone: ReadonlySet<string>;
   undoneElsewhere: ReadonlySet<string>;
   skip: ReadonlySet<string>;
+  accepted: ReadonlySet<string>;
+  /** The positions without an undo that the undo goes past, because it restores nothing after them. */
+  last: ReadonlySet<string>;
   leftTo: UndoRequest['leftTo'];
   repeats: UndoRequest['repeats'];
 }
@@ -65,6 +73,26 @@ interface Exempt {
  * whose effect is unknown are included (S5.46). Stages with nothing to undo are omitted.
  */
 export function planUndo(request: UndoRequest): UndoStageInput[] {
+  // In this first plan, each missing undo is a step, which shows its place among the others.
+  const whole = planStages(request, new Set());
+  const positionsOf = (steps: readonly UndoStep[]): string[] => steps.map(({ at }) => positionOf(at));
+  const followed = new Set(positionsOf(listFollowedSteps(whole, request.isFollowed === true)));
+  const missing = positionsOf(whole.flatMap(({ steps }) => steps.filter(({ input }) => input.lacksUndo)));
+  const last = new Set(missing.filter((position) => !followed.has(position)));
+  const undo = last.size === 0 ? whole : planStages(request, last);
+  for (const step of undo.flatMap(({ steps }) => steps))
+    if (followed.has(positionOf(step.at)) && mayLeaveEffect(step)) step.isFollowed = true;
+  return undo;
+}
+
+/** The undo of a nested plan or a workspace run finds out only then whether it can be done. */
+const mayLeaveEffect = ({ input, hook }: UndoStep): boolean =>
+  hook !== true &&
+  input.rollback === undefined &&
+  input.needsNoUndo !== true &&
+  (input.lacksUndo === true || input.type === 'Plan' || input.type === 'Terraform');
+
+function planStages(request: UndoRequest, last: ReadonlySet<string>): UndoStageInput[] {
   const sequence = topologicalOrder(request.stages);
   return request.statuses
     .map((status, index) => ({ index, status, stage: request.stages[index] }))
@@ -76,6 +104,8 @@ export function planUndo(request: UndoRequest): UndoStageInput[] {
         undone: new Set(request.undone),
         undoneElsewhere: new Set(request.undoneElsewhere),
         skip: new Set(request.skip),
+        accepted: new Set(request.accepted),
+        last,
         leftTo: request.leftTo,
         repeats: request.repeats,
         unfinishedHooks: new Set(request.unfinishedHooks),
@@ -158,6 +188,7 @@ function planWorkflow(
   }: { input: WorkflowInput | undefined; done: WorkflowExecutionStatus; exempt: Exempt },
 ): WorkflowUndo {
   const steps: WorkflowUndo['steps'] = [];
+  const skips = new Set<Skip | undefined>();
   const sequence = done.some(isUnobserved) ? topologicalOrder(input?.actions ?? []) : [];
   const actionStatuses = done.map((forward, a): ActionStatus => {
     const { name, type } = forward;
@@ -169,16 +200,8 @@ function planWorkflow(
     const initial = { name, ...(type !== undefined && { type }) };
     const action = input?.actions[a];
     const at = { ...place, action: a };
-    const skip =
-      (exempt.undoneElsewhere.has(positionOf(at)) ? RAN_IN_OTHER_POD : undefined) ??
-      skipReason(action, forward, {
-        isUndone: exempt.undone.has(positionOf(at)),
-        undoUnknown: exempt.undoUnknown,
-        isLost: exempt.isLost,
-      }) ??
-      (exempt.skip.has(positionOf(at))
-        ? SKIPPED_BY_USER
-        : leaveToAttempt(action, exempt.leftTo?.get(positionOf(at))));
+    const skip = findSkip(action, forward, positionOf(at), exempt);
+    skips.add(skip);
     if (skip !== undefined || action === undefined) return { ...initial, phase: 'Skipped', ...skip };
     const { outputs } = buildUndoViews(action, done, a);
     const repeats = action.rollback === undefined ? exempt.repeats?.get(positionOf(at)) : undefined;
@@ -187,7 +210,8 @@ function planWorkflow(
     steps.push({ ...(order !== undefined && { order }), step });
     return { ...initial, phase: 'Pending' };
   });
-  const isResumed = !actionStatuses.some(needsUndo);
+  // A rollback hook may be the reason why an action needs no undo of its own.
+  const isResumed = !actionStatuses.some(needsUndo) && !skips.has(ACCEPTED) && !skips.has(NEEDS_NO_UNDO);
   const hooks: UndoStep[] = [];
   for (const hook of hookSteps(place, input?.actions ?? [], done)) {
     const {
@@ -245,31 +269,66 @@ const SKIPPED_BY_USER = {
   message: 'not undone: spec.skipActions lists this action',
 };
 
-/** Returns the reason why an action is not undone, or undefined if it is. */
+type Skip = { reason: string; message: string };
+
+const ACCEPTED = { reason: 'SkippedByUser', message: 'not undone: spec.accept lists that it has no undo' };
+const NEEDS_NO_UNDO = { reason: 'NothingToUndo', message: 'the plan states that the action needs no undo' };
+const CHANGED_NOTHING = { reason: 'NothingToUndo', message: 'the action changed nothing' };
+
+/** Returns the reason why an action is not undone, or undefined if it is a step of the undo. */
+function findSkip(
+  action: ActionInput | undefined,
+  forward: ActionStatus,
+  position: string,
+  exempt: Exempt,
+): Skip | undefined {
+  if (exempt.undoneElsewhere.has(position)) return RAN_IN_OTHER_POD;
+  const own = skipReason(action, forward, { ...exempt, isUndone: exempt.undone.has(position) });
+  const lacksUndo = action?.lacksUndo === true;
+  // Whether it ran or only may have run, its effect would stay.
+  const isMissing = lacksUndo && [undefined, 'NoRollback', 'MayHaveRun'].includes(own?.reason);
+  if (own !== undefined && !isMissing) return own;
+  if (exempt.skip.has(position)) return SKIPPED_BY_USER;
+  if (!isMissing) return leaveToAttempt(action, exempt.leftTo?.get(position));
+  if (exempt.accepted.has(position)) return ACCEPTED;
+  return exempt.last.has(position) ? own : undefined;
+}
+
+/** Returns why an action needs no undo or cannot have one, whatever the user has chosen. */
 function skipReason(
   action: ActionInput | undefined,
   forward: ActionStatus,
   { isUndone, undoUnknown, isLost }: { isUndone: boolean; undoUnknown: boolean; isLost: boolean },
-): { reason: string; message: string } | undefined {
+): Skip | undefined {
   const hasRollback = action?.rollback !== undefined;
-  if (action?.harmless === true && !hasRollback) {
-    return { reason: 'NothingToUndo', message: 'the action changed nothing' };
-  }
+  const changedNothing =
+    action?.lacksUndo === true
+      ? !mayHaveDoneWork({ ...forward, type: action.type })
+      : action?.harmless === true && !hasRollback;
+  if (changedNothing) return CHANGED_NOTHING;
   const left = forward.leftIn && leftInOtherClusters(forward.leftIn);
   if (isUndone) return left ?? (action?.leavesWork === true ? JOB_ALREADY_DELETED : ALREADY_UNDONE);
   if (isLost && action !== undefined && lacksClusters(action, forward)) return CLUSTERS_UNKNOWN;
-  if (action !== undefined && isUnobserved(forward)) return skipUnobserved(action, forward, undoUnknown);
+  const noInverse = hasRollback ? undefined : describeNoInverse(action);
+  if (action !== undefined && isUnobserved(forward))
+    return noInverse !== undefined && action.needsNoUndo === true
+      ? NEEDS_NO_UNDO
+      : skipUnobserved(action, forward, undoUnknown);
   if (
     forward.phase === 'Pending' ||
     classifyEffect({ phase: forward.phase, effect: forward.effect }) === 'None'
   )
     return left ?? (forward.phase === 'Failed' ? NO_EFFECT : NOT_EXECUTED);
+  if (noInverse === undefined) return undefined;
+  if (action?.needsNoUndo === true) return NEEDS_NO_UNDO;
+  return { reason: 'NoRollback', message: `${noInverse} cannot be undone; ${ROLLBACK_ADVICE}` };
+}
+
+/** Names an action for which an undo has nothing to run. */
+function describeNoInverse(action: ActionInput | undefined): string | undefined {
+  if (action?.type === 'Approval') return 'the work behind an Approval';
   const noInverse = action && traitsOf(action.type).noInverse;
-  if (noInverse === undefined || hasRollback) return undefined;
-  return {
-    reason: 'NoRollback',
-    message: `${noInverse} without a rollback cannot be undone; add a rollback to the action`,
-  };
+  return noInverse && `${noInverse} without a rollback`;
 }
 
 const ALREADY_UNDONE = { reason: 'AlreadyUndone', message: 'an earlier revert has undone this action' };

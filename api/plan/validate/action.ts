@@ -1,5 +1,6 @@
 import {
   blockOf,
+  changesNothing,
   CLUSTER_EXECUTION_MODES,
   MAX_RETRY_INTERVAL_MS,
   MAX_TIMEOUT_MS,
@@ -27,19 +28,15 @@ import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import { rollbackSchema } from '../schema/actions/action.js';
 import type { Action, ActionType, RetryPolicy } from '../types.js';
-import {
-  findRequestWithoutRollback,
-  JOB_WORK_ADVICE,
-  leavesJobWork,
-  REQUEST_WORK_ADVICE,
-  WORK_NOT_UNDONE,
-} from '../undo/job-work.js';
+import { ROLLBACK_ADVICE } from '../undo/job-work.js';
 import { checkWhen } from '../when/when.js';
 import { error, readField, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkName } from './names.js';
 import { isTemplated } from './sample.js';
 import { checkResultExpressions } from './declared-outputs.js';
 import { checkTargetAuth } from './cloud-auth.js';
+import { lacksUndo } from '../undo/missing-undo.js';
+import { checkAccept } from './consent.js';
 
 const MAX_MULTIPLIER = 100;
 
@@ -103,6 +100,7 @@ export function checkCondition(when: string, path: string): Problem[] {
 function checkStep(action: Action, path: string): Problem[] {
   const { type } = action;
   const common = [
+    ...checkAccept(action.accept, `${path}.accept`, 'action'),
     ...checkPerCluster(action, path),
     ...checkTarget(action, `${path}.target`),
     ...checkTargetAuth(action.target?.auth, `${path}.target.auth`),
@@ -321,10 +319,9 @@ function checkMissingRollback(action: Action, path: string): Problem[] {
   if (!isActionType(type)) return [];
   const descriptor = descriptorOf(type);
   const operation = operationOf(action);
-  const request = isRollbackHook(action) ? undefined : findRequestWithoutRollback(action);
-  if (request !== undefined) {
-    const message = `a revert deletes the ${request}, but does not undo its work; ${REQUEST_WORK_ADVICE}`;
-    return [{ ...warning(path, WORK_NOT_UNDONE, message), isAdvice: true }];
+  if (type !== 'Approval' && !isRollbackHook(action) && lacksUndo(action, changesNothing(action))) {
+    const message = `has no undo, so a revert or a rollback stops here instead of undoing earlier steps; ${ROLLBACK_ADVICE}`;
+    return [{ ...warning(path, 'NoRollback', message), ...(traitsOf(type).noInverse === undefined && { isAdvice: true }) }];
   }
   if (operation !== undefined) {
     if (!needsRollbackForPatch(action)) return [];
@@ -347,17 +344,6 @@ function checkMissingRollback(action: Action, path: string): Problem[] {
         ),
       ];
     }
-    return [];
   }
-  if (leavesJobWork(action) && !isRollbackHook(action)) {
-    const message = `a revert deletes the Job, but does not undo its work; ${JOB_WORK_ADVICE}`;
-    return [{ ...warning(path, WORK_NOT_UNDONE, message), isAdvice: true }];
-  }
-  const { noInverse } = traitsOf(type);
-  const block = blockOf(action);
-  if (noInverse === undefined || block === undefined || descriptor.changesNothing?.(block) === true)
-    return [];
-  return [
-    warning(path, 'NoRollback', `cannot be undone by a revert: ${noInverse} has no inverse; add a rollback`),
-  ];
+  return [];
 }

@@ -8,6 +8,7 @@ import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkName, checkReferable } from './names.js';
 import { checkProposalSpec } from './proposal.js';
 import { validateSpecLeniently } from './lenient-spec.js';
+import { checkAccept } from './consent.js';
 
 /**
  * The maximum start deadline of a new execution: seven days. With a longer one, an execution stored in Git could start
@@ -52,6 +53,7 @@ function checkExecutionSpec(spec: DRPlanExecutionSpec): Problem[] {
     ...checkOverrideReason(spec),
     ...checkContinuation(spec),
     ...checkProposalSpec(spec.approval),
+    ...checkAccept(spec.accept, 'spec.accept', spec.operationType),
     ...(spec.operationType === 'Revert' ? checkRevert(spec) : checkExecute(spec)),
   ];
 }

@@ -8,7 +8,6 @@ import { toFacts } from '../../core/view/model.js';
 import { joinParts } from '../../core/view/parts.js';
 import { blockOf, changesNothing, operationOf, rollbackOf } from '../actions/action-defaults.js';
 import { findDescriptor } from '../actions/table.js';
-import { traitsOf } from '../actions/traits.js';
 import { describePrincipal, listTokenUses } from '../cloud/token-uses.js';
 import { RenderError } from '../template/render.js';
 import { renderDocuments } from '../template/render-yaml.js';
@@ -17,6 +16,7 @@ import type { Action, ActionType } from '../types.js';
 import { isPassive } from '../undo/action-effect.js';
 import { namingScope } from '../validate/sample.js';
 import { hideSecretArguments, hideSecretText } from './secret-text.js';
+import { lacksUndo, needsNoUndo } from '../undo/missing-undo.js';
 
 const MAX_NAMED_OBJECTS = 5;
 
@@ -123,7 +123,6 @@ export function describeActionTarget(action: Action): string {
 }
 
 const AUTOMATIC_UNDO: Partial<Record<ActionType, string>> = {
-  Job: 'Deletes the Job, but not what it did',
   Plan: 'Reverts the nested run',
   Failover: 'Moves the applications back',
   Relocate: 'Moves the applications back',
@@ -135,12 +134,11 @@ export function describeUndo(action: Action): string {
     const isElsewhere = rollback.target?.kubeconfigSecretRef.name !== action.target?.kubeconfigSecretRef.name;
     return joinParts('; target: ', describeAction(rollback), isElsewhere && describeActionTarget(rollback));
   }
-  if (isPassive(action) || changesNothing(action)) return 'Not needed';
-  if (action.job?.readOnly === true) return 'Deletes the Job';
+  if (lacksUndo(action, changesNothing(action))) return 'None: a revert stops here';
+  if (action.job !== undefined) return 'Deletes the Job';
+  if (isPassive(action) || changesNothing(action) || (needsNoUndo(action) && action.resource === undefined)) return 'Not needed';
   if (action.terraform?.undo === 'Destroy')
     return `Destroys ${action.terraform.targets?.join(', ') || "everything in the workspace's state"}`;
-  if (traitsOf(action.type).noInverse !== undefined || action.type === 'Terraform')
-    return 'None: a revert leaves its effect in place';
   const operation = operationOf(action);
   if (operation === undefined) return AUTOMATIC_UNDO[action.type as ActionType] ?? 'Automatic';
   if (operation === 'Create') return 'Deletes what it created';

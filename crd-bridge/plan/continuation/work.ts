@@ -19,10 +19,12 @@ export function compileContinuation(request: ContinuationRequest): RunWork & { w
   const fresh = compileWork(request.snapshot, undefined);
   const outline = outlineContinuation(request, fresh.input.stages);
   const stages = carryStages(request, fresh.input.stages, outline);
+  // That check would also refuse steps that are done or skipped.
+  const { checksRisks: _, ...input } = fresh.input;
   return {
     ...fresh,
     // The failure of a catch-up is no reason to undo a recovery that is in service.
-    input: { ...fresh.input, stages, ...(catchesUp(request) && { onFailure: 'Stop' as const }) },
+    input: { ...input, stages, ...(catchesUp(request) && { onFailure: 'Stop' as const }) },
     statuses: stages.map(pendingStage),
     // An older worker would run every action again.
     revision: fresh.revision === 4 ? 4 : 3,

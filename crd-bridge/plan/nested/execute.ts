@@ -13,6 +13,7 @@ import { identifyNestedRun } from './identity.js';
 import { isNestedExecutionOf, executionNameTaken, buildNesting, readStopOptions } from './objects.js';
 import type { NestedObjects, StopOptions } from './objects.js';
 import { nestedExecuteOutcome, nestedFailedState, nestedWaitingState } from './outcome.js';
+import { isUndoRisk } from '../../../api/plan/consent.js';
 
 /**
  * Advances the Execute of a nested plan by one step: creates its execution, reports that it is still running, or
@@ -92,10 +93,11 @@ async function prepareFirstRun(
 
 const continueAs = (
   earlier: DRPlanExecution,
-  { runMode }: DRPlanExecutionSpec,
+  { runMode, accept }: DRPlanExecutionSpec,
   mayWriteHere: boolean,
 ): DRPlanExecutionSpec => ({
   ...buildContinuationSpec(earlier),
+  accept,
   ...(mayWriteHere && { inThisCluster: true }),
   ...(runMode === 'Emergency' && { runMode }),
 });
@@ -141,7 +143,10 @@ function buildExecutionSpec(
   task: NestedTask['task'],
 ): DRPlanExecutionSpec {
   const { name = '', params = [], runMode } = action.plan ?? {};
+  const planned = (action.accept ?? []).map((entry) => renderString(entry, scope));
+  const accept = [...(task.run.accept ?? []), ...planned].filter((entry) => !isUndoRisk(entry));
   return {
+    ...(accept.length > 0 && { accept }),
     planRef: renderString(name, scope),
     operationType: 'Execute',
     ...(params.length > 0 && {

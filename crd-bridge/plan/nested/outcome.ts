@@ -75,7 +75,7 @@ export function nestedExecuteOutcome(execution: DRPlanExecution, skippedCheck?: 
     ...(status?.drillCoverage && { coverage: status.drillCoverage }),
     ...(status?.phase === 'Succeeded' && !hasDoneWork(status.stageStatuses ?? []) && { ranNothing: true }),
   };
-  const outputs = { planExecutionRef };
+  const outputs = { planExecutionRef, ...(status?.unaccepted && { unaccepted: status.unaccepted }) };
   if (status?.phase === 'Succeeded') {
     return { phase: 'Succeeded', message: `${formatNestedExecution(execution)} succeeded`, outputs };
   }

@@ -19,6 +19,7 @@ import {
 } from './run-outcome.js';
 import type { NestedRunObjects } from './run-objects.js';
 import { IN_OTHER_CLUSTER } from '../../../api/plan/undo/other-cluster.js';
+import { needsNoUndo } from '../../../api/plan/undo/missing-undo.js';
 
 /**
  * Advances the undo of a Terraform action by one step (T14.3). A single destroy run removes what all of the action's
@@ -28,7 +29,7 @@ import { IN_OTHER_CLUSTER } from '../../../api/plan/undo/other-cluster.js';
 export async function pollTerraformActionUndo(
   objects: NestedRunObjects,
   request: NestedTask,
-  { terraform }: Action,
+  action: Action,
 ): Promise<NestedState> {
   const { task, stop = false } = request;
   const { run } = task;
@@ -64,8 +65,9 @@ export async function pollTerraformActionUndo(
       ? skipped('NothingToUndo', 'the workspace run made no changes')
       : skipped('RunGone', `run "${forwardRuns.gone}" no longer exists, so its changes are not undone`);
   }
-  if (terraform?.undo !== 'Destroy') {
-    const message = `${formatTerraformRun(newest)} is not undone because the action's terraform.undo is None; to destroy its resources, run the workspace with isDestroy`;
+  if (needsNoUndo(action)) return skipped('NothingToUndo', 'the plan states that the action needs no undo');
+  if (action.terraform?.undo !== 'Destroy') {
+    const message = `${formatTerraformRun(newest)} is not undone because the action has no terraform.undo; to destroy its resources, run the workspace with isDestroy`;
     return skipped('UndoNone', message);
   }
   if (stop) return terraformFailedState({ reason: 'Cancelled', message: 'not undone' }, 'Unknown');

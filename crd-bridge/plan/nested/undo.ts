@@ -125,7 +125,8 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
     }
     if (own.taken)
       return { kind: 'state', state: nestedFailedState(executionNameTaken(own.name), 'Unknown') };
-    const created = await objects.create(task, { ...own, spec: buildRevertSpec(nested, request) });
+    const nesting = { isFollowed: task.isFollowed };
+    const created = await objects.create(task, { ...own, nesting, spec: buildRevertSpec(nested, request) });
     return {
       kind: 'state',
       state: 'reason' in created ? nestedFailedState(created, 'Unknown') : nestedWaitingState(created),
@@ -228,6 +229,7 @@ function buildRevertSpec(nested: DRPlanExecution, { task }: NestedTask): DRPlanE
         ? nested.spec.runMode
         : (task.run.runMode as DRPlanExecutionSpec['runMode']),
     undoUnknown: task.run.target?.undoUnknown,
+    accept: task.run.accept,
     ...(skipsAll(task.run.target?.skip) && {
       skipActions: [SKIP_ALL],
       reason: `part of execution "${task.run.name}", which leaves all changes in place`,

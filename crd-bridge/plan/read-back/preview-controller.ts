@@ -17,6 +17,7 @@ import type { CachedExecution, DrDeps } from '../types.js';
 import { readBack, type ReadBackDeps } from './request.js';
 import { listWithNested } from './subjects.js';
 import { mapRecordedContents } from '../effects/contents.js';
+import { nestingOf } from '../../../api/plan/runs/links.js';
 
 type Deps = ReadBackDeps & Pick<DrDeps, 'writer'>;
 
@@ -45,6 +46,20 @@ export function createRevertPreviewController({ gate }: Pick<Services, 'gate'>, 
 }
 
 async function answerCheck(deps: Deps, execution: DRPlanExecution, request: string): Promise<void> {
+  const preview = await previewRevert(deps, execution, request);
+  const revertPreview = { request, checkedAt: new Date(deps.kube.now()).toISOString(), ...preview };
+  await deps.writer.status(
+    deps.caches.executions,
+    refOf(execution),
+    ({ status }) => status && { ...status, revertPreview },
+  );
+}
+
+export async function previewRevert(
+  deps: ReadBackDeps,
+  execution: DRPlanExecution,
+  request: string,
+): Promise<ReturnType<typeof buildRevertPreview>> {
   const subjects = await Promise.all(
     (await listWithNested(deps, execution)).map(async (subject) => ({
       ...subject,
@@ -61,20 +76,11 @@ async function answerCheck(deps: Deps, execution: DRPlanExecution, request: stri
     }),
     ...subjects.map((subject) => planUnreadSteps(deps, subject.execution)),
   ]);
-  const revertPreview = {
-    request,
-    checkedAt: new Date(deps.kube.now()).toISOString(),
-    ...buildRevertPreview(execution.metadata.name, readings, unread.flat()),
-  };
-  await deps.writer.status(
-    deps.caches.executions,
-    refOf(execution),
-    ({ status }) => status && { ...status, revertPreview },
-  );
+  return buildRevertPreview(execution.metadata.name, readings, unread.flat());
 }
 
 async function planUnreadSteps(
-  deps: Deps,
+  deps: ReadBackDeps,
   execution: DRPlanExecution,
 ): Promise<ReturnType<typeof listUnreadSteps>> {
   const {
@@ -90,8 +96,7 @@ async function planUnreadSteps(
     const statuses = locateEffects(execution, snapshot, deps.cluster);
     const { stages } = compiled;
     return listUnreadSteps(
-      name,
-      status,
+      execution,
       planUndo({
         stages,
         statuses,
@@ -99,6 +104,7 @@ async function planUnreadSteps(
         undoneElsewhere,
         unfinishedHooks,
         isLost: hasUnknownEnd(reason),
+        isFollowed: nestingOf(execution) !== undefined,
       }),
     );
   } catch (error) {

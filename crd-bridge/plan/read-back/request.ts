@@ -64,11 +64,23 @@ export async function readBack(deps: ReadBackDeps, request: ReadBackRequest): Pr
   );
   const own = actions.filter(({ isEarlierAttempt }) => isEarlierAttempt !== true);
   if (own.length === 0) return toReadings(unread);
-  const read = await runWorkflow(deps, request, actions).catch((error: unknown) => {
-    deps.log.warn({ err: error, execution: own[0]?.execution }, 'a read-back has no result');
-    return toReadings(own.map((action) => notChecked(action, 'no worker has finished the check in time')));
-  });
+  const read = await runWorkflow(deps, request, actions).catch((error: unknown) => withoutResult(deps, own, error));
   return joinReadings([read, toReadings(unread)]);
+}
+
+/** Has a reading for each action whose target is not known to answer. */
+export const probeTargets = (
+  deps: ReadBackDeps,
+  request: Omit<ReadBackRequest, 'expects'>,
+  probes: WritingAction[],
+): Promise<Readings> =>
+  runWorkflow(deps, { ...request, expects: 'written' }, probes).catch((error: unknown) =>
+    withoutResult(deps, probes, error),
+  );
+
+function withoutResult({ log }: ReadBackDeps, actions: readonly WritingAction[], error: unknown): Readings {
+  log.warn({ err: error, execution: actions[0]?.execution }, 'a read-back has no result');
+  return toReadings(actions.map((action) => notChecked(action, 'no worker has finished the check in time')));
 }
 
 function listActions(

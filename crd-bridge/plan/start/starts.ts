@@ -52,6 +52,8 @@ import { readNestedRuns } from '../continuation/nested-runs.js';
 import { findActionsOfAttempts, findRunBeneath } from '../effects/left-to-attempts.js';
 import { groupRepeats, listActionsLeftTo, withPodsOf } from '../effects/left-by-newer-runs.js';
 import { checkOppositeRuns, listOppositeRuns } from '../reversal/opposite-runs.js';
+import type { ReadBackDeps } from '../read-back/request.js';
+import { checkStartRisks, isUndoFollowed } from './risks.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
@@ -81,14 +83,14 @@ interface ResolvedCandidate extends Candidate, WorkSource {
 }
 
 interface StartContext {
-  deps: DrDeps;
+  deps: DrDeps & ReadBackDeps;
   plans: PlanLock;
   planWait: PlanWait;
   preemptions: PreemptionStopper;
 }
 
 /** Prepares starts in this order: checks, plan, validation, metadata, lock, snapshot (S5.2). */
-export function createExecutionStarts(deps: DrDeps): ExecutionStarts {
+export function createExecutionStarts(deps: DrDeps & ReadBackDeps): ExecutionStarts {
   const context: StartContext = {
     deps,
     plans: createPlanLock(deps),
@@ -160,6 +162,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
     (await awaitApproval(deps, execution, found)) ?? (await awaitHolderStart(deps, execution, plan));
   if (held !== undefined) return held;
   if (!isHolder) throwIfRejected(checkOppositeRuns(deps.caches, execution, plan));
+  if (!isHolder) throwIfRejected(await checkStartRisks(deps, execution, source));
   const snapshot = await resolveParameterValues(
     found,
     buildAccountContext(deps.kube, found, { account, executionName: identity.name }),
@@ -230,6 +233,7 @@ async function lockAndPrepare(
     predecessor === undefined
       ? compileWork(snapshot, target && withPodsOf(left, target), execution.spec, {
           repeats: groupRepeats(left),
+          isFollowed: target && isUndoFollowed(execution, target),
           // Without a journal, a restored cluster replaces the old one.
           cluster: deps.journal && deps.cluster,
           leftTo: target && (await findActionsOfAttempts(deps, execution, target, snapshot)),

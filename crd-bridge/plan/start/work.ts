@@ -25,6 +25,8 @@ import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';
 import { compileRunControls } from './run-controls.js';
 import { withoutOverridesOf } from '../../../api/plan/steering/params.js';
 import { locateEffects } from '../status/locate-effects.js';
+import { formatRisk } from '../../../api/plan/consent.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 
 /** The stages to execute or undo, and their initial statuses. */
 export interface RunWork {
@@ -39,6 +41,7 @@ export interface RunWork {
     | 'maxConcurrentStages'
     | 'steering'
     | 'drill'
+    | 'checksRisks'
   >;
   statuses: StageStatus[];
   actions: number;
@@ -65,13 +68,14 @@ export function compileWork(
   target: DRPlanExecution | undefined,
   request: Pick<
     DRPlanExecution['spec'],
-    'skipActions' | 'overwriteActions' | 'undoUnknown' | 'params' | 'force'
+    'skipActions' | 'overwriteActions' | 'undoUnknown' | 'params' | 'force' | 'accept'
   > = {},
   {
     cluster,
     leftTo,
     repeats,
-  }: { cluster?: string | undefined } & Pick<UndoRequest, 'leftTo' | 'repeats'> = {},
+    isFollowed,
+  }: { cluster?: string | undefined } & Pick<UndoRequest, 'leftTo' | 'repeats' | 'isFollowed'> = {},
 ): RunWork {
   const compiled = compileRun({ snapshot });
   if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));
@@ -84,7 +88,7 @@ export function compileWork(
     const statuses = stages.map(pendingStage);
     const { changeableParams } = snapshot.plan.spec.steering ?? {};
     return {
-      input: { ...plan, ...controls, stages, undo: [] },
+      input: { ...plan, ...controls, stages, undo: [], ...(mustCheckRisks(snapshot, request) && { checksRisks: true }) },
       statuses,
       actions,
       revision,
@@ -107,6 +111,10 @@ export function compileWork(
     unfinishedHooks,
     undoUnknown,
     skip: expandSkips(choices.skip, stages),
+    accepted: listPlacedActions(stageStatuses)
+      .filter(({ path }) => request.accept?.includes(formatRisk('NoRollback', `${target.spec.planRef}/${path}`)))
+      .map(({ position }) => position),
+    isFollowed,
     leftTo,
     repeats,
     hasFixedOrder: continues !== undefined || reason === 'JournalGap',
@@ -161,6 +169,17 @@ export function compileWork(
     },
   };
 }
+
+/** An Emergency run does not wait for a check. It leaves out a step that lacks consent, and owes it. */
+const mustCheckRisks = (
+  { runMode, mode, workflows }: Snapshot,
+  { accept = [] }: Pick<DRPlanExecution['spec'], 'accept'>,
+): boolean =>
+  runMode === 'Planned' &&
+  (accept.length > 0 ||
+    Object.values(workflows).some(({ spec }) =>
+      spec.actions.some(({ resource }) => resource && (mode === 'Delete' || resource.operation === 'Delete')),
+    ));
 
 /** Shrinks the input of a revert if it exceeds Temporal's payload limit. */
 function fitRevertInput(input: RunWork['input']): Pick<RunWork, 'input' | 'bytes'> {

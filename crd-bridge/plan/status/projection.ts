@@ -29,6 +29,8 @@ import { withUnreachable } from './unreachable.js';
 import { markUnobserved } from './unobserved.js';
 import { EFFECTS_HOLD } from '../../../api/plan/read-back/names.js';
 import { DRILL_INCOMPLETE } from '../../../api/plan/drill/incomplete.js';
+import { MAX_ACCEPT_ENTRIES, type ConsentRefusal } from '../../../api/plan/consent.js';
+import { listActionStatuses } from '../../../api/plan/status-actions.js';
 
 function withConditions(
   status: DRPlanExecutionStatus,
@@ -114,12 +116,13 @@ export function startedStatus(
 /** Builds the status of an execution that ends without having run. */
 export function refusedStatus(
   status: DRPlanExecutionStatus | undefined,
-  refusal: Refusal & { phase: 'Failed' | 'Cancelled'; generation: number | undefined },
+  refusal: Refusal & Pick<ConsentRefusal, 'unaccepted'> & { phase: 'Failed' | 'Cancelled'; generation: number | undefined },
   now: string,
 ): DRPlanExecutionStatus {
   return endedStatus(
     {
       ...closeProposal(status, refusal, now),
+      ...(refusal.unaccepted !== undefined && { unaccepted: refusal.unaccepted }),
       ...(refusal.generation !== undefined && { observedGeneration: refusal.generation }),
     },
     {
@@ -270,6 +273,11 @@ function mirrorConditions(
   );
 }
 
+function listUnaccepted({ unaccepted = [] }: FinishUpdate, stages: readonly StageStatus[]): string[] {
+  const ofSteps = listActionStatuses(stages).flatMap(({ outputs }) => outputs?.unaccepted ?? []);
+  return [...new Set([...unaccepted, ...ofSteps])].slice(0, MAX_ACCEPT_ENTRIES);
+}
+
 /**
  * Applies the final update of a run to status.
  *
@@ -284,9 +292,11 @@ export function applyFinish(
   const stages = mergeStages(known, { ...update, from: 'run' }, update.completionTime) ?? known;
   const revert = update.run.operation === 'Revert';
   const undone = [...new Set([...(status.undone ?? []), ...rolledBackPositions(update, stages)])];
+  const unaccepted = listUnaccepted(update, stages);
   const ended = endedStatus(
     {
       ...withInterventions(status, update.interventions),
+      ...(unaccepted.length > 0 && { unaccepted }),
       ...(update.preflight !== undefined && { preflight: update.preflight }),
       stageStatuses: [...stages],
       sequence: update.sequence,

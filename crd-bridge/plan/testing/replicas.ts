@@ -50,7 +50,9 @@ export function createInMemoryReplica(
 ): InMemoryReplica {
   const deps = createDeps(world, temporal);
   const { caches } = deps;
-  const kind = createExecutionKind(deps, createExecutionStarts(deps));
+  const noWorker = (): Promise<never> => Promise.reject(new Error('this replica has no worker'));
+  const workflows = { start: noWorker, result: noWorker };
+  const kind = createExecutionKind(deps, createExecutionStarts({ ...deps, workflows }));
   const clock = { now: Date.now() };
   const controller = createRunReconciler({
     kind,

@@ -1,6 +1,7 @@
 /** The input and result of the activity that checks a plan without running it (O4.9). Part of the plan contract. */
 import type { Coverage, PreflightReport, StepCounts } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../contract.js';
+import type { ConsentRefusal } from '../../../api/plan/consent.js';
 
 /** The activity reports the actions that it has not reached by then as problems. */
 export const PREFLIGHT_MS = 600_000;
@@ -35,4 +36,5 @@ export type PreflightOutcome =
 
 export interface PreflightActivities {
   preflight: (task: PreflightTask) => Promise<PreflightOutcome>;
+  checkRisks: (task: PreflightTask) => Promise<ConsentRefusal | undefined>;
 }

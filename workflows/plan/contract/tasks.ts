@@ -71,6 +71,8 @@ export interface ActionTask {
   forward?: UndoRecord;
   /** For an automatic undo: how long to wait for a workload that it scales. It is part of `timeoutMs`. */
   workloadWaitMs?: number;
+  /** For the undo of a Plan action: the steps after it restore something. */
+  isFollowed?: true | undefined;
   /** For the undo of an action that created a Namespace or CRD. Absent if the bridge could not supply it. */
   contents?: RecordedContents | undefined;
   /** With `at.cluster`: the clusterId of that ManagedCluster. */

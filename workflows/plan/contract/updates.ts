@@ -98,6 +98,8 @@ export interface FinishUpdate {
   /** The results of all requests. */
   interventions?: Intervention[];
   preflight?: DRPlanExecutionStatus['preflight'];
+  /** For a run that was refused: the entries that its `accept` lacks. */
+  unaccepted?: string[] | undefined;
   /** For a fenced drill. */
   cleanUp?: CleanUpResult;
   /** For a Revert: the stage/workflow/action positions that were and were not undone. */

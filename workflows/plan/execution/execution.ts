@@ -20,6 +20,7 @@ import { runDrill } from './drill.js';
 import { findRollbackDoubt } from './rollback-doubt.js';
 import { runPreview } from './preview.js';
 import { hasPendingFinally, runFinallyStages } from './finally.js';
+import { runRiskCheck } from '../preflight.js';
 
 /**
  * Executes or reverts a plan. It starts each stage as a child workflow when its dependencies allow, and ends with one
@@ -60,6 +61,8 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
   if (input.run.operation === 'Revert') return revert(context);
   if (input.run.runMode === 'Preview') return runPreview(context);
   if (input.drill !== undefined) return runDrill(context, input.drill);
+  const refusal = input.checksRisks === true ? await refuseForRisks(context) : undefined;
+  if (refusal !== undefined) return refusal;
   await runStages(context);
   const conclusion = concludeStages(context);
   // A question to the user is no reason to undo the recovery.
@@ -76,6 +79,15 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
     return { ...conclusion, ...(await rollBack(context)) };
   }
   return conclusion;
+}
+
+/** Ends a run before its first write, if it lacks consent or has one that matches nothing (S5.67). */
+async function refuseForRisks(context: RunContext): Promise<RunConclusion | undefined> {
+  const refusal = await context.forward.run(() => runRiskCheck(context.input.run));
+  if (!refusal) return undefined;
+  const cause = { reason: 'Refused', message: 'the run was refused before its first write' } as const;
+  context.stages.forEach((_, index) => context.skip(index, cause));
+  return { phase: 'Failed', reason: cause.reason, message: refusal.message, unaccepted: refusal.unaccepted };
 }
 
 /** After a reset, cancels the stages that started before it and that this run never reached. */

@@ -81,6 +81,7 @@ export interface RunConclusion {
   phase: RunResult['phase'];
   reason: EndReason;
   message: string;
+  unaccepted?: FinishUpdate['unaccepted'];
   rolledBack?: FinishUpdate['rolledBack'];
   cleanUp?: FinishUpdate['cleanUp'];
   /** The positions that a rollback undid. A later revert skips them. */

@@ -16,6 +16,8 @@ import type { ActionOutcome, ActionTask, TaskSeals } from '../contract/tasks.js'
 import type { SeriesSetup } from '../action/series.js';
 import { createSealStore } from '../seals/seal-store.js';
 import type { SealStore } from '../seals/seal-store.js';
+import { isMissingUndo, MISSING_UNDO_RISK } from '../../../api/plan/undo/missing-undo.js';
+import { positionOf } from '../../../api/plan/undo/undo.js';
 
 /** How an undo step reports progress and receives refresh signals. */
 export interface UndoStepContext extends Pick<SeriesSetup, 'controls' | 'refreshes' | 'report'> {
@@ -31,6 +33,26 @@ export function undoStep(
   context: UndoStepContext,
 ): Promise<ActionOutcome> {
   if (step.hook === true) return runHook(input, step, context);
+  if (isMissingUndo(step)) {
+    const message = `it has no undo, and ${MISSING_UNDO_RISK}; undo it by hand, then revert with --skip ${positionOf(step.at)}`;
+    return Promise.resolve({ ...FAILED_UNTRIED, reason: 'NoRollback', message });
+  }
+  const undone = runUndo(input, step, context);
+  // The extra microtask would reorder the commands in the histories of earlier releases, which have no such step.
+  return step.isFollowed === true ? undone.then((outcome) => failIfRecordIsGone(outcome, step)) : undone;
+}
+
+const FAILED_UNTRIED = { phase: 'Failed', effect: 'None', round: 0, retryCount: 0 } as const;
+
+/** The nested run or the workspace run has been deleted, so its effect stays like that of an action without an undo. */
+function failIfRecordIsGone(outcome: ActionOutcome, { at }: UndoStep): ActionOutcome {
+  const { reason = '', message = '' } = outcome;
+  if (reason !== 'ExecutionGone' && reason !== 'RunGone') return outcome;
+  const advice = `${MISSING_UNDO_RISK}, so undo it by hand, then revert with --skip ${positionOf(at)}`;
+  return { ...FAILED_UNTRIED, reason, message: `${message}; ${advice}` };
+}
+
+function runUndo(input: StageRollbackInput, step: UndoStep, context: UndoStepContext): Promise<ActionOutcome> {
   const { status, changed, vouchers, ...hooks } = context;
   // A custom rollback has its own timeouts and retries.
   const { rollback, workloadWaitMs } = step.input;
@@ -69,6 +91,7 @@ export function undoStep(
     outputs: step.outputs,
     phases: {},
     forward,
+    isFollowed: step.isFollowed,
     ...(workloadWaitMs !== undefined && { workloadWaitMs }),
     ...(forward.outputs?.priorRef !== undefined && { prior: forward.outputs.priorRef }),
   };

@@ -176,6 +176,7 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
     statuses: context.stages,
     undone: [],
     skip: context.inUse(),
+    isFollowed: context.input.run.nesting !== undefined,
     isLost: context.input.run.chain?.lost === true,
   });
   // A terminated stage's effects are recorded in its own history and in status, not here, so only a Revert can undo

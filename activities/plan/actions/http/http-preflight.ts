@@ -53,7 +53,7 @@ export async function preflightRequest(
 }
 
 /** Returns undefined if an output is part of the host. */
-function cutAtFirstOutput(url: string, { scope }: Attempt): string | undefined {
+export function cutAtFirstOutput(url: string, { scope }: Pick<Attempt, 'scope'>): string | undefined {
   const first = findPlaceholders(url).placeholders.find(({ reference }) => reference.kind === 'output');
   if (first === undefined) return url;
   const known = url.slice(0, first.start);

@@ -1,5 +1,5 @@
 /** Stops Jobs after a cancellation or timeout, when settling, and for an undo (S3.26). */
-import { JOB_WORK_ADVICE, leavesJobWork, WORK_NOT_UNDONE } from '../../../../api/plan/undo/job-work.js';
+import { leavesJobWork, ROLLBACK_ADVICE, WORK_NOT_UNDONE } from '../../../../api/plan/undo/job-work.js';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { formatDuration } from '../../../../api/core/duration.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
@@ -200,7 +200,7 @@ export async function undoJob(attempt: Attempt): Promise<AttemptResult> {
   // The Jobs of a fenced drill work only on what the drill discards.
   const leavesWork = leavesJobWork(attempt.action) && attempt.task.run.fence === undefined;
   const message = [
-    `${jobs.map(describeJob).join(', ')} deleted${leavesWork ? `, but its work is not undone; ${JOB_WORK_ADVICE}` : ''}`,
+    `${jobs.map(describeJob).join(', ')} deleted${leavesWork ? `, but its work is not undone; ${ROLLBACK_ADVICE}` : ''}`,
     ...unconfirmed.map(({ message }) => message),
   ].join('; ');
   const stopUnconfirmed = unconfirmed.flatMap(({ places }) => places);

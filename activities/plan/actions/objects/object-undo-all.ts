@@ -1,5 +1,5 @@
 import { ANNOTATIONS, FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
-import { isRequestKind, REQUEST_WORK_ADVICE, WORK_NOT_UNDONE } from '../../../../api/plan/undo/job-work.js';
+import { isMarkedWithoutUndo, isRequestKind, ROLLBACK_ADVICE, WORK_NOT_UNDONE } from '../../../../api/plan/undo/job-work.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import { describeKey } from '../../../../kube/object.js';
 import { idempotencyKey } from '../../../../api/plan/naming.js';
@@ -94,10 +94,10 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
 }
 
 /** The requests of a fenced drill work only on what the drill discards. */
-function withWorkNotUndone(result: AttemptResult, { task }: Attempt): AttemptResult {
-  const request = task.forward?.outputs?.created?.find(isRequestKind);
+function withWorkNotUndone(result: AttemptResult, { task, action }: Attempt): AttemptResult {
+  const request = isMarkedWithoutUndo(action) ? undefined : task.forward?.outputs?.created?.find(isRequestKind);
   if (result.kind !== 'succeeded' || request === undefined || task.run.fence !== undefined) return result;
-  const message = `${result.message}, but the work of the ${request.kind} is not undone; ${REQUEST_WORK_ADVICE}`;
+  const message = `${result.message}, but the work of the ${request.kind} is not undone; ${ROLLBACK_ADVICE}`;
   return { ...result, reason: WORK_NOT_UNDONE, message };
 }
 

@@ -100,7 +100,7 @@ export const stepFields = {
     ),
   hookCleanup: hookCleanupSchema.optional(),
   accept: riskListField(
-    'Risks that the action and its undo may take, such as DeletesData:shop/data-db-0. The entry NoRollback states that the action needs no undo.',
+    'Risks that the action and its undo may take, such as DeletesData:shop/data-db-0. NoRollback states that it needs no undo, and TargetGivenUp that a revert need not wait for its target.',
   ),
   ...runModeStepFields,
 };

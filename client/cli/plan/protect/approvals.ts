@@ -21,7 +21,7 @@ const buildApproval = (
   [COMMENT]: `${comment} Replace this Approval with your own actions.`,
   name,
   type: 'Approval',
-  approval: { message: lines.join('\n'), approvers, excludeRequester: false },
+  approval: { message: lines.join('\n'), approvers, excludeRequester: false, readOnly: false },
 });
 
 export function buildDataActions({ data }: Application, approvers: Approvers): GeneratedAction[] {

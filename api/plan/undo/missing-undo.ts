@@ -1,0 +1,55 @@
+/**
+ * An undo stops at a step that it cannot undo, because undoing the steps before it could lift a fence while a promotion
+ * stays (S5.66). Workflow code imports this file.
+ */
+import { traitsOf } from '../actions/traits.js';
+import type { UndoStageInput, UndoStep } from '../snapshot/run.js';
+import type { Action, ActionStatus } from '../types.js';
+import { findRequestKind, isMarkedWithoutUndo, lacksRollback } from './job-work.js';
+
+/** The Approvals of plans that release 0.4.0 generated, which could not state that they stand for work. */
+const GENERATED_WORK = new Set(['data-is-moved', 'traffic-is-switched']);
+
+/** Whether Drover itself cannot reverse what an action does. Deleting a Job or a Restore does not reverse its work. */
+function hasNoInverse(action: Action): boolean {
+  const { name, type, approval, terraform, job } = action;
+  if (!lacksRollback(action)) return false;
+  if (approval !== undefined) return !(approval.readOnly ?? !GENERATED_WORK.has(name));
+  if (terraform !== undefined) return terraform.undo !== 'Destroy';
+  if (job !== undefined) return job.readOnly !== true;
+  return traitsOf(type).noInverse !== undefined || findRequestKind(action) !== undefined;
+}
+
+/** Whether an action may change something that no undo reverses, and the plan does not accept that. */
+export const lacksUndo = (action: Action, changesNothing: boolean): boolean =>
+  (!changesNothing || action.type === 'Approval') && hasNoInverse(action) && !isMarkedWithoutUndo(action);
+
+export const needsNoUndo = (action: Action): boolean => hasNoInverse(action) && isMarkedWithoutUndo(action);
+
+/** A Terraform run without changes, and an Approval that was not given, have left nothing to undo. */
+export function mayHaveDoneWork({ type, phase, outputs, earlierAttempts }: ActionStatus): boolean {
+  if (type === 'Approval') return phase === 'Succeeded';
+  return outputs?.run?.phase !== 'planned_and_finished' || earlierAttempts !== undefined;
+}
+
+/** Deleting a Job that has ended, or running a hook, puts nothing back that an earlier step had taken away. */
+const restoresState = ({ hook, input }: UndoStep): boolean =>
+  hook !== true &&
+  (input.rollback !== undefined ||
+    (input.type !== 'Job' && input.lacksUndo !== true && input.needsNoUndo !== true));
+
+/**
+ * The steps after which an undo still restores something.
+ *
+ * @param isFollowed whether the undo of a parent run goes on after this one
+ */
+export function listFollowedSteps(undo: readonly UndoStageInput[], isFollowed: boolean): UndoStep[] {
+  const steps = undo.flatMap((stage) => stage.steps);
+  return isFollowed ? steps : steps.slice(0, Math.max(0, steps.findLastIndex(restoresState)));
+}
+
+/** Whether an undo fails at this step without trying anything. */
+export const isMissingUndo = ({ hook, input, isFollowed }: UndoStep): boolean =>
+  isFollowed === true && hook !== true && input.lacksUndo === true;
+
+export const MISSING_UNDO_RISK = 'undoing the steps before it could let two sites write';

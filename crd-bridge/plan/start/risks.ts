@@ -1,0 +1,124 @@
+/** Checks before the first write of a revert or a continuation that it has the consent that it needs, and no other (S5.66, S5.67). */
+import { checkConsent, formatRisk, isUndoRisk, parseRisk } from '../../../api/plan/consent.js';
+import type { ConsentRefusal, Risk } from '../../../api/plan/consent.js';
+import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
+import { isOpenRun, listPartLinks, nestingOf } from '../../../api/plan/runs/links.js';
+import { followChain } from '../../../api/plan/runs/relations.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
+import { isMissingUndo, MISSING_UNDO_RISK } from '../../../api/plan/undo/missing-undo.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
+import { positionOf } from '../../../api/plan/undo/undo.js';
+import { readLiveExecution } from '../executions.js';
+import { listSilentTargets } from '../read-back/given-up-targets.js';
+import { previewRevert } from '../read-back/preview-controller.js';
+import type { ReadBackDeps } from '../read-back/request.js';
+import { isWorthReverting } from './revert-target.js';
+import { compileWork } from './work.js';
+import { readSnapshot, type WorkSource } from './work-source.js';
+
+/**
+ * A nested execution is checked with its parent. A new run makes this check in its workflow.
+ *
+ * @throws StartRejectedError if a revert cannot be compiled
+ */
+export async function checkStartRisks(
+  deps: ReadBackDeps,
+  execution: DRPlanExecution,
+  { target, predecessor, snapshot }: WorkSource,
+): Promise<ConsentRefusal | undefined> {
+  if (nestingOf(execution) !== undefined || isSkipAllRevert(execution.spec)) return undefined;
+  if (target !== undefined) return checkRevertRisks(deps, execution, { target, snapshot });
+  const { unaccepted = [], phase } = predecessor?.status ?? {};
+  const asked = [...unaccepted, ...(predecessor?.spec.accept ?? [])].map((entry) => ({ entry }));
+  // A run that has failed for another cause may not have reached the step that an entry is meant for.
+  const isChecked = phase === 'Succeeded' || unaccepted.length > 0;
+  return checkConsent(execution.spec.accept ?? [], asked, () => isChecked);
+}
+
+async function checkRevertRisks(
+  deps: ReadBackDeps,
+  revert: DRPlanExecution,
+  { target, snapshot }: { target: DRPlanExecution; snapshot: Snapshot },
+): Promise<ConsentRefusal | undefined> {
+  const { spec, metadata } = revert;
+  const { accept = [] } = spec;
+  const occasion = `start ${metadata.uid}`;
+  const [missing, silent, preview] = await Promise.all([
+    listMissingUndos(deps, { target, snapshot, isFollowed: isUndoFollowed(revert, target) }, spec),
+    listSilentTargets(deps, target, occasion),
+    accept.every(isUndoRisk) ? undefined : previewRevert(deps, target, occasion),
+  ]);
+  const kept = (preview?.steps ?? []).flatMap(({ unaccepted = [] }) => unaccepted.map((entry) => ({ entry })));
+  const hasUnread =
+    preview?.omitted !== undefined ||
+    preview?.steps.some(({ undo }) => undo === 'NotChecked' || undo === 'Rollback') === true;
+  const hasTerraform = Object.values(snapshot.workflows).some((workflow) =>
+    workflow.spec.actions.some(({ type }) => type === 'Terraform' || type === 'Plan'),
+  );
+  const isChecked = (entry: string): boolean =>
+    isUndoRisk(entry) || !(hasUnread || (hasTerraform && parseRisk(entry).reason === 'DestroysResource'));
+  return checkConsent(accept, [...missing, ...silent, ...kept], isChecked);
+}
+
+/** If a user reverts a nested run alone, the revert of its parent will pass it later. */
+export function isUndoFollowed(revert: DRPlanExecution, target: DRPlanExecution): boolean {
+  const nesting = nestingOf(revert);
+  return nesting === undefined ? nestingOf(target) !== undefined : nesting.isFollowed === true;
+}
+
+async function listMissingUndos(
+  deps: ReadBackDeps,
+  { target, snapshot, isFollowed }: { target: DRPlanExecution; snapshot: Snapshot; isFollowed: boolean },
+  request: Pick<DRPlanExecutionSpec, 'skipActions' | 'undoUnknown'>,
+): Promise<Risk[]> {
+  const { skipActions, undoUnknown } = request;
+  const plan = (followed: boolean) =>
+    compileWork(snapshot, target, { skipActions, undoUnknown }, { isFollowed: followed }).input.undo.flatMap(
+      ({ steps }) => steps,
+    );
+  const steps = plan(isFollowed);
+  const stops = new Set(steps.filter(isMissingUndo).map(({ at }) => positionOf(at)));
+  // A user may also accept a missing undo that stops nothing, so that the revert exits with 0.
+  const all = new Set(
+    (isFollowed ? steps : plan(true)).filter(isMissingUndo).map(({ at }) => positionOf(at)),
+  );
+  const own = listPlacedActions(target.status?.stageStatuses ?? [])
+    .filter(({ position }) => all.has(position))
+    .map(({ position, path, name, type }) => ({
+      entry: formatRisk('NoRollback', `${target.spec.planRef}/${path}`),
+      refusal: stops.has(position) ? describeMissingUndo(name, type) : undefined,
+    }));
+  const nested: Risk[] = [];
+  for (const step of steps.filter(({ input }) => input.type === 'Plan' && input.rollback === undefined))
+    for (const run of await readNestedRuns(deps, target, positionOf(step.at))) {
+      const { status: { snapshotRef } = {}, metadata } = run;
+      if (snapshotRef === undefined) continue;
+      const recorded = await readSnapshot(deps, { ...snapshotRef, namespace: metadata.namespace ?? '' });
+      const inner = { target: run, snapshot: recorded, isFollowed: step.isFollowed === true };
+      nested.push(...(await listMissingUndos(deps, inner, { undoUnknown })));
+    }
+  return [...own, ...nested];
+}
+
+const describeMissingUndo = (name: string, type: string | undefined): string =>
+  type === 'Approval'
+    ? `Approval "${name}" stands for work that a revert cannot undo, so fail back with a plan for the other direction, or undo that work by hand first`
+    : `${type ?? ''} action "${name}" has no undo, and ${MISSING_UNDO_RISK}, so undo it by hand first`;
+
+/** The last part of each run that a Plan action has started, if a revert would undo it. */
+async function readNestedRuns(
+  { caches: { graph }, kube }: ReadBackDeps,
+  parent: DRPlanExecution,
+  position: string,
+): Promise<DRPlanExecution[]> {
+  const { namespace } = parent.metadata;
+  const names = listPartLinks(parent)
+    .flatMap((part) => graph.nestedIn(namespace, part))
+    .filter((run) => run.spec.operationType === 'Execute' && nestingOf(run)?.at === position)
+    .map((run) => followChain(graph, run).last.metadata.name);
+  const runs = await Promise.all([...new Set(names)].map((name) => readLiveExecution(kube, namespace, name)));
+  return runs
+    .filter((run) => run !== undefined)
+    .filter((run) => !isOpenRun(run) && run.status?.revertedBy === undefined && isWorthReverting(run));
+}
