@@ -178,7 +178,7 @@ describe.concurrent('readiness', () => {
 });
 
 describe.concurrent('after a failover without the primary', () => {
-  it('a revert names the target that was given up, until the old site is stopped [S14.7] [S9.9]', async ({
+  it('a revert is refused for the target that was given up, until the old site is stopped [S14.7] [S9.9]', async ({
     expect,
     onTestFinished,
   }) => {
@@ -187,8 +187,9 @@ describe.concurrent('after a failover without the primary', () => {
     relay.fail('refused');
     await stack.ended(await stack.execute('move', { runMode: 'Emergency' }, 'first'));
     const RISK = /went on without cluster .*\(Secret primary\), which is not known to be back/;
-    expect((await cli('revert', 'first', '--dry-run')).err).toMatch(RISK);
-    expect((await cli('revert', 'first')).err).toMatch(RISK);
+    const refused = await cli('revert', 'first', '--yes', '--watch');
+    expect([refused.code, refused.out + refused.err]).toEqual([1, expect.stringMatching(RISK)]);
+    expect(await readState(stack.kube, namespace)).toEqual({ web: 2 });
 
     await relay.restore();
     const { code, err } = await cli(
@@ -207,17 +208,19 @@ describe.concurrent('after a failover without the primary', () => {
       { web: 0 },
       { web: 2 },
     ]);
-    expect((await cli('revert', 'fence', '--dry-run')).err).not.toMatch(RISK);
+    expect((await cli('revert', 'fence', '--yes', '--watch')).code).toBe(0);
   });
 
-  it('a revert that kubectl creates gets a Warning Event [S14.7]', async ({ expect, onTestFinished }) => {
-    const { stack, relay } = await deploy(onTestFinished);
+  it('a revert starts once that cluster answers again [S14.7]', async ({ expect, onTestFinished }) => {
+    const { stack, namespace, relay } = await deploy(onTestFinished);
     relay.fail('refused');
     const run = await stack.ended(await stack.execute('move', { runMode: 'Emergency' }));
     expect(condition(run, 'EffectsHold').reason).toBe('StepsOwed');
-    const { metadata } = await stack.ended(await stack.revert(run));
-    await expect
-      .poll(() => eventMessages(stack, metadata.name, 'TargetGivenUp'), { timeout: 60_000 })
-      .toEqual([expect.stringContaining('Secret primary')]);
+    await relay.restore();
+    await stack.ended(await stack.revert(run));
+    expect([await readState(second.kube, namespace), await readState(stack.kube, namespace)]).toEqual([
+      { web: 2 },
+      { web: 0 },
+    ]);
   });
 });

@@ -50,10 +50,12 @@ export const checkSnapshot = (
   deps: SnapshotCheckDeps,
   purpose: Purpose,
 ): Promise<PreflightOutcome> =>
-  monitorCheck(PREFLIGHT_MS, (signal) => checkAsAccount(run, signal, deps, purpose)).catch((error: unknown) => {
-    if (error instanceof SnapshotError) return failed('SnapshotLost', error.message);
-    throw error;
-  });
+  monitorCheck(PREFLIGHT_MS, (signal) => checkAsAccount(run, signal, deps, purpose)).catch(
+    (error: unknown) => {
+      if (error instanceof SnapshotError) return failed('SnapshotLost', error.message);
+      throw error;
+    },
+  );
 
 /** If the account or the snapshot is unusable, the first action fails with that cause. */
 export const checkSnapshotRisks = (
@@ -118,8 +120,7 @@ async function checkAsAccount(
   const { snapshot, kube } = opened;
   const assumeDown = purpose === 'run' ? snapshot.assumeDown : snapshot.plan.spec.readiness?.assumeDown;
   const outage =
-    assumeDown &&
-    (await predictOutage(snapshot, assumeDown, { kube, definitions: kube, signal }));
+    assumeDown && (await predictOutage(snapshot, assumeDown, { kube, definitions: kube, signal }));
   if (purpose === 'run' && outage?.forecast.verdict === 'Invalid')
     return failed('InvalidField', `spec.assumeDown: ${outage.forecast.message}`);
   // Readiness also checks a Planned run, with every target.

@@ -1,4 +1,4 @@
-/** Checks before a run's first write that it has the consent that it needs, and no other (S5.67). */
+/** Checks before a run's first write that it has the consent that it needs, and no other (S5.81). */
 import { checkConsent, formatRisk, parseRisk } from '../../../api/plan/consent.js';
 import type { ConsentRefusal, Risk } from '../../../api/plan/consent.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
@@ -52,4 +52,6 @@ const listDeletedClaims = ({ writes, findings }: ActionPreflight): string[] =>
     ? []
     : writes
         .filter(({ operation, object }) => operation === 'Delete' && object.kind === 'PersistentVolumeClaim')
-        .map(({ object: { metadata } }) => formatRisk('DeletesData', `${metadata.namespace}/${metadata.name}`));
+        .map(({ object: { metadata } }) =>
+          formatRisk('DeletesData', `${metadata.namespace}/${metadata.name}`),
+        );

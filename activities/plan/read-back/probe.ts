@@ -34,7 +34,13 @@ export async function probeTarget(
 
 /** The request has no credentials, so the certificate need not be verified. A TLS alert is an answer too. */
 async function probeHost(url: URL, egress: EgressPolicy, signal: AbortSignal): Promise<void> {
-  const request = { method: 'HEAD', url, headers: new Map<string, string>(), body: undefined, insecure: true };
+  const request = {
+    method: 'HEAD',
+    url,
+    headers: new Map<string, string>(),
+    body: undefined,
+    insecure: true,
+  };
   const answer = await sendHttpRequest(request, { egress, traceRequest: untraced }, signal);
   if (answer.kind === 'aborted') throw new NotReadable('no response');
   if (answer.kind === 'broken' && answer.reason !== 'TLSError') throw new NotReadable(answer.detail);

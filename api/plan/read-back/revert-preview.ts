@@ -36,7 +36,9 @@ export function listUnreadSteps(
       }
       if (isMissingUndo(step)) {
         const unaccepted = [formatRisk('NoRollback', `${plan}/${path}`)];
-        return [{ ...own, undo: 'Conflict', message: `it has no undo, and ${MISSING_UNDO_RISK}`, unaccepted }];
+        return [
+          { ...own, undo: 'Conflict', message: `it has no undo, and ${MISSING_UNDO_RISK}`, unaccepted },
+        ];
       }
       if (step.hook === true) return [{ ...own, undo: 'Rollback', message: 'runs as a rollback hook' }];
       const doubt = mayCommandOutlive(forward, 'endedRun')

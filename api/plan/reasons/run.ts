@@ -156,7 +156,10 @@ export const SKIPS = {
       'The action failed, and the plan tolerates that in an emergency.',
       'Check whether its work must be done later.',
     ],
-    UndoNone: ['A Terraform action without `undo` stays in effect.', 'Set `undo` to `Destroy`, or to `None` if it needs no undo.'],
+    UndoNone: [
+      'A Terraform action without `undo` stays in effect.',
+      'Set `undo` to `Destroy`, or to `None` if it needs no undo.',
+    ],
     WhenFalse: ['The `when` condition is false.'],
   },
 } satisfies ReasonGroup;

@@ -321,7 +321,12 @@ function checkMissingRollback(action: Action, path: string): Problem[] {
   const operation = operationOf(action);
   if (type !== 'Approval' && !isRollbackHook(action) && lacksUndo(action, changesNothing(action))) {
     const message = `has no undo, so a revert or a rollback stops here instead of undoing earlier steps; ${ROLLBACK_ADVICE}`;
-    return [{ ...warning(path, 'NoRollback', message), ...(traitsOf(type).noInverse === undefined && { isAdvice: true }) }];
+    return [
+      {
+        ...warning(path, 'NoRollback', message),
+        ...(traitsOf(type).noInverse === undefined && { isAdvice: true }),
+      },
+    ];
   }
   if (operation !== undefined) {
     if (!needsRollbackForPatch(action)) return [];

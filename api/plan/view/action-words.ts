@@ -136,7 +136,8 @@ export function describeUndo(action: Action): string {
   }
   if (lacksUndo(action, changesNothing(action))) return 'None: a revert stops here';
   if (action.job !== undefined) return 'Deletes the Job';
-  if (isPassive(action) || changesNothing(action) || (needsNoUndo(action) && action.resource === undefined)) return 'Not needed';
+  if (isPassive(action) || changesNothing(action) || (needsNoUndo(action) && action.resource === undefined))
+    return 'Not needed';
   if (action.terraform?.undo === 'Destroy')
     return `Destroys ${action.terraform.targets?.join(', ') || "everything in the workspace's state"}`;
   const operation = operationOf(action);

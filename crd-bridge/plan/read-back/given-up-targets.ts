@@ -21,15 +21,15 @@ export async function listSilentTargets(
 ): Promise<Risk[]> {
   const givenUp = await listGivenUp(deps, run, false);
   if (givenUp.length === 0) return [];
-  const probes = givenUp.map(
-    ({ execution, position, name }): WritingAction => ({
-      execution: execution.metadata.name,
-      at: position,
-      name,
-      isProbe: true,
-    }),
-  );
-  const subjects = [...new Set(givenUp.map(({ execution }) => execution))].map((execution) => ({ execution }));
+  const probes = givenUp.map(({ execution, position, name }): WritingAction => ({
+    execution: execution.metadata.name,
+    at: position,
+    name,
+    isProbe: true,
+  }));
+  const subjects = [...new Set(givenUp.map(({ execution }) => execution))].map((execution) => ({
+    execution,
+  }));
   const { listed } = await probeTargets(deps, { subjects, occasion, limitMs: LIMIT_MS }, probes);
   return givenUp.map(({ execution, position, path, name, status: { unreachable } }) => {
     const silence = listed.find((one) => one.execution === execution.metadata.name && one.at === position);
@@ -64,7 +64,8 @@ async function listGivenUp(
   for (const action of actions) {
     const first = action.type === 'Plan' ? findNewestNested(graph, execution, action.position) : undefined;
     const name = first && followChain(graph, first).last.metadata.name;
-    const nested = name === undefined ? undefined : await readLiveExecution(deps.kube, metadata.namespace, name);
+    const nested =
+      name === undefined ? undefined : await readLiveExecution(deps.kube, metadata.namespace, name);
     const inner = nested === undefined ? [] : await listGivenUp(deps, nested, true);
     const hasCaughtUp = nested?.status?.phase === 'Succeeded';
     givenUp.push(...(inner.length > 0 || hasCaughtUp ? inner : [{ ...action, execution }]));

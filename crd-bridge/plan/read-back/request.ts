@@ -64,7 +64,9 @@ export async function readBack(deps: ReadBackDeps, request: ReadBackRequest): Pr
   );
   const own = actions.filter(({ isEarlierAttempt }) => isEarlierAttempt !== true);
   if (own.length === 0) return toReadings(unread);
-  const read = await runWorkflow(deps, request, actions).catch((error: unknown) => withoutResult(deps, own, error));
+  const read = await runWorkflow(deps, request, actions).catch((error: unknown) =>
+    withoutResult(deps, own, error),
+  );
   return joinReadings([read, toReadings(unread)]);
 }
 

@@ -1,4 +1,4 @@
-/** Checks before the first write of a revert or a continuation that it has the consent that it needs, and no other (S5.66, S5.67). */
+/** Checks before the first write of a revert or a continuation that it has the consent that it needs, and no other (S5.80, S5.81). */
 import { checkConsent, formatRisk, isUndoRisk, parseRisk } from '../../../api/plan/consent.js';
 import type { ConsentRefusal, Risk } from '../../../api/plan/consent.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
@@ -49,7 +49,9 @@ async function checkRevertRisks(
     listSilentTargets(deps, target, occasion),
     accept.every(isUndoRisk) ? undefined : previewRevert(deps, target, occasion),
   ]);
-  const kept = (preview?.steps ?? []).flatMap(({ unaccepted = [] }) => unaccepted.map((entry) => ({ entry })));
+  const kept = (preview?.steps ?? []).flatMap(({ unaccepted = [] }) =>
+    unaccepted.map((entry) => ({ entry })),
+  );
   const hasUnread =
     preview?.omitted !== undefined ||
     preview?.steps.some(({ undo }) => undo === 'NotChecked' || undo === 'Rollback') === true;

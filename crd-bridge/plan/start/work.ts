@@ -88,7 +88,13 @@ export function compileWork(
     const statuses = stages.map(pendingStage);
     const { changeableParams } = snapshot.plan.spec.steering ?? {};
     return {
-      input: { ...plan, ...controls, stages, undo: [], ...(mustCheckRisks(snapshot, request) && { checksRisks: true }) },
+      input: {
+        ...plan,
+        ...controls,
+        stages,
+        undo: [],
+        ...(mustCheckRisks(snapshot, request) && { checksRisks: true }),
+      },
       statuses,
       actions,
       revision,
@@ -112,7 +118,9 @@ export function compileWork(
     undoUnknown,
     skip: expandSkips(choices.skip, stages),
     accepted: listPlacedActions(stageStatuses)
-      .filter(({ path }) => request.accept?.includes(formatRisk('NoRollback', `${target.spec.planRef}/${path}`)))
+      .filter(({ path }) =>
+        request.accept?.includes(formatRisk('NoRollback', `${target.spec.planRef}/${path}`)),
+      )
       .map(({ position }) => position),
     isFollowed,
     leftTo,

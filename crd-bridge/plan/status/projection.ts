@@ -116,7 +116,8 @@ export function startedStatus(
 /** Builds the status of an execution that ends without having run. */
 export function refusedStatus(
   status: DRPlanExecutionStatus | undefined,
-  refusal: Refusal & Pick<ConsentRefusal, 'unaccepted'> & { phase: 'Failed' | 'Cancelled'; generation: number | undefined },
+  refusal: Refusal &
+    Pick<ConsentRefusal, 'unaccepted'> & { phase: 'Failed' | 'Cancelled'; generation: number | undefined },
   now: string,
 ): DRPlanExecutionStatus {
   return endedStatus(

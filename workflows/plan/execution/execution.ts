@@ -81,7 +81,7 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
   return conclusion;
 }
 
-/** Ends a run before its first write, if it lacks consent or has one that matches nothing (S5.67). */
+/** Ends a run before its first write, if it lacks consent or has one that matches nothing (S5.81). */
 async function refuseForRisks(context: RunContext): Promise<RunConclusion | undefined> {
   const refusal = await context.forward.run(() => runRiskCheck(context.input.run));
   if (!refusal) return undefined;

@@ -19,7 +19,12 @@ export function findRollbackDoubt({
   if (mayCommandRun(stages, 'ownRun')) return 'a command may still be running, or would start again';
   if (input.repeats !== undefined && hasCustomUndo({ input, stages }) && isPatched('repeated-run-holds-undo'))
     return `its rollbacks would also undo steps of execution "${input.repeats}", which is still in effect`;
-  const first = planUndo({ stages: input.stages, statuses: stages, undone: [], isFollowed: input.run.nesting !== undefined })
+  const first = planUndo({
+    stages: input.stages,
+    statuses: stages,
+    undone: [],
+    isFollowed: input.run.nesting !== undefined,
+  })
     .flatMap(({ steps }) => steps)
     .find(({ hook }) => hook !== true);
   // A rollback that stops at its first step would only keep the run from being continued.

@@ -52,7 +52,11 @@ function failIfRecordIsGone(outcome: ActionOutcome, { at }: UndoStep): ActionOut
   return { ...FAILED_UNTRIED, reason, message: `${message}; ${advice}` };
 }
 
-function runUndo(input: StageRollbackInput, step: UndoStep, context: UndoStepContext): Promise<ActionOutcome> {
+function runUndo(
+  input: StageRollbackInput,
+  step: UndoStep,
+  context: UndoStepContext,
+): Promise<ActionOutcome> {
   const { status, changed, vouchers, ...hooks } = context;
   // A custom rollback has its own timeouts and retries.
   const { rollback, workloadWaitMs } = step.input;

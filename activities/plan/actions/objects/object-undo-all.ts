@@ -1,5 +1,10 @@
 import { ANNOTATIONS, FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
-import { isMarkedWithoutUndo, isRequestKind, ROLLBACK_ADVICE, WORK_NOT_UNDONE } from '../../../../api/plan/undo/job-work.js';
+import {
+  isMarkedWithoutUndo,
+  isRequestKind,
+  ROLLBACK_ADVICE,
+  WORK_NOT_UNDONE,
+} from '../../../../api/plan/undo/job-work.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import { describeKey } from '../../../../kube/object.js';
 import { idempotencyKey } from '../../../../api/plan/naming.js';
@@ -95,7 +100,9 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
 
 /** The requests of a fenced drill work only on what the drill discards. */
 function withWorkNotUndone(result: AttemptResult, { task, action }: Attempt): AttemptResult {
-  const request = isMarkedWithoutUndo(action) ? undefined : task.forward?.outputs?.created?.find(isRequestKind);
+  const request = isMarkedWithoutUndo(action)
+    ? undefined
+    : task.forward?.outputs?.created?.find(isRequestKind);
   if (result.kind !== 'succeeded' || request === undefined || task.run.fence !== undefined) return result;
   const message = `${result.message}, but the work of the ${request.kind} is not undone; ${ROLLBACK_ADVICE}`;
   return { ...result, reason: WORK_NOT_UNDONE, message };

@@ -1,0 +1,158 @@
+/** An undo stops at what it cannot undo. Every result is read from the fence itself. */
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import { startRecorder, type Recorder } from '../support/recorder.js';
+import { condition, openStack, unique, type Stack } from '../support/stack.js';
+
+let stack: Stack;
+let recorder: Recorder;
+beforeAll(async () => {
+  [stack, recorder] = await Promise.all([openStack('undo'), startRecorder()]);
+});
+afterAll(() => Promise.all([recorder.close(), stack.close()]));
+
+const post = (name: string, more = {}, url = recorder.url) => ({
+  name,
+  type: 'HTTP',
+  retryPolicy: { limit: 0 },
+  http: { method: 'POST', url: `${url}/${name}` },
+  ...more,
+});
+const FAILS = {
+  name: 'check',
+  type: 'HTTP',
+  retryPolicy: { limit: 0 },
+  get http() {
+    return { method: 'GET', url: `${recorder.url}/check?status=404` };
+  },
+};
+
+/** Creates a plan whose actions can close two gates. */
+async function createPlan(listActions, plan = {}) {
+  const name = unique('move');
+  const gateOf = (gate: string, state: string) => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: `${name}-${gate}`, namespace: stack.namespace },
+    data: { state },
+  });
+  const close = (gate: string) => ({
+    name: gate,
+    type: 'KubernetesResource',
+    resource: { operation: 'Apply', manifest: JSON.stringify(gateOf(gate, 'closed')) },
+  });
+  const gates = ['fence', 'route'];
+  await Promise.all(gates.map((gate) => stack.create(gateOf(gate, 'open'))));
+  await stack.simplePlan(name, await listActions(close), { plan });
+  const read = async (gate: string) =>
+    (await stack.kube.get({ apiVersion: 'v1', kind: 'ConfigMap', ...gateOf(gate, '').metadata })).data.state;
+  return {
+    name,
+    run: async (spec = {}) => stack.ended(await stack.execute(name, spec)),
+    readGates: () => Promise.all(gates.map(read)),
+  };
+}
+
+const revert = async (run, spec = {}) => stack.ended(await stack.revert(run, spec));
+
+describe.concurrent('a step without an undo [S5.80] [S5.81]', () => {
+  it('refuses a revert before its first write, until exactly those steps are accepted', async ({
+    expect,
+  }) => {
+    const plan = await createPlan((close) => [close('fence'), post('promote'), post('swap'), close('route')]);
+    const run = await plan.run();
+    const { status } = await revert(run);
+    expect([status.phase, status.reason]).toEqual(['Failed', 'NoRollback']);
+    expect(status.unaccepted).toEqual([
+      expect.stringMatching(/^NoRollback:.*\/promote$/),
+      expect.stringMatching(/^NoRollback:.*\/swap$/),
+    ]);
+    const [promote, swap] = status.unaccepted;
+    expect((await revert(run, { accept: [promote] })).status.unaccepted).toEqual([swap]);
+    expect((await revert(run, { accept: [promote, `${swap}x`] })).status.message).toContain(
+      `matches nothing; it can accept ${promote}, ${swap}`,
+    );
+    expect(await plan.readGates()).toEqual(['closed', 'closed']);
+
+    expect((await revert(run, { accept: [promote], skipActions: ['swap'] })).status.phase).toBe('Succeeded');
+    expect(await plan.readGates()).toEqual(['open', 'open']);
+  });
+
+  it('stops an automatic rollback there', async ({ expect }) => {
+    const plan = await createPlan((close) => [close('fence'), post('promote'), close('route'), FAILS], {
+      onFailure: 'Rollback',
+    });
+    const run = await plan.run();
+    expect(condition(run, 'RolledBack')).toMatchObject({
+      status: 'False',
+      message: expect.stringContaining('"promote" failed: it has no undo'),
+    });
+    expect(await plan.readGates()).toEqual(['closed', 'open']);
+  });
+
+  it('keeps a run continuable if the rollback could not begin', async ({ expect }) => {
+    const plan = await createPlan((close) => [close('fence'), post('promote'), FAILS], {
+      onFailure: 'Rollback',
+    });
+    const run = await plan.run();
+    expect(run.status.message).toContain('not rolled back, because action "promote" has no undo');
+    expect(await plan.readGates()).toEqual(['closed', 'open']);
+  });
+
+  it('counts in a nested plan, also as its first step', async ({ expect }) => {
+    const inner = unique('inner');
+    await stack.simplePlan(inner, [post('promote')]);
+    const nested = { name: 'nested', type: 'Plan', plan: { name: inner } };
+    const plan = await createPlan((close) => [close('fence'), nested, FAILS], { onFailure: 'Rollback' });
+    const run = await plan.run();
+    const { status } = await revert(run);
+    expect(status.unaccepted).toEqual([expect.stringMatching(`^NoRollback:${inner}/.*/promote$`)]);
+    expect(await plan.readGates()).toEqual(['closed', 'open']);
+    expect((await revert(run, { accept: status.unaccepted })).status.phase).toBe('Succeeded');
+    expect(await plan.readGates()).toEqual(['open', 'open']);
+  });
+
+  it('stops nothing if the plan states that it needs none', async ({ expect }) => {
+    const plan = await createPlan((close) => [close('fence'), post('flush', { accept: ['NoRollback'] })]);
+    expect(condition(await revert(await plan.run()), 'FullyReverted').status).toBe('True');
+    expect(await plan.readGates()).toEqual(['open', 'open']);
+  });
+
+  it('stops nothing if nothing is undone after it', async ({ expect }) => {
+    const plan = await createPlan((close) => [post('announce'), close('fence')]);
+    expect(condition(await revert(await plan.run()), 'FullyReverted').status).toBe('False');
+    expect(await plan.readGates()).toEqual(['open', 'open']);
+  });
+});
+
+describe.concurrent('a host that an Emergency run gave up [S14.7]', () => {
+  async function failOver() {
+    const gone = await startRecorder();
+    await gone.close();
+    const emergency = { timeout: '3s', retryLimit: 0, tolerateFailure: true };
+    const drain = post('drain', { emergency, rollback: post('undrain', {}, gone.url) }, gone.url);
+    const plan = await createPlan((close) => [drain, close('route')]);
+    return { plan, run: await plan.run({ runMode: 'Emergency' }), url: new URL(gone.url) };
+  }
+
+  it('refuses the revert until the host answers', async ({ expect, onTestFinished }) => {
+    const { plan, run, url } = await failOver();
+    const { status } = await revert(run);
+    expect([status.reason, status.unaccepted]).toEqual(['TargetGivenUp', [`TargetGivenUp:${url.host}`]]);
+    expect(await plan.readGates()).toEqual(['open', 'closed']);
+
+    const back = await startRecorder(Number(url.port));
+    onTestFinished(() => back.close());
+    expect((await revert(run)).status.phase).toBe('Succeeded');
+    expect(await plan.readGates()).toEqual(['open', 'open']);
+    expect(back.of('/drain')).toEqual([]);
+  });
+
+  it.for([
+    ['accepts its silence', (host: string) => ({ accept: [`TargetGivenUp:${host}`] }), 'open'],
+    ['only ends the run', () => ({ skipActions: ['*'], reason: 'for good' }), 'closed'],
+  ])('does not refuse a revert that %s', async ([, specFor, route], { expect }) => {
+    const { plan, run, url } = await failOver();
+    expect((await revert(run, specFor(url.host))).status.phase).toBe('Succeeded');
+    expect(await plan.readGates()).toEqual(['open', route]);
+  });
+});
