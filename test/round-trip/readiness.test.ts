@@ -5,7 +5,6 @@ import { startRelay } from '../../local/network/relay.js';
 import { drover } from '../support/drover.js';
 import { startSecondCluster, type SecondCluster } from '../support/second-cluster.js';
 import { actionAt, condition, openStack, poll, type Stack } from '../support/stack.js';
-import { eventMessages } from '../support/steering.js';
 import { issueToken, keyIn } from '../triggers/support.js';
 import { checkNow, readState, scale, workload } from './support.js';
 

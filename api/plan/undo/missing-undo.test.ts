@@ -44,7 +44,6 @@ function listStops(actions, request = {}) {
 it.each([
   ['a request', post],
   ['a request that may have arrived', { ...post, status: { phase: 'Failed', effect: 'Unknown' } }],
-  ['a request of a lost run', { ...post, status: { phase: 'Skipped', unobserved: true } }],
   ['a command', { type: 'Exec', exec: { command: ['promote'] } }],
   ['a Job', job],
   ['a Job in a manifest', { type: 'KubernetesResource', resource: { manifest: JOB } }],
@@ -80,6 +79,10 @@ it.each([
   ],
 ])('an undo goes past %s [S5.80]', (_, action) => {
   expect(listStops([fence, action])).toEqual([]);
+});
+
+it('an undo stops at a request that a lost run may have sent [S5.80]', () => {
+  expect(listStops([fence, { ...post, status: { phase: 'Skipped', unobserved: true } }])).toEqual(['a1']);
 });
 
 it('deleting an earlier Job is no reason to stop, but the undo of a parent is [S5.80]', () => {

@@ -319,7 +319,8 @@ function checkMissingRollback(action: Action, path: string): Problem[] {
   if (!isActionType(type)) return [];
   const descriptor = descriptorOf(type);
   const operation = operationOf(action);
-  if (type !== 'Approval' && !isRollbackHook(action) && lacksUndo(action, changesNothing(action))) {
+  const isWrite = type !== 'Approval' && blockOf(action) !== undefined && !isRollbackHook(action);
+  if (isWrite && lacksUndo(action, changesNothing(action))) {
     const message = `has no undo, so a revert or a rollback stops here instead of undoing earlier steps; ${ROLLBACK_ADVICE}`;
     return [
       {
