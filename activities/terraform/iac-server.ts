@@ -40,8 +40,7 @@ export interface IacServer {
   grant(run: string, turn: number): Promise<SlotView>;
   release(run: string, turn: number): Promise<SlotView>;
   snapshot(run: string): Promise<RunSnapshot | undefined>;
-  /** Returns undefined if the server is from release 0.2.0. */
-  earlierRuns(run: string): Promise<EarlierRuns | undefined>;
+  earlierRuns(run: string): Promise<EarlierRuns>;
   /**
    * Stores the fetched archive. The first write wins.
    *
@@ -55,8 +54,8 @@ export interface IacServer {
   plan(run: string): Promise<StoredPlan | undefined>;
   /** Returns another workspace's outputs as JSON, or undefined if that workspace has no state. */
   remoteOutputs(run: string, dataName: string): Promise<Buffer | undefined>;
-  /** Returns the secrets that those outputs may contain, or undefined if the server is from release 0.2.0. */
-  remoteSecrets(run: string, dataName: string): Promise<{ secrets: string[] } | undefined>;
+  /** Returns the secrets that those outputs may contain. */
+  remoteSecrets(run: string, dataName: string): Promise<{ secrets: string[] }>;
   prepare(operation: string, request: PrepareRequest): Promise<PreparedOperation>;
   /** Long-polls for a revision newer than `query.after`, for up to `query.wait` seconds. */
   operation(id: string, query?: Required<OperationQuery>): Promise<OperationView>;
@@ -109,8 +108,7 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
     grant: (run, turn) => requests.json('POST', runPath(run, 'slot'), { turn }),
     release: (run, turn) => requests.json('POST', runPath(run, 'release'), { turn }),
     snapshot: (run) => undefinedIfNotStored(requests.json<RunSnapshot>('GET', runPath(run, 'snapshot'))),
-    earlierRuns: (run) =>
-      undefinedIfNotStored(requests.json<EarlierRuns>('GET', runPath(run, 'earlier')), 'UnknownRequest'),
+    earlierRuns: (run) => requests.json('GET', runPath(run, 'earlier')),
     async storeArchive(run, file) {
       const path = runPath(run, 'artefact/archive');
       const own = await fileDigest(file);
@@ -128,14 +126,7 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
       undefinedIfNotStored(
         requests.bytes(runPath(run, `remote/${encodeURIComponent(dataName)}`), MAX_OUTPUTS_BYTES),
       ),
-    remoteSecrets: (run, dataName) =>
-      undefinedIfNotStored(
-        requests.json<{ secrets: string[] }>(
-          'GET',
-          runPath(run, `remote-secrets/${encodeURIComponent(dataName)}`),
-        ),
-        'UnknownRequest',
-      ),
+    remoteSecrets: (run, dataName) => requests.json('GET', runPath(run, `remote-secrets/${encodeURIComponent(dataName)}`)),
     prepare: (id, request) => requests.json('POST', operationPath(id, '/prepare'), request),
     operation: (id, { after, wait } = { after: -1, wait: 0 }) =>
       requests.json('GET', operationPath(id, `?after=${after}&wait=${wait}`)),
@@ -155,11 +146,11 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
   };
 }
 
-async function undefinedIfNotStored<T>(request: Promise<T>, reason = 'NotStored'): Promise<T | undefined> {
+async function undefinedIfNotStored<T>(request: Promise<T>): Promise<T | undefined> {
   try {
     return await request;
   } catch (error) {
-    if (error instanceof ServerRefused && error.reason === reason) return undefined;
+    if (error instanceof ServerRefused && error.reason === 'NotStored') return undefined;
     throw error;
   }
 }

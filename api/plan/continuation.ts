@@ -119,6 +119,4 @@ export const buildContinuationSpec = ({ metadata, spec }: DRPlanExecution): DRPl
   runMode: spec.runMode,
   // Nested plans inherit it.
   rerun: spec.rerun,
-  // A bridge of release 0.2.0 refuses an Execute with this field, instead of running the plan from its start.
-  skipActions: [],
 });

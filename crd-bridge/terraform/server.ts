@@ -53,7 +53,6 @@ export interface IacServer {
   free(workspace: string, turn: number): Promise<SlotView>;
   /** Declines the state of a former workspace with the same name. */
   startEmpty(workspace: string): Promise<SlotView>;
-  /** A server of release 0.3.0 or earlier keeps none. */
   keptVariables(workspace: string): Promise<KeptVariables>;
   /** Records the variables of an apply that an earlier release ran. */
   recordKeptVariables(workspace: string, run: string, recovery: Recovery | undefined): Promise<KeptVariables>;
@@ -86,12 +85,6 @@ const ignoreNotFound = async <T>(work: Promise<T>): Promise<T | undefined> => {
     throw error;
   }
 };
-
-const orIfUnsupported = <T>(work: Promise<T>, fallback: T): Promise<T> =>
-  work.catch((error: unknown) => {
-    if (error instanceof ServerRefused && error.reason === 'UnknownRequest') return fallback;
-    throw error;
-  });
 
 /** Returns a client for the configured server, or undefined if none is configured. Connects on first use. */
 export function createIacServer(config: BridgeConfig): IacServer | undefined {
@@ -140,15 +133,11 @@ export function createIacServerClient(
     slot: (uid) => send('GET', state(uid, 'slot')),
     free: (uid, turn) => send('POST', state(uid, 'free'), { turn }),
     startEmpty: (uid) => send('POST', state(uid, 'start-empty'), {}),
-    keptVariables: (uid) => orIfUnsupported(send('GET', state(uid, 'kept')), { variables: [] }),
+    keptVariables: (uid) => send('GET', state(uid, 'kept')),
     recordKeptVariables: (uid, of, recovery) => send('POST', state(uid, `kept/record/${of}`), { recovery }),
     endKeptVariables: (uid, entries, add) => send('POST', state(uid, 'kept/end'), { entries, add }),
     findInState: async (uid, addresses) =>
-      (
-        await orIfUnsupported(send<{ addresses: string[] }>('POST', state(uid, 'contains'), { addresses }), {
-          addresses,
-        })
-      ).addresses,
+      (await send<{ addresses: string[] }>('POST', state(uid, 'contains'), { addresses })).addresses,
     configureInventory: (uid, settings) => send('PUT', inventoryOutboxPath(uid), settings),
     applyOf: async (uid) => {
       const id = operationId(uid, { kind: 'apply' });

@@ -17,8 +17,7 @@ export function bridgeActivities<Activities>(
   return proxyActivities<Activities>({
     taskQueue: taskQueues(cluster).bridge,
     startToCloseTimeout: '30s',
-    // Lets another bridge take over from one that crashed mid-activity. Bridges of earlier releases do not heartbeat,
-    // so an activity that takes them longer than this is retried.
+    // Lets another bridge take over from one that crashed mid-activity.
     heartbeatTimeout: '8s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '5s' },

@@ -28,8 +28,7 @@ export interface SourceContext extends GitOptions {
   gitEgress: EgressPolicy;
   pin: RunPin;
   specs: PinnedSpecs;
-  /** Undefined if the server is from release 0.2.0. */
-  earlier: EarlierRuns | undefined;
+  earlier: EarlierRuns;
   reader: AccountReader;
   pauseMs: number;
   maxBytes: number;
@@ -112,7 +111,7 @@ async function fetchRepository(
   context: SourceContext,
 ): Promise<FetchedSource> {
   const { pin, specs, earlier } = context;
-  const options = { ...context, egress: context.gitEgress, lastApply: earlier?.lastApply };
+  const options = { ...context, egress: context.gitEgress, lastApply: earlier.lastApply };
   const source = { url: git.url, ref: git.ref, credentials: await readGitCredentials(git, context.reader) };
   const commits = await withFetchRetries(async (attempt) => {
     const folder = join(context.folder, `git-${attempt}`);
@@ -121,7 +120,7 @@ async function fetchRepository(
   }, context);
   const own = commits[0]!;
   const position = await withFetchRetries(
-    () => compareWithBranch(own, { pin, specs, reached: earlier?.reached }),
+    () => compareWithBranch(own, { pin, specs, reached: earlier.reached }),
     context,
   );
   const checkout = await listCheckout(commits);

@@ -135,11 +135,9 @@ async function fetchAll(server: IacServer, context: SourceContext): Promise<Fetc
     stateFile: findStateFile(fetched.allPaths, root.folder),
     declared: declared.length > MAX_DECLARED_VARIABLES ? undefined : declared,
     undeclared: undeclared.length === 0 ? undefined : undeclared,
-    renamed: trackRenames(earlier?.variables, declared),
+    renamed: trackRenames(earlier.variables, declared),
   };
   if (!pin.isDestroy) assertNoMisnamedVariable(specs, { ...notes, declared });
-  if (earlier === undefined || (specs.isPush === undefined && notes.newlyConverted !== undefined))
-    throwIfNotesMatter(notes);
   const remote = await buildRemoteData(server, run, specs.remoteData, root);
   const archive = join(context.folder, 'archive.tar');
   await packArchive([...entries, ...remote.entries], archive);
@@ -167,16 +165,6 @@ async function fetchAll(server: IacServer, context: SourceContext): Promise<Fetc
     ...(isOurs && fetched.revision),
   });
   return toFetchAnswer(pin, snapshot, warnings.join('; ') || undefined);
-}
-
-/** Release 0.2.0 ignores the notes, and with them the acknowledgments that they cause. */
-function throwIfNotesMatter({ omitted, converts, isOffBranch }: SourceNotes): void {
-  if ((omitted ?? converts) === undefined && isOffBranch !== true) return;
-  throw new OperationRefused({
-    reason: 'FetchFailed',
-    message:
-      'this commit may need an acknowledgment, which a drover-server or bridge of an earlier release would not ask for; upgrade both, then create a new run',
-  });
 }
 
 /** A runner gets the credentials only if it may need them (T23.3). */

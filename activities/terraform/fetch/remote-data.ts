@@ -35,7 +35,7 @@ export async function buildRemoteData(
     const { dataName } = source;
     // Read first, because they include those of an apply that is about to store its state.
     const secrets =
-      source.workspace === undefined ? [] : (await server.remoteSecrets(run, dataName))?.secrets;
+      source.workspace === undefined ? [] : (await server.remoteSecrets(run, dataName)).secrets;
     const [state, path] = [
       await readSourceState(server, run, source),
       `${REMOTE_DATA_FOLDER}/${dataName}.json`,
@@ -58,7 +58,7 @@ export async function buildRemoteData(
         JSON.stringify({ data: { [TYPE]: { [dataName]: body } } }),
       ),
     );
-    data.outputs.push(await readSharedTexts(Readable.from([state]), secrets ?? []));
+    data.outputs.push(await readSharedTexts(Readable.from([state]), secrets));
   }
   return data;
 }

@@ -17,7 +17,7 @@ export async function fetchSourceOrStandIn(
   source: ConfigurationSpec,
   context: SourceContext,
 ): Promise<FetchedSource> {
-  const { standIn } = context.earlier ?? {};
+  const { standIn } = context.earlier;
   if (standIn === undefined || source.git === undefined) return fetchSource(source, context);
   const useStandIn = (cause: string): Promise<FetchedSource> =>
     readLastApply(server, standIn, cause, context);

@@ -36,7 +36,7 @@ export async function resolveRunVariables(
 
 /** The state may contain a secret of the workspace that this run overrides. Its Secret need not exist any more. */
 export async function withOverriddenSecrets(
-  earlier: Partial<EarlierRuns> | undefined,
+  earlier: Partial<EarlierRuns>,
   { workspace, run }: PinnedSpecs,
   reader: AccountReader,
 ): Promise<Partial<EarlierRuns>> {
@@ -52,8 +52,8 @@ export async function withOverriddenSecrets(
   const secrets = collectSecretValues(overridden);
   const parts = collectMaskedTexts(overridden).filter((text) => !secrets.includes(text));
   return {
-    secrets: [...(earlier?.secrets ?? []), ...secrets],
-    secretParts: [...(earlier?.secretParts ?? []), ...parts],
+    secrets: [...(earlier.secrets ?? []), ...secrets],
+    secretParts: [...(earlier.secretParts ?? []), ...parts],
   };
 }
 

@@ -56,10 +56,9 @@ export function createTaskServer(requests: Pick<ServerRequests, 'json'>): TaskSe
     const record = await readRecord(operationId(run, { kind: 'plan', n }));
     return record && ((await lastPlan(run, n + 1)) ?? record);
   };
-  /** A server of release 0.2.0 does not know some of these paths. */
   const find = <T>(run: string, path: string): Promise<T | undefined> =>
     undefinedOnRejection(
-      ['NotStored', 'UnknownOperation', 'UnknownRequest'],
+      ['NotStored', 'UnknownOperation'],
       requests.json<T>('GET', runPath(run, path)),
     );
   return {

@@ -47,7 +47,7 @@ export function createMirrorEndpoint(options: {
   function route(message: object): { row: MirrorHandler; envelope: MirrorEnvelope } {
     if (isEnvelope(message)) {
       const handler = byKind.get(message.kind);
-      // A newer worker may use a kind that this bridge only supports after its own upgrade.
+      // While a change of --systems rolls out, another replica may handle the kind.
       if (handler === undefined)
         throw ApplicationFailure.retryable(
           `this bridge does not handle kind "${message.kind}"`,

@@ -12,7 +12,7 @@ export function checkEmergency(facts: ReadinessFacts): Result {
   const { outcome, nested = [] } = facts;
   if (outcome.kind === 'failed') return ['False', `${outcome.reason}: ${outcome.message}`];
   const { emergency, coverage } = outcome;
-  if (emergency === undefined) return ['Unknown', 'not checked, because the worker is of an older release'];
+  if (emergency === undefined) return ['Unknown', 'not checked'];
   if (emergency.status === 'False') return ['False', emergency.message];
   const blocked = coverage?.workloads.find(({ result }) => result === 'DependencyMissing');
   if (blocked !== undefined) return ['False', `an Emergency run could not start ${describeGap(blocked)}`];
@@ -25,7 +25,7 @@ export function checkEmergency(facts: ReadinessFacts): Result {
 
 export function checkCoverage(coverage: Coverage | undefined): Result {
   if (coverage === undefined)
-    return ['Unknown', 'not checked, because a run would not start or the worker is of an older release'];
+    return ['Unknown', 'not checked, because a run would not start'];
   const { workloads, gaps, omitted = 0, notChecked = [] } = coverage;
   if (gaps > 0) {
     const named = workloads.filter(isCoverageGap).slice(0, MAX_NAMED).map(describeGap);

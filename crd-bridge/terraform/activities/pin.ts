@@ -53,7 +53,7 @@ export async function pinRun(
   const run = found === undefined ? undefined : await getLiveTfRun(deps, found);
   if (run === undefined) return toRefusedResult({ reason: 'RunGone', message: 'the run was deleted' });
   const existingPin = await server.pinOf(run.metadata.uid ?? '');
-  if (existingPin !== undefined) return acceptStoredPin(deps, existingPin);
+  if (existingPin !== undefined) return { kind: 'pinned', pin: await summarizeWithStatus(deps, existingPin) };
   const refusal = await checkRun(deps, run);
   if (refusal !== undefined) return toRefusedResult(refusal);
   const { namespace = '' } = run.metadata;
@@ -70,7 +70,7 @@ export async function pinRun(
   if ('reason' in pin) return toRefusedResult(pin);
   const specs = pin.specs && { ...pin.specs, ...(await pinVariables(deps, server, run, workspace)) };
   try {
-    return await acceptStoredPin(deps, await server.pin({ ...pin, specs }));
+    return { kind: 'pinned', pin: await summarizeWithStatus(deps, await server.pin({ ...pin, specs })) };
   } catch (error) {
     // The server would reject the same pin again, for example because it has too many tasks.
     if (error instanceof ServerRefused && PERMANENT_PIN_REFUSALS.has(error.reason))
@@ -80,20 +80,6 @@ export async function pinRun(
       });
     throw error;
   }
-}
-
-/** A server of an earlier release drops the options, and the run would then execute without them (T19.9). */
-async function acceptStoredPin(
-  deps: IacDeps,
-  pin: RunPin,
-): Promise<{ kind: 'pinned'; pin: PinSummary } | TfRefusedAnswer> {
-  const wanted = pin.specs === undefined ? undefined : selectEngineOptions(pin.specs);
-  if (wanted === undefined || pin.options !== undefined)
-    return { kind: 'pinned', pin: await summarizeWithStatus(deps, pin) };
-  return toRefusedResult({
-    reason: 'NotPinned',
-    message: `drover-server is from an earlier release and would ignore ${Object.keys(wanted).join(', ')}; upgrade it, then create a new run`,
-  });
 }
 
 /** Rejection reasons for which a retry cannot succeed. */

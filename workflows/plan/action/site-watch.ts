@@ -56,7 +56,7 @@ export function createSiteWatches(run: RunIdentity): SiteWatches {
         since = await awaitLastHeartbeat(run, watch.site);
       } catch (error) {
         if (isCancellation(error) || !(error instanceof ActivityFailure)) throw error;
-        // A worker of release 0.2.0 rejects the probe, which also shows that it is alive.
+        // A worker that rejects the probe is alive too.
         await sleep(IDLE_MS * probes, { summary: 'before probing the site again' });
         since = Date.now();
       }

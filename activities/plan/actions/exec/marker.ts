@@ -1,4 +1,4 @@
-/** The record that keeps a command from starting twice (S11.5). Workers of release 0.3.0 read it too. */
+/** The record that keeps a command from starting twice (S11.5). */
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';

@@ -43,10 +43,6 @@ export async function takeOverWithoutJournal(
     return terminal.out('this site is already active');
   assertReason(reason, dryRun === true);
   const report = await awaitCurrentReport(session);
-  if (report.settings['hold'] === undefined)
-    throw new CliError('the bridge of release 0.3.0 cannot run without its journal; nothing was changed', {
-      hints: ['upgrade this site, and run the command again'],
-    });
   const after = [report.newestClaim, site.claim]
     .flatMap((claim) => claim ?? [])
     .sort()

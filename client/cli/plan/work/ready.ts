@@ -135,9 +135,7 @@ async function requestEvaluation(
   const preview = await runPreview(context, cluster, { spec, annotations });
   const requested = await readCheckedPlan(context, cluster, name);
   if (requestOf(requested) !== requestOf(plan)) return requested;
-  throw new CliError(`the bridge did not start a check of plan "${name}"; ${describePreviewEnd(preview)}`, {
-    hints: ['with a bridge older than 0.3.0, --now needs the verb "patch" on the plan'],
-  });
+  throw new CliError(`the bridge did not start a check of plan "${name}"; ${describePreviewEnd(preview)}`);
 }
 
 const requestOf = ({ metadata }: DRPlan): string | undefined =>
@@ -147,7 +145,7 @@ const requestOf = ({ metadata }: DRPlan): string | undefined =>
 function isAnswered(plan: DRPlan): boolean {
   const { readiness, effectsCheck } = plan.status ?? {};
   if (findRecoveryReady(plan)?.reason !== 'PlanExecuted') return readiness?.request === requestOf(plan);
-  // A bridge before 0.4.0 does not check an Executed plan.
+  // The bridge checks no effects on a standby, or if no execution is in effect.
   return effectsCheck === undefined || effectsCheck.request === requestOf(plan);
 }
 

@@ -93,7 +93,7 @@ async function requestPreview(
   throw new CliError(
     `the dry run of execution "${name}" has no result after ${formatDuration(MAX_WAIT_MS)}`,
     {
-      hints: [`it needs CRDs and a bridge of version 0.4.0 or later: ${formatCommand('status')}`],
+      hints: [`check that a bridge and a worker are running: ${formatCommand('status')}`],
     },
   );
 }

@@ -1,5 +1,5 @@
 import type { FlowObject } from '../../../../api/task-flow/kind.js';
-import { followOrPollObject } from '../../../shared/follow-or-poll.js';
+import { followObject } from '../../../shared/follow.js';
 import { withOutputAsNotes } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import type { Subject, WatchFlags } from '../../core/kind-support.js';
@@ -29,8 +29,7 @@ export async function watchFlow(
   const key = { type: typeOfKind(kind), namespace: cluster.namespace, name, uid };
   const limit = limitWatch(context);
   try {
-    // Scripts for earlier releases may run with only the verb get.
-    for await (const event of followOrPollObject<FlowObject>(cluster.kube, key, limit.signal)) {
+    for await (const event of followObject<FlowObject>(cluster.kube, key, limit.signal)) {
       if (event.kind === 'deleted') {
         print('gone');
         return EXIT.ok;
