@@ -103,16 +103,4 @@ describe('bridge options', () => {
     expect(read([], { DROVER_PREVIOUS_CONTROLLER: '' })['previous-controller']).toEqual([]);
     expect(read(['--previous-controller='])['previous-controller']).toEqual([]);
   });
-
-  it('accept deprecated options with a warning', () => {
-    const result = readOptions(BRIDGE, ['--mirror-debounce=1s'], { DROVER_CACHE_CHECK: '1m' });
-    expect(result).toMatchObject({
-      kind: 'values',
-      values: { 'mirror-debounce': 1_000, 'cache-check': 60_000 },
-      warnings: [
-        expect.stringMatching(/^DROVER_CACHE_CHECK is deprecated: .*remove it$/),
-        expect.stringMatching(/^--mirror-debounce is deprecated: /),
-      ],
-    });
-  });
 });

@@ -114,19 +114,10 @@ const RATE_LIMITS = group('Concurrency and rate limits', {
   'mirror-interval-large': setting(wait, '2s', {
     description: 'like --mirror-interval, for runs with more than 1,000 actions',
   }),
-  'mirror-begin': setting(wait, '1s', {
-    description: 'minimum delay before the first status update of a stage',
-    deprecated: 'a stage that ends within a second reports once; use --mirror-rate to limit status updates',
-  }),
-  'mirror-debounce': setting(wait, '250ms', {
-    description: 'how long changes of a run are collected into one status update',
-    deprecated: '--mirror-interval sets how often a stage reports',
-  }),
-  'mirror-concurrency': setting(count(), '50', {
-    description: 'maximum number of concurrent status updates of runs',
-    deprecated: '--mirror-rate limits status updates, and the API server limits how fast they are written',
-  }),
 });
+
+/** How long the changes of a run are collected into one status update. */
+export const MIRROR_DEBOUNCE_MS = 250;
 
 const TIMEOUTS = group('Timeouts and intervals', {
   'plan-wait': setting(wait, '30s', {
@@ -167,11 +158,6 @@ const TIMEOUTS = group('Timeouts and intervals', {
   resync: setting(duration, '10m', {
     description: 'interval at which every object is reconciled again',
     hidden: true,
-  }),
-  'cache-check': setting(duration, '10m', {
-    description:
-      'interval between comparisons of the caches with the API server, to detect missed watch events',
-    deprecated: 'caches are compared every ten minutes',
   }),
 });
 
@@ -271,10 +257,6 @@ export const WEBHOOK = group('Admission', {
         'lifetime of generated certificates, which are renewed after two thirds of it; their CA is valid forty times as long',
     },
   ),
-  'webhook-check': setting(duration, '60s', {
-    description: 'interval between checks of the certificates and webhook configurations',
-    deprecated: 'certificates and webhook configurations are checked every minute',
-  }),
 });
 
 const CODEC = group('Codec endpoint', {

@@ -5,15 +5,15 @@ import { group, setting } from './options/option.js';
 import type { ComponentDefinition } from './options/option.js';
 import { count, oneOf } from './options/types.js';
 import { runComponent } from './run-program.js';
+import { editDistance } from '../api/core/similar-names.js';
 import type { ComponentContext, ComponentProcess } from './run-program.js';
 
 const options = group('All', {
   'log-level': setting(oneOf('info', 'warn'), 'info', { description: 'what is logged' }),
   places: setting(count(), '1', { description: 'places' }),
-  old: setting(count(), '1', { description: 'old', deprecated: 'it has no effect' }),
 });
-const program: ComponentDefinition<typeof options> = { name: 'program', summary: 'Does it.', options };
-type Context = ComponentContext<{ 'log-level': string; places: number; old: number }>;
+const program: ComponentDefinition<typeof options> = { name: 'program', summary: 'Does it.', options, editDistance };
+type Context = ComponentContext<{ 'log-level': string; places: number }>;
 
 /** Runs the entry point with a fake `process` object. */
 function start(
@@ -59,13 +59,13 @@ it('reports invalid tracing variables', async () => {
   );
 });
 
-it('runs with its options, warns about deprecated ones, and exits with code 0', async () => {
-  const { ended, written } = start(['--places=3', '--old=2'], ({ config, log }) => {
+it('runs with its options, warns about a misspelled variable, and exits with code 0', async () => {
+  const { ended, written } = start(['--places=3'], ({ config, log }) => {
     log.info(config);
     return Promise.resolve();
-  });
+  }, { DROVER_PLACE: '2' });
   expect(await ended).toBe(0);
-  expect(written.log).toMatch(/"level":40,.*--old is deprecated.*\n.*"places":3/);
+  expect(written.log).toMatch(/"level":40,.*DROVER_PLACE has no effect.*\n.*"places":3/);
 });
 
 it('exits with code 1 and logs the cause of a fatal error', async () => {

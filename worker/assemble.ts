@@ -26,6 +26,9 @@ import type { WorkerConnections } from './connect.js';
 import { createHostWorkers, startHostSweeps, openIac } from './iac.js';
 import { createWorkers } from './workers.js';
 
+/** Workflow tasks all run on one core, so throughput comes from more workers and not from a higher limit. */
+const MAX_WORKFLOW_TASKS = 40;
+
 /**
  * Creates the Temporal workers of this process without starting them.
  *
@@ -102,7 +105,7 @@ export async function assembleWorkers(
       workflowBundle,
       sinks: workflowSinks(tracing),
       maxCachedWorkflows: config['max-cached-workflows'],
-      maxConcurrentWorkflowTaskExecutions: config['max-workflow-tasks'],
+      maxConcurrentWorkflowTaskExecutions: MAX_WORKFLOW_TASKS,
       // If a worker dies, its cached runs wait this long before another worker can take them. The waits of a stage, its
       // run and a lost attempt add up, and the total must stay within the promised 10 s.
       stickyQueueScheduleToStartTimeout: '1500ms',

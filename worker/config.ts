@@ -101,10 +101,6 @@ const CAPACITY = group('Capacity', {
     description: 'maximum number of workflows cached in memory between tasks',
     see: 'dev/defaults.md',
   }),
-  'max-workflow-tasks': setting(slots, '40', {
-    description: 'maximum number of concurrent workflow tasks',
-    deprecated: 'workflow tasks all run on one core; add workers for more throughput',
-  }),
   'shutdown-grace-seconds': setting(count({ min: 0, max: 3600 }), '30', {
     description:
       "how long running actions may continue after SIGTERM; set the pod's grace period 15 seconds longer",

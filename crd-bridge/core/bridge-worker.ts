@@ -9,7 +9,9 @@ import type { Controller } from './controller.js';
 import type { Services } from './services.js';
 import { SHORT_ACTIVITY_HEARTBEAT_MS, heartbeatInterceptor } from '../../runtime/temporal/heartbeats.js';
 
-export interface BridgeWorkerOptions extends Pick<Services, 'cluster' | 'config' | 'metrics'> {
+const MAX_CONCURRENT_ACTIVITIES = 50;
+
+export interface BridgeWorkerOptions extends Pick<Services, 'cluster' | 'metrics'> {
   connection: NativeConnection;
   interceptors: ActivityInterceptorsFactory[];
   temporal: Services['temporal'] & { dataConverter?: DataConverter };
@@ -20,7 +22,7 @@ export interface BridgeWorkerOptions extends Pick<Services, 'cluster' | 'config'
  * controllers.
  */
 export function createBridgeWorker(
-  { cluster, config, connection, interceptors, metrics, temporal }: BridgeWorkerOptions,
+  { cluster, connection, interceptors, metrics, temporal }: BridgeWorkerOptions,
   controllers: readonly Controller[],
 ): Promise<Worker> {
   const queue = taskQueues(cluster).bridge;
@@ -46,7 +48,7 @@ export function createBridgeWorker(
       ...activitiesOf(controllers),
     },
     dataConverter: temporal.dataConverter,
-    maxConcurrentActivityTaskExecutions: config['mirror-concurrency'],
+    maxConcurrentActivityTaskExecutions: MAX_CONCURRENT_ACTIVITIES,
     shutdownGraceTime: '10s',
     shutdownForceTime: '20s',
     maxHeartbeatThrottleInterval: SHORT_ACTIVITY_HEARTBEAT_MS,

@@ -75,7 +75,7 @@ export function createServices(
   { admissionMissing, kinds }: Pick<Services, 'admissionMissing'> & { kinds: readonly KindDescriptor[] },
 ): { services: Services; caches: Caches } {
   const { kube, config, log, metrics } = parts;
-  const caches = createCaches({ kube, checkMs: config['cache-check'], log, metrics: metrics.caches });
+  const caches = createCaches({ kube, log, metrics: metrics.caches });
   // Namespaces that opt out of admission matter only if the webhooks are enabled.
   const unadmitted =
     config['webhook-port'] === undefined

@@ -175,7 +175,6 @@ function buildDependencies(
     caches,
     snapshots: createSnapshotStore(kube, metrics.onWrite),
     pace: createMirrorPace(caches.executions, {
-      beginMs: config['mirror-begin'],
       stepsPerSecond: config['mirror-rate'],
     }),
     settings: drSettings(config),

@@ -1,4 +1,4 @@
-import type { BridgeConfig } from '../config.js';
+import { MIRROR_DEBOUNCE_MS, type BridgeConfig } from '../config.js';
 import type { DrSettings } from './types.js';
 
 /** Builds the DR plan settings from the bridge's flags. */
@@ -7,7 +7,7 @@ export function drSettings(config: BridgeConfig): DrSettings {
   return {
     controllerIdentity: config['controller-identity'],
     ...(account !== undefined && { defaultServiceAccount: account }),
-    mirror: { debounceMs: config['mirror-debounce'], intervalMs: config['mirror-interval'] },
+    mirror: { debounceMs: MIRROR_DEBOUNCE_MS, intervalMs: config['mirror-interval'] },
     largeMirrorIntervalMs: config['mirror-interval-large'],
     bounds: {
       undoStepMs: config['undo-step'],

@@ -1,4 +1,4 @@
-import type { BridgeConfig } from '../config.js';
+import { MIRROR_DEBOUNCE_MS, type BridgeConfig } from '../config.js';
 import type { IacSettings } from './types.js';
 
 /** Reads the Terraform settings from the bridge's flags. */
@@ -14,6 +14,6 @@ export function readIacSettings(config: BridgeConfig): IacSettings {
     allowUnverified: config['unverified-approvals'],
     killAfterMs: config['iac-kill-after'],
     hostSilenceMs: config['iac-host-silence'],
-    mirror: { debounceMs: config['mirror-debounce'], intervalMs: config['mirror-interval'] },
+    mirror: { debounceMs: MIRROR_DEBOUNCE_MS, intervalMs: config['mirror-interval'] },
   };
 }

@@ -19,6 +19,8 @@ type WebhookConfig = Pick<BridgeConfig, 'namespace' | Extract<keyof BridgeConfig
 /** The CA's lifetime as a multiple of the serving certificate's: about ten years by default. */
 const CA_LIFETIME_FACTOR = 40;
 const MAX_CA_PROPAGATION_MS = 5000;
+/** The longest interval between checks of the certificates and the webhook configurations. */
+const MAX_CHECK_INTERVAL_MS = 60_000;
 /** How long a replica behind a Service keeps serving after it is asked to stop. */
 const DRAIN_MS = 5000;
 
@@ -80,7 +82,7 @@ export async function setUpWebhook(
     registration: config['webhook-register']
       ? createManagedRegistration(kube, options)
       : createCaInjectingRegistration(kube, options),
-    checkMs: Math.min(config['webhook-check'], servingMs / 20),
+    checkMs: Math.min(MAX_CHECK_INTERVAL_MS, servingMs / 20),
     caPropagationMs: Math.min(MAX_CA_PROPAGATION_MS, servingMs / 10),
     log,
     onCertificate: (validity) => {

@@ -67,7 +67,7 @@ function describeEnvironmentVariables({
 }
 
 function buildFlag(name: string, option: Option<unknown>): Flag {
-  const { type, description, absentText, group, hidden, deprecated } = option;
+  const { type, description, absentText, group, hidden } = option;
   const value = type.isSwitch === true ? `[${type.placeholder}]` : `<${type.placeholder}>`;
   const also = option.variables === undefined ? [] : [`env: ${option.variables.join(', ')}`];
   const notes = [...(absentText === undefined ? [] : [`default: ${absentText}`]), ...also];
@@ -75,5 +75,5 @@ function buildFlag(name: string, option: Option<unknown>): Flag {
     `--${name} ${value}`,
     notes.length === 0 ? description : `${description} (${notes.join('; ')})`,
   );
-  return flag.helpGroup(`${group}:`).hideHelp(hidden === true || deprecated !== undefined);
+  return flag.helpGroup(`${group}:`).hideHelp(hidden === true);
 }

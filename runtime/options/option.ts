@@ -27,8 +27,6 @@ export interface OptionDocs {
   readonly variables?: readonly string[];
   /** Accepted but undocumented. For tests that shorten a delay, or for debugging Drover. */
   readonly hidden?: true;
-  /** Marks a deprecated option, which is still accepted. The text explains what to do instead. */
-  readonly deprecated?: string;
 }
 
 /** An option of a component. Its name is its key in the table, and its flag is `--<name>`. */
@@ -122,8 +120,6 @@ export const environmentVariablesFor = (
   prefix: string = DEFAULT_PREFIX,
 ): readonly string[] => variables ?? [`${prefix}_${name.toUpperCase().replaceAll('-', '_')}`];
 
-/** Returns the options that are neither hidden nor deprecated. */
+/** Returns the options that are not hidden. */
 export const listDocumentedOptions = (options: OptionTable): [string, Option<unknown>][] =>
-  Object.entries(options).filter(
-    ([, { hidden, deprecated }]) => hidden === undefined && deprecated === undefined,
-  );
+  Object.entries(options).filter(([, { hidden }]) => hidden === undefined);

@@ -12,7 +12,6 @@ const options = {
     wait: setting(seconds, '30s', { description: 'how long to wait' }),
     places: setting(count({ max: 10 }), '4', { description: 'places' }),
     mode: setting(oneOf('Fast', 'Slow'), 'Fast', { description: 'how' }),
-    old: setting(count(), '1', { description: 'old', deprecated: 'it has no effect' }),
     inner: setting(count(), '2', { description: 'inner', hidden: true }),
   }),
   ...group('Doors', {
@@ -97,11 +96,11 @@ describe('options', () => {
     expect(problems(['--wait'])[0]).toMatch(/argument missing/);
   });
 
-  it('that are deprecated or test-only are accepted but hidden from help, and deprecated ones cause a warning', () => {
-    expect(read(['--old=5', '--inner=6'])).toMatchObject({
+  it('that are test-only are accepted but hidden from help', () => {
+    expect(read(['--inner=6'])).toMatchObject({
       kind: 'values',
-      values: { old: 5, inner: 6 },
-      warnings: ['--old is deprecated: it has no effect; remove it'],
+      values: { inner: 6 },
+      warnings: [],
     });
     const help = read(['--help']);
     const shown = help.kind === 'help' ? help.text : '';

@@ -57,8 +57,6 @@ export function readOptions<O extends OptionTable>(
     if ('problem' in parsed) problems.push(`${formatSource(source)}: ${parsed.problem}`);
     else values[name] = parsed.value;
     if ('warning' in parsed) warnings.push(`${formatSource(source)}: ${parsed.warning}`);
-    if (option.deprecated !== undefined)
-      warnings.push(`${source.by} is deprecated: ${option.deprecated}; remove it`);
   }
   // The option table determines the type of each value.
   const typed = values as OptionValues<O>;

@@ -1,7 +1,7 @@
 import type { Command, Option as Flag } from 'commander';
 import { BRIDGE } from '../../crd-bridge/config.js';
 import { listDocumentedOptions, environmentVariablesFor } from '../../runtime/options/option.js';
-import type { Option, OptionTable } from '../../runtime/options/option.js';
+import type { Option } from '../../runtime/options/option.js';
 import { GATEWAY } from '../../components/migration/gateway/config.js';
 import { HUB_AGENT } from '../../components/migration/hub-agent/config.js';
 import { SERVER } from '../../components/terraform/server/config.js';
@@ -43,7 +43,7 @@ export function renderSettingsPage(): string {
     '- Components ignore the `KUBECONFIG` variable.',
     '',
     'Sections: [bridge and worker](#bridge-and-worker), [bridge](#bridge), [worker](#worker), [server](#server),',
-    `[console](#${CONSOLE.name}), [hub agent](#${HUB_AGENT.name}), [gateway](#${GATEWAY.name}), [deprecated settings](#deprecated-settings), [CLI](#drover).`,
+    `[console](#${CONSOLE.name}), [hub agent](#${HUB_AGENT.name}), [gateway](#${GATEWAY.name}), [CLI](#drover).`,
     '',
     '## Bridge and worker',
     '',
@@ -66,20 +66,6 @@ export function renderSettingsPage(): string {
       '',
       ...renderOptionGroups(listDocumentedOptions(options), prefix),
     ]),
-    '## Deprecated settings',
-    '',
-    'These settings are still accepted, with a warning in the log.',
-    '',
-    ...renderTable(
-      ['Flag', 'Variable', 'Default', 'Description', 'Replacement'],
-      [BRIDGE.options, WORKER.options].flatMap((options: OptionTable) =>
-        Object.entries(options).flatMap(([name, option]) =>
-          option.deprecated === undefined
-            ? []
-            : [[...optionRow(name, option), formatHelpText(option.deprecated)]],
-        ),
-      ),
-    ),
     '## drover',
     '',
     ...renderCliOptions(),

@@ -29,7 +29,6 @@ import { bridgeQueue, operatorQueue } from '../../../workflows/task-flow/contrac
 import { operatorWorkerOptions } from './component.js';
 import type { OperatorComponent, OperatorDependencies } from './component.js';
 
-const CACHE_CHECK_MS = 600_000;
 const GATE_MS = 2000;
 
 /**
@@ -42,7 +41,7 @@ export async function startOperatorBridge(parts: OperatorDependencies): Promise<
   const { signal } = stopping;
   setMaxListeners(0, signal);
   const metrics = createBridgeMetrics(parts.registry);
-  const caches = createCaches({ kube, log, checkMs: CACHE_CHECK_MS, metrics: metrics.caches });
+  const caches = createCaches({ kube, log, metrics: metrics.caches });
   const bridge = assembleBridge(parts, caches.cache, metrics);
   const { gate, mutex } = bridge;
   const controllers = [

@@ -7,7 +7,7 @@ function pace() {
   let handler: (change: Change<CachedExecution>) => void = () => undefined;
   const now = createMirrorPace(
     { onChange: (given) => void (handler = given) },
-    { beginMs: 1000, stepsPerSecond: 25 },
+    { stepsPerSecond: 25 },
   );
   const change = (kind: 'set' | 'gone', uid: number, status?: object): void => {
     handler({

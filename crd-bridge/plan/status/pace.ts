@@ -13,11 +13,11 @@ const UNTHROTTLED_RUNS = 30;
 const FEW_RUNS = 10;
 /** A run that ends within this time needs no extra mirror step, and the delay is too short to notice. */
 const FEW_RUNS_BEGIN_MS = 400;
+/** With more runs, the minimum time before a workflow's first update. */
+const BEGIN_MS = 1000;
 
 /** Settings for throttling status updates. */
 export interface PaceSettings {
-  /** Minimum time before a workflow's first update, in milliseconds. */
-  beginMs: number;
   /** Target number of mirror steps per second across all runs. */
   stepsPerSecond: number;
 }
@@ -42,9 +42,8 @@ export function createMirrorPace(
     const share = Math.max(0, live.size - UNTHROTTLED_RUNS) / settings.stepsPerSecond;
     const intervalMs = Math.min(Math.round(share * 1000), MAX_DELAY_MS);
     if (live.size <= FEW_RUNS)
-      return { beginMs: Math.min(settings.beginMs, FEW_RUNS_BEGIN_MS), intervalMs: 0 };
-    return {
-      beginMs: Math.max(settings.beginMs, Math.min(settings.beginMs + intervalMs, MAX_DELAY_MS)),
+      return { beginMs: FEW_RUNS_BEGIN_MS, intervalMs: 0 };
+    return { beginMs: Math.min(BEGIN_MS + intervalMs, MAX_DELAY_MS),
       intervalMs,
     };
   };
