@@ -135,7 +135,7 @@ async function failOverWithPlan(demo: Demo): Promise<void> {
       starts,
     ),
   ]);
-  await placement(demo, 'list');
+  await placement(demo, 'get');
 }
 
 async function unprotect({ retail, heading, report }: Demo): Promise<void> {

@@ -82,7 +82,7 @@ async function applyFirst(tools: DemoTools, hook: DemoService): Promise<void> {
   heading('3. Plan, review, approve and apply; the trigger then starts a run of app');
   await tf(tools, 5, 'run', 'network', '--name', 'first', '--yes');
   await tf(tools, 0, 'describe', 'first');
-  await tf(tools, 0, 'approve', 'first', '--comment', 'as agreed', '--watch', '--yes');
+  await tf(tools, 0, 'approve', 'first', '--reason', 'as agreed', '--watch', '--yes');
   await tf(tools, 0, 'logs', 'first', '--operation', 'apply');
   const next = await waitForTriggeredRun(tools, 'first');
   const [first, app, network] = await Promise.all([
@@ -147,7 +147,7 @@ async function overrideGate(tools: DemoTools): Promise<void> {
   report([
     buildCheck('the gate failed', stopped.status?.taskResults?.[0]?.status === 'failed', stopped.status),
   ]);
-  await tf(tools, 0, 'override', 'south', 'few-destroyed', '--comment', 'the move is agreed', '--yes');
+  await tf(tools, 0, 'override', 'south', 'few-destroyed', '--reason', 'the move is agreed', '--yes');
   await tf(tools, 5, 'watch', 'south');
   await tf(tools, 0, 'approve', 'south', '--watch', '--yes');
   // A run is not applied automatically if its workspace changes while the plan is waiting.
@@ -256,7 +256,7 @@ async function crashEngine(tools: DemoTools): Promise<void> {
     'lost-reconcile',
     '--ack',
     'InDoubt',
-    '--comment',
+    '--reason',
     'checked: the resource does not exist',
     '--watch',
     '--yes',

@@ -70,7 +70,6 @@ export function createReadContext(
     log[level]({ object: `${namespace}/${name}` }, message);
   return {
     ...own,
-    takenUp: own.inherited,
     isRequested: createRequestCheck(definition, { ...own.object, spec: own.spec }),
     ...reader,
     name,

@@ -19,8 +19,6 @@ export interface ReadContext<K extends Kind = Kind> {
   readonly status: StatusOf<K>;
   /** Whether the work in progress was started by another workflow, or by the operator that this one replaces. */
   readonly inherited: boolean;
-  /** @deprecated Use `inherited`. */
-  readonly takenUp: boolean;
   /**
    * Whether an `atCreation` field of `edits` was set or changed under a version of the operator that has those rules. If
    * not, an earlier version may have ignored it for months, so report the difference instead of applying it.

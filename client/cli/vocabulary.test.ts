@@ -102,7 +102,7 @@ const SHORT_FLAGS: Record<string, string> = {
   '-y': '--yes',
 };
 
-/** Other words for a defined verb or flag. They may exist only as hidden aliases. */
+/** Other words for a defined verb or flag. No command may use them. */
 const SYNONYMS = [
   'list',
   'ls',
@@ -209,11 +209,6 @@ describe('the vocabulary of the CLI', () => {
       for (const flag of ['--all-namespaces', '--selector', '--output'])
         expect(lacking(flag, found)).toEqual([]);
     }
-    expect(
-      commands
-        .filter((each) => each.name() === 'get' && !each.aliases().includes('list'))
-        .map(formatCommandPath),
-    ).toEqual(['drover report get']);
   });
 
   it('lets every watch time out [O12.4]', () => {

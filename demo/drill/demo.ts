@@ -161,7 +161,7 @@ async function proposeFailover(demo: DrillDemo): Promise<string> {
   await runAs(demo, onCall, 0, 'explain', name);
   heading("   The trigger's author cannot approve it, but a second user can");
   await runAs(demo, author, EXIT.error, 'approve', name, '--yes');
-  await runAs(demo, onCall, 0, 'approve', name, '--comment', 'site-a is unreachable', '--yes');
+  await runAs(demo, onCall, 0, 'approve', name, '--reason', 'site-a is unreachable', '--yes');
   return name;
 }
 

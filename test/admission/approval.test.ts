@@ -124,7 +124,7 @@ it("accepts an approval from the CLI as the kubeconfig's user", async () => {
   await expect(wrong).rejects.toMatchObject({
     stderr: expect.stringContaining('waiting: 0/0/0 (ok in stage'),
   });
-  const { stderr } = await run('approve', name, '--action', 'ok', '--comment', 'by hand', '--yes');
+  const { stderr } = await run('approve', name, '--action', 'ok', '--reason', 'by hand', '--yes');
   expect(stderr).toContain('sent approve for ok');
   expect(stderr).not.toContain('no admission webhook');
   expect(actionOf(await stack.ended(execution))).toMatchObject({

@@ -248,7 +248,7 @@ it(
     await expect.poll(() => app.viewIntervalOf('west'), { timeout: 60_000 }).toBe(30);
     expect(await app.decisions()).toEqual(['west', '(east)']);
     expect((await app.get())?.status?.lastGroupSyncTime).toBeUndefined();
-    expect((await cli('list')).out).toMatch(/app +west +FailedOver, Cleaning Up +True +False +False/);
+    expect((await cli('get')).out).toMatch(/app +west +FailedOver, Cleaning Up +True +False +False/);
     await expect
       .poll(async () => (await cli('describe', 'app')).out, { timeout: 60_000 })
       .toMatch(

@@ -80,7 +80,7 @@ describe('drover tf', () => {
     expect(unconfirmed).toMatchObject({ code: 4 });
     expect(unconfirmed.err).toContain('confirmation is required');
 
-    const applied = await expectExit(0, 'approve', 'first', '--comment', 'as agreed', '--watch', '--yes');
+    const applied = await expectExit(0, 'approve', 'first', '--reason', 'as agreed', '--watch', '--yes');
     expect(applied).toMatch(/approved by \S+: as agreed/);
     expect(applied).toContain('applied');
     expect(await expectExit(0, 'describe', 'first')).toContain('site = "north"');
@@ -99,7 +99,7 @@ describe('drover tf', () => {
 
   it('exits with 2 if the plan is rejected, and with 5 while the workspace is locked', async () => {
     await expectExit(5, 'run', 'network', '--var', 'site=east', '--name', 'rejected', '--yes');
-    await expectExit(0, 'reject', 'rejected', '--comment', 'not now', '--yes');
+    await expectExit(0, 'reject', 'rejected', '--reason', 'not now', '--yes');
     expect(await expectExit(2, 'watch', 'rejected')).toContain('Rejected');
 
     await expectExit(0, 'lock', 'network', '--reason', 'freeze', '--yes');

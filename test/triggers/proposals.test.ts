@@ -139,7 +139,7 @@ it("is made and answered with the CLI, and its answer does not count for the run
 
   const message = 'fail over\u001b[2J now?';
   const proposal = await awaitOpen(await propose(plan, { approvers: approval.approvers, message }));
-  const { code, err } = await cli('approve', proposal.metadata.name, '--comment', '1/2/3 is fine');
+  const { code, err } = await cli('approve', proposal.metadata.name, '--reason', '1/2/3 is fine');
   expect(code).toBe(0);
   expect(err).toMatch(new RegExp(`requested by +${userOf('requester')}\n[^]*message +fail over now\\?\n`));
   const { status } = await stack.until(

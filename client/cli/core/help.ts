@@ -6,14 +6,8 @@ import { shippedArgument } from './shipped-argument.js';
 
 const WIDTH = 80;
 
-/** Aliases are spellings of earlier releases, so help shows only the current name. */
-const withoutAlias = (command: Command, text: string): string =>
-  command.alias() === undefined ? text : text.replace(`|${command.alias()}`, '');
-
 export const HELP_CONFIGURATION: HelpConfiguration = {
   showGlobalOptions: true,
-  subcommandTerm: (command) => withoutAlias(command, new Help().subcommandTerm(command)),
-  commandUsage: (command) => withoutAlias(command, new Help().commandUsage(command)),
   formatHelp: (command, helper) =>
     command.parent === null
       ? formatOverview(command, helper)

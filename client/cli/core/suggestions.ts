@@ -4,7 +4,7 @@ import { editDistance } from '../../../api/core/similar-names.js';
 
 /** The commands that change nothing. Every other command counts as a change, so a new one is safe by default. */
 export const READING_VERBS: ReadonlySet<string> = new Set([
-  ...['get', 'list', 'describe', 'explain', 'watch', 'logs', 'show', 'output', 'resources', 'deliveries'],
+  ...['get', 'describe', 'explain', 'watch', 'logs', 'show', 'output', 'resources', 'deliveries'],
   ...['versions', 'diff', 'pull', 'clusters', 'key', 'verify', 'status', 'doctor', 'ready', 'validate'],
   'rbac',
   ...['preflight', 'version', 'completion', 'help'],
@@ -14,6 +14,7 @@ export const READING_VERBS: ReadonlySet<string> = new Set([
 const READING_WORDS = [
   ...READING_VERBS,
   ...[
+    'list',
     'ls',
     'ps',
     'top',
@@ -76,13 +77,8 @@ export function suggestCommands(parent: Command, word: string): string[] {
     return distance < distanceToReading && distance <= (name.length > 5 ? 2 : 1);
   };
   const commands = parent.createHelp().visibleCommands(parent);
-  const spellings = commands
-    .filter((command) => onlyReads(command) || isPlainTypo(command.name()))
-    .flatMap((command) =>
-      [command.name(), ...command.aliases()].map((spelling) => [spelling, command.name()] as const),
-    );
-  const names = new Map(spellings);
-  return [...new Set(findClosest(typed, [...names.keys()]).flatMap((spelling) => names.get(spelling) ?? []))];
+  const names = commands.filter((command) => onlyReads(command) || isPlainTypo(command.name())).map((command) => command.name());
+  return findClosest(typed, names);
 }
 
 function suggestFlags(command: Command, flag: string): string[] {

@@ -108,7 +108,7 @@ describe.each([...ALL_KIND_NAMES, FLOW_KIND, RESCUE_KIND])('$kind of $group', (k
     };
     expect(await complete('get', words.slice(0, -1))).toContain(words);
     expect(await complete('explain', `${word}/ch`)).toEqual([`${word}/chosen`]);
-    expect(await complete('list', words, '')).toEqual(['chosen', 'other']);
+    expect(await complete('get', words, '')).toEqual(['chosen', 'other']);
   });
 });
 
@@ -335,10 +335,10 @@ describe('changing commands', () => {
     expect((await drover('placement describe x')).out).toMatch(/\nChange cause: failover: outage$/);
   });
 
-  it.each(['--reason', '--comment'])('tf override sends %s as its comment [O12.5]', async (flag) => {
+  it('tf override sends --reason as its comment [O12.5]', async () => {
     put(RUN, 'x', { status: { taskResults: [{ name: 'cost' }] } });
     expect((await drover('tf override x cost --yes')).code).toBe(64);
-    expect((await drover(`tf override x cost ${flag} agreed --yes`)).code).toBe(0);
+    expect((await drover('tf override x cost --reason agreed --yes')).code).toBe(0);
     expect(cluster.writes).toEqual([
       { metadata: { annotations: { 'iac.drover.dev/override': 'cost agreed' } } },
     ]);

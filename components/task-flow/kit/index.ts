@@ -42,6 +42,3 @@ export type {
 } from '../../../api/task-flow/kind.js';
 export type { Operator } from '../../../api/task-flow/operator.js';
 export type { GoTo, Pending } from '../../../api/task-flow/outcomes.js';
-
-// The names of releases up to 0.2.0.
-export { isTerminating as isGoing, type ReadContext as Look } from '../../../api/task-flow/context.js';

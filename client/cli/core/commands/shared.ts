@@ -15,12 +15,6 @@ export const outputOption = (formats: readonly string[] = OUTPUT_FORMATS): Optio
 export const changeCauseOption = (): Option =>
   new Option('--reason <text>', 'reason to record in the annotation kubernetes.io/change-cause');
 
-/** Keeps a released spelling of `--reason` as a hidden alias. */
-export const addReasonAlias = (command: Command, name: string): Command =>
-  command
-    .addOption(new Option(`--${name} <text>`, 'alias of --reason').hideHelp())
-    .on(`option:${name}`, (text: string) => command.setOptionValueWithSource('reason', text, 'cli'));
-
 export const yesOption = (): Option => new Option('-y, --yes', 'skip the confirmation prompt');
 
 /** Adds examples to a command's help, prefixed with the name that the CLI was invoked by. */

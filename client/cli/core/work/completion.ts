@@ -70,7 +70,7 @@ function parseWords(program: Command, words: readonly string[]): ParsedWords {
   for (const word of words.flatMap((each) => /^(--[^=]+)=(.*)$/.exec(each)?.slice(1) ?? each)) {
     const option = optionsOf(parsed.command).find(({ long, short }) => word === long || word === short);
     const subcommand = parsed.command.commands.find(
-      (each) => each.name() === word || each.aliases().includes(word),
+      (each) => each.name() === word,
     );
     if (parsed.open !== undefined) {
       parsed.values[parsed.open.attributeName()] = word;

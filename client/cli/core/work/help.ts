@@ -12,7 +12,7 @@ export function printHelp(
 ): number {
   let command = program;
   for (const word of path) {
-    const below = command.commands.find((each) => each.name() === word || each.aliases().includes(word));
+    const below = command.commands.find((each) => each.name() === word);
     if (below === undefined)
       throw usageError(
         `unknown command "${word}"`,

@@ -120,7 +120,6 @@ export function addInspectCommands(parent: Command, perform: CommandRunner, scop
           (await import('../work/inspect.js')).inspect(context, request),
         );
       });
-    if (verb === 'get') command.alias('list');
     addVerbOptions(command, verb, scope);
     const prefix = scope === 'all' ? verb : `${scope} ${verb}`;
     addExamples(

@@ -9,7 +9,6 @@ export function addHubsCommands(program: Command, perform: CommandRunner): void 
     .description('manage the simulated hubs and clusters started by "up --hubs"');
   const get = hubs
     .command('get', { isDefault: true })
-    .alias('list')
     .description('list the klusterlets, and the hub that each is actually connected to')
     .addOption(outputOption())
     .action((flags: MigrationFlags, self: Command) =>

@@ -95,7 +95,6 @@ function addAgentCommands(migration: Command, perform: CommandRunner): void {
   const agents = migration.command('agents').description('manage hub agents and their keys');
   const list = agents
     .command('get', { isDefault: true })
-    .alias('list')
     .description('list hubs with their transports and trusted keys')
     .addOption(outputOption())
     .action((flags: MigrationFlags, self: Command) =>

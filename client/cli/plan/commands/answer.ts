@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import {
   addExamples,
-  addReasonAlias,
   type CommandRunner,
   yesOption,
   collectRepeatedOption,
@@ -46,7 +45,6 @@ export function addApprovalCommands(program: Command, perform: CommandRunner): v
         'give a value that the approval asks for (repeatable)',
         collectRepeatedOption,
       );
-    addReasonAlias(command, 'comment');
     addExamples(command, [
       [`${answer} shop-switchover-x7k2p --reason "as agreed"`, summary],
       [

@@ -12,7 +12,6 @@ export function addEngines(program: Command, perform: CommandRunner): void {
     );
   const list = command
     .command('get')
-    .alias('list')
     .summary('list the engines on this machine')
     .description('List the engines on this machine, in search order.')
     .addOption(outputOption())

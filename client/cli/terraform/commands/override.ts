@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { addExamples, addReasonAlias, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { OverrideOptions } from '../work/override.js';
 import { addWatchOptions } from '../../core/watch-options.js';
 
@@ -20,7 +20,7 @@ export function addTfOverride(tf: Command, perform: CommandRunner): void {
         (await import('../work/override.js')).overrideRunTask(context, run, task, options),
       ),
     );
-  addReasonAlias(addWatchOptions(command), 'comment');
+  addWatchOptions(command);
   addExamples(command, [
     [
       'tf override network-x7k2p cost-check --reason "agreed with finance"',

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { addExamples, addReasonAlias, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { ReviewOptions } from '../work/review.js';
 import { addServerOptions } from './shared.js';
 import { addWatchOptions } from '../../core/watch-options.js';
@@ -37,7 +37,7 @@ export function addTfReview(tf: Command, perform: CommandRunner): void {
         'warnings to acknowledge, separated by commas: WorkspaceChanged (the workspace changed after the plan), InDoubt (resources to be created may already exist), EmptyState (an existing state was not brought over), CommitRemoved (a force-push removed the planned commit), FilesOmitted (files of the repository were left out), CheckoutChanged (Git LFS or attributes now change files), DestroyLimit (the plan exceeds maxAutoDestroy)',
       );
     }
-    addReasonAlias(addWatchOptions(command), 'comment')
+    addWatchOptions(command)
       .addOption(yesOption())
       .action((run: string, options: ReviewOptions, self: Command) =>
         perform(self, async (context) =>

@@ -2,7 +2,6 @@ import { type Command, Option } from 'commander';
 import { ENGINE_LOG_LEVELS } from '../../../../api/terraform/engine/log-levels.js';
 import {
   addExamples,
-  addReasonAlias,
   collectRepeatedOption,
   outputOption,
   type CommandRunner,
@@ -65,7 +64,7 @@ export function addTfRun(tf: Command, perform: CommandRunner): void {
       .option('--reason <text>', 'why you start the run; stored as its description')
       .option('--no-watch', 'create the run and exit without watching it');
     // Watching is the default, because --no-watch is declared before --watch.
-    addReasonAlias(addWatchOptions(command), 'description');
+    addWatchOptions(command);
     if (verb === 'run') {
       command
         .option('--reconcile', 'determine the effects of an apply with an unknown outcome')
