@@ -36,7 +36,6 @@ import {
 } from '../workflows/plan/contract.js';
 import type { CancelRequest } from '../workflows/core/contract.js';
 import type {
-  Resolution,
   RunInput,
   RunProgress,
   RunResult,
@@ -92,12 +91,6 @@ export interface Runs {
    * @param reason shown in Temporal
    */
   terminate(workflowId: string, reason: string): Promise<SignalResult>;
-  /** Resolves a stage that is paused for a user's decision. */
-  resolve(
-    workflowId: string,
-    signal: 'retry' | 'skip' | 'abort',
-    resolution: Resolution,
-  ): Promise<SignalResult>;
   /** Sends a sealed request to the run's parent workflow. */
   steer(workflowId: string, request: SteerRequest): Promise<SignalResult>;
   /** Sends a user's answer to the stage that is waiting for the approval. */
@@ -192,7 +185,6 @@ export function createRuns(client: Client): Runs {
     inputEncoding: (workflowId) => readInputEncoding(client, { workflowId }),
     pollers: (cluster) => findPollers(client, cluster),
     settlements: createSettlements(client, call),
-    resolve: (workflowId, signal, resolution) => send(workflowId, PLAN_SIGNALS[signal], resolution),
     steer: (workflowId, request) => send(workflowId, PLAN_SIGNALS.steer, request),
     answer: (workflowId, answer) =>
       send(stageWorkflowId(workflowId, Number(answer.at.split('/', 1)[0])), PLAN_SIGNALS.answer, answer),

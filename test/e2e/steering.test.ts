@@ -241,10 +241,12 @@ describe('a retry with changed parameters', () => {
 });
 
 describe('a skip', () => {
-  it('of a failed action needs no reason on the command line, as in earlier releases', async () => {
+  it('of a failed action needs a reason on the command line', async () => {
     const run = await failing([call('k1', 'status=400')]);
-    expect(await cli('skip', run.metadata.name, '--yes')).toMatchObject({ code: 0 });
-    expect(JSON.stringify((await stack.ended(run)).status.interventions)).toContain('no reason given');
+    const command = ['skip', run.metadata.name, '--yes'];
+    expect(await cli(...command)).toMatchObject({ code: 64, err: expect.stringContaining('add --reason') });
+    expect(await cli(...command, '--reason', 'done by hand')).toMatchObject({ code: 0 });
+    expect((await stack.ended(run)).status.interventions).toMatchObject([{ reason: 'done by hand' }]);
   });
 
   it('applies to a running Wait, a pending action and an action of a later stage, but not to an approval [O2.4] [O1.7]', async () => {
@@ -343,7 +345,7 @@ describe('authorization', () => {
     expect(recorder.of('/q1')).toHaveLength(1);
   });
 
-  it('ignores an annotation that bypassed admission, and the command falls back to the signal [O1.4] [O9.3]', async () => {
+  it('ignores an annotation that bypassed admission, and the command reports it [O1.4]', async () => {
     const open = await openStack('unadmitted', { admission: 'disabled' });
     onTestFinished(() => open.close());
     const run = await untilWaiting(
@@ -361,14 +363,13 @@ describe('authorization', () => {
       ({ length }) => length > 0,
     );
     expect(await command('retry')).toMatchObject({
-      code: 0,
-      err: expect.stringContaining('directly to Temporal'),
+      code: 3,
+      err: expect.stringContaining('--unverified-approvals'),
     });
+    expect(await command('cancel')).toMatchObject({ code: 0 });
     const ended = await open.ended(run);
-    expect(ended.status).toMatchObject({
-      phase: 'Succeeded',
-      interventions: [{ verb: 'retry', verified: false }],
-    });
+    expect(ended.status.phase).toBe('Cancelled');
+    expect(ended.status.interventions).toBeUndefined();
     expect(Object.keys(ended.metadata.annotations).filter((name) => /pause|retry/.test(name))).toEqual([]);
   });
 });

@@ -63,7 +63,7 @@ export function addResolve(program: Command, perform: CommandRunner): void {
       program,
       answer,
       answer === 'skip'
-        ? 'Skip the failed actions that a run waits after (onFailure: Pause) or, with --action, a pending action or a running Wait. Give a --reason for the audit trail.'
+        ? 'Skip the failed actions that a run waits after (onFailure: Pause) or, with --action, a pending action or a running Wait. It needs a --reason for the audit trail.'
         : 'Answer a run that waits after a failure (onFailure: Pause).',
     )
       .option('--stage <name>', 'apply only to this stage (default: all waiting stages)')
@@ -97,7 +97,7 @@ export function addResolve(program: Command, perform: CommandRunner): void {
         .option('--force', 'change parameters although a failed or repeated action may have taken effect');
     }
     addExamples(command, [
-      [`${answer} shop-switchover-x7k2p --stage promote`, REQUEST_TEXTS[answer].summary],
+      [`${answer} shop-switchover-x7k2p --stage promote${answer === 'skip' ? ' --reason "done by hand"' : ''}`, REQUEST_TEXTS[answer].summary],
       ...(MORE_EXAMPLES[answer] ?? []),
     ]);
   }

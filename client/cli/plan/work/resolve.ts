@@ -1,12 +1,9 @@
-import { userInfo } from 'node:os';
 import { findSimilarNames } from '../../../../api/core/similar-names.js';
 import { listAgeFacts } from '../../../../api/plan/steering/kept-results.js';
 import type { SteerArguments } from '../../../../api/plan/steering/request.js';
 import { listWaitingWorkflows, wasInterrupted } from '../../../../api/plan/steering/targets.js';
-import type { DRPlan } from '../../../../api/plan/types.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { findPlacedAction } from '../../../../api/plan/undo/revert-choices.js';
-import { KubeError } from '../../../../kube/error.js';
 import { submitSteerRequest } from '../../../shared/steering.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
@@ -14,8 +11,7 @@ import { parseParams } from '../params.js';
 import type { FailureAnswer } from '../request-texts.js';
 import { confirmRequest, openSteeredRun, reportRequests, requestNotRecorded } from '../requests.js';
 import type { RequestOptions, SteeredRun } from '../requests.js';
-import { keyFor } from '../resources.js';
-import { openTemporal, workflowIdOf } from '../temporal.js';
+import { workflowIdOf } from '../temporal.js';
 import { PARAMS_SCOPE } from '../../../../api/plan/view/steering.js';
 
 /** Options of `drover retry`, `skip` and `abort`. */
@@ -50,6 +46,8 @@ export async function answerFailure(
   // Fails if the run has not started.
   workflowIdOf(run.execution);
   const targets = withRepeats(run, findTargets(run, options), options);
+  if (targets.length === 0)
+    throw new CliError(`no workflow of execution "${run.key.name}" waits after a failure`);
   const labels = targets.map(({ label }) => label).join(', ');
   const params =
     options.param === undefined
@@ -61,7 +59,7 @@ export async function answerFailure(
   await confirmRequest(
     run,
     [
-      ['actions', labels === '' ? 'those that have failed' : labels],
+      ['actions', labels],
       ...params,
       ...(answer === 'retry' && options.continue !== true ? describeRepeatedPlans(run, targets) : []),
       ...describeKeptResults(run, targets, answer),
@@ -71,8 +69,6 @@ export async function answerFailure(
   );
   const ids: string[] = [];
   try {
-    if (targets.length === 0)
-      throw new CliError(`no workflow of execution "${run.key.name}" waits after a failure`);
     for (const { at, round, repeat } of targets) {
       const id = await submitSteerRequest(run.cluster.kube, run.key, answer, {
         at,
@@ -86,11 +82,7 @@ export async function answerFailure(
   } catch (error) {
     if (ids.length > 0)
       context.terminal.note(`sent ${answer} for ${ids.length} of ${targets.length} workflows`);
-    const isExpected = error instanceof CliError || error instanceof KubeError;
-    if (!isExpected || ids.length > 0 || !(await maySignal(run, options))) throw error;
-    const warning = `${error.message}; sending the ${answer} directly to Temporal, where your identity is not verified`;
-    context.terminal.note(context.terminal.noteStyle.warn(warning));
-    await sendUnsealedSignal(run, answer, options);
+    throw error;
   }
   return reportRequests(run, ids, options);
 }
@@ -162,10 +154,9 @@ function buildArguments(
   if (answer === 'skip') {
     if (force === true && action === undefined)
       throw usageError('--force needs the running action to give up', 'add --action');
-    if (reason === undefined && action !== undefined)
+    if (reason === undefined)
       throw usageError('skipping an action needs a reason for the audit trail', 'add --reason');
-    // Scripts for earlier releases, which had no --action, skip without a reason.
-    return { reason: reason ?? 'no reason given', force };
+    return { reason, force };
   }
   if ((param ?? repeat) === undefined && force === true)
     throw usageError('--force applies only with -p or --repeat', 'remove --force');
@@ -215,41 +206,4 @@ function findTargets({ execution, key, verb }: SteeredRun, { stage, action }: Re
     ({ at, failed }) => found.position.startsWith(`${at}/`) && failed.some(({ name }) => name === found.name),
   );
   return [failure === undefined ? { at: found.position, label: found.path } : describe(failure, found.name)];
-}
-
-/** Earlier releases always sent the signal, so a command line that they accept falls back to it (O9.3). */
-async function maySignal(
-  { cluster, execution, key, verb }: SteeredRun,
-  options: ResolveOptions,
-): Promise<boolean> {
-  if (
-    options.action !== undefined ||
-    (options.param ?? options.repeat) !== undefined ||
-    (options.wait ?? options.continue) === true
-  )
-    return false;
-  if (verb === 'abort') return true;
-  const plan = await cluster.kube
-    .get<DRPlan>(keyFor('DRPlan', key.namespace, execution.spec.planRef))
-    .catch(() => undefined);
-  return plan?.spec.steering?.requireAuthorization !== true;
-}
-
-async function sendUnsealedSignal(
-  { context, cluster, execution, key }: SteeredRun,
-  answer: FailureAnswer,
-  { stage, reason }: ResolveOptions,
-): Promise<void> {
-  const temporal = await openTemporal(context, cluster, execution);
-  try {
-    const result = await temporal.runs.resolve(workflowIdOf(execution), answer, {
-      ...(stage !== undefined && { stage }),
-      ...(reason !== undefined && { reason }),
-      requestedBy: userInfo().username,
-    });
-    if (result === 'notRunning')
-      throw new CliError(`the run of execution "${key.name}" is no longer running`);
-  } finally {
-    await temporal.close();
-  }
 }
