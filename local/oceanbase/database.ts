@@ -9,8 +9,7 @@ import { catchRejection, reject, SqlError } from './errors.js';
 import type { Faults } from './faults.js';
 import { JobQueue } from './jobs.js';
 import { appendToJournal, recoverJournal } from './journal.js';
-import { identifyLegacyClusters, runLegacyCall } from './legacy.js';
-import type { LegacyCall, LegacyResult } from './legacy.js';
+import { identifyLegacyClusters } from './legacy.js';
 import type { ObserverPod, Violation } from './model.js';
 import { replayRecord, toLogEntries } from './records.js';
 import type { JournalRecord, LogEntry } from './records.js';
@@ -67,15 +66,6 @@ export class SimulatedDatabase {
       const pod = this.findPod(address) ?? reject('CannotConnect', `Can't connect to server on '${address}'`);
       return this.#connect(authenticate(this.advance(), pod, credentials));
     });
-  }
-
-  runLegacyCall(call: LegacyCall): LegacyResult {
-    const world = this.advance();
-    const result = runLegacyCall(world, call);
-    const refused = 'error' in result ? result.error.code : undefined;
-    if (isWriteStatement(call.statement))
-      this.#record({ ...call, at: new Date(world.now).toISOString(), refused });
-    return result;
   }
 
   clusters(): ClusterReport[] {

@@ -1,14 +1,12 @@
 /**
- * Translates the JSON calls of `POST /sql`, which are also the records of journals from before the MySQL protocol.
+ * Replays the JSON calls that the simulator's journals hold from before the MySQL protocol.
  * These calls take effect at once and bypass most of OceanBase's rules, so that every such journal can be replayed.
  */
-import { z } from 'zod';
 import { ALL_PRIVILEGES, usersOf } from './access.js';
-import { createSession, isServerAlive, requireTenant } from './context.js';
+import { createSession, requireTenant } from './context.js';
 import type { Context, SimulatorState, World } from './context.js';
-import { catchRejection, reject, rejectUnless, SqlError } from './errors.js';
+import { reject, rejectUnless } from './errors.js';
 import type { Pool, ServiceSource, Tenant, UnitSize } from './model.js';
-import { reportTenant } from './report.js';
 import { bootstrapCluster, SYS_POOL } from './statements/bootstrap.js';
 import { listAccessPoints } from './statements/log-source.js';
 import { requirePool, zonesOf } from './statements/placement.js';
@@ -31,18 +29,11 @@ type Named = { name: string };
 type LegacyPool = Named & { zone: string; unitNum: number; unit: Partial<UnitSize> };
 type Settings = Named & Placement & Pick<Tenant, 'charset'>;
 
-export const legacyCallSchema = z.object({
-  cluster: z.string(),
-  tenant: z.string(),
-  user: z.string(),
-  password: z.string(),
-  statement: z.string(),
-  args: z.record(z.string(), z.unknown()),
-  key: z.string().optional(),
-});
-
-export type LegacyCall = z.infer<typeof legacyCallSchema>;
-export type LegacyResult = { rows: unknown } | { error: { code: string; message: string } };
+export interface LegacyCall extends Login {
+  statement: string;
+  args: Record<string, unknown>;
+  key?: string;
+}
 
 /** The calls have no GRANT, so the name of a user implies its privileges. */
 const GRANTS = new Map<string, [string, string[]][]>([
@@ -52,7 +43,7 @@ const GRANTS = new Map<string, [string, string[]][]>([
   ['standbyro', [['oceanbase', ['SELECT']]]],
 ]);
 
-/** Clients of this route expect a pool to read back as it was written, without computed defaults. */
+/** A change applies to the pool as it was written, without computed defaults. */
 const writtenPools = new WeakMap<Pool, LegacyPool>();
 
 function logIn({ clusters }: World, { user, password, ...login }: Login): ServiceSource {
@@ -101,24 +92,6 @@ function checkSettings({ cluster }: Context, { name, pools, charset, ...settings
 }
 
 const HANDLERS: Record<string, (c: Context, args: never) => unknown> = {
-  'list zones': ({ cluster }) => [...cluster.zones].map(([name, status]) => ({ name, status })),
-  'list servers': (c) =>
-    [...c.cluster.servers].map(([address, { zone }]) => ({
-      address,
-      zone,
-      status: isServerAlive(c, address) ? 'ACTIVE' : 'INACTIVE',
-    })),
-  'list parameters': ({ cluster }) =>
-    [...cluster.parameters].flatMap(([name, value]) =>
-      [...cluster.servers].map(([server, { zone }]) => ({ name, value, zone, server })),
-    ),
-  'list pools': ({ cluster }) => [...cluster.pools.values()].flatMap((pool) => writtenPools.get(pool) ?? []),
-  'list users': ({ tenant }) => [...usersOf(tenant).keys()],
-  'list tenants': ({ cluster, hasFault }) =>
-    [...cluster.tenants.values()].map((tenant) => ({
-      ...reportTenant(cluster, tenant),
-      switchoverStatus: hasFault('stuck', cluster.id, tenant.name) ? 'SWITCHING' : 'NORMAL',
-    })),
   'add zone': topology.addZone,
   'start zone': topology.startZone,
   'stop zone': topology.stopZone,
@@ -167,7 +140,8 @@ const HANDLERS: Record<string, (c: Context, args: never) => unknown> = {
   'activate standby': (c, { name }: Named) => activateStandby(c, requireTenant(c.cluster, name)),
 };
 
-function execute(world: World, call: LegacyCall): unknown {
+/** @throws SqlError */
+export function runLegacyCall(world: World, call: LegacyCall): unknown {
   const { statement, args, password } = call;
   const pod = { cluster: call.cluster, addresses: [], env: {} };
   const session = createSession({ pod, tenant: call.tenant, user: 'root' });
@@ -180,21 +154,10 @@ function execute(world: World, call: LegacyCall): unknown {
   }
   const c = { ...world, session, ...logIn(world, call) };
   const isAllowed =
-    call.tenant === 'sys' || ['list users', 'create user', 'set password'].includes(statement);
+    call.tenant === 'sys' || ['create user', 'set password'].includes(statement);
   rejectUnless(isAllowed, 'AccessDenied', `access denied for ${call.user}@${call.tenant}`);
   rejectUnless(Object.hasOwn(HANDLERS, statement), 'NotFound', `statement ${statement} does not exist`);
   return HANDLERS[statement]?.(c, args as never);
-}
-
-export function runLegacyCall(world: World, call: LegacyCall): LegacyResult {
-  if (call.statement !== 'bootstrap' && !world.clusters.has(call.cluster))
-    return { error: { code: 'NotBootstrapped', message: 'the cluster is not bootstrapped' } };
-  const result = catchRejection(() => execute(world, call));
-  if (!(result instanceof SqlError)) return { rows: result ?? [] };
-  const code = result.code
-    .replace(/.*NotFound/, 'NotFound')
-    .replace(/.*(Exists|Bootstrapped)/, 'AlreadyExists');
-  return { error: { code, message: result.message } };
 }
 
 export const redactLegacyArgs = (args: object): Record<string, unknown> =>

@@ -1,5 +1,6 @@
 /** The records of the journal, and how each one is replayed. */
 import type { Session, SimulatorState, World } from './context.js';
+import { catchRejection, SqlError } from './errors.js';
 import type { JobOutcome } from './jobs.js';
 import { redactLegacyArgs, runLegacyCall } from './legacy.js';
 import type { LegacyCall } from './legacy.js';
@@ -15,7 +16,7 @@ export interface LogEntry {
   user: string;
   statement: string;
   args: Record<string, unknown>;
-  /** Absent for a call to `POST /sql`. */
+  /** Absent for a JSON call (see legacy.ts). */
   sql?: string;
   key?: string;
   /** The name of the error. Absent if the statement succeeded. */
@@ -61,8 +62,8 @@ function replayLegacyCall(state: SimulatorState, record: LegacyRecord): void {
   const { at, cluster, statement, refused } = record;
   if (refused !== undefined) return;
   const world = worldAt(state, at, (address) => ({ cluster, addresses: [address], env: {} }));
-  const result = runLegacyCall(world, record);
-  if ('error' in result) throw new Error(`cannot replay "${statement}" of ${at}: ${result.error.message}`);
+  const result = catchRejection(() => runLegacyCall(world, record));
+  if (result instanceof SqlError) throw new Error(`cannot replay "${statement}" of ${at}: ${result.message}`);
 }
 
 export function replayRecord(state: SimulatorState, record: JournalRecord): void {

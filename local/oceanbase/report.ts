@@ -46,7 +46,7 @@ const mapValues = <T, U>(entries: Map<string, T>, convert: (value: T) => U): Rec
 const pick = <T, K extends keyof T>(object: T, ...keys: K[]): Pick<T, K> =>
   Object.fromEntries(keys.map((key) => [key, object[key]])) as Pick<T, K>;
 
-export function reportTenant({ restores }: Cluster, tenant: Tenant): TenantReport {
+function reportTenant({ restores }: Cluster, tenant: Tenant): TenantReport {
   const { source, archive } = tenant;
   const restore = restores.find((job) => job.tenant === tenant);
   return {

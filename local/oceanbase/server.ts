@@ -4,17 +4,15 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { z } from 'zod';
-import { runWithFaults } from './call-faults.js';
-import { SqlError } from './errors.js';
 import { FAULT_MODES, faultSchema, matchesScope } from './faults.js';
-import { legacyCallSchema } from './legacy.js';
-import type { LegacyCall } from './legacy.js';
 import { serveObserver } from './mysql/observer.js';
 import type { SimulatorParts } from './mysql/observer.js';
 import { PAGE } from './page.js';
 
-/** Undefined means that the connection is closed without a response. */
-type Response = { code?: number; body: unknown } | undefined;
+interface Response {
+  code?: number;
+  body: unknown;
+}
 
 /** Creates the server without starting to listen. */
 export const createSimulator = (parts: SimulatorParts): Server =>
@@ -43,7 +41,6 @@ async function respond(
     code: 400,
     body: { message: error instanceof z.ZodError ? z.prettifyError(error) : String(error) },
   }));
-  if (result === undefined) return void response.destroy();
   response.writeHead(result.code ?? 200, { 'content-type': 'application/json' });
   response.end(JSON.stringify(result.body));
 }
@@ -56,8 +53,6 @@ async function route(parts: SimulatorParts, request: IncomingMessage): Promise<R
   // A change to the faults must not affect the jobs that were due before it.
   database.advance();
   switch (`${request.method ?? ''} ${pathname}`) {
-    case 'POST /sql':
-      return serveLegacyCall(parts, legacyCallSchema.parse(await json(request)));
     case 'GET /log':
       return { body: database.log.filter(({ cluster }) => isRequested(cluster)) };
     case 'GET /violations':
@@ -76,14 +71,7 @@ async function route(parts: SimulatorParts, request: IncomingMessage): Promise<R
     default:
       return {
         code: 404,
-        body: { message: 'not found; the routes are /sql, /log, /violations, /clusters and /faults' },
+        body: { message: 'not found; the routes are /log, /violations, /clusters and /faults' },
       };
   }
-}
-
-async function serveLegacyCall({ database, faults }: SimulatorParts, call: LegacyCall): Promise<Response> {
-  const result = await runWithFaults(faults, call, () => database.runLegacyCall(call));
-  if (!(result instanceof SqlError)) return result && { body: result };
-  if (result.code === 'NotMaster') return { code: 500, body: {} };
-  return { body: { error: { code: 'Refused', message: result.message } } };
 }
