@@ -67,7 +67,7 @@ const DEMOS: Record<DemoSystem, Demo> = {
     run: demoTerraform,
     explore: 'tf get -n iac',
   },
-  placement: { up: ['--placement'], run: demoPlacement, explore: 'placement list -n retail' },
+  placement: { up: ['--placement'], run: demoPlacement, explore: 'placement get -n retail' },
   migration: { up: ['--hubs', 'hub-a,hub-b'], run: demoMigration, explore: 'migration clusters move-six' },
   oceanbase: { up: ['--with', 'oceanbase'], run: demoOceanbase, explore: 'flow get -n shop' },
 };

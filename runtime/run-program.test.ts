@@ -12,7 +12,12 @@ const options = group('All', {
   'log-level': setting(oneOf('info', 'warn'), 'info', { description: 'what is logged' }),
   places: setting(count(), '1', { description: 'places' }),
 });
-const program: ComponentDefinition<typeof options> = { name: 'program', summary: 'Does it.', options, editDistance };
+const program: ComponentDefinition<typeof options> = {
+  name: 'program',
+  summary: 'Does it.',
+  options,
+  editDistance,
+};
 type Context = ComponentContext<{ 'log-level': string; places: number }>;
 
 /** Runs the entry point with a fake `process` object. */
@@ -60,10 +65,14 @@ it('reports invalid tracing variables', async () => {
 });
 
 it('runs with its options, warns about a misspelled variable, and exits with code 0', async () => {
-  const { ended, written } = start(['--places=3'], ({ config, log }) => {
-    log.info(config);
-    return Promise.resolve();
-  }, { DROVER_PLACE: '2' });
+  const { ended, written } = start(
+    ['--places=3'],
+    ({ config, log }) => {
+      log.info(config);
+      return Promise.resolve();
+    },
+    { DROVER_PLACE: '2' },
+  );
   expect(await ended).toBe(0);
   expect(written.log).toMatch(/"level":40,.*DROVER_PLACE has no effect.*\n.*"places":3/);
 });

@@ -35,12 +35,7 @@ import {
   WORKFLOW_TYPES,
 } from '../workflows/plan/contract.js';
 import type { CancelRequest } from '../workflows/core/contract.js';
-import type {
-  RunInput,
-  RunProgress,
-  RunResult,
-  StageResult,
-} from '../workflows/plan/contract.js';
+import type { RunInput, RunProgress, RunResult, StageResult } from '../workflows/plan/contract.js';
 import type { UnfinishedWork } from '../workflows/plan/contract/bridge.js';
 import type { SteerRequest } from '../api/plan/steering/request.js';
 

@@ -126,7 +126,8 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
       undefinedIfNotStored(
         requests.bytes(runPath(run, `remote/${encodeURIComponent(dataName)}`), MAX_OUTPUTS_BYTES),
       ),
-    remoteSecrets: (run, dataName) => requests.json('GET', runPath(run, `remote-secrets/${encodeURIComponent(dataName)}`)),
+    remoteSecrets: (run, dataName) =>
+      requests.json('GET', runPath(run, `remote-secrets/${encodeURIComponent(dataName)}`)),
     prepare: (id, request) => requests.json('POST', operationPath(id, '/prepare'), request),
     operation: (id, { after, wait } = { after: -1, wait: 0 }) =>
       requests.json('GET', operationPath(id, `?after=${after}&wait=${wait}`)),

@@ -173,13 +173,13 @@ export interface ContinueRequest {
 
 export const buildContinueSpec = (
   predecessor: DRPlanExecution,
-  { runMode, repeat, skip = [], preempt, force, inThisCluster, reason }: ContinueRequest,
+  { runMode, repeat, skip, preempt, force, inThisCluster, reason }: ContinueRequest,
   params: DRPlanExecutionSpec['params'] = [],
 ): DRPlanExecutionSpec => ({
   ...buildContinuationSpec(predecessor),
   runMode: runMode ?? predecessor.spec.runMode,
   repeatActions: repeat && [...repeat],
-  skipActions: [...skip],
+  skipActions: skip && [...skip],
   params: params.length === 0 ? undefined : params,
   preempt,
   force,

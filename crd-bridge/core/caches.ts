@@ -5,6 +5,9 @@ import type { KubeClient } from '../../kube/client.js';
 import type { Log } from './log.js';
 import type { CacheMetrics } from './metrics.js';
 
+/** How often a cache is compared with the API server, to detect missed watch events. */
+const CHECK_INTERVAL_MS = 600_000;
+
 /** Creates an informer cache for a kind. */
 export type CacheFactory = <T extends Cacheable>(
   of: Pick<InformerOptions<T>, 'apiVersion' | 'kind' | 'trim' | 'labelSelector' | 'isOptional'>,
@@ -25,13 +28,8 @@ export interface Caches {
 const NAMED_OBJECTS = 10;
 
 /** Creates caches that log their errors. */
-export function createCaches(options: {
-  kube: KubeClient;
-  checkMs: number;
-  log: Log;
-  metrics: CacheMetrics;
-}): Caches {
-  const { kube, checkMs, log, metrics } = options;
+export function createCaches(options: { kube: KubeClient; log: Log; metrics: CacheMetrics }): Caches {
+  const { kube, log, metrics } = options;
   const informers: Informer[] = [];
   const lastErrors = new Map<string, string>();
 
@@ -48,7 +46,7 @@ export function createCaches(options: {
         metrics.received(kind, by);
       },
       check: {
-        everyMs: checkMs,
+        everyMs: CHECK_INTERVAL_MS,
         onRepair: (objects) => {
           metrics.repaired(kind, objects.length);
           log.warn(

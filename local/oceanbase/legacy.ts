@@ -153,8 +153,7 @@ export function runLegacyCall(world: World, call: LegacyCall): unknown {
     );
   }
   const c = { ...world, session, ...logIn(world, call) };
-  const isAllowed =
-    call.tenant === 'sys' || ['create user', 'set password'].includes(statement);
+  const isAllowed = call.tenant === 'sys' || ['create user', 'set password'].includes(statement);
   rejectUnless(isAllowed, 'AccessDenied', `access denied for ${call.user}@${call.tenant}`);
   rejectUnless(Object.hasOwn(HANDLERS, statement), 'NotFound', `statement ${statement} does not exist`);
   return HANDLERS[statement]?.(c, args as never);

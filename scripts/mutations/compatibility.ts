@@ -3,18 +3,12 @@ import type { MutationGuard, Mutation } from './mutation.js';
 const SURFACE: readonly MutationGuard[] = [{ kind: 'built', files: ['test/compat/surface.test.ts'] }];
 const REPLAY: readonly MutationGuard[] = [{ kind: 'built', files: ['test/compat/histories.test.ts'] }];
 
-/** Changes that would break a release's clients or its runs in progress. */
+/** Changes that would break a release's runs in progress. */
 export const COMPATIBILITY_MUTATIONS: readonly Mutation[] = [
   {
-    name: 'renamed-flag',
-    breaks: 'a released flag is renamed without an alias',
-    edits: [
-      {
-        file: 'client/cli/installation/commands/up.ts',
-        from: ".option('--foreground'",
-        to: ".option('--attach'",
-      },
-    ],
+    name: 'renamed-signal',
+    breaks: 'a signal that stored histories contain is renamed',
+    edits: [{ file: 'workflows/plan/contract.ts', from: "abort: 'abort'", to: "abort: 'giveUp'" }],
     guards: SURFACE,
   },
   {

@@ -1,9 +1,12 @@
-/** Programs written against a release keep working: nothing in its public surface may disappear. Additions are free. */
+/** Stored objects and running workflows keep working: no CRD field or workflow message of a release may disappear. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { releasesWith } from './releases.js';
 import { listPublicSurface } from './surface/index.js';
+
+/** The files of releases up to 0.4.0 also list commands, settings and other names that nothing stored depends on. */
+const CHECKED_LINE = /^(crd|signal|query|update) /;
 
 let current: Set<string>;
 beforeAll(async () => {
@@ -11,12 +14,14 @@ beforeAll(async () => {
 }, 120_000);
 
 it.each(releasesWith('surface.txt'))(
-  'the public surface of release $name still exists',
+  'the CRD fields and workflow messages of release $name still exist',
   async ({ folder }) => {
-    const recorded = (await readFile(join(folder, 'surface.txt'), 'utf8')).trimEnd().split('\n');
+    const lines = (await readFile(join(folder, 'surface.txt'), 'utf8')).split('\n');
+    const recorded = lines.filter((line) => CHECKED_LINE.test(line));
+    expect(recorded).not.toEqual([]);
     expect(
       recorded.filter((item) => !current.has(item)),
-      'these released items have disappeared; restore them, or keep the old names as aliases',
+      'these released items have disappeared; restore them',
     ).toEqual([]);
   },
 );

@@ -34,8 +34,7 @@ export async function buildRemoteData(
   for (const source of sources) {
     const { dataName } = source;
     // Read first, because they include those of an apply that is about to store its state.
-    const secrets =
-      source.workspace === undefined ? [] : (await server.remoteSecrets(run, dataName)).secrets;
+    const secrets = source.workspace === undefined ? [] : (await server.remoteSecrets(run, dataName)).secrets;
     const [state, path] = [
       await readSourceState(server, run, source),
       `${REMOTE_DATA_FOLDER}/${dataName}.json`,

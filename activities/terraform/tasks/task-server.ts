@@ -57,10 +57,7 @@ export function createTaskServer(requests: Pick<ServerRequests, 'json'>): TaskSe
     return record && ((await lastPlan(run, n + 1)) ?? record);
   };
   const find = <T>(run: string, path: string): Promise<T | undefined> =>
-    undefinedOnRejection(
-      ['NotStored', 'UnknownOperation'],
-      requests.json<T>('GET', runPath(run, path)),
-    );
+    undefinedOnRejection(['NotStored', 'UnknownOperation'], requests.json<T>('GET', runPath(run, path)));
   return {
     findPin: (run) => find(run, 'pin'),
     notice: (run) => find(run, 'notice'),

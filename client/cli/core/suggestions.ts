@@ -77,7 +77,9 @@ export function suggestCommands(parent: Command, word: string): string[] {
     return distance < distanceToReading && distance <= (name.length > 5 ? 2 : 1);
   };
   const commands = parent.createHelp().visibleCommands(parent);
-  const names = commands.filter((command) => onlyReads(command) || isPlainTypo(command.name())).map((command) => command.name());
+  const names = commands
+    .filter((command) => onlyReads(command) || isPlainTypo(command.name()))
+    .map((command) => command.name());
   return findClosest(typed, names);
 }
 

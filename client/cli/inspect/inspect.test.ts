@@ -182,14 +182,14 @@ describe('selecting objects', () => {
     put(RUN, 'first');
     put(RUN, 'second', { spec: { workspaceRef: { name: 'dns' } } });
     put(FLOW_KIND, 'hot', { spec: { size: 7 } });
-    expect((await drover('tf list -w dns -o name')).out).toBe('terraformrun.iac.drover.dev/second');
+    expect((await drover('tf get -w dns -o name')).out).toBe('terraformrun.iac.drover.dev/second');
     expect((await drover('flow get')).out).toMatch(/^NAME +STATUS +FLOW +TASK +AGE\ncache\/hot$/);
     expect((await drover('flow get -o wide')).out).toMatch(/AGE +SIZE\ncache\/hot +7$/);
   });
 
   it('keeps the released output of the groups [O12.2]', async () => {
     for (const kind of [PLACEMENT, MIGRATION_NAME, FLOW_KIND]) put(kind, 'x');
-    expect(await json('placement list')).toMatchObject({ kind: 'List', items: [{ kind: PLACEMENT.kind }] });
+    expect(await json('placement get')).toMatchObject({ kind: 'List', items: [{ kind: PLACEMENT.kind }] });
     expect(await json('placement describe x')).toMatchObject({ object: { kind: PLACEMENT.kind } });
     expect(await json('migration get x')).toMatchObject({ kind: MIGRATION_NAME.kind });
     expect(await json('migration describe x')).toMatchObject({

@@ -24,8 +24,7 @@ export function checkEmergency(facts: ReadinessFacts): Result {
 }
 
 export function checkCoverage(coverage: Coverage | undefined): Result {
-  if (coverage === undefined)
-    return ['Unknown', 'not checked, because a run would not start'];
+  if (coverage === undefined) return ['Unknown', 'not checked, because a run would not start'];
   const { workloads, gaps, omitted = 0, notChecked = [] } = coverage;
   if (gaps > 0) {
     const named = workloads.filter(isCoverageGap).slice(0, MAX_NAMED).map(describeGap);

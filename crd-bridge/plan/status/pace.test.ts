@@ -5,10 +5,7 @@ import type { CachedExecution } from '../types.js';
 
 function pace() {
   let handler: (change: Change<CachedExecution>) => void = () => undefined;
-  const now = createMirrorPace(
-    { onChange: (given) => void (handler = given) },
-    { stepsPerSecond: 25 },
-  );
+  const now = createMirrorPace({ onChange: (given) => void (handler = given) }, { stepsPerSecond: 25 });
   const change = (kind: 'set' | 'gone', uid: number, status?: object): void => {
     handler({
       kind,

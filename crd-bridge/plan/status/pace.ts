@@ -41,10 +41,7 @@ export function createMirrorPace(
   return () => {
     const share = Math.max(0, live.size - UNTHROTTLED_RUNS) / settings.stepsPerSecond;
     const intervalMs = Math.min(Math.round(share * 1000), MAX_DELAY_MS);
-    if (live.size <= FEW_RUNS)
-      return { beginMs: FEW_RUNS_BEGIN_MS, intervalMs: 0 };
-    return { beginMs: Math.min(BEGIN_MS + intervalMs, MAX_DELAY_MS),
-      intervalMs,
-    };
+    if (live.size <= FEW_RUNS) return { beginMs: FEW_RUNS_BEGIN_MS, intervalMs: 0 };
+    return { beginMs: Math.min(BEGIN_MS + intervalMs, MAX_DELAY_MS), intervalMs };
   };
 }

@@ -69,9 +69,7 @@ function parseWords(program: Command, words: readonly string[]): ParsedWords {
   const parsed: ParsedWords = { command: program, earlier: [], values: {}, open: undefined };
   for (const word of words.flatMap((each) => /^(--[^=]+)=(.*)$/.exec(each)?.slice(1) ?? each)) {
     const option = optionsOf(parsed.command).find(({ long, short }) => word === long || word === short);
-    const subcommand = parsed.command.commands.find(
-      (each) => each.name() === word,
-    );
+    const subcommand = parsed.command.commands.find((each) => each.name() === word);
     if (parsed.open !== undefined) {
       parsed.values[parsed.open.attributeName()] = word;
       parsed.open = undefined;

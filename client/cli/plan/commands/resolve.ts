@@ -97,7 +97,10 @@ export function addResolve(program: Command, perform: CommandRunner): void {
         .option('--force', 'change parameters although a failed or repeated action may have taken effect');
     }
     addExamples(command, [
-      [`${answer} shop-switchover-x7k2p --stage promote${answer === 'skip' ? ' --reason "done by hand"' : ''}`, REQUEST_TEXTS[answer].summary],
+      [
+        `${answer} shop-switchover-x7k2p --stage promote${answer === 'skip' ? ' --reason "done by hand"' : ''}`,
+        REQUEST_TEXTS[answer].summary,
+      ],
       ...(MORE_EXAMPLES[answer] ?? []),
     ]);
   }
