@@ -5,7 +5,6 @@ import { group, setting } from './options/option.js';
 import type { ComponentDefinition } from './options/option.js';
 import { count, oneOf } from './options/types.js';
 import { runComponent } from './run-program.js';
-import { editDistance } from '../api/core/similar-names.js';
 import type { ComponentContext, ComponentProcess } from './run-program.js';
 
 const options = group('All', {
@@ -16,7 +15,7 @@ const program: ComponentDefinition<typeof options> = {
   name: 'program',
   summary: 'Does it.',
   options,
-  editDistance,
+  editDistance: (a, b) => Math.abs(a.length - b.length),
 };
 type Context = ComponentContext<{ 'log-level': string; places: number }>;
 

@@ -47,7 +47,6 @@ describe('options', () => {
       wait: 90,
       places: 3,
       mode: 'Fast',
-      old: 1,
       inner: 2,
       'webhook-port': undefined,
       open: false,
@@ -109,7 +108,7 @@ describe('options', () => {
     expect(shown).toMatch(/Doors:\n/);
     expect(shown).toMatch(/--open \[true\|false\] +open \(default: false\)/);
     expect(shown).toMatch(/env: DROVER_BUILD, OTHER_BUILD/);
-    expect(shown).not.toMatch(/--old|--inner/);
+    expect(shown).not.toMatch(/--inner/);
   });
 
   it('ignore Kubernetes Service link variables and warn about a misspelled variable', () => {

@@ -48,7 +48,7 @@ describe('suggestions', () => {
   it.each([
     ['placement gett', 'Did you mean get?'],
     ['placement tet', 'Did you mean get?'],
-    ['placement lst', 'Did you mean get?'],
+    ['placement gte', 'Did you mean get?'],
     ['placement failovr', 'Did you mean failover?'],
     ['aprove', 'Did you mean approve?'],
     ['tf state diffs', 'Did you mean diff?'],
