@@ -84,7 +84,7 @@ const DEFAULTS = {
   maxConcurrentStages: 1,
   stages: [],
   undo: [],
-  mirror: { debounceMs: 50, intervalMs: 100, envelope: true },
+  mirror: { debounceMs: 50, intervalMs: 100 },
   bounds: BOUNDS,
   searchAttributes: false,
 } satisfies Partial<RunInput>;

@@ -164,12 +164,6 @@ export const listChainUids = ({ uid, chain }: Omit<ChainMember, 'name'>): string
   ...(chain?.parts ?? []),
 ];
 
-/** How often a run's progress is mirrored, and in which format. */
-export interface RunMirrorOptions extends MirrorOptions {
-  /** Set if the bridge that started the run accepts envelopes. Absent in runs started by an earlier release. */
-  envelope?: true;
-}
-
 /** The rules for steering a run. */
 export interface SteeringRules {
   /** Retries and skips from unverified users are ignored (O1.10). */
@@ -222,7 +216,7 @@ export interface RunInput {
   steering?: SteeringRules;
   /** Set for the Execute of a fenced drill. */
   drill?: DrillTimes;
-  mirror: RunMirrorOptions;
+  mirror: MirrorOptions;
   bounds: RunBounds;
   /** Whether the search attributes are registered. Upserting unregistered attributes would fail the workflow task. */
   searchAttributes: boolean;
@@ -259,7 +253,7 @@ export interface StageRunInput {
   /** In a continuation: the seals over the effects in `stage.carried`. */
   vouchers?: StageSeals;
   steering?: StageSteering;
-  mirror: RunMirrorOptions;
+  mirror: MirrorOptions;
   bounds: RunBounds;
 }
 
@@ -285,7 +279,7 @@ export interface StageRollbackInput {
   steering?: StageSteering;
   /** For a rollback within a run: the workers' seals over the stage's effects. */
   vouchers?: StageSeals;
-  mirror: RunMirrorOptions;
+  mirror: MirrorOptions;
   bounds: RunBounds;
 }
 

@@ -83,7 +83,7 @@ function startRun(
         ...work.input,
         // A nested drill does not hold, because its parent would wait for it (O4.5).
         ...(work.input.drill && run.nesting && { drill: { ...work.input.drill, holdMs: 0 } }),
-        mirror: { ...mirror, intervalMs, envelope: true, pace: deps.pace() },
+        mirror: { ...mirror, intervalMs, pace: deps.pace() },
         bounds,
         searchAttributes,
       },

@@ -48,8 +48,8 @@ export interface UnfinishedWork {
 
 /** Activities that the bridge offers to runs of plans. */
 export interface BridgeActivities extends SharedBridgeActivities<
-  MirrorEnvelope<RunMessage<MirrorUpdate>> | MirrorUpdate,
-  MirrorEnvelope<RunMessage<FinishUpdate>> | FinishUpdate
+  MirrorEnvelope<RunMessage<MirrorUpdate>>,
+  MirrorEnvelope<RunMessage<FinishUpdate>>
 > {
   /**
    * Reads the unfinished work from the history of a stage or its rollback. It uses `runId` if given, and otherwise the

@@ -128,10 +128,7 @@ export interface FinishUpdate {
 /** The payload of a run's envelope: an update without the fields that the envelope itself has. */
 export type RunMessage<U extends MirrorUpdate | FinishUpdate> = Omit<U, 'from' | 'sequence'>;
 
-/**
- * Wraps a plan run's update in an envelope. The source is `run` or `s<stage index>`. Runs started by a release without
- * envelopes send the bare update instead, so that workers and the bridge can be upgraded in either order.
- */
+/** Wraps a plan run's update in an envelope. The source is `run` or `s<stage index>`. */
 export function buildRunEnvelope<C extends object>(
   run: RunIdentity,
   from: MirrorUpdate['from'],

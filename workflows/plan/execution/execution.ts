@@ -116,9 +116,6 @@ async function finishRun(
     ...undoResults,
   };
   const { finish: sendFinish } = bridgeActivities<BridgeActivities>(run, 'finish');
-  const sequence = mirror.nextSequence();
-  await sendFinish(
-    input.mirror.envelope === true ? buildRunEnvelope(run, 'run', sequence, end) : { run, sequence, ...end },
-  );
+  await sendFinish(buildRunEnvelope(run, 'run', mirror.nextSequence(), end));
   return { phase, reason, message, startTime, completionTime };
 }

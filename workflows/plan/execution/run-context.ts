@@ -1,10 +1,10 @@
 import type { CancellationScope } from '@temporalio/workflow';
 import type { EndReason } from '../../../api/plan/reasons/properties.js';
 import type { StageStatus } from '../../../api/plan/types.js';
+import type { MirrorOptions } from '../../core/contract.js';
 import type { Cause } from '../../core/outcome.js';
 import type {
   RunInput,
-  RunMirrorOptions,
   RunResult,
   StageResult,
   StageRollbackInput,
@@ -56,7 +56,7 @@ export interface RunContext {
   /** Skips a stage and everything in it that has not ended. */
   skip: (index: number, cause: Cause) => void;
   /** The mirror options for a stage that starts now. */
-  mirrorOptions: () => RunMirrorOptions;
+  mirrorOptions: () => MirrorOptions;
   /** Runs a stage, or its rollback, as a child workflow. */
   runChild: (request: ChildRequest) => Promise<StageResult | InterruptedChild>;
 }
