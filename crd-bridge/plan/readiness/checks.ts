@@ -100,10 +100,6 @@ function checkNestedPlans(plans: readonly NestedReadiness[]): Result | false {
 export const describeStepCounts = ({ passed, failed, notChecked }: StepCounts): string =>
   `${countOf(passed, 'step')} passed, ${failed} failed, ${notChecked} not checked`;
 
-/** A worker of an older release does not count the steps. */
-export const countSteps = ({ steps, report }: Extract<PreflightOutcome, { kind: 'checked' }>): StepCounts =>
-  steps ?? { passed: report.accepted, failed: report.problems, notChecked: report.untried + report.warnings };
-
 const checkPlanValid = (facts: ReadinessFacts): Result =>
   facts.kind === 'invalid'
     ? ['False', `${facts.refusal.reason}: ${facts.refusal.message}`]
@@ -111,18 +107,18 @@ const checkPlanValid = (facts: ReadinessFacts): Result =>
 
 function checkActions(outcome: PreflightOutcome): Result {
   if (outcome.kind === 'failed') return ['False', `${outcome.reason}: ${outcome.message}`];
-  const { actions, problems, findings: [first] = [] } = outcome.report;
+  const { report, steps, notChecked } = outcome;
+  const { actions, problems, findings: [first] = [] } = report;
   const total = countOf(actions, 'action');
   if (problems === 0 || first === undefined)
-    return ['True', [describeStepCounts(countSteps(outcome)), outcome.notChecked].filter(Boolean).join('; ')];
+    return ['True', [steps && describeStepCounts(steps), notChecked].filter(Boolean).join('; ')];
   const cause = `"${first.action}" (${first.at}) with ${first.reason}: ${first.message}`;
   return ['False', `${problems} of ${total} would fail${problems === 1 ? ':' : ', first'} ${cause}`];
 }
 
 function checkOutage(facts: ReadinessFacts): Result {
   if (facts.kind === 'invalid' || facts.outcome.kind === 'failed') return NOT_CHECKED;
-  const { verdict = 'Unknown', message = 'not checked, because the worker is of an older release' } =
-    facts.outcome.report.outage ?? {};
+  const { verdict = 'Unknown', message = 'not checked' } = facts.outcome.report.outage ?? {};
   return [verdict === 'Recovers' ? 'True' : verdict === 'Unknown' ? 'Unknown' : 'False', message];
 }
 

@@ -13,7 +13,7 @@ import { setCondition } from '../../core/status/conditions.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
 import type { EventNote } from '../../core/status/events.js';
 import { isPlanExecuted } from '../lock/plan-state.js';
-import { buildReadinessChecks, countSteps, describeStepCounts, findCheckedOutcome } from './checks.js';
+import { buildReadinessChecks, describeStepCounts, findCheckedOutcome } from './checks.js';
 import type { ReadinessFacts } from './facts.js';
 import { findStaleTime, readRequest } from './schedule.js';
 
@@ -31,7 +31,7 @@ export function buildReadinessStatus(
   return {
     evaluatedAt: new Date(now).toISOString(),
     checks: buildReadinessChecks(plan, facts, now),
-    ...(outcome !== undefined && { steps: countSteps(outcome) }),
+    ...(outcome?.steps !== undefined && { steps: outcome.steps }),
     ...(report?.findings !== undefined && { findings: report.findings.slice(0, MAX_READINESS_FINDINGS) }),
     ...(report?.outage !== undefined && { outage: report.outage }),
     ...(outcome?.coverage !== undefined && { coverage: outcome.coverage }),

@@ -15,12 +15,14 @@ import { findDueTime } from './schedule.js';
 const T0 = Date.parse('2026-03-01T02:00:00Z');
 const MINUTE = 60_000;
 const COUNTS = { actions: 2, accepted: 1, warnings: 0, problems: 0, untried: 1 };
-const PASSED: PreflightOutcome = { kind: 'checked', report: COUNTS, problemsAt: [] };
+const STEPS = { passed: 1, failed: 0, notChecked: 1 };
+const PASSED: PreflightOutcome = { kind: 'checked', report: COUNTS, problemsAt: [], steps: STEPS };
 const FINDING = { at: '0/0/0', action: 'a', level: 'Problem', reason: 'Forbidden', message: 'no' } as const;
 const FAILED: PreflightOutcome = {
   kind: 'checked',
   report: { ...COUNTS, problems: 1, findings: Array.from({ length: 30 }, () => FINDING) },
   problemsAt: ['0/0/0'],
+  steps: { ...STEPS, failed: 1 },
 };
 
 beforeEach(() => void vi.useFakeTimers({ now: T0, toFake: ['Date'] }));
