@@ -48,11 +48,12 @@ export async function backUpForeignKubeconfig(
 /** Removes Drover's copy of the user's credentials. */
 export async function removeOwnKubeconfig(
   paths: DataPaths,
-  { processes }: LocalState,
+  { version, processes }: LocalState,
   progress: LocalProgress,
 ): Promise<void> {
   // Releases up to 0.2.0 record no digest. They write the file before they start a process.
-  const isOfRelease = !existsSync(paths.kubeconfigDigest) && Object.keys(processes).length > 0;
+  const isOfRelease =
+    version === 1 && !existsSync(paths.kubeconfigDigest) && Object.keys(processes).length > 0;
   if (isOfRelease || (await readForeignKubeconfig(paths)) === undefined)
     await rm(paths.kubeconfig, { force: true });
   else

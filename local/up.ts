@@ -28,6 +28,7 @@ import { chooseSystems, startChildren, chooseJournal } from './processes/start-c
 import { startControlPlane } from './control-plane/start.js';
 import { startTemporal, useTemporal } from './start-temporal.js';
 import {
+  DATA_FORMAT,
   isRecordedProcessAlive,
   processNames,
   readState,
@@ -254,7 +255,7 @@ async function openChosenCluster(
 
 async function loadState(paths: DataPaths, mode: LocalMode): Promise<LocalState> {
   const state = await readState(paths.state);
-  if (state === undefined) return { version: 1, mode, ports: {}, processes: {} };
+  if (state === undefined) return { version: DATA_FORMAT, mode, ports: {}, processes: {} };
   const same = (Object.keys(mode) as (keyof LocalMode)[]).every((key) => state.mode[key] === mode[key]);
   if (!same) {
     for (const name of processNames) {
@@ -267,5 +268,5 @@ async function loadState(paths: DataPaths, mode: LocalMode): Promise<LocalState>
       }
     }
   }
-  return { ...state, mode };
+  return { ...state, version: DATA_FORMAT, mode };
 }

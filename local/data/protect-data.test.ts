@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { down } from '../down.js';
 import { backUpForeignKubeconfig, writeOwnKubeconfig } from '../own-kubeconfig.js';
+import { up } from '../up.js';
 import { dataPaths, type DataPaths } from './paths.js';
 import { markDataToKeep, refuseDataLoss } from './protect-data.js';
-import { writeJson } from './state.js';
+import { DATA_FORMAT, writeJson } from './state.js';
 
 let paths: DataPaths;
 beforeEach(async () => {
@@ -103,7 +104,7 @@ it("keeps a release's durable keys and edited kubeconfig after a start in anothe
   const mode = { ephemeral: true, cluster: 'user: test', temporal: 'embedded' };
   await markDataToKeep(paths, mode);
   const processes = { bridge: { pid: process.pid, identity: 'before a reboot' } };
-  await writeJson(paths.state, { version: 1, mode, ports: {}, processes });
+  await writeJson(paths.state, { version: DATA_FORMAT, mode, ports: {}, processes });
 
   await stop();
   expect([paths.durableMarker, paths.kubeconfig].map(existsSync)).toEqual([true, true]);
@@ -114,4 +115,26 @@ it("leaves a user's file in the place of the durable marker", async () => {
   await writeFile(paths.durableMarker, 'mine');
   await markDataToKeep(paths, { ephemeral: false, cluster: 'embedded', temporal: 'embedded' });
   expect(await readFile(paths.durableMarker, 'utf8')).toBe('mine');
+});
+
+it('down removes the kubeconfig of release 0.2.0, which has no digest', async () => {
+  const mode = { ephemeral: false, cluster: 'user: test', temporal: 'embedded' };
+  const processes = { bridge: { pid: process.pid, identity: 'before a reboot' } };
+  await writeJson(paths.state, { version: 1, mode, ports: {}, processes });
+  await writeFile(paths.kubeconfig, 'credentials');
+  await stop();
+  expect(existsSync(paths.kubeconfig)).toBe(false);
+});
+
+it.each([
+  ['up', () => up({ dataDir: paths.root, progress: () => undefined })],
+  ['down', stop],
+])('%s refuses the directory of a newer release, and changes nothing', async (_, command) => {
+  const state = JSON.stringify({ version: DATA_FORMAT + 1 });
+  await writeFile(paths.state, state);
+  await expect(command()).rejects.toThrow(
+    `${paths.root} has format ${DATA_FORMAT + 1} of a newer Drover, and this one reads up to format ${DATA_FORMAT}; use the newer release`,
+  );
+  expect(await readdir(paths.root)).toEqual(['state.json']);
+  expect(await readFile(paths.state, 'utf8')).toBe(state);
 });

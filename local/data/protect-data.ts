@@ -24,13 +24,8 @@ export async function refuseDataLoss(paths: DataPaths, request: Request): Promis
 /** Call it before `mode` is stored. In a directory of a release up to 0.2.0, only the stored mode shows what to keep. */
 export async function markDataToKeep(paths: DataPaths, mode: LocalMode): Promise<void> {
   const previous = (await readState(paths.state))?.mode ?? mode;
-  if (!mode.ephemeral || !previous.ephemeral) await createIfAbsent(paths.durableMarker);
-  // An empty digest matches no file, so `down` does not mistake the old kubeconfig for a copy of the new one.
-  if (previous.cluster !== mode.cluster) await createIfAbsent(paths.kubeconfigDigest);
-}
-
-async function createIfAbsent(file: string): Promise<void> {
-  if (!existsSync(file)) await writePrivateFileAtomically(file, '');
+  if ((!mode.ephemeral || !previous.ephemeral) && !existsSync(paths.durableMarker))
+    await writePrivateFileAtomically(paths.durableMarker, '');
 }
 
 function findForeignFiles({ state, sealKeyring, kubeconfig, endpoints }: DataPaths): string[] {

@@ -101,6 +101,9 @@ export interface HubsOptions {
   kafkaConfigs?: string;
 }
 
+/** The format of a data directory. `up` stores it, and a release with a lower one refuses the directory. */
+export const DATA_FORMAT = 2;
+
 /** The content of `state.json`: what `down`, `status` and the next `up` need to know. */
 export interface LocalState {
   /** The value of the bridge's `--systems`. */
@@ -112,7 +115,8 @@ export interface LocalState {
   hasSites?: boolean;
   /** The API groups of the operators that were installed here, whose kinds the console shows. */
   flowGroups?: string[];
-  version: 1;
+  /** See {@link DATA_FORMAT}. Releases up to 0.4.0 store 1, and so does a nested directory. */
+  version: 1 | typeof DATA_FORMAT;
   mode: LocalMode;
   ports: Partial<Record<PortName, number>>;
   processes: Partial<Record<ProcessName, ProcessRecord>>;
@@ -120,7 +124,7 @@ export interface LocalState {
 
 /**
  * Reads `state.json`. Returns undefined if it does not exist.
- * @throws Error if it cannot be parsed
+ * @throws Error if it cannot be parsed, or is from a newer release
  */
 export async function readState(path: string): Promise<LocalState | undefined> {
   let text: string;
@@ -144,9 +148,11 @@ export async function readState(path: string): Promise<LocalState | undefined> {
   } catch (error) {
     throw invalidState(`not JSON (${errorMessage(error)})`);
   }
-  if (value === null || typeof value !== 'object' || value.version !== 1) {
-    throw invalidState('written by another version of drover');
-  }
+  if (!Number.isInteger(value?.version)) throw invalidState('it has no format number in "version"');
+  if (value.version > DATA_FORMAT)
+    throw new Error(
+      `${dirname(path)} has format ${value.version} of a newer Drover, and this one reads up to format ${DATA_FORMAT}; use the newer release, or another data dir`,
+    );
   return value;
 }
 
