@@ -36,3 +36,17 @@ it('gives distinct advice for every stage and every reason [M7.2]', () => {
   expect(new Set(advice.filter(Boolean)).size).toBe(pairs.length);
   expect(advice.join()).toContain('drover migration rollback move');
 });
+
+it.each([
+  [
+    'Error',
+    'RunTerminated: workflow w is Terminated; nothing was undone on the hubs',
+    'Nothing was rolled back',
+  ],
+  ['Waiting', 'cannot send to hub-b: the broker is unreachable', 'does not time out meanwhile'],
+])('reads the cause of reason %s from the sentence that release 0.2.0 stored', (reason, message, next) => {
+  const conditions = [{ type: 'ResourceDeployed', status: 'False', reason, message, lastTransitionTime: '' }];
+  expect(explainMigration({ metadata: { name: 'move' }, spec: {}, status: { conditions } })).toMatchObject([
+    { next: expect.stringContaining(next) },
+  ]);
+});

@@ -24,3 +24,12 @@ it("keeps the workflow's own waiting reason", () => {
     waits: [{ reason: 'Locked', message: 'locked by ann', requests: ['unlock'] }],
   });
 });
+
+it('keeps the start and the cause of a wait that release 0.2.0 stored as a sentence', () => {
+  const since = '2026-01-01T00:00:00Z';
+  const message = 'waiting for approval despite autoApply: it destroys 2 resources (plan 3f9a60c2b7d1)';
+  const waiting = progressing('False', 'ApprovalRequired', `${message} (since ${since})`);
+  expect(withFailingActivity(waiting, 'refused', AT)).toMatchObject({
+    waits: [{ message, since, cause: 'it destroys 2 resources' }, { reason: 'ActivityFailing' }],
+  });
+});
