@@ -1,4 +1,5 @@
 /** Adopts the runs that a release without seals left running, so that workers accept their tasks. */
+import { EventEmitter, once } from 'node:events';
 import { API_VERSION, LABELS } from '../../../api/core/group.js';
 import { isOpenRun } from '../../../api/plan/runs/links.js';
 import type { KubeMeta, KubeObject } from '../../../kube/object.js';
@@ -14,8 +15,7 @@ import { REVISION_TYPE } from './revisions.js';
 
 type Deps = Pick<DrDeps, 'kube' | 'caches' | 'runs' | 'sealer' | 'log'>;
 
-/** A bridge of the old release can still start runs during a rolling update, so one sweep is not enough. */
-const INTERVAL_MS = 5_000;
+const RETRY_MS = 5_000;
 /** The stages of a terminated run are settled after its execution has ended. */
 const KEEP_AFTER_END_MS = 3_600_000;
 
@@ -25,55 +25,56 @@ const isUnsealed = ({ status }: CachedExecution): boolean =>
 const hasJustEnded = ({ status }: CachedExecution): boolean =>
   Date.now() - Date.parse(status?.completionTime ?? '') < KEEP_AFTER_END_MS;
 
-/** Creates the sweep that records live unsealed runs, and deletes each record after its run has ended. */
+/**
+ * Creates the sweep that records live unsealed runs, and deletes each record after its run has ended. With nothing left
+ * to do, it waits for another such run: a bridge that crashed or is being replaced may have started one.
+ */
 export function createAdoptionSweep(deps: Deps, options: { mayAct: () => boolean }): Sweep {
-  const { kube, caches, log } = deps;
+  const { caches, log } = deps;
   /** The UIDs of the executions that this process has examined. */
-  const examined = new Set<string>();
-  /** False once a listing found no records, so that an installation without old runs makes no more requests. */
-  let mayHaveRecords = true;
+  const examined = new Set<string | undefined>();
+  const isPending = (execution: CachedExecution): boolean =>
+    isUnsealed(execution) && isOpenRun(execution) && !examined.has(execution.metadata.uid);
 
-  async function adoptLiveRuns(): Promise<void> {
-    for (const execution of caches.executions.list().filter((each) => isUnsealed(each) && isOpenRun(each))) {
-      const { uid = '' } = execution.metadata;
-      if (examined.has(uid)) continue;
-      try {
-        mayHaveRecords = true;
-        await adopt(deps, execution);
-        examined.add(uid);
-      } catch (error) {
-        log.warn({ ...executionLogFields(execution), err: error }, 'could not adopt a run; retrying');
-      }
-    }
-  }
-
-  async function deleteEndedRecords(signal: AbortSignal): Promise<void> {
-    const inUse = ({ namespace, ownerReferences: [owner] = [] }: KubeMeta): boolean => {
-      const execution = caches.executions.get(namespace, owner?.name ?? '');
-      return execution !== undefined && (isOpenRun(execution) || hasJustEnded(execution));
-    };
-    let kept = 0;
-    const selection = { labelSelector: LABELS.adopted, metadataOnly: true, signal };
-    for await (const { items } of listPages<KubeObject>(kube, REVISION_TYPE, selection))
-      for (const { metadata } of items)
-        if (inUse(metadata) || !(await deleteIfUnchanged(kube, REVISION_TYPE, metadata))) kept += 1;
-    mayHaveRecords = kept > 0;
+  /** @returns whether nothing is left to do */
+  async function sweep(signal: AbortSignal): Promise<boolean> {
+    for (const execution of caches.executions.list().filter(isPending))
+      await adopt(deps, execution).then(
+        () => examined.add(execution.metadata.uid),
+        (err: unknown) =>
+          log.warn({ ...executionLogFields(execution), err }, 'could not adopt a run; retrying'),
+      );
+    return deleteEndedRecords(deps, signal).catch((err: unknown) => {
+      if (!signal.aborted) log.warn({ err }, 'could not remove records of adopted runs');
+      return false;
+    });
   }
 
   return {
     async run(signal) {
+      const runs = new EventEmitter();
+      caches.executions.onChange(({ object }) => isPending(object) && runs.emit('pending'));
       while (!signal.aborted) {
-        if (options.mayAct()) {
-          await adoptLiveRuns();
-          if (mayHaveRecords)
-            await deleteEndedRecords(signal).catch((error: unknown) => {
-              if (!signal.aborted) log.warn({ err: error }, 'could not remove records of adopted runs');
-            });
-        }
-        await sleepUnlessAborted(INTERVAL_MS, signal);
+        const isDone = options.mayAct() && (await sweep(signal)) && !caches.executions.list().some(isPending);
+        if (isDone) await once(runs, 'pending', { signal }).catch(() => undefined);
+        else await sleepUnlessAborted(RETRY_MS, signal);
       }
     },
   };
+}
+
+/** @returns whether no record is left */
+async function deleteEndedRecords({ kube, caches }: Deps, signal: AbortSignal): Promise<boolean> {
+  const inUse = ({ namespace, ownerReferences: [owner] = [] }: KubeMeta): boolean => {
+    const execution = caches.executions.get(namespace, owner?.name ?? '');
+    return execution !== undefined && (isOpenRun(execution) || hasJustEnded(execution));
+  };
+  let kept = 0;
+  const selection = { labelSelector: LABELS.adopted, metadataOnly: true, signal };
+  for await (const { items } of listPages<KubeObject>(kube, REVISION_TYPE, selection))
+    for (const { metadata } of items)
+      if (inUse(metadata) || !(await deleteIfUnchanged(kube, REVISION_TYPE, metadata))) kept += 1;
+  return kept === 0;
 }
 
 /**
