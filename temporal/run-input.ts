@@ -17,12 +17,6 @@ export async function readWorkflowInput<T>(client: Client, run: Run): Promise<T 
   return decodeFromPayloadsAtIndex<T>(client.options.loadedDataConverter, 0, payloads);
 }
 
-/** Reads the encoding of a run's input, such as `json/plain` or `binary/zlib`. Undefined if the run is not found. */
-export async function readInputEncoding(client: Client, run: Run): Promise<string | undefined> {
-  const encoding = (await inputPayloads(client, run))?.[0]?.metadata?.['encoding'];
-  return encoding === undefined || encoding === null ? undefined : Buffer.from(encoding).toString();
-}
-
 async function inputPayloads(client: Client, run: Run): Promise<Payload[] | undefined> {
   try {
     for await (const [first] of readHistoryPages(client, run))

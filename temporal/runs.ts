@@ -8,7 +8,7 @@ import { describeRun } from './run-description.js';
 import type { RunDescription, RunMemo } from './run-description.js';
 import { createWorkflowOrigins } from './origin.js';
 import type { WorkflowOrigins, RunRef } from './origin.js';
-import { readWorkflowInput, readInputEncoding } from './run-input.js';
+import { readWorkflowInput } from './run-input.js';
 import { createSettlements } from './settlements.js';
 import type { Settlements } from './settlements.js';
 import {
@@ -130,8 +130,6 @@ export interface Runs {
   unfinished(stage: StageRef): Promise<UnfinishedWork>;
   /** Undefined if the run is not found. */
   input(workflowId: string, runId?: string): Promise<RunInput | undefined>;
-  /** The encoding of the input, such as `json/plain` or `binary/zlib`. Undefined if the run is not found. */
-  inputEncoding(workflowId: string): Promise<string | undefined>;
   /** The processes that poll the task queues of the cluster with this ID. */
   pollers(cluster: string): Promise<Pollers[]>;
   /** Settles stages that were terminated together with their run. */
@@ -189,7 +187,6 @@ export function createRuns(client: Client): Runs {
     terminate: (workflowId, reason) =>
       sendIfRunning(() => call(() => client.workflow.getHandle(workflowId).terminate(reason))),
     input: (workflowId, runId) => readWorkflowInput<RunInput>(client, { workflowId, runId }),
-    inputEncoding: (workflowId) => readInputEncoding(client, { workflowId }),
     pollers: (cluster) => findPollers(client, cluster),
     settlements: createSettlements(client, call),
     resolve: (workflowId, signal, resolution) => send(workflowId, PLAN_SIGNALS[signal], resolution),

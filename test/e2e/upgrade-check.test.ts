@@ -15,7 +15,7 @@ afterAll(() => stack.close());
 
 const wait: Action = { name: 'wait', type: 'Wait', wait: { duration: '10m' } };
 
-it('upgrade --check lists components, CRDs and runs, and blocks a downgrade while a run is active [S6.25]', async () => {
+it('upgrade --check lists components, CRDs and runs [S6.25]', async () => {
   await stack.simplePlan('long', [wait]);
   const execution = await stack.execute('long');
   await stack.until(execution, (now) => actionAt(now, 0, 0, 0)?.phase === 'Running');
@@ -38,24 +38,16 @@ it('upgrade --check lists components, CRDs and runs, and blocks a downgrade whil
   });
   expect(found.runs.find((run) => `${run.namespace}/${run.name}` === name)).toMatchObject({
     phase: 'Running',
-    isSealed: true,
     release: version,
-    inputEncoding: 'json/plain',
     build: { buildId: found.target.build, isPinned: false },
   });
 
-  const back = await drover('upgrade', '--check', '--to', '0.0.9');
-  expect(back.code, back.err).toBe(1);
-  expect(back.out).toMatch(/COMPONENT[^]*CRD +COMPARED WITH[^]*RUNS OF BUILD/);
-  expect(back.out.trimEnd().split('\n').at(-1)).toMatch(
-    /^not now: cannot downgrade past change "seals" of 0\.1\.0.*let them finish/,
-  );
+  const text = await drover('upgrade', '--check');
+  expect(text.out).toMatch(/COMPONENT[^]*CRD +COMPARED WITH[^]*RUNS OF BUILD[^]*\nsafe now: /);
 
   expect((await drover('cancel', execution.metadata.name, '-n', stack.namespace, '--yes')).code).toBe(0);
   await stack.ended(execution);
-  const after = await drover('upgrade', '--check', '--to', '0.0.9', '-o', 'json');
-  const left = (JSON.parse(after.out) as UpgradeState & UpgradeAssessment).obstacles.flatMap(
-    ({ runs }) => runs,
-  );
+  const after = await drover('upgrade', '--check', '-o', 'json');
+  const left = (JSON.parse(after.out) as UpgradeState).runs.map((run) => `${run.namespace}/${run.name}`);
   expect(left).not.toContain(name);
 });

@@ -12,10 +12,9 @@ export function addUpgrade(program: Command, perform: CommandRunner): void {
     .command('upgrade')
     .summary('check whether it is safe to upgrade now')
     .description(
-      'Inspect the running components and their versions, the CRDs, and the active runs by build and phase. Reports whether the bridge and worker can be upgraded to this release, or downgraded to an older one, right now. Nothing is modified. Exits with code 1 if it is not safe.',
+      'Inspect the running components and their versions, the CRDs, and the active runs by build and phase. Reports whether the bridge and worker can be upgraded to this release right now, and lists the stored objects that its new rules affect. Nothing is modified. Exits with code 1 if it is not safe.',
     )
     .option('--check', 'run the check and print the result')
-    .option('--to <version>', 'target release, to check a downgrade (default: the version of this CLI)')
     .option(
       '--keep <build>',
       'a build whose workers keep running after the upgrade (repeatable)',
@@ -29,7 +28,6 @@ export function addUpgrade(program: Command, perform: CommandRunner): void {
     );
   addExamples(command, [
     ['upgrade --check', 'check with the CLI of the new release, before installing its components'],
-    ['upgrade --check --to 0.0.9', 'check whether a downgrade is safe with the currently active runs'],
     [
       'upgrade --check --keep 0.1.0-3f9a60c2b7d1 -o json',
       'assume that the workers of one build keep running, and print JSON',

@@ -1,18 +1,11 @@
-/** Pure logic that decides whether an upgrade or downgrade is safe now, given the components, CRDs and runs. */
+/** Pure logic that decides whether an upgrade is safe now, given the components, CRDs and runs. */
 import { groupBy } from '../../../../api/core/group-by.js';
 import type { CrdDifference } from '../../../../api/core/schemas/crd-diff.js';
-import { formatTruncatedList } from '../../../../api/core/text.js';
 import { compareVersions, parseVersion } from '../../../../local/binaries/program-version.js';
-import type { Version } from '../../../../local/binaries/program-version.js';
 import type { LiveRun } from './live-runs.js';
 import type { FoundComponent } from './components.js';
-import { breakingChangesAfter } from './steps.js';
+import type { AffectedObjects } from './new-rules.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
-import { EVIDENCE_CHANGE } from './evidence.js';
-import { JOURNAL_CHANGE } from './journal.js';
-import { OPERATIONS_CHANGE } from './operations.js';
-import { PLACEMENTS_CHANGE, TURNS_CHANGE, WAITS_CHANGE } from './placements.js';
-import { VARIABLES_CHANGE, WORKSPACES_CHANGE } from './workspaces.js';
 
 /** The observed state of the installation. */
 export interface UpgradeState {
@@ -23,24 +16,13 @@ export interface UpgradeState {
   programs: readonly FoundComponent[];
   definitions: readonly CrdDifference[];
   runs: readonly LiveRun[];
-  /** Descriptions of the objects that use drills, previews, proposals or steering requests. */
-  operations?: readonly string[];
-  /** Descriptions of the placements that an older build cannot manage. Read only for a downgrade. */
-  placements?: readonly string[];
-  placementWorkflows?: readonly string[];
-  /** Descriptions of the objects that release 0.2.0 would misread. */
-  evidence?: readonly string[];
-  /** From `listWorkspaceFeaturesInUse`. */
-  workspaces?: readonly string[];
-  keptVariables?: readonly string[];
-  /** From `listJournalsInUse`. */
-  journals?: readonly string[];
+  /** The stored objects to which this release applies a new rule. */
+  affected: readonly AffectedObjects[];
 }
 
 /** A reason why the upgrade is not safe. */
 export interface UpgradeBlocker {
-  /** The ID of a breaking change in `steps.ts`, or `pinned`, or `skipped`. */
-  reason: string;
+  reason: 'pinned' | 'newer';
   what: string;
   advice: string;
   /** The affected runs, as NAMESPACE/NAME. */
@@ -65,13 +47,14 @@ export function assessUpgrade(upgradeState: UpgradeState): UpgradeAssessment {
   const versions = programs.flatMap(({ version }) => version ?? []);
   const from = newest(versions);
   const direction = directionOf(from, target.version);
-  const obstacles = [
-    ...findPinnedRuns(upgradeState),
-    ...(direction === 'downgrade' && from !== undefined
-      ? [...findDowngradeBlockers(upgradeState, from), ...findFeaturesInUse(upgradeState)]
-      : []),
-    ...findSkippedVersions(versions, target.version),
-  ];
+  const obstacles = findPinnedRuns(upgradeState);
+  if (direction === 'downgrade')
+    obstacles.push({
+      reason: 'newer',
+      what: `${from} is running, and ${target.version} cannot continue its work`,
+      advice: `use the CLI of ${from} or later; to go back, restore a backup (see "Upgrading" in the Drover manual)`,
+      runs: [],
+    });
   return {
     ...(from !== undefined && { from }),
     direction,
@@ -99,121 +82,16 @@ function findPinnedRuns({ target, kept, runs }: UpgradeState): UpgradeBlocker[] 
 const isTargetBuild = (buildId: string, { version, build }: UpgradeState['target']): boolean =>
   build === undefined ? buildId.startsWith(`${version}-`) : buildId === build;
 
-/** Finds the breaking changes that block a downgrade because of active runs. */
-function findDowngradeBlockers({ target, runs }: UpgradeState, from: string): UpgradeBlocker[] {
-  return breakingChangesAfter(target.version).flatMap(({ id, since, concerns, harm }) => {
-    // This CLI may know changes that the installation does not have yet.
-    if (compareReleases(since, from) > 0) return [];
-    const affected = runs.filter((run) => run.workflowId !== undefined && concerns(run));
-    if (affected.length === 0) return [];
-    return [
-      {
-        reason: id,
-        what: `cannot downgrade past change "${id}" of ${since} while ${formatCount(affected, 'run is', 'runs are')} active (${namesOf(affected)}): ${harm}`,
-        advice: 'let them finish or cancel them, and do not start new runs in the meantime',
-        runs: affected.map(nameOf),
-      },
-    ];
-  });
-}
-
-function findFeaturesInUse({
-  target,
-  operations = [],
-  placements = [],
-  placementWorkflows = [],
-  evidence = [],
-  workspaces = [],
-  keptVariables = [],
-  journals = [],
-}: UpgradeState): UpgradeBlocker[] {
-  const features = [
-    {
-      ...OPERATIONS_CHANGE,
-      uses: operations,
-      harm: 'an older bridge ignores fences, pauses and approvals, and runs the plan against the real targets',
-      advice: 'let these executions finish or cancel them, and remove spec.drill from these plans',
-    },
-    {
-      ...PLACEMENTS_CHANGE,
-      uses: placements,
-      harm: 'an older worker cannot continue their workflows, so these applications could not fail over',
-      advice: "delete these DRPlacementControls, or hand the hub back to Ramen's hub operator",
-    },
-    {
-      ...(compareReleases(target.version, WAITS_CHANGE.since) < 0 ? WAITS_CHANGE : TURNS_CHANGE),
-      uses: placementWorkflows.map((owner) => `${owner} has a workflow`),
-      harm: 'an older worker cannot replay their workflows, so nothing could fail over or be fenced',
-      advice:
-        'let moves and fences finish, and terminate the drPlacement and drCluster workflows right after the downgrade',
-    },
-    {
-      ...EVIDENCE_CHANGE,
-      uses: evidence,
-      harm: 'an older bridge does not know select: All, undoes steps that may never have run, drops such a hook, and misses the effects of a continued run',
-      advice: 'remove select: All, and revert or delete these executions',
-    },
-    {
-      ...WORKSPACES_CHANGE,
-      uses: workspaces,
-      harm: 'an older release ignores these settings, and may destroy resources',
-      advice: 'remove these settings, and put a generated configuration into files',
-    },
-    {
-      ...VARIABLES_CHANGE,
-      uses: keptVariables,
-      harm: 'an older release ignores them, so the next run may destroy what a recovery has built',
-      advice: 'put their values into spec.variables',
-    },
-    {
-      ...JOURNAL_CHANGE,
-      uses: journals,
-      harm: 'an older release has no journal or standby, so nothing is copied, and both sites start runs and fire triggers',
-      advice:
-        "uninstall the standby, remove the journal's settings from the active site, and delete its ConfigMap drover-journal",
-    },
-  ];
-  return features
-    .filter(({ uses, since }) => uses.length > 0 && compareReleases(target.version, since) < 0)
-    .map(({ id, since, uses, harm, advice }) => {
-      const what = `cannot downgrade past change "${id}" of ${since} while ${formatTruncatedList(uses, MAX_NAMED)}: ${harm}`;
-      return { reason: id, what, advice, runs: [] };
-    });
-}
-
-/** Releases that are more than one minor version apart are never tested together. */
-function findSkippedVersions(versions: readonly string[], to: string): UpgradeBlocker[] {
-  const far = versions.filter((version) => exceedsVersionSkew(parseVersion(version), parseVersion(to)));
-  const [oldest] = far.sort((a, b) => compareReleases(a, b));
-  if (oldest === undefined) return [];
-  return [
-    {
-      reason: 'skipped',
-      what: `${oldest} is running, and ${to} is more than one minor version away`,
-      advice: 'move one minor version at a time',
-      runs: [],
-    },
-  ];
-}
-
-const exceedsVersionSkew = (a: Version | undefined, b: Version | undefined): boolean =>
-  a !== undefined && b !== undefined && a[0] === b[0] && Math.abs(a[1] - b[1]) > 1;
-
 function buildNotes(upgradeState: UpgradeState, direction: UpgradeAssessment['direction']): string[] {
   const { target, programs, definitions, runs } = upgradeState;
   const notes: string[] = [];
   const older = definitions.filter(({ state }) => state === 'older' || state === 'other');
-  const newer = definitions.filter(({ state }) => state === 'newer' || state === 'other');
   const missing = definitions.filter(({ state }) => state === 'missing');
   const kindsOf = (gaps: readonly CrdDifference[]): string => gaps.map(({ kind }) => kind).join(', ');
   if (missing.length > 0) notes.push(`the cluster has no CRD for ${kindsOf(missing)}`);
   if (direction !== 'downgrade' && older.length + missing.length > 0)
     notes.push(
       `update the CRDs before the components: kubectl apply --server-side --force-conflicts -f ${shippedArgument('deploy/crds')} (with Helm, leave this to helm upgrade)`,
-    );
-  if (direction === 'downgrade' || newer.length > 0)
-    notes.push(
-      'keep the current CRDs (Helm: --set crds.install=false): older CRDs would drop fields of stored objects',
     );
   const failing = runs.filter(({ failing: why }) => why !== undefined);
   if (failing.length > 0)
@@ -241,7 +119,7 @@ const newest = (versions: readonly string[]): string | undefined =>
   [...versions].sort(compareReleases).at(-1);
 
 /** Returns a negative number if `a` is older than `b`, zero if they are equal, and a positive number if it is newer. */
-export function compareReleases(a: string, b: string): number {
+function compareReleases(a: string, b: string): number {
   const [one, other] = [parseVersion(a), parseVersion(b)];
   return one === undefined || other === undefined ? 0 : compareVersions(one, other);
 }

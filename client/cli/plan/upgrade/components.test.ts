@@ -26,14 +26,12 @@ it('reads versions from image tags, and falls back to labels', async () => {
   expect(found).toEqual([
     {
       program: 'bridge',
-      namespace: 'drover-system',
       where: 'Deployment drover-system/drover-bridge',
       version: '0.2.1',
       processes: 2,
     },
     {
       program: 'worker',
-      namespace: 'drover-system',
       where: 'Deployment drover-system/drover-worker',
       version: '0.1.0',
       processes: 2,

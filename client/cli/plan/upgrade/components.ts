@@ -10,8 +10,6 @@ export interface FoundComponent {
   program: 'bridge' | 'worker';
   /** `Temporal`, or `Deployment NAMESPACE/NAME`. */
   where: string;
-  /** The namespace of a Deployment. */
-  namespace?: string;
   /** Absent if it cannot be determined. */
   version?: string;
   /** The build ID, for processes that Temporal has seen. */
@@ -77,7 +75,6 @@ function componentFromDeployment({ metadata, spec }: Deployment): FoundComponent
   return {
     program,
     where: `Deployment ${metadata.namespace}/${metadata.name}`,
-    namespace: metadata.namespace,
     ...(version !== undefined && { version }),
     processes: spec?.replicas ?? 1,
   };

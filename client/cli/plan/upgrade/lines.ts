@@ -1,4 +1,5 @@
 import { formatTruncatedList } from '../../../../api/core/text.js';
+import { describeKey } from '../../../../kube/object.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
@@ -21,6 +22,7 @@ export function upgradeLines(
     '',
     ...runLines(upgradeState, style),
     '',
+    ...affectedLines(upgradeState, style),
     ...assessment.notes.map((note) => `${style.warn('!')} ${oneLine(note)}`),
     verdictLine(upgradeState, assessment, style),
   ];
@@ -73,6 +75,12 @@ function runLines({ runs }: UpgradeState, style: Style): string[] {
   ]);
   return renderTextTable(['RUNS OF BUILD', 'STARTED BY RELEASE', 'PHASE', 'COUNT'], rows);
 }
+
+const affectedLines = ({ affected }: UpgradeState, style: Style): string[] =>
+  affected.flatMap(({ id, step, objects }) => [
+    `${style.warn('!')} the new rule "${id}" affects these objects: ${step}`,
+    ...objects.map((object) => `    ${describeKey(object)}`),
+  ]);
 
 function verdictLine({ runs, target }: UpgradeState, assessment: UpgradeAssessment, style: Style): string {
   if (assessment.isSafe) {

@@ -2,9 +2,6 @@
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import type { RunBuild, Runs } from '../../../../temporal/runs.js';
-import { listPassedUnanswered } from '../../../../api/plan/runs/unanswered-steps.js';
-import { listActionStatuses } from '../../../../api/plan/status-actions.js';
-import { hasContents } from '../../../../api/plan/undo/contents.js';
 
 /** An execution that has not finished. */
 export interface LiveRun {
@@ -17,13 +14,6 @@ export interface LiveRun {
   build?: RunBuild;
   /** Version of the bridge that started it. Absent for bridges older than 0.1.0. */
   release?: string;
-  isSealed: boolean;
-  /** Set if it uses fields that release 0.1.0 does not know. */
-  revision?: number;
-  /** Whether its history has, or may get, steps that release 0.3.0 cannot replay. */
-  hasNewSteps?: true;
-  /** The payload encoding of its input in Temporal. */
-  inputEncoding?: string;
   /** Why its workflow tasks are failing, if they are. */
   failing?: string;
 }
@@ -38,7 +28,7 @@ const CONCURRENCY = 8;
  */
 export async function findLiveRuns(
   executions: readonly DRPlanExecution[],
-  runs: Pick<Runs, 'describe' | 'inputEncoding'>,
+  runs: Pick<Runs, 'describe'>,
 ): Promise<LiveRun[]> {
   const live = executions.filter(({ status }) => !isTerminalExecution(status?.phase));
   const found: LiveRun[] = [];
@@ -49,44 +39,23 @@ export async function findLiveRuns(
   return found;
 }
 
-/** A repeat, or one of the patches of 0.4.0. The status of a revert does not show whether it deletes a Namespace. */
-const hasNewSteps = ({
-  spec,
-  status: { interventions = [], stageStatuses } = {},
-}: DRPlanExecution): boolean =>
-  spec.operationType === 'Revert' ||
-  interventions.some(({ repeat }) => repeat !== undefined) ||
-  listPassedUnanswered(stageStatuses, spec.runMode).length > 0 ||
-  listActionStatuses(stageStatuses).some(({ outputs }) => outputs?.created?.some(hasContents));
-
-async function inspectRun(
-  execution: DRPlanExecution,
-  runs: Pick<Runs, 'describe' | 'inputEncoding'>,
-): Promise<LiveRun> {
+async function inspectRun(execution: DRPlanExecution, runs: Pick<Runs, 'describe'>): Promise<LiveRun> {
   const { metadata, status } = execution;
   const base = {
     namespace: metadata.namespace ?? '',
     name: metadata.name,
     phase: status?.phase ?? 'Pending',
-    isSealed: false,
   };
   const workflowId = status?.temporal?.workflowId;
   if (workflowId === undefined) return base;
-  const [run, inputEncoding] = await Promise.all([
-    runs.describe(workflowId, { withStages: true }),
-    runs.inputEncoding(workflowId),
-  ]);
+  const run = await runs.describe(workflowId, { withStages: true });
   // A run that is closed or unknown in Temporal is no longer active. Its status is only lagging.
   if (run?.state !== 'Running') return base;
   return {
     ...base,
     workflowId,
-    isSealed: run.memo?.sealKey !== undefined || status?.temporal?.sealKey !== undefined,
     ...(run.build !== undefined && { build: run.build }),
     ...(run.memo?.release !== undefined && { release: run.memo.release }),
-    ...(run.memo?.revision !== undefined && { revision: run.memo.revision }),
-    ...(hasNewSteps(execution) && { hasNewSteps: true }),
-    ...(inputEncoding !== undefined && { inputEncoding }),
     ...(run.failing !== undefined && { failing: run.failing.message }),
   };
 }

@@ -1,8 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { clusterId } from '../../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
-import { ownNamespace } from '../../../../kube/own-namespace.js';
-import { compareVersions, parseVersion } from '../../../../local/binaries/program-version.js';
 import { defaultBuildName } from '../../../../runtime/build-name.js';
 import { bundlePath } from '../../../../runtime/bundle-path.js';
 import { packageVersion } from '../../../../runtime/package-version.js';
@@ -14,26 +12,21 @@ import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { listObjects } from '../resources.js';
 import { openClusterTemporal } from '../../core/temporal.js';
-import { assessUpgrade, compareReleases } from '../upgrade/assess.js';
+import { assessUpgrade } from '../upgrade/assess.js';
 import type { UpgradeState } from '../upgrade/assess.js';
 import { upgradeLines } from '../upgrade/lines.js';
 import { findLiveRuns } from '../upgrade/live-runs.js';
 import { listDeployedComponents, componentsFromPollers } from '../upgrade/components.js';
-import { listEvidenceInUse } from '../upgrade/evidence.js';
-import { JOURNAL_CHANGE, listJournalsInUse } from '../upgrade/journal.js';
-import { listOperationsInUse } from '../upgrade/operations.js';
-import { listPlacementFeaturesInUse, listPlacementWorkflowOwners } from '../upgrade/placements.js';
-import { listWorkspaceFeaturesInUse, listWorkspacesWithKeptVariables } from '../upgrade/workspaces.js';
+import { findAffectedObjects } from '../upgrade/new-rules.js';
 
 /** Options of `drover upgrade`. */
 export interface UpgradeOptions {
   check?: boolean;
-  to?: string;
   keep?: string[];
   output?: OutputFormat;
 }
 
-/** Reports whether it is safe to upgrade to this CLI's release now, or to downgrade to an older one. */
+/** Reports whether it is safe to upgrade to this CLI's release now. */
 export async function runUpgradeCommand(context: CommandContext, options: UpgradeOptions): Promise<number> {
   if (options.check !== true)
     throw usageError(
@@ -42,11 +35,11 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
       'to upgrade, use helm upgrade, or kubectl apply with the new release',
     );
   const { terminal } = context;
-  const target = resolveTargetVersion(options.to);
   const cluster = await context.openCluster();
   const { kube } = cluster;
   const executions = await listObjects(kube, 'DRPlanExecution', undefined);
   const plans = await listObjects(kube, 'DRPlan', undefined);
+  const workflows = await listObjects(kube, 'DRWorkflow', undefined);
   const recorded = executions.findLast(({ status }) => status?.temporal !== undefined)?.status?.temporal;
   const temporal = await openClusterTemporal(context, cluster, {
     recordedNamespace: recorded?.namespace,
@@ -59,30 +52,15 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
       listDeployedComponents(kube),
       readCrdGaps(kube),
       findLiveRuns(executions, temporal.runs),
-      target === packageVersion() ? readOwnBuildId(context) : undefined,
+      readOwnBuildId(context),
     ]);
-    const namespaces = deployments?.length
-      ? deployments.flatMap(({ namespace }) => namespace ?? [])
-      : [await ownNamespace(context.environment.env['DROVER_NAMESPACE'] || undefined)];
     const upgradeState: UpgradeState = {
-      target: { version: target, ...(build !== undefined && { build }) },
+      target: { version: packageVersion(), ...(build !== undefined && { build }) },
       kept: options.keep ?? [],
       programs: [...componentsFromPollers(pollers), ...(deployments ?? [])],
       definitions,
       runs,
-      operations: listOperationsInUse(plans, executions),
-      evidence: listEvidenceInUse(
-        [...plans, ...(await listObjects(kube, 'DRWorkflow', undefined))],
-        executions,
-      ),
-      ...(target !== packageVersion() && {
-        placements: await listPlacementFeaturesInUse(kube),
-        placementWorkflows: await listPlacementWorkflowOwners(kube),
-        workspaces: await listWorkspaceFeaturesInUse(kube),
-        keptVariables: await listWorkspacesWithKeptVariables(kube),
-        journals:
-          compareReleases(target, JOURNAL_CHANGE.since) < 0 ? await listJournalsInUse(kube, namespaces) : [],
-      }),
+      affected: findAffectedObjects({ plans, workflows, executions }),
     };
     const assessment = assessUpgrade(upgradeState);
     if (options.output !== undefined)
@@ -97,21 +75,6 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
   } finally {
     await temporal.close();
   }
-}
-
-/** Resolves the target release: this CLI's version, or an older one, whose breaking changes it knows. */
-function resolveTargetVersion(to: string | undefined): string {
-  const own = packageVersion();
-  if (to === undefined) return own;
-  const [wanted, known] = [parseVersion(to), parseVersion(own)];
-  if (wanted === undefined || !/^v?\d+\.\d+\.\d+$/.test(to))
-    throw usageError(`"${to}" is not a valid version`, 'use MAJOR.MINOR.PATCH, such as --to 0.1.0');
-  if (known !== undefined && compareVersions(wanted, known) > 0)
-    throw usageError(
-      `this CLI is version ${own} and does not know the changes in ${to}`,
-      `run the check with the ${to} CLI`,
-    );
-  return to.replace(/^v/, '');
 }
 
 /**
