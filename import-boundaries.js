@@ -152,7 +152,7 @@ export const ALLOWED_IMPORTS = {
 
 /** The modules of `api/` that workflow code may import. They use no schemas, YAML, Node.js APIs or clients. */
 const SANDBOX_API = [
-  'core/(duration|graph|group|json|phase|refusal|schema|sha256|text|trace-context|wait)',
+  'core/(duration|graph|group|json|phase|refusal|release|schema|sha256|text|trace-context|wait)',
   'placement/(awaited-claims|control|names|peer-copy|recorded-copy|recorded-plan|requests|situation|steps|token)',
   'migration/(hub-link|messages|names|schema|signed-token|stages|warnings)',
   'plan/(continuation|outage|progress|reasons|status-actions|types)',

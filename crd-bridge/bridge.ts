@@ -2,11 +2,11 @@ import { setMaxListeners } from 'node:events';
 import type { KindDescriptor } from '../api/core/kind-descriptor.js';
 import { KINDS, kindsOfSystem } from '../api/kinds.js';
 import { createActivityLogInterceptor } from '../runtime/temporal/activity-log.js';
-import { runWorker } from '../runtime/temporal/run-worker.js';
+import { runWorkers } from '../runtime/temporal/run-worker.js';
 import { traceActivities } from '../runtime/tracing/temporal.js';
 import { readTraceHeader } from '../workflows/core/contract-trace.js';
 import { activityAttributes, activityFailureReason } from '../workflows/plan/contract/attributes.js';
-import { createBridgeWorker } from './core/bridge-worker.js';
+import { createBridgeWorkers } from './core/bridge-worker.js';
 import type { BridgeWorkerOptions } from './core/bridge-worker.js';
 import { createControllerQueue } from './core/queue/controller-queue.js';
 import type { Controller } from './core/controller.js';
@@ -62,22 +62,17 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
   const synced = caches.whenSynced().then(() => {
     for (const { work, queue } of queues) for (const watch of work.watches) watch.connect(queue);
   });
-  const worker = await createBridgeWorker(
-    {
-      ...options,
-      interceptors: [
-        createActivityLogInterceptor(activityAttributes),
-        ...traceActivities(tracing, {
-          traceContextOf: readTraceHeader,
-          about: activityAttributes,
-          failureOf: activityFailureReason,
-        }),
-      ],
-    },
-    controllers,
-  );
+  const interceptors = [
+    createActivityLogInterceptor(activityAttributes),
+    ...traceActivities(tracing, {
+      traceContextOf: readTraceHeader,
+      about: activityAttributes,
+      failureOf: activityFailureReason,
+    }),
+  ];
+  const workers = await createBridgeWorkers({ ...options, interceptors }, controllers);
   // Wait for synced caches. Otherwise every update for an uncached object would read it from the API server.
-  const done = synced.then(() => (abort.signal.aborted ? undefined : runWorker(worker)));
+  const done = synced.then(() => (abort.signal.aborted ? undefined : runWorkers(workers)));
   done.catch(() => undefined);
   const sweeping = synced.then(() =>
     Promise.all(controllers.flatMap(({ sweeps = [] }) => sweeps.map((sweep) => sweep.run(abort.signal)))),
@@ -111,8 +106,8 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
     notReady() {
       const closed = gate.closed();
       const missing = [...(closed === undefined ? [] : [closed]), ...caches.missing()];
-      if (missing.length === 0 && worker.getState() !== 'RUNNING')
-        missing.push(`Temporal worker: ${worker.getState()}`);
+      const idle = workers.find((worker) => worker.getState() !== 'RUNNING');
+      if (missing.length === 0 && idle !== undefined) missing.push(`Temporal worker: ${idle.getState()}`);
       const unserved = webhook.missing();
       if (unserved !== undefined && closed === undefined) missing.push(unserved);
       return missing;
@@ -124,10 +119,9 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
       const draining = webhook.drain();
       await Promise.all(endpoints.flatMap((endpoint) => endpoint?.close() ?? []));
       // Stop taking work from Temporal first, then from the API server. In-flight updates still need both.
-      if (worker.getState() === 'RUNNING') {
-        worker.shutdown();
-        await done.catch(() => undefined);
-      }
+      const polling = workers.filter((worker) => worker.getState() === 'RUNNING');
+      for (const worker of polling) worker.shutdown();
+      if (polling.length > 0) await done.catch(() => undefined);
       await Promise.all(
         queues.flatMap(({ queue, work }) => [queue.stop(), work.stop?.() ?? Promise.resolve()]),
       );

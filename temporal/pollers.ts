@@ -1,5 +1,6 @@
 /** The processes that Temporal has seen polling a cluster's task queues in the last few minutes. */
 import type { Client } from '@temporalio/client';
+import { SHARED_REVISION } from '../api/core/release.js';
 import { taskQueues } from '../workflows/core/contract.js';
 import { createTemporalCall } from './calls.js';
 
@@ -28,7 +29,8 @@ const VERSIONED = 2;
  */
 export async function findPollers(client: Client, cluster: string): Promise<Pollers[]> {
   const call = createTemporalCall(client);
-  const queues = taskQueues(cluster);
+  // The processes of every release poll these queues.
+  const queues = taskQueues(cluster, SHARED_REVISION);
   const found = await Promise.all(
     (['bridge', 'worker'] as const).map(async (program) => {
       const { pollers } = await call(() =>

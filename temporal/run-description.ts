@@ -1,4 +1,5 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
+import { isNewerQueue, NewerReleaseError } from '../api/core/release.js';
 import type { SnapshotRef } from '../workflows/plan/contract.js';
 import { ignoreWorkflowNotFound } from './calls.js';
 import type { TemporalCall } from './calls.js';
@@ -17,7 +18,7 @@ export interface RunMemo {
   snapshot: SnapshotRef;
   /** Version of the bridge that started the run. Absent for runs started before 0.1.0. */
   release?: string;
-  /** Set if the run uses fields that release 0.1.0 does not know. */
+  /** The revision of the run's identity. */
   revision?: number;
   /** ID of the key that sealed the run. Absent for runs started by a release without seals. */
   sealKey?: string;
@@ -67,6 +68,7 @@ export function describeRun(
     call(() => client.workflow.getHandle(id, runId).describe());
   return ignoreWorkflowNotFound(async () => {
     const found = await describe(workflowId, options?.runId);
+    if (isNewerQueue(found.taskQueue)) throw new NewerReleaseError(workflowId);
     const running = options?.withStages === true ? (found.raw.pendingChildren ?? []) : [];
     const stages = running.slice(0, MAX_INSPECTED_STAGES).map(({ workflowId: id }) => id ?? '');
     // A child that is being started is listed before its workflow exists. That does not mean that the run is missing.

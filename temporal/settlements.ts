@@ -1,6 +1,7 @@
 /** Settles the actions of stages that were terminated together with their run. */
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
+import { isSameWorkflowQueue } from '../api/core/release.js';
 import { taskQueues } from '../workflows/core/contract.js';
 import { QUERIES, settlementWorkflowId, WORKFLOW_TYPES } from '../workflows/plan/contract.js';
 import type { SettlementInput } from '../workflows/plan/contract.js';
@@ -87,7 +88,8 @@ export function createSettlements(client: Client, call: TemporalCall): Settlemen
         );
         const handle = client.workflow.getHandle(workflowId, runId);
         const isOfType =
-          type === WORKFLOW_TYPES.stageSettlement && taskQueue === taskQueues(stage.cluster).worker;
+          type === WORKFLOW_TYPES.stageSettlement &&
+          isSameWorkflowQueue(taskQueue, taskQueues(stage.cluster).worker);
         const input = isOfType
           ? await readWorkflowInput<SettlementInput>(client, { workflowId, runId })
           : undefined;

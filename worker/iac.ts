@@ -7,6 +7,7 @@ import type { TerraformDeps } from '../activities/terraform/deps.js';
 import { openHost, type EngineHost } from '../activities/terraform/host.js';
 import { openIacServer } from '../activities/terraform/iac-server.js';
 import { sweepHost } from '../activities/terraform/sweep.js';
+import { SERVED_REVISIONS } from '../api/core/release.js';
 import { iacQueues } from '../workflows/terraform/contract.js';
 import type { CommonWorkerOptions } from './common-options.js';
 import type { WorkerConfig } from './config.js';
@@ -72,7 +73,7 @@ function readEngineDownloads(config: WorkerConfig, workDir: string): EngineDownl
 }
 
 /**
- * Creates a host's two workers. One starts operations from a shared queue, and one watches the operations on this host.
+ * Creates a host's workers. One for each revision starts operations from a shared queue, and one watches the operations on this host.
  */
 export async function createHostWorkers(options: {
   cluster: string;
@@ -82,18 +83,20 @@ export async function createHostWorkers(options: {
   common: CommonWorkerOptions;
 }): Promise<Worker[]> {
   const { cluster, pool, iac, common } = options;
-  const queues = iacQueues(cluster);
   const { tfStartOperation, tfWatchOperation } = createHostActivities(iac.deps, iac.host);
   return Promise.all([
-    Worker.create({
-      ...common,
-      taskQueue: pool === undefined ? queues.local : queues.pool(pool),
-      activities: { tfStartOperation },
-      maxConcurrentActivityTaskExecutions: MAX_CONCURRENT_STARTS,
+    ...SERVED_REVISIONS.map((revision) => {
+      const queues = iacQueues(cluster, revision);
+      return Worker.create({
+        ...common,
+        taskQueue: pool === undefined ? queues.local : queues.pool(pool),
+        activities: { tfStartOperation },
+        maxConcurrentActivityTaskExecutions: MAX_CONCURRENT_STARTS,
+      });
     }),
     Worker.create({
       ...common,
-      taskQueue: queues.host(iac.host.id),
+      taskQueue: iacQueues(cluster).host(iac.host.id),
       activities: { tfWatchOperation },
       maxConcurrentActivityTaskExecutions: MAX_CONCURRENT_WATCHES,
     }),

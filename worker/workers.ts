@@ -1,5 +1,6 @@
 import { Runtime, Worker } from '@temporalio/worker';
 import type { WorkerOptions } from '@temporalio/worker';
+import { SERVED_REVISIONS } from '../api/core/release.js';
 import { POLL_ACTIVITIES, WAIT_ACTIVITIES } from '../api/plan/actions/activities.js';
 import type { WorkerActivities } from '../workflows/plan/contract/tasks.js';
 import { siteQueues, taskQueues } from '../workflows/core/contract.js';
@@ -33,8 +34,16 @@ const URGENT_SLOTS = 100;
 
 /** Creates one worker per task queue, so that waits never block actions and actions never block urgent activities. */
 export async function createWorkers(options: WorkersOptions): Promise<Worker[]> {
+  const workers = await Promise.all(
+    SERVED_REVISIONS.map((revision) => createWorkersOfRevision(options, revision)),
+  );
+  return workers.flat();
+}
+
+/** Each revision has its own slots, because a poll holds a slot even if its queue is empty. */
+function createWorkersOfRevision(options: WorkersOptions, revision: number): Promise<Worker[]> {
   const { common, activities, slots, cluster, site } = options;
-  const queues = site === undefined ? taskQueues(cluster) : siteQueues(cluster, site);
+  const queues = site === undefined ? taskQueues(cluster, revision) : siteQueues(cluster, site, revision);
   const { maxConcurrentWorkflowTaskExecutions: workflowTasks, ...workflows } = options.workflows;
   return Promise.all([
     Worker.create({

@@ -11,7 +11,7 @@ import { canonicalJson } from './json.js';
  * The closed list of seal purposes. A seal for one purpose is never valid for another, even with the same value.
  *
  * - `run`: a run's identity and start deadline
- * - `run-2` to `run-4`: the same, for a run that uses fields which workers of release 0.1.0, 0.2.0 or 0.3.0 would ignore
+ * - `run-2` and up: the same, for a run with that revision
  * - `body`: an action's body, when it is sent with the task
  * - `undo`: what a revert step undoes, and how
  * - `effect`: what an action created or changed, for a rollback within its run
@@ -43,6 +43,7 @@ export const SEAL_PURPOSES = [
   'run-2',
   'run-3',
   'run-4',
+  'run-5',
   'body',
   'undo',
   'effect',

@@ -1,6 +1,7 @@
 import type { DataConverter } from '@temporalio/common';
 import { Worker } from '@temporalio/worker';
-import type { ActivityInterceptorsFactory, NativeConnection } from '@temporalio/worker';
+import type { ActivityInterceptorsFactory, NativeConnection, WorkerOptions } from '@temporalio/worker';
+import { SERVED_REVISIONS, SHARED_REVISION } from '../../api/core/release.js';
 import { packageVersion } from '../../runtime/package-version.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { createMirrorEndpoint } from './status/mirror-endpoint.js';
@@ -16,21 +17,19 @@ export interface BridgeWorkerOptions extends Pick<Services, 'cluster' | 'config'
 }
 
 /**
- * Creates the Temporal worker through which runs call the bridge. It serves the mirror and other activities of all
- * controllers.
+ * Creates the Temporal workers through which runs call the bridge, one for each revision. They serve the mirror and
+ * other activities of all controllers.
  */
-export function createBridgeWorker(
+export function createBridgeWorkers(
   { cluster, config, connection, interceptors, metrics, temporal }: BridgeWorkerOptions,
   controllers: readonly Controller[],
-): Promise<Worker> {
-  const queue = taskQueues(cluster).bridge;
-  return Worker.create({
+): Promise<Worker[]> {
+  const options = {
     connection,
     namespace: temporal.namespace,
-    taskQueue: queue,
     // Informational only: shown by Temporal and by `drover upgrade --check`.
     workerDeploymentOptions: {
-      version: { deploymentName: queue, buildId: packageVersion() },
+      version: { deploymentName: taskQueues(cluster, SHARED_REVISION).bridge, buildId: packageVersion() },
       useWorkerVersioning: false,
     },
     activities: {
@@ -52,7 +51,12 @@ export function createBridgeWorker(
     maxHeartbeatThrottleInterval: SHORT_ACTIVITY_HEARTBEAT_MS,
     defaultHeartbeatThrottleInterval: SHORT_ACTIVITY_HEARTBEAT_MS,
     interceptors: { activity: [...interceptors, heartbeatInterceptor] },
-  });
+  } satisfies Partial<WorkerOptions>;
+  return Promise.all(
+    SERVED_REVISIONS.map((revision) =>
+      Worker.create({ ...options, taskQueue: taskQueues(cluster, revision).bridge }),
+    ),
+  );
 }
 
 /** Activity names are unique across controllers, because each controller defines only those that its own runs call. */

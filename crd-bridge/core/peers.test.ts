@@ -86,3 +86,15 @@ it('takes every object, as if alone, without permission to use Leases [S6.26]', 
   expect(countShares([peers])).toEqual([300]);
   await end();
 });
+
+it('knows a bridge of release 0.4.0 by its Lease, until it is gone [S8.21]', async () => {
+  const { leases, join, end } = cluster();
+  const [{ peers }] = [join({ goneMs: 60_000 }), join()];
+  await expect.poll(() => peers.count()).toBe(2);
+  expect(peers.hasSharedQueuePeer()).toBe(false);
+  leases.set('drover-bridge-old', { metadata: { name: 'drover-bridge-old' } });
+  await expect.poll(() => peers.hasSharedQueuePeer()).toBe(true);
+  leases.delete('drover-bridge-old');
+  await expect.poll(() => peers.hasSharedQueuePeer()).toBe(false);
+  await end();
+});

@@ -1,10 +1,11 @@
 /**
- * Tracks the bridge replicas through one Lease each. This is only an optimization, and any replica may do any work.
+ * Tracks the bridge replicas through one Lease each. Any replica may do any work.
  * When all would start the same run, one goes first and the others wait briefly, which avoids conflicting writes.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
+import { packageVersion } from '../../runtime/package-version.js';
 import { sleepUnlessAborted } from '../../runtime/poll.js';
 import type { Log } from './log.js';
 
@@ -14,6 +15,11 @@ export interface Peers {
   isFirst(uid: string): boolean;
   /** The number of replicas, including this one. */
   count(): number;
+  /**
+   * Whether a bridge of release 0.4.0 or earlier is running. It takes a Terraform run or an epoch on another task queue
+   * for a forgery, so it has to start them until it is replaced.
+   */
+  hasSharedQueuePeer(): boolean;
   /** Renews this replica's Lease until the signal aborts, and then deletes it. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
@@ -27,6 +33,10 @@ const LABELS = { 'app.kubernetes.io/name': 'drover', 'app.kubernetes.io/componen
 const SELECTOR = Object.entries(LABELS)
   .map(([key, value]) => `${key}=${value}`)
   .join(',');
+/** The Leases of releases up to 0.4.0 do not have it. */
+const VERSION_LABEL = 'app.kubernetes.io/version';
+/** How often a start that is left to an older bridge is checked. */
+export const OLDER_PEER_POLL_MS = 1000;
 const RENEW_MS = 5000;
 /** A replica that has not renewed its Lease for this long is not counted. */
 const GONE_MS = 15_000;
@@ -50,6 +60,7 @@ export function createPeers(options: PeersOptions): Peers {
   /** When each renewal was observed, by the local clock, because the other replicas' clocks may be wrong. */
   const seen = new Map<string, { renewTime: string; at: number }>();
   let others: string[] = [];
+  let unversioned: string[] = [];
 
   async function renew(namespace: string, hasLease: boolean): Promise<void> {
     const spec = {
@@ -61,7 +72,7 @@ export function createPeers(options: PeersOptions): Peers {
     else
       await kube.create({
         ...TYPE,
-        metadata: { namespace, name: self, labels: LABELS },
+        metadata: { namespace, name: self, labels: { ...LABELS, [VERSION_LABEL]: packageVersion() } },
         spec,
       });
   }
@@ -77,6 +88,9 @@ export function createPeers(options: PeersOptions): Peers {
     }
     for (const name of seen.keys()) if (!names.has(name)) seen.delete(name);
     others = [...seen].flatMap(([name, { at }]) => (name !== self && now() - at < goneMs ? [name] : []));
+    unversioned = items.flatMap(({ metadata: { name, labels } }) =>
+      labels?.[VERSION_LABEL] === undefined ? name : [],
+    );
     const dead = [...seen].filter(([, { at }]) => now() - at > REMOVE_MS);
     await Promise.all(dead.map(([name]) => kube.delete({ ...TYPE, namespace, name })));
   }
@@ -87,6 +101,7 @@ export function createPeers(options: PeersOptions): Peers {
       return others.every((other) => weightOf(other, uid) < own);
     },
     count: () => others.length + 1,
+    hasSharedQueuePeer: () => others.some((name) => unversioned.includes(name)),
     async run(signal) {
       let hasLease = false;
       let hasWarned = false;

@@ -60,6 +60,7 @@ export interface IacDeps extends Pick<
   | 'events'
   | 'writer'
   | 'mutex'
+  | 'peers'
   | 'isAdmitted'
   | 'admissionMissing'
 > {

@@ -1,6 +1,6 @@
 /** Reads the records that count in a takeover. */
 import { forEachWithLimit } from '../../runtime/concurrency.js';
-import { UnreadableRecordError } from '../../runtime/journal/envelope.js';
+import { isDamagedRecord } from '../../runtime/journal/envelope.js';
 import {
   parseRecordName,
   RECORD_CATEGORIES,
@@ -63,7 +63,7 @@ export function createCatalog(
         damage.add(`record ${name} has been deleted; restore it from the bucket's versions`);
       return value;
     } catch (error) {
-      if (!(error instanceof UnreadableRecordError)) throw error;
+      if (!isDamagedRecord(error)) throw error;
       damage.add(error.message);
       unread.add(id);
       return undefined;

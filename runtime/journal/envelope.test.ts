@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { openKeyring } from '../encryption/keyring.js';
-import { decodeRecord, encodeRecord } from './envelope.js';
+import { decodeRecord, encodeRecord, isDamagedRecord } from './envelope.js';
 
 const keyring = (id: string, byte: number) =>
   openKeyring({
@@ -36,4 +36,11 @@ it('asks for an upgrade for a newer format, whatever follows its number', async 
   await expect(decodeRecord('a/b', Buffer.from('drover-journal 2\0'), keys)).rejects.toThrow(
     /has format 2.*upgrade Drover/,
   );
+});
+
+it('does not take a newer format for damage, which readers skip and bridges replace', async () => {
+  const errorOf = (text: string) =>
+    decodeRecord('a/b', Buffer.from(text), keys).catch((error: unknown) => error);
+  expect(isDamagedRecord(await errorOf('drover-journal 2'))).toBe(false);
+  expect(isDamagedRecord(await errorOf('drover-jour'))).toBe(true);
 });

@@ -17,11 +17,17 @@ const FIXES: Record<RecordFault, string> = {
 
 export class UnreadableRecordError extends Error {
   override readonly name = 'UnreadableRecordError';
+  readonly fault: RecordFault;
 
   constructor(record: string, fault: RecordFault, cause: string) {
     super(`record ${record} ${cause}; ${FIXES[fault]}`);
+    this.fault = fault;
   }
 }
+
+/** Whether a reader may go on without the record. It must not guess at a newer release's journal, or write over it. */
+export const isDamagedRecord = (error: unknown): error is UnreadableRecordError =>
+  error instanceof UnreadableRecordError && error.fault !== 'NewerFormat';
 
 /** Distinguishes another key with the same ID from a damaged record. */
 const fingerprintOf = ({ secret }: EncryptionKey): string =>

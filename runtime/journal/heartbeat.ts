@@ -9,7 +9,7 @@
  * | pointer to the newest slot | `heartbeats/CLAIM/newest` | once for each slot, which limits the versions of a key |
  * | mark | `CLAIM/heartbeat/bridge.NUMBER` | when the mode changes; release 0.3.0 writes and reads only these |
  */
-import { UnreadableRecordError } from './envelope.js';
+import { isDamagedRecord } from './envelope.js';
 import { formatRecordName, parseRecordName, type RecordName } from './names.js';
 import type { JournalMode } from './settings.js';
 import { FULL_LIST_TIMEOUT_MS, type JournalStore } from './store.js';
@@ -65,7 +65,7 @@ async function readBeat(store: JournalStore, claim: string): Promise<Beat | unde
 
 /** The bridge replaces a damaged heartbeat only after it has compared the counts. */
 const ignoreDamage = (error: unknown): undefined => {
-  if (error instanceof UnreadableRecordError) return undefined;
+  if (isDamagedRecord(error)) return undefined;
   throw error;
 };
 
@@ -86,7 +86,7 @@ export async function findJournalHeartbeat(
   claim: string,
 ): Promise<{ mark?: string | undefined; heartbeat?: JournalHeartbeat | undefined }> {
   const beat = await readBeat(store, claim).catch(ignoreDamage);
-  // After a downgrade, the older bridge has replaced the mark.
+  // A bridge that died while it changed the mode has replaced the mark that its last beat names.
   if (beat !== undefined && (await readMark(store, claim, beat.heartbeats)) !== undefined)
     return { mark: addressMark(claim, beat.heartbeats).name, heartbeat: beat };
   const mark = await listNewestMark(store, claim);

@@ -114,7 +114,7 @@ it('compares a cluster with the heartbeats of release 0.3.0, and lists them only
   expect([await isBehind(49_999), await isBehind(0)]).toEqual([true, true]);
 });
 
-it('prefers the heartbeat of a site that has been downgraded [S10.9]', async () => {
+it('finds the mode of a bridge that died between a new mark and its beat [S10.9]', async () => {
   const [store, claim] = [await open(bucket), '000001-back'];
   await createBeatWriter(store, claim)({ ...HEARTBEAT, beats: 7, heartbeats: 1 });
   await store.write(addressMark(claim, 9).name, { ...HEARTBEAT, mode: 'BestEffort' });

@@ -63,14 +63,6 @@ it('a standby admits plans, runs previews, refuses runs, and reports the age of 
   expect((await a.cli('doctor')).out).toMatch(/journal +active in mode Required/);
 });
 
-it('refuses a downgrade of either site to a release without a journal', async () => {
-  const check = (site: Site, version: string) =>
-    site.cli('upgrade', '--check', '--to', version, '-o', 'json');
-  expect((await check(a, '0.2.0')).out).toContain('while this site has a journal');
-  expect((await check(b, '0.2.0')).out).toContain('while this site is a standby');
-  expect((await check(b, '0.3.0')).code).toBe(0);
-});
-
 it('claims nothing with a wrong key, an empty prefix or an altered record', async () => {
   const keys = await createFolder();
   await writeFile(join(keys, 'first'), randomBytes(32).toString('base64'));

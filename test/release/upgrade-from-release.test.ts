@@ -40,8 +40,6 @@ async function openBuilds(release: Release): Promise<{ released: Cli; current: C
   return { released: openCli(root, dataDir, env), current: openCli(packageRoot(), dataDir, env) };
 }
 
-const minorOf = (version: string): number => Number(version.split('.')[1]);
-
 const UPGRADES = RELEASES.filter(({ name }) => name !== FIRST_RELEASE).flatMap((release) =>
   [MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT].map((environment) => ({
     release,
@@ -56,7 +54,6 @@ describe.each(UPGRADES)(
   'an upgrade from release $release.name with $name',
   { timeout: TIMEOUT_MS },
   ({ release, upFlags, systems }) => {
-    const isAdjacent = minorOf(packageVersion()) - minorOf(release.version) <= 1;
     let current: Cli | undefined;
     let check: unknown;
     let waiting: WorkflowSummary[];
@@ -68,19 +65,19 @@ describe.each(UPGRADES)(
       await builds.released.run('up', ...upFlags);
       await Promise.all(systems.map((system) => system.start(builds.released, release.version)));
       waiting = (await listWorkflows(current.dataDir)).filter(({ status }) => status === 'RUNNING');
-      check = JSON.parse(await current.runExpecting(isAdjacent ? 0 : 1, 'upgrade', '--check', '-o', 'json'));
+      check = JSON.parse(await current.run('upgrade', '--check', '-o', 'json'));
       await builds.released.run('down');
       await current.run('up', ...upFlags);
     }, TIMEOUT_MS);
     afterAll(() => current?.run('down'));
 
-    it('passes upgrade --check, unless it skips a minor version', () => {
+    it('passes upgrade --check', () => {
       expect(check).toMatchObject({
         from: release.version,
         target: { version: packageVersion() },
         direction: release.version === packageVersion() ? 'same' : 'upgrade',
-        isSafe: isAdjacent,
-        obstacles: isAdjacent ? [] : [{ reason: 'skipped' }],
+        isSafe: true,
+        obstacles: [],
       });
     });
 

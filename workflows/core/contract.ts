@@ -3,6 +3,7 @@
  * mirrored into status. Workflows, activities, the bridge and the client all import it, so it must run in Temporal's
  * sandbox and must contain nothing specific to one system.
  */
+import { formatQueueScope, RELEASE_REVISION } from '../../api/core/release.js';
 
 /**
  * Signals that workflows of every kind accept. `cancel` takes no argument, a string or a {@link CancelRequest}.
@@ -29,15 +30,25 @@ export interface TaskQueues {
   bridge: string;
 }
 
-/** @param cluster the eight-character cluster ID */
-export function taskQueues(cluster: string): TaskQueues {
-  const worker = `drover-${cluster}`;
-  return { worker, waits: `${worker}-waits`, urgent: `${worker}-urgent`, bridge: `drover-bridge-${cluster}` };
+/**
+ * Workflow code schedules on the queues of its own release, also in a run that an earlier release started. A replay
+ * does not compare task queues.
+ *
+ * @param cluster the eight-character cluster ID
+ */
+export function taskQueues(cluster: string, revision = RELEASE_REVISION): TaskQueues {
+  const scope = formatQueueScope(cluster, revision);
+  const worker = `drover-${scope}`;
+  return { worker, waits: `${worker}-waits`, urgent: `${worker}-urgent`, bridge: `drover-bridge-${scope}` };
 }
 
 /** The task queues of a site's workers. They carry only activities. */
-export function siteQueues(cluster: string, site: string): Omit<TaskQueues, 'bridge'> {
-  const worker = `drover-${cluster}/site/${site}`;
+export function siteQueues(
+  cluster: string,
+  site: string,
+  revision = RELEASE_REVISION,
+): Omit<TaskQueues, 'bridge'> {
+  const worker = `drover-${formatQueueScope(cluster, revision)}/site/${site}`;
   return { worker, waits: `${worker}/waits`, urgent: `${worker}/urgent` };
 }
 

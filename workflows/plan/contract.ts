@@ -116,8 +116,8 @@ export interface RunIdentity {
     hasAllRecords?: true;
     chain?: RunChain;
   } & RevertChoices;
-  /** Set if the run uses fields that older workers would ignore. It selects the purpose of the run's seal (S8.21). */
-  revision?: 2 | 3 | 4;
+  /** The revision of the release that started the run (S8.21). Up to 0.4.0, it is lower or absent in most runs. */
+  revision?: number;
   /** The parent run's action that started this run. */
   nesting?: Nesting;
   /** The UIDs of the preempted runs that this run replaces. A Create accepts their objects. */

@@ -15,6 +15,7 @@
  * | bridge        | `tfRun`       | signals `cancel`, `look` (refresh); update `request`                             |
  * | bridge        | `tfWorkspace` | the signals of all long-lived objects, and `runClosed`; update `request`         |
  */
+import { formatQueueScope, RELEASE_REVISION } from '../../api/core/release.js';
 import type { WaitRecord } from '../../api/core/wait.js';
 import type { MirrorOptions, ObjectRef } from '../core/contract.js';
 import type { InDoubt } from '../../api/terraform/operation/result.js';
@@ -63,14 +64,21 @@ export interface IacQueues {
   local: string;
   /** Hosts of a pool, for executionMode `agent`. */
   pool: (pool: string) => string;
-  /** A single host, by the ID stored in its work directory. */
+  /**
+   * A single host, by the ID stored in its work directory. The name has no revision, because only that host can watch
+   * what it has started, and a queue without a poller means that the host is lost.
+   */
   host: (hostId: string) => string;
 }
 
 /** Returns the task queues of a cluster. `cluster` is the first eight characters of its ID. */
-export function iacQueues(cluster: string): IacQueues {
-  const local = `drover-iac-${cluster}`;
-  return { local, pool: (pool) => `${local}/${pool}`, host: (hostId) => `${local}/host/${hostId}` };
+export function iacQueues(cluster: string, revision = RELEASE_REVISION): IacQueues {
+  const local = `drover-iac-${formatQueueScope(cluster, revision)}`;
+  return {
+    local,
+    pool: (pool) => `${local}/${pool}`,
+    host: (hostId) => `drover-iac-${cluster}/host/${hostId}`,
+  };
 }
 
 /** Signals in addition to those that all Drover workflows handle. */

@@ -1,12 +1,7 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { describe, expect, it } from 'vitest';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
-import {
-  runSealPurpose,
-  sealedBody,
-  sealedRun,
-  verifyRunSeal,
-} from '../../../workflows/plan/seals/sealed.js';
+import { sealedBody, sealedRun, verifyRunSeal } from '../../../workflows/plan/seals/sealed.js';
 import { createRandomKeySealer } from '../../core/testing/random-key-sealer.js';
 import { createTaskVerifier } from './task-verifier.js';
 import type { TaskVerifier } from './task-verifier.js';
@@ -126,12 +121,19 @@ describe('seal verification in the worker', () => {
   });
 });
 
-it('seals a run with new fields so that a worker of release 0.1.0 rejects it [S8.21]', async () => {
-  const { seal: _, ...identity } = { ...taskOf().run, revision: 2 as const };
-  const seal = sealer.seal(runSealPurpose(identity), sealedRun(identity));
-  const verify = (run: ActionTask['run']) => verifyRunSeal(run, { caller: 'run' }, sealer.verify);
-  expect(await verify({ ...identity, seal })).toEqual({ kind: 'vouched' });
-  // That release verifies every run for the purpose "run".
-  expect(await sealer.verify('run', sealedRun(identity), seal)).toEqual({ kind: 'wrong' });
-  expect(await verify({ ...identity, revision: undefined, seal })).toMatchObject({ kind: 'refused' });
+it.each([
+  [undefined, 'run', 'vouched'],
+  [2, 'run-2', 'vouched'],
+  [3, 'run-3', 'vouched'],
+  [4, 'run-4', 'vouched'],
+  [5, 'run-5', 'vouched'],
+  [5, 'run-4', 'refused'],
+  [undefined, 'run-5', 'refused'],
+  [99, 'run-99', 'refused'],
+])('finds a run of revision %s with a seal for %s %s [S8.21]', async (revision, purpose, kind) => {
+  const { seal: _, ...identity } = { ...taskOf().run, revision };
+  const seal = sealer.seal(purpose, sealedRun(identity));
+  expect(await verifyRunSeal({ ...identity, seal }, { caller: 'run' }, sealer.verify)).toMatchObject({
+    kind,
+  });
 });

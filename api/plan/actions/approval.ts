@@ -116,7 +116,6 @@ export const approval = {
   outputs: {
     approval: approvalStateSchema.optional().describe('Approval: the request and the answers so far.'),
   },
-  revision3Fields: ['inputs'],
   check: checkApproval,
   changesNothing: () => true,
   step: () => ({ kind: 'approval' }),

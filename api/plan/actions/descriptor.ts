@@ -84,15 +84,6 @@ export interface ActionDescriptor<Block = unknown> {
   readonly undoesPatchWith?: readonly string[];
   /** Block fields that hold a CEL condition over the action's result. */
   readonly conditions?: readonly string[];
-  /**
-   * Block fields that a worker of release 0.1.0 would ignore. A run that uses one is sealed so that such a worker
-   * rejects it.
-   */
-  readonly revision2Fields?: readonly string[];
-  /** The same for a worker of release 0.2.0. */
-  readonly revision3Fields?: readonly string[];
-  /** The same for a worker of release 0.3.0. */
-  readonly revision4Fields?: readonly string[];
   /** Prior state is captured even though the type has no operations. */
   readonly captures?: true;
   /** Replace deletes and recreates the object. Default: it is overwritten in place. */

@@ -114,8 +114,6 @@ export const exec = {
       .describe('Exec with a selector: the pods in which the command has run, or may have.'),
   },
   conditions: ['until', 'failWhen'],
-  revision3Fields: ['command'],
-  revision4Fields: ['pod.reselect'],
   secretFields: ['stdin'],
   hasSecretOutputs: true,
   resultVariables: () => EXEC_VARIABLES,

@@ -138,17 +138,6 @@ export const http = {
   // The excerpt of the response (S3.19). Whole bodies have a limit for the run instead (S3.61).
   outputBytes: 4 * 1024,
   conditions: ['until', 'retryWhen', 'failWhen'],
-  revision2Fields: ['tls', 'auth', 'escape', 'until', 'failWhen', 'sensitive'],
-  revision3Fields: [
-    'retryWhen',
-    'service',
-    'auth.awsSigV4.roleArn',
-    'auth.oauth2.audience',
-    'auth.oauth2.params',
-    'auth.oauth2.clientAssertion',
-    'auth.oauth2.tokenExchange',
-  ],
-  revision4Fields: ['auth.awsSigV4.tokenAudience'],
   targetable: true,
   targetNeeds: 'service',
   secretFields: ['body', 'headers'],

@@ -21,7 +21,7 @@ const id = (description: string) =>
     .describe(description);
 
 /** A worker of release 0.3.0 would ignore these. Their strings may contain placeholders. */
-export const scriptPodFields = {
+const scriptPodFields = {
   resources: z
     .object({ requests: amounts('Resource requests.'), limits: amounts('Resource limits.') })
     .optional()

@@ -11,7 +11,7 @@ import { checkName } from '../validate/names.js';
 import { isSample, renderSample, collectStrings, tryRenderSample } from '../validate/sample.js';
 import { checkStringMaps } from '../validate/string-maps.js';
 import type { ActionDescriptor, FieldPolicyResult, WrittenObject } from './descriptor.js';
-import { buildScriptTemplate, checkJobScript, jobScriptSchema, scriptPodFields } from './job-script.js';
+import { buildScriptTemplate, checkJobScript, jobScriptSchema } from './job-script.js';
 
 const jobActionSchema = z
   .object({
@@ -57,8 +57,6 @@ export const job = {
   outputs: { jobRef: objectReferenceSchema.optional().describe('The Job that was created.') },
   names: { namespace: 'label' },
   resultVariables: () => ['result', 'resultJson'],
-  revision3Fields: ['script'],
-  revision4Fields: Object.keys(scriptPodFields).map((field) => `script.${field}`),
   secretFields: ['script.env'],
   carriesSecret: ({ script }) => Object.keys(script?.env ?? {}).some((name) => SECRET_NAME.test(name)),
   summary: ({ script }) => (script === undefined ? '' : `a script in ${script.image}`),

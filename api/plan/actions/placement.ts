@@ -86,7 +86,6 @@ const shared = {
   traits: { isWait: true, asksFirst: true },
   captures: true,
   names: { name: 'subdomain', namespace: 'label', cluster: 'label', from: 'label' },
-  revision3Fields: ['from', 'acceptLoss'],
   outputs: {
     placement: z
       .object({

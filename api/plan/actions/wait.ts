@@ -102,7 +102,6 @@ export const wait = {
   traits: { isWait: true },
   targetable: true,
   // A wait without a condition declares outputs, which already count.
-  revision2Fields: ['ready', 'allowEmpty', 'for.selector'],
   resultVariables: (block) => {
     if (block.for === undefined) return [];
     return [block.for.selector === undefined ? 'object' : 'objects'];

@@ -88,7 +88,6 @@ describe('defaults', () => {
       capture: false,
       harmless: true,
       interruptible: true,
-      uses: [],
       body: { action: http('a'), params: {} },
     });
   });
@@ -249,13 +248,12 @@ describe('outputs', () => {
   });
 
   it('lists the actions whose outputs are read', () => {
-    expect(actionsOf(compiled({ actions: [http('source'), reader()] }))[1]?.uses).toEqual(['source']);
-    const when = { ...http('b'), when: 'outputs.source.phase == "Succeeded"' };
-    expect(actionsOf(compiled({ actions: [http('source'), when] }))[1]?.uses).toEqual(['source']);
-    for (const condition of ['phases.source == "Skipped"', 'phases.all(name, phases[name] != "Failed")']) {
-      const last = { ...http('reader'), when: condition };
-      expect(actionsOf(compiled({ actions: [http('source'), last] }))[1]?.uses).toEqual(['source']);
-    }
+    const readsOf = (action) => actionsOf(compiled({ actions: [http('source'), action] }))[1]?.reads;
+    expect(readsOf(reader())?.outputs).toHaveProperty('source');
+    const when = (condition: string) => readsOf({ ...http('b'), when: condition });
+    expect(when('outputs.source.phase == "Succeeded"')?.outputs).toHaveProperty('source');
+    expect(when('phases.source == "Skipped"')?.phases).toEqual(['source']);
+    expect(when('phases.all(name, phases[name] != "Failed")')?.every).toBeDefined();
   });
 
   it('rejects references to outputs of unknown or later actions [S2.10]', () => {

@@ -25,7 +25,6 @@ import type { Problem } from '../../core/problem.js';
 import {
   checkOutputs,
   collectActionReferences,
-  listLegacyUses,
   listUntypedParameters,
   computeActionReads,
   rollbackTypeOf,
@@ -194,10 +193,8 @@ function compileUse(
           );
         }
         const reads = computeActionReads(own, action);
-        const uses = listLegacyUses(reads, action, actions);
-        const used = { ...(uses !== undefined && { uses }), ...reads };
         const body = buildActionBody(snapshot, { stage, workflow }, action, merged, own);
-        const compiled = compileAction(action, action.type, used, body);
+        const compiled = compileAction(action, action.type, reads, body);
         const skip = skips[index];
         const storesBody = keptBodyAt(snapshot, { stage, workflow }, action)?.stored;
         const inRunMode = compileRunMode(action, compiled, snapshot, skip);
@@ -366,7 +363,7 @@ function renderOperation(
 function compileAction(
   action: Action,
   type: ActionType,
-  used: Pick<ActionInput, 'uses' | 'reads' | 'undoReads'>,
+  used: Pick<ActionInput, 'reads' | 'undoReads'>,
   body: ActionBody,
 ): ActionInput {
   const totalTimeoutMs = parseDuration(action.totalTimeout ?? '');

@@ -163,11 +163,7 @@ export interface ActionInput {
   capture: boolean;
   interruptible: boolean;
   site?: Site;
-  /**
-   * The other actions in the workflow that the action, its `when` or its custom rollback reads. Runs started by earlier
-   * releases pass all outputs of these actions. Newer runs use `reads` and `undoReads`, and omit this list if it would
-   * be too long.
-   */
+  /** Only in runs of earlier releases: the other actions that it reads. Without `reads`, all their outputs are passed. */
   uses?: string[];
   /** What the action reads when it runs. */
   reads?: Reads;
@@ -233,10 +229,7 @@ export interface StageInput {
   name: string;
   parallel: boolean;
   maxConcurrency?: number;
-  /**
-   * Absent in a `finally` stage. An older worker, which would run that as an ordinary stage, then fails the workflow task
-   * until a current worker picks it up.
-   */
+  /** Absent in a `finally` stage. */
   dependsOn?: string[];
   finally?: true;
   /** No undo touches the stage: it is a `finally` stage outside a fenced drill (S12.8). */

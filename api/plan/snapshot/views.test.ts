@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withNamedPhases } from './named-phases.js';
-import { collectActionReferences, listLegacyUses, computeActionReads } from '../template/references.js';
+import { collectActionReferences, computeActionReads } from '../template/references.js';
 import { RenderError, renderString } from '../template/render.js';
 import type { ActionInput } from './run.js';
 import type { Snapshot } from './snapshot-types.js';
@@ -174,12 +174,6 @@ describe('with many actions or stages', () => {
       Object.fromEntries(statuses.filter((_, index) => index !== 1200).map((one) => [one.name, one.phase])),
     );
     expect(outputs['action-0003']).toEqual({ phase: 'Succeeded' });
-  });
-
-  it('actions do not list each other, so workers of an earlier release leave the task to a current worker', () => {
-    const actions = names.map(action);
-    expect(listLegacyUses(readsIn(actions[3]!), actions[3]!, actions)).toBeUndefined();
-    expect(listLegacyUses(readsIn(actions[3]!), actions[3]!, actions.slice(0, 4))).toEqual(names.slice(0, 3));
   });
 
   it('stage phases are also sent by position', () => {

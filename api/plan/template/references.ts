@@ -2,7 +2,6 @@
 import { blockOf, rollbackOf } from '../actions/action-defaults.js';
 import { findDescriptor, isActionType } from '../actions/table.js';
 import { hookOf, hookRankOf, sequentialOrder, resolveActionDependencies } from '../order/hooks.js';
-import { shouldPackPhases } from '../snapshot/packed-phases.js';
 import { collectReferences } from './placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import type { ActionInput, Reads } from '../snapshot/run.js';
@@ -179,28 +178,6 @@ function joinReads(mentions: readonly FieldReferences[], self?: string): Reads |
 
 /** A declared output is sent whole, because its keys may contain the dots that separate the steps of a path. */
 const toWholeValue = (path: string): string => /^values\.[^.]+/.exec(path)?.[0] ?? path;
-
-/**
- * Lists the other actions that an action reads, for workers of an earlier release, which send all outputs of those
- * actions. Returns undefined if the list would be too long. An older worker then fails the task until a current worker
- * picks it up.
- */
-export function listLegacyUses(
-  { reads, undoReads }: Pick<ActionInput, 'reads' | 'undoReads'>,
-  action: Action,
-  actions: readonly Action[],
-): string[] | undefined {
-  const isAny = reads?.every !== undefined;
-  const all = isAny ? actions.map(({ name }) => name) : [];
-  if (isAny && shouldPackPhases(all)) return undefined;
-  const read = [reads, undoReads].flatMap((one) => [
-    ...Object.keys(one?.outputs ?? {}),
-    ...(one?.phases ?? []),
-  ]);
-  const names = new Set(isAny ? all : read);
-  names.delete(action.name);
-  return [...names];
-}
 
 /** The type of an action's custom rollback, if it has one with an executable type. */
 export function rollbackTypeOf(action: Action): ActionType | undefined {

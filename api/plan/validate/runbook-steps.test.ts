@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { compileRun } from '../snapshot/compile.js';
-import { findRequiredRevision } from '../snapshot/revision.js';
 import { takeSnapshot } from '../snapshot/snapshot.js';
 import { resolveRevertChoices } from '../undo/revert-choices.js';
 import { validatePlan } from './plan.js';
@@ -247,18 +246,6 @@ describe('a plan', () => {
       { severity: 'warning', message: expect.stringContaining('limited to 2048 bytes') },
     ]);
   });
-
-  it.each([
-    [false, http({ insecureSkipVerify: true })],
-    [true, members],
-    [true, http({}, { rollback: { http: { url, failWhen: 'true' } } })],
-    [true, wait({ for: { ...pods, selector }, condition: 'true' })],
-    [true, resource({})],
-  ])('needs a current worker: %s (%#) [S8.21]', (expected, action) => {
-    expect(findRequiredRevision(check(undefined, { actions: [action] }).snapshot)).toBe(
-      expected ? 2 : undefined,
-    );
-  });
 });
 
 describe('the selection of a Failover action [P28.5]', () => {
@@ -273,15 +260,6 @@ describe('the selection of a Failover action [P28.5]', () => {
     [{ from: 'east', allNamespaces: true, namespace: 'shop', selector: {} }, ['selector', 'namespace']],
   ])('of %j has the invalid fields %j', (placement, fields) => {
     expect(problemsOf(failover(placement)).map(({ path }) => path.split('.').at(-1))).toEqual(fields);
-  });
-
-  it.each([
-    [named, undefined],
-    [{ ...named, acceptLoss: true }, 3],
-    [{ from: 'east' }, 3],
-  ])('of %j needs the revision %s [S8.21]', (placement, revision) => {
-    const workflows = { w: { spec: { actions: [failover(placement)] } } };
-    expect(findRequiredRevision({ plan: { spec: { stages: [] } }, workflows } as never)).toBe(revision);
   });
 });
 

@@ -12,6 +12,8 @@ export interface EntityReconcilerOptions<T extends Cacheable> extends Pick<
   kind: EntityKind<T>;
   cache: Informer<T>;
   workflows: Workflows;
+  /** Absent in an operator, whose task queue is the same in every release. */
+  peers?: Services['peers'];
   /** Identifies the connected Temporal. */
   readIdentity: Services['runs']['readIdentity'];
   seal: Sealer['seal'];

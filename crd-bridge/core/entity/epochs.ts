@@ -7,9 +7,11 @@ import type {
 } from '../../../workflows/core/contract-entity.js';
 import { sealedDesired, sealedEntity, sealedRetirement } from '../../../workflows/core/sealed-entity.js';
 import { withAnnotatedEpoch } from '../../../api/core/epoch-annotation.js';
+import { isSameWorkflowQueue } from '../../../api/core/release.js';
 import { canonicalJson, isObject } from '../../../api/core/json.js';
 import { addEntityFinalizer, generationOf } from './context.js';
 import { keyOf, refOf } from '../object-ref.js';
+import { OLDER_PEER_POLL_MS } from '../peers.js';
 import type { EntityContext } from './context.js';
 import type { RecordedEpoch } from './entity.js';
 import { entityEpochPrefix } from '../../../workflows/core/contract-ids.js';
@@ -44,6 +46,7 @@ export function createEntityEpochs<T extends Cacheable>(context: EntityContext<T
   const { kind, kube, log, workflows } = context;
 
   async function begin(object: T, epoch: number): Promise<number | undefined> {
+    if (context.peers?.hasSharedQueuePeer() === true) return OLDER_PEER_POLL_MS;
     const decision = await kind.prepareStart(object);
     if (decision.kind === 'wait') return decision.ms;
     if (decision.kind === 'refused') return undefined;
@@ -127,7 +130,7 @@ async function find<T extends Cacheable>(
   const found = await workflows.describe(workflowId);
   if (found === undefined) return undefined;
   const { firstRunId, state, taskQueue, type } = found;
-  if (type !== kind.workflowType || taskQueue !== kind.taskQueue) return undefined;
+  if (type !== kind.workflowType || !isSameWorkflowQueue(taskQueue, kind.taskQueue)) return undefined;
   const input = await workflows.input(workflowId, firstRunId);
   // It does not matter which client started the workflow: with this input, it does what the bridge intends.
   if (!isEntityInput(input) || input.carried !== undefined) return undefined;

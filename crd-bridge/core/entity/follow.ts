@@ -1,5 +1,6 @@
 /** Tracks an object that has an epoch: signals its workflow, and handles the workflow's end. */
 import { backoffMs } from '../../../api/core/backoff.js';
+import { isNewerQueue, NewerReleaseError } from '../../../api/core/release.js';
 import type { WorkflowDescription } from '../../../temporal/workflows.js';
 import type { Cacheable } from '../../../kube/informer.js';
 import { ENTITY_SIGNALS } from '../../../workflows/core/contract-entity.js';
@@ -42,6 +43,7 @@ export async function followEntity<T extends Cacheable>(
   const found = await workflows.describe(recorded.workflowId);
   // A foreign workflow with the same ID is ignored.
   const isOwn = found?.firstRunId === recorded.firstRunId;
+  if (isOwn && isNewerQueue(found.taskQueue)) throw new NewerReleaseError(recorded.workflowId);
   if (isOwn && found.state === 'Running') {
     await reportStall(context, object, recorded.workflowId, found);
     if (now() >= (memory.sent?.nextAt ?? 0)) {

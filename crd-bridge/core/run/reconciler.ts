@@ -1,3 +1,4 @@
+import { NewerReleaseError } from '../../../api/core/release.js';
 import type { Cacheable } from '../../../kube/informer.js';
 import { finalizeRun } from './removal.js';
 import type { RunMemory, RunReconcileContext } from './context.js';
@@ -75,7 +76,8 @@ export function createRunReconciler<T extends Cacheable>(options: RunReconcilerO
         delete memories.get(object.metadata.uid ?? '')?.failingSince;
         return requeueMs;
       } catch (error) {
-        await reportFailure(context, object, error);
+        // The status of a newer release's run belongs to the bridge of that release.
+        if (!(error instanceof NewerReleaseError)) await reportFailure(context, object, error);
         throw error;
       }
     },

@@ -24,8 +24,6 @@ export function compileContinuation(request: ContinuationRequest): RunWork & { w
     // The failure of a catch-up is no reason to undo a recovery that is in service.
     input: { ...fresh.input, stages, ...(catchesUp(request) && { onFailure: 'Stop' as const }) },
     statuses: stages.map(pendingStage),
-    // An older worker would run every action again.
-    revision: fresh.revision === 4 ? 4 : 3,
     continuation: { chain: buildChainStatus(request.predecessor), audit: buildAuditEntry(request, outline) },
     warnings: describeOutline(request, outline, Date.now()),
   };

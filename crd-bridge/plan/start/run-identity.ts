@@ -1,4 +1,5 @@
 import { ANNOTATIONS } from '../../../api/core/group.js';
+import { RELEASE_REVISION } from '../../../api/core/release.js';
 import { readNesting } from '../../../api/plan/order/nesting.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
@@ -56,12 +57,8 @@ export function buildRunIdentity(
     ...(account !== undefined && { serviceAccountName: account }),
     ...(work.continuation !== undefined && { chain: toRunChain(work.continuation.chain) }),
     ...(work.target !== undefined && { target: work.target }),
-    // An older worker would run the actions of a preview.
-    ...((work.revision !== undefined || execution.spec.runMode === 'Preview') && {
-      revision: work.revision ?? 2,
-    }),
-    // An older worker would neither write its intents nor read the claims.
-    ...(journal !== undefined && { journal, revision: work.revision === 4 ? 4 : 3 }),
+    revision: RELEASE_REVISION,
+    ...(journal !== undefined && { journal }),
     ...(nesting !== undefined && { nesting }),
     ...(supersedes.length > 0 && { supersedes }),
     ...(drills.length > 0 && { drills }),

@@ -1,7 +1,7 @@
 /** Compiles the work of an execution from its snapshot. It reads nothing. */
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { hasUnknownEnd } from '../../../api/plan/reasons/properties.js';
-import { expandSkips, skipsAll } from '../../../api/plan/effects/skip-all.js';
+import { expandSkips } from '../../../api/plan/effects/skip-all.js';
 import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
 import type { ChainStatus } from '../../../api/plan/schema/continuation.js';
 import type { Intervention } from '../../../api/plan/schema/steering.js';
@@ -20,7 +20,6 @@ import { problemsToRefusal, StartRejectedError } from './start-rejected.js';
 import { isWorthReverting } from './revert-target.js';
 import { estimateSealBytes } from './seal-input.js';
 import { hasLostOutputs } from '../status/size-guard.js';
-import { findRequiredRevision } from '../../../api/plan/snapshot/revision.js';
 import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';
 import { compileRunControls } from './run-controls.js';
 import { withoutOverridesOf } from '../../../api/plan/steering/params.js';
@@ -43,7 +42,6 @@ export interface RunWork {
   statuses: StageStatus[];
   actions: number;
   target?: RunIdentity['target'];
-  revision?: RunIdentity['revision'];
   fence?: RunIdentity['fence'];
   changeableParams?: string[] | undefined;
   /** Why a fenced drill leaves out actions that it is meant to run. */
@@ -78,7 +76,6 @@ export function compileWork(
   const { stages, failurePolicy, onFailure, maxConcurrentStages } = compiled;
   const plan = { failurePolicy, onFailure, maxConcurrentStages };
   const actions = countActions(stages);
-  const revision = findRequiredRevision(snapshot);
   const { fence, ...controls } = compileRunControls(snapshot);
   if (target === undefined) {
     const statuses = stages.map(pendingStage);
@@ -87,7 +84,6 @@ export function compileWork(
       input: { ...plan, ...controls, stages, undo: [] },
       statuses,
       actions,
-      revision,
       fence,
       changeableParams,
     };
@@ -137,16 +133,11 @@ export function compileWork(
       steps.has(index) ? { name: status.name, phase: status.phase } : status,
     ),
   };
-  // An older bridge would really revert the nested runs.
-  const needs4 =
-    (revision ?? 0) >= 4 || (skipsAll(choices.skip) && undo.some((stage) => stage.steps.length > 0));
-  const olderRevision = continues === undefined ? (revision ?? (choices.overwrite && 2)) : 3;
   return {
     ...fitRevertInput(input),
     statuses,
     actions,
     fence,
-    revision: needs4 ? 4 : olderRevision,
     target: {
       ...choices,
       ...(undoUnknown === true && { undoUnknown }),

@@ -51,7 +51,7 @@ describe('a run with a pending task [S5.50]', () => {
     expect(await messageFor(true)).toMatch(
       /pinned to build "1\.2\.3-abc".*temporal workflow update-options .*"dr\/c\/ns\/x\/1".* drover-c .*--terminate/,
     );
-    expect(await messageFor(false)).toMatch(/check that a worker is running.*--terminate/);
+    expect(await messageFor(false)).toMatch(/check that a worker of this release is running.*--terminate/);
   });
 
   it.each([

@@ -95,7 +95,7 @@ export async function diagnoseOpenRun(
 function noWorkerMessage(run: RunDescription, since: string): string {
   const { workflowId, build } = run;
   if (build?.isPinned !== true)
-    return `no worker has picked up a task of run "${workflowId}" since ${since}; check that a worker is running and connected to the same Temporal; if no worker will ever run it again, end it with ${terminateHint(run)}`;
+    return `no worker has picked up a task of run "${workflowId}" since ${since}; check that a worker of this release is running and connected to the same Temporal; if no worker will ever run it again, end it with ${terminateHint(run)}`;
   const move = `temporal workflow update-options --query 'WorkflowId STARTS_WITH "${workflowId}" AND ExecutionStatus = "Running"' --versioning-override-behavior pinned --versioning-override-deployment-name ${build.deploymentName} --versioning-override-build-id BUILD`;
   return `run "${workflowId}" is pinned to build "${build.buildId}", and no worker of that build has picked up one of its tasks since ${since}; run a worker of that build, move the run to a compatible build (${move}), or end it with ${terminateHint(run)}`;
 }

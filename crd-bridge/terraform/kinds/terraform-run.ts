@@ -73,7 +73,7 @@ export function createTerraformRunKind(deps: IacDeps): RunKind<CachedRun> {
       }
       await markTfRunWaiting(deps, run, {
         reason: 'NoWorker',
-        message: "no worker is picking up the run's tasks; check the workers",
+        message: "no worker is picking up the run's tasks; check that workers of this release are running",
       });
       return undefined;
     },

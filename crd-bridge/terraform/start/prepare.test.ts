@@ -17,6 +17,7 @@ async function startAndAdopt(change: (input: TfRunInput) => TfRunInput): Promise
     now: () => new Date(NOW),
     cluster: 'c',
     server: {},
+    peers: { hasSharedQueuePeer: () => false },
     settings: { killAfterMs: 1000, hostSilenceMs: 2000, mirror: {} },
     kube: { now: () => Date.parse(NOW) },
     caches: { workspaces: { get: () => ({ metadata: { name: 'network', uid: 'w' } }) } },

@@ -1,5 +1,6 @@
 /** The steps between the creation of a run and the start of its workflow. */
 import { canonicalJson } from '../../../api/core/json.js';
+import { isSameWorkflowQueue } from '../../../api/core/release.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { IAC_FINALIZERS } from '../../../api/terraform/annotations.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
@@ -8,6 +9,7 @@ import { TF_WORKFLOWS } from '../../../workflows/terraform/contract.js';
 import type { TfRunInput } from '../../../workflows/terraform/contract.js';
 import { findCondition } from '../../core/status/conditions.js';
 import type { PreparedRun, StartDecision } from '../../core/kind.js';
+import { OLDER_PEER_POLL_MS } from '../../core/peers.js';
 import { refOf } from '../../core/object-ref.js';
 import { writeTfRunEnd, markTfRunWaiting } from '../status/write-run.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
@@ -28,6 +30,7 @@ const ORDER_REQUEUE_MS = 250;
 
 /** Runs all checks and preparation for the start. Idempotent. */
 export async function prepareTfRunStart(deps: IacDeps, run: CachedRun): Promise<StartDecision> {
+  if (deps.peers.hasSharedQueuePeer()) return { kind: 'wait', ms: OLDER_PEER_POLL_MS };
   if (deps.server === undefined) return wait(deps, run, NO_SERVER, REQUEUE_MS);
   const admission = await awaitAdmission(deps, run);
   if (admission !== undefined) return admission;
@@ -146,7 +149,7 @@ function buildPreparedRun(deps: IacDeps, run: CachedRun, workspace: Workspace): 
       // the configurable times may differ, because another bridge may have used other settings.
       const isOwn =
         found?.type === TF_WORKFLOWS.run &&
-        found.taskQueue === taskQueue &&
+        isSameWorkflowQueue(found.taskQueue, taskQueue) &&
         hasOnlyTimesOf(input, given?.times) &&
         canonicalJson({ ...given, mirror: null, times: null }) ===
           canonicalJson({ ...input, mirror: null, times: null });

@@ -192,7 +192,7 @@ Drover is already installed in namespace "{{ $elsewhere }}"{{ with $by }} (Helm 
 {{- $live := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $name }}
 {{- $version := index (dig "metadata" "labels" (dict) ($live | default dict)) "app.kubernetes.io/version" | default "" }}
 {{- if and $version (eq ((semver $.Chart.AppVersion).Compare (semver $version)) -1) }}
-CRD {{ $name }} in the cluster is from Drover {{ $version }}, newer than this chart's {{ $.Chart.AppVersion }}: a downgrade would drop fields of stored objects; set crds.install to false, because newer CRDs also work with older releases
+CRD {{ $name }} in the cluster is from Drover {{ $version }}, newer than this chart's {{ $.Chart.AppVersion }}: an earlier release cannot use the data of a later one; to go back, restore a backup (see "Upgrading" in the Drover manual)
 {{- end }}
 {{- end }}
 {{- else }}

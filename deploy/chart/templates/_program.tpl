@@ -11,6 +11,7 @@ The ServiceAccount, Deployment and PodDisruptionBudget of a component. Each comp
   graceSeconds      how long the process may take to stop
   hostNetwork       if true, the pod uses the node's network
   isAlone           if true, the old pod terminates before a new one starts
+  stopsFirst        if true, all old pods are told to stop before a new one starts
   withoutToken      if true, the pod gets no ServiceAccount token
 
 The server and the console get no Temporal settings or credentials: they are reachable from other networks and do not need
@@ -53,6 +54,9 @@ spec:
   replicas: {{ $values.replicas }}
   {{- if .isAlone }}
   strategy: { type: Recreate }
+  {{- else if .stopsFirst }}
+  # Its task queues are the same in every release, so an old pod would take the work of a new one.
+  strategy: { type: RollingUpdate, rollingUpdate: { maxSurge: 0, maxUnavailable: 100% } }
   {{- else if .hostNetwork }}
   # A new pod cannot bind the node's ports until the old one is gone.
   strategy: { type: RollingUpdate, rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } }

@@ -30,6 +30,7 @@
 {{ include "drover.program" (dict
   "root" . "name" "oceanbase-worker" "main" "dist/programs/oceanbase.js" "graceSeconds" 45
   "account" "oceanbase-operator-worker"
+  "stopsFirst" true
   "env" (include "drover.oceanbase-worker.env" . | trim)
 ) }}
 {{- if .Values.webhook.enabled }}

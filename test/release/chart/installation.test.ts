@@ -209,12 +209,11 @@ it('an upgrade updates the CRDs and keeps the values, plans and keyring', async 
   expect(webhookConfiguration?.webhooks[0]?.clientConfig).toHaveProperty('caBundle');
 });
 
-it('a downgrade and a rollback keep the newer CRDs and a key that was added later', async () => {
-  const [upgrade = '', rollback = ''] = commands('Roll back');
-  await expect(
-    cluster.shell(upgrade.replace(' --set crds.install=false', ''), previousRelease),
-  ).rejects.toThrow(
-    /from Drover 0\.\d+\.\d+, newer than this chart's 0\.0\.9: .* set crds\.install to false/,
+it('refuses the chart of an earlier release, and keeps a key that was added later in a rollback of values', async () => {
+  const [upgrade = ''] = commands('Upgrade');
+  const [rollback = ''] = commands('Roll back');
+  await expect(cluster.shell(upgrade, previousRelease)).rejects.toThrow(
+    /from Drover 0\.\d+\.\d+, newer than this chart's 0\.0\.9: .* restore a backup/,
   );
   await cluster.kube.patch(
     { apiVersion: 'v1', kind: 'Secret', namespace: SYSTEM, name: SEAL_SECRET },
@@ -223,8 +222,7 @@ it('a downgrade and a rollback keep the newer CRDs and a key that was added late
   );
   const keys = await readKeyring();
   expect(Object.keys(keys ?? {})).toHaveLength(2);
-  await cluster.shell(upgrade, previousRelease);
-  expect(fieldsOf(await getCrd(POLICIES))).toHaveProperty(NEW_FIELD);
+  await cluster.shell(upgrade, cluster.release);
   await cluster.shell(rollback, cluster.release);
   expect(fieldsOf(await getCrd(POLICIES))).toHaveProperty(NEW_FIELD);
   expect(await readKeyring()).toEqual(keys);

@@ -1,21 +1,17 @@
 /** Builds other versions of Drover from source, each in its own folder. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { cacheDir } from '../../../local/data/paths.js';
 import { withLock } from '../../../runtime/file-lock.js';
 import { packageRoot } from '../../../runtime/package-root.js';
-import { packageVersion } from '../../../runtime/package-version.js';
 import { RELEASES } from '../../compat/releases.js';
 
 const run = promisify(execFile);
 const MAX_BUFFER = 256 << 20;
 const BUILD_TIMEOUT_MS = 900_000;
-/** Folders that a build does not need. */
-const EXCLUDED = new Set(['node_modules', 'dist', '.git', '.drover', 'test']);
 
 /** A built tree. */
 export interface Build {
@@ -25,33 +21,10 @@ export interface Build {
   root: string;
 }
 
-/** Returns a function that builds on the first call only. */
-export function memoizeBuild(make: () => Promise<Build>): () => Promise<Build> {
-  let cached: Promise<Build> | undefined;
-  return () => (cached ??= make());
-}
-
 /** The existing build of the checkout under test. */
 export async function thisBuild(): Promise<Build> {
   const root = packageRoot();
   return { label: 'this', version: await versionOf(root), root };
-}
-
-/** Builds the same sources with the next minor version, to simulate a compatible release. */
-export async function buildNextRelease(): Promise<Build> {
-  const [major, minor] = packageVersion().split('.');
-  const version = `${major}.${Number(minor) + 1}.0`;
-  const root = await mkdtemp(join(tmpdir(), 'drover-build-'));
-  await cp(packageRoot(), root, {
-    recursive: true,
-    filter: (path) => !EXCLUDED.has(path.slice(packageRoot().length + 1).split('/')[0] ?? ''),
-  });
-  await mkdir(join(root, 'test'), { recursive: true });
-  // Use hard links, because the bundler resolves packages only inside the tree.
-  await run('cp', ['-al', join(packageRoot(), 'node_modules'), join(root, 'node_modules')]).catch(() =>
-    run('cp', ['-a', join(packageRoot(), 'node_modules'), join(root, 'node_modules')]),
-  );
-  return build(root, { label: version, version });
 }
 
 /** The newest recorded release, with its own dependencies, including the Temporal SDK. */

@@ -24,6 +24,8 @@ export interface Fleet {
   start(component: Component, build: Build): Promise<void>;
   /** Replaces the oldest process of another build. The new process is ready before the old one is stopped. */
   replaceOne(component: Component, by: Build): Promise<void>;
+  /** The IDs of all processes of a build, including those that have been replaced. */
+  pidsOf(build: Build): number[];
   close(): Promise<void>;
 }
 
@@ -34,6 +36,7 @@ const GRACE_SECONDS = 3;
 /** Creates an empty fleet on the test file's servers. */
 export function createFleet(): Fleet {
   let members: Member[] = [];
+  const started: Member[] = [];
 
   async function start(component: Component, build: Build): Promise<void> {
     const folder = join(dataPaths(servers.dataDir).root, unique(component));
@@ -63,7 +66,7 @@ export function createFleet(): Fleet {
       readyTimeoutMs: 90_000,
     };
     const record = await startDetached(spec);
-    members.push({ component, build, record });
+    for (const list of [members, started]) list.push({ component, build, record });
     await recordServer(folder, component, record);
     await waitReady(spec, record);
   }
@@ -77,6 +80,7 @@ export function createFleet(): Fleet {
       await stopProcess(old.record, (GRACE_SECONDS + 15) * 1000);
       members = members.filter((member) => member !== old);
     },
+    pidsOf: (build) => started.filter((one) => one.build === build).map(({ record }) => record.pid),
     async close() {
       await Promise.all(members.map(({ record }) => stopProcess(record, 0)));
       members = [];

@@ -4,6 +4,8 @@
  */
 import { canonicalJson } from '../../../api/core/json.js';
 import type { Refusal } from '../../../api/core/refusal.js';
+import { RELEASE_REVISION } from '../../../api/core/release.js';
+import type { SealPurpose } from '../../../api/core/seal.js';
 import { rollbackOf } from '../../../api/plan/actions/action-defaults.js';
 import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
 import type { ActionAddress, ActionBody } from '../../../api/plan/snapshot/run.js';
@@ -25,11 +27,10 @@ const withoutCluster = ({ stage, workflow, action }: ActionAddress): ActionAddre
 /** The seal of a run covers all other fields of its identity. */
 export const sealedRun = ({ seal: _, ...run }: RunIdentity): Omit<RunIdentity, 'seal'> => run;
 
-type RunSealPurpose = 'run' | 'run-2' | 'run-3' | 'run-4';
+type RunSealPurpose = Extract<SealPurpose, 'run' | `run-${number}`>;
 
-/** A worker that does not know a run's revision checks another purpose, and so rejects the run. */
 export const runSealPurpose = ({ revision }: Pick<RunIdentity, 'revision'>): RunSealPurpose =>
-  revision === 2 || revision === 3 || revision === 4 ? `run-${revision}` : 'run';
+  revision === undefined ? 'run' : (`run-${revision}` as RunSealPurpose);
 
 /** The seal of a settlement covers all other fields of its input. */
 export const sealedSettlement = ({ seal: _, ...input }: SettlementInput): Omit<SettlementInput, 'seal'> =>
@@ -76,7 +77,7 @@ export const sealedAnswer = (uid: string, { seal: _, ...answer }: ApprovalAnswer
 export const sealedSteerRequest = (uid: string, { seal: _, ...request }: SteerRequest): unknown => ({
   uid,
   request,
-  // A worker of release 0.3.0 would retry without the repeats. This makes it reject the request.
+  // The seals of stored requests cover this property.
   ...(request.repeat !== undefined && { revision: 4 }),
 });
 
@@ -143,6 +144,12 @@ export async function verifyRunSeal(
 ): Promise<TaskVerification> {
   const { workflowId = '', seal } = run;
   if (seal === undefined) return { kind: 'unsealed' };
+  const { revision = RELEASE_REVISION } = run;
+  // A run of a newer release has other task queues, so its tasks do not get here unless they were copied.
+  if (!Number.isInteger(revision) || revision > RELEASE_REVISION)
+    return refused(
+      `a run of revision ${revision}, because this release knows revisions up to ${RELEASE_REVISION}`,
+    );
   const checked = await check(runSealPurpose(run), sealedRun(run), seal);
   if (checked.kind === 'unknownKey') return checked;
   if (checked.kind === 'wrong') return refused("the run's identity");

@@ -11,7 +11,7 @@ import { createArchiveWriter } from './archive-writer.js';
 import type { BackupMetadata } from './manifest.js';
 
 const ABOUT: BackupMetadata = {
-  drover: '1.2.3',
+  drover: '0.1.0',
   takenAt: '2026-11-30T12:00:00.000Z',
   cluster: { uid: 'c0ffee00-0000-4000-8000-000000000000', id: 'c0ffee00' },
   temporal: { address: null, namespace: null, namespaceIds: [] },
@@ -151,6 +151,11 @@ describe('an archive', () => {
       'of a later format',
       JSON.stringify({ format: 2 }),
       /it has format 2, but this version reads only up to format 1/,
+    ],
+    [
+      'of a newer release',
+      JSON.stringify({ format: 1, drover: '0.99.0' }),
+      /it is from Drover 0\.99\.0, which is newer/,
     ],
     ['that is not JSON', 'yes', /not valid JSON/],
     ['with an invalid structure', JSON.stringify({ format: 1 }), /its manifest.json is invalid: drover/],

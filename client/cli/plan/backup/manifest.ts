@@ -1,5 +1,7 @@
 /** The manifest describes an archive. It is the last entry, so a truncated archive has none. */
 import { z } from 'zod';
+import { compareVersions, parseVersion } from '../../../../local/binaries/program-version.js';
+import { packageVersion } from '../../../../runtime/package-version.js';
 
 /** The format version that this CLI writes, and the newest that it reads. */
 export const BACKUP_FORMAT_VERSION = 1;
@@ -66,7 +68,11 @@ export function parseBackupManifest(text: string): BackupManifest {
   } catch {
     throw new Error(`its ${BACKUP_MANIFEST_FILE} is not valid JSON`);
   }
-  const format = (value as { format?: unknown } | null)?.format;
+  const { format, drover } = (value ?? {}) as { format?: unknown; drover?: unknown };
+  if (typeof drover === 'string' && isNewerRelease(drover))
+    throw new Error(
+      `it is from Drover ${drover}, which is newer than this release, ${packageVersion()}; restore it with that release, or a newer one`,
+    );
   if (typeof format === 'number' && format > BACKUP_FORMAT_VERSION) {
     throw new Error(
       `it has format ${format}, but this version reads only up to format ${BACKUP_FORMAT_VERSION}; use the drover version that wrote it, or a newer one`,
@@ -78,4 +84,10 @@ export function parseBackupManifest(text: string): BackupManifest {
   throw new Error(
     `its ${BACKUP_MANIFEST_FILE} is invalid: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`,
   );
+}
+
+/** The patch versions of a release store the same data. */
+function isNewerRelease(version: string): boolean {
+  const [other, own] = [parseVersion(version), parseVersion(packageVersion())];
+  return other !== undefined && own !== undefined && compareVersions([other[0], other[1], 0], own) > 0;
 }

@@ -124,3 +124,16 @@ describe('records', () => {
     expect(await readdir(folder)).not.toContain('journal');
   });
 });
+
+it('refuses a folder that a newer release has opened, and leaves it unchanged', async () => {
+  const folder = await createTempDir();
+  await (await openFileBackend({ folder })).close();
+  const revision = Number(await readFile(join(folder, 'revision'), 'utf8'));
+  await writeFile(join(folder, 'revision'), `${revision + 1}\n`);
+  const before = await readdir(folder, { recursive: true });
+  await expect(openFileBackend({ folder })).rejects.toThrow(
+    `from a newer release (revision ${revision + 1};`,
+  );
+  expect(await readdir(folder, { recursive: true })).toEqual(before);
+  expect(await readFile(join(folder, 'revision'), 'utf8')).toBe(`${revision + 1}\n`);
+});

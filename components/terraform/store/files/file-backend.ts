@@ -1,13 +1,20 @@
 /**
  * A backend that stores data in a folder, for a single process. In the folder, `hold-<n>` identifies the lock holder,
- * `runs/` maps runs to workspaces, and `workspaces/<uid>/` has each workspace's records and blobs.
+ * `revision` names the newest release that has opened it, `runs/` maps runs to workspaces, and `workspaces/<uid>/` has
+ * each workspace's records and blobs.
  */
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../../../api/core/errors.js';
-import { PRIVATE_FILE, syncFolder, writeOnce } from '../../../../runtime/terraform/durable-files.js';
+import { RELEASE_REVISION } from '../../../../api/core/release.js';
+import {
+  PRIVATE_FILE,
+  syncFolder,
+  writeDurably,
+  writeOnce,
+} from '../../../../runtime/terraform/durable-files.js';
 import { BlobMissing, StoreUnavailable, type StoreBackend, type BackendRecords } from '../backend.js';
 import { lockFolder, type FolderLock, type FolderLockTimes } from './folder-lock.js';
 import { createRecordFolder, createDurableFolder, ignoreMissingFile } from './records.js';
@@ -22,7 +29,7 @@ const READ_BYTES = 1024 ** 2;
 /**
  * Opens a store in a folder, creating the folder if needed.
  *
- * @throws FolderTaken if another process holds the folder's lock
+ * @throws FolderTaken if another process holds the folder's lock, or Error if a newer release has opened it
  */
 export async function openFileBackend(options: {
   folder: string;
@@ -30,7 +37,14 @@ export async function openFileBackend(options: {
 }): Promise<FileBackend> {
   const { folder, times } = options;
   await createDurableFolder(folder);
+  const revisionFile = join(folder, 'revision');
+  const revision = Number((await readFile(revisionFile, 'utf8').catch(ignoreMissingFile)) ?? 0);
+  if (revision > RELEASE_REVISION)
+    throw new Error(
+      `the store in ${folder} is from a newer release (revision ${revision}; this release knows ${RELEASE_REVISION}); use that release, or restore a backup of the folder`,
+    );
   const lock = await lockFolder(folder, times);
+  if (revision !== RELEASE_REVISION) await writeDurably(revisionFile, `${RELEASE_REVISION}\n`);
   const runs = join(folder, 'runs');
   const drafts = join(folder, 'drafts');
   const workspaces = join(folder, 'workspaces');
