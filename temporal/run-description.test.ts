@@ -4,10 +4,11 @@ import { expect, it } from 'vitest';
 import { describeRun } from './run-description.js';
 
 /** A fake Temporal client with a run that has two pending children. Only the workflows in `known` exist. */
-function clientWith(known: readonly string[]): Client {
+function clientWith(known: readonly string[], taskQueue = 'drover-c'): Client {
   const described = (workflowId: string) => ({
     workflowId,
     runId: `${workflowId}-run`,
+    taskQueue,
     status: { name: 'RUNNING' },
     startTime: new Date(0),
     raw: {
@@ -39,4 +40,10 @@ it('describes a run even if one of its pending stages has not started yet [S5.15
 
 it('returns undefined for a run that Temporal does not know', async () => {
   expect(await describeRun(clientWith(['s0', 's1']), call, 'run', { withStages: true })).toBeUndefined();
+});
+
+it('refuses a run of a newer release [S8.21]', async () => {
+  await expect(describeRun(clientWith(['run'], 'drover-c-r99'), call, 'run')).rejects.toThrow(
+    'workflow "run" was started by a newer release of Drover',
+  );
 });

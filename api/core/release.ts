@@ -20,7 +20,7 @@ export const formatQueueScope = (cluster: string, revision: number): string =>
   revision <= SHARED_REVISION ? cluster : `${cluster}-r${revision}`;
 
 /** Splits the name of a task queue for workflows into the name that it has in every release, and its revision. */
-export function parseWorkflowQueue(queue: string): { name: string; revision: number } {
+function parseWorkflowQueue(queue: string): { name: string; revision: number } {
   const [, name = queue, revision = SHARED_REVISION] = /^(drover-(?!.*-op-).+)-r(\d+)$/.exec(queue) ?? [];
   return { name, revision: Number(revision) };
 }

@@ -20,7 +20,7 @@ const verify = async (run: RunIdentity, more = {}) =>
   (await verifyTaskSeals({ run, at, direction: 'forward', ...more } as ActionTask, 'run/s0', sealer.verify))
     .kind;
 
-it('refuses a task whose run mode or fence was changed [O3.5] [O11.2]', async () => {
+it('refuses a task whose run mode or fence was changed [O3.5]', async () => {
   const run = sealRun({ runMode: 'Drill', fence: { namespaces: ['test'] } });
   expect(await verify(run)).toBe('vouched');
   for (const change of [

@@ -6,7 +6,7 @@ import { positionOf } from '../undo/undo.js';
 
 /**
  * The entry of `skipActions` that skips everything. An older CRD would prune a field of its own, and the run would really be
- * reverted. An older bridge refuses this entry as an unknown action.
+ * reverted.
  */
 export const SKIP_ALL = '*';
 

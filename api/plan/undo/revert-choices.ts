@@ -49,7 +49,7 @@ function checkSkipAll(
   const refuse = (why: string): Problem[] => [error('spec.skipActions', 'InvalidAction', `is "*", ${why}`)];
   if (skipActions.length > 1 || overwriteActions.length > 0 || undoUnknown === true)
     return refuse('which undoes nothing; remove the other actions to skip or overwrite, and undoUnknown');
-  // An older bridge would skip that action alone, and undo all others.
+  // The user may mean only that action.
   const namesakes = actions.filter(({ name }) => name === SKIP_ALL);
   return namesakes.length === 0
     ? []

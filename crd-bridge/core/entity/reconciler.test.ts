@@ -201,6 +201,18 @@ describe('a new epoch', () => {
     expect((await reconcile()).calls).toEqual(['describe', `start ${idOf(3)}`, 'status']);
   });
 
+  it('is not started after a workflow of a newer release, whose status stays as it is [S8.21]', async () => {
+    const { reconcile, world, end } = setup();
+    await reconcile();
+    end(1, 'Closed', 100_000);
+    world.found[idOf(1)].taskQueue = 'drover-c-r99';
+    for (const _ of [1, 2]) {
+      await expect(reconcile()).rejects.toThrow('was started by a newer release');
+      expect(world.calls).toEqual(['describe']);
+      world.now += 100_000;
+    }
+  });
+
   it('takes over when a foreign workflow runs under the id', async () => {
     const { reconcile, world, silence } = setup();
     await reconcile();

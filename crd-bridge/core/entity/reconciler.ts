@@ -1,3 +1,4 @@
+import { NewerReleaseError } from '../../../api/core/release.js';
 import type { Cacheable } from '../../../kube/informer.js';
 import { ENTITY_SIGNALS } from '../../../workflows/core/contract-entity.js';
 import { removeEntityFinalizer } from './context.js';
@@ -69,6 +70,7 @@ export function createEntityReconciler<T extends Cacheable>(
         delete memory.failingSince;
         return requeueMs;
       } catch (error) {
+        if (error instanceof NewerReleaseError) throw error;
         memory.failingSince ??= now();
         if (now() - memory.failingSince >= REPORT_FAILURE_AFTER_MS) {
           const { reason, message } = describeReconcileError(error);

@@ -237,7 +237,7 @@ describe('a finally stage', () => {
     expect(hasEffects(build([FAILED, SKIPPED, SKIPPED, DONE]).run.status)).toBe(false);
   });
 
-  it('makes a continuation need an override, and runs again with a new key [S12.9] [S12.11]', () => {
+  it('makes a continuation need an override, and runs again with a new key [S12.9]', () => {
     const { next, inputs } = build([gave('a'), FAILED, SKIPPED, { phase: 'Failed', effect: 'Unknown' }]);
     expect(() => next({ continueExecutionRef: 'e' })).toThrow('--repeat ACTION to begin it again');
     const { statuses, input } = next({ continueExecutionRef: 'e', force: true });

@@ -2854,6 +2854,8 @@ metadata:
     team: resilience
 spec:
   replicas: 3
+  # Its task queues are the same in every release, so an old pod would take the work of a new one.
+  strategy: { type: RollingUpdate, rollingUpdate: { maxSurge: 0, maxUnavailable: 100% } }
   selector:
     matchLabels:
       app.kubernetes.io/name: drover

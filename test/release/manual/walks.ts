@@ -239,7 +239,6 @@ cp client.crt ca.crt
       },
       byChart('helm upgrade drover'),
       byChart('kubectl apply --server-side --force-conflicts'),
-      byChart('helm upgrade drover'),
       byChart('helm rollback'),
       byChart('kubectl get drplanexecutions'),
     ],

@@ -233,7 +233,6 @@ export type CleanupOutcome =
 export type StepDecision =
   | { kind: 'timer'; ms: number }
   | {
-      /** An older worker fails the workflow task for `approvalWithInputs`, instead of approving without values. */
       kind: 'approval' | 'approvalWithInputs';
       inputs?: ApprovalAction['inputs'];
       message: string;
