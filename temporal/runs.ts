@@ -8,7 +8,7 @@ import { describeRun } from './run-description.js';
 import type { RunDescription, RunMemo } from './run-description.js';
 import { createWorkflowOrigins } from './origin.js';
 import type { WorkflowOrigins, RunRef } from './origin.js';
-import { readWorkflowInput, readInputEncoding } from './run-input.js';
+import { readWorkflowInput } from './run-input.js';
 import { createSettlements } from './settlements.js';
 import type { Settlements } from './settlements.js';
 import {
@@ -35,13 +35,7 @@ import {
   WORKFLOW_TYPES,
 } from '../workflows/plan/contract.js';
 import type { CancelRequest } from '../workflows/core/contract.js';
-import type {
-  Resolution,
-  RunInput,
-  RunProgress,
-  RunResult,
-  StageResult,
-} from '../workflows/plan/contract.js';
+import type { RunInput, RunProgress, RunResult, StageResult } from '../workflows/plan/contract.js';
 import type { UnfinishedWork } from '../workflows/plan/contract/bridge.js';
 import type { SteerRequest } from '../api/plan/steering/request.js';
 
@@ -92,12 +86,6 @@ export interface Runs {
    * @param reason shown in Temporal
    */
   terminate(workflowId: string, reason: string): Promise<SignalResult>;
-  /** Resolves a stage that is paused for a user's decision. */
-  resolve(
-    workflowId: string,
-    signal: 'retry' | 'skip' | 'abort',
-    resolution: Resolution,
-  ): Promise<SignalResult>;
   /** Sends a sealed request to the run's parent workflow. */
   steer(workflowId: string, request: SteerRequest): Promise<SignalResult>;
   /** Sends a user's answer to the stage that is waiting for the approval. */
@@ -130,8 +118,6 @@ export interface Runs {
   unfinished(stage: StageRef): Promise<UnfinishedWork>;
   /** Undefined if the run is not found. */
   input(workflowId: string, runId?: string): Promise<RunInput | undefined>;
-  /** The encoding of the input, such as `json/plain` or `binary/zlib`. Undefined if the run is not found. */
-  inputEncoding(workflowId: string): Promise<string | undefined>;
   /** The processes that poll the task queues of the cluster with this ID. */
   pollers(cluster: string): Promise<Pollers[]>;
   /** Settles stages that were terminated together with their run. */
@@ -189,10 +175,8 @@ export function createRuns(client: Client): Runs {
     terminate: (workflowId, reason) =>
       sendIfRunning(() => call(() => client.workflow.getHandle(workflowId).terminate(reason))),
     input: (workflowId, runId) => readWorkflowInput<RunInput>(client, { workflowId, runId }),
-    inputEncoding: (workflowId) => readInputEncoding(client, { workflowId }),
     pollers: (cluster) => findPollers(client, cluster),
     settlements: createSettlements(client, call),
-    resolve: (workflowId, signal, resolution) => send(workflowId, PLAN_SIGNALS[signal], resolution),
     steer: (workflowId, request) => send(workflowId, PLAN_SIGNALS.steer, request),
     answer: (workflowId, answer) =>
       send(stageWorkflowId(workflowId, Number(answer.at.split('/', 1)[0])), PLAN_SIGNALS.answer, answer),

@@ -12,7 +12,6 @@ const options = {
     wait: setting(seconds, '30s', { description: 'how long to wait' }),
     places: setting(count({ max: 10 }), '4', { description: 'places' }),
     mode: setting(oneOf('Fast', 'Slow'), 'Fast', { description: 'how' }),
-    old: setting(count(), '1', { description: 'old', deprecated: 'it has no effect' }),
     inner: setting(count(), '2', { description: 'inner', hidden: true }),
   }),
   ...group('Doors', {
@@ -48,7 +47,6 @@ describe('options', () => {
       wait: 90,
       places: 3,
       mode: 'Fast',
-      old: 1,
       inner: 2,
       'webhook-port': undefined,
       open: false,
@@ -97,11 +95,11 @@ describe('options', () => {
     expect(problems(['--wait'])[0]).toMatch(/argument missing/);
   });
 
-  it('that are deprecated or test-only are accepted but hidden from help, and deprecated ones cause a warning', () => {
-    expect(read(['--old=5', '--inner=6'])).toMatchObject({
+  it('that are test-only are accepted but hidden from help', () => {
+    expect(read(['--inner=6'])).toMatchObject({
       kind: 'values',
-      values: { old: 5, inner: 6 },
-      warnings: ['--old is deprecated: it has no effect; remove it'],
+      values: { inner: 6 },
+      warnings: [],
     });
     const help = read(['--help']);
     const shown = help.kind === 'help' ? help.text : '';
@@ -110,7 +108,7 @@ describe('options', () => {
     expect(shown).toMatch(/Doors:\n/);
     expect(shown).toMatch(/--open \[true\|false\] +open \(default: false\)/);
     expect(shown).toMatch(/env: DROVER_BUILD, OTHER_BUILD/);
-    expect(shown).not.toMatch(/--old|--inner/);
+    expect(shown).not.toMatch(/--inner/);
   });
 
   it('ignore Kubernetes Service link variables and warn about a misspelled variable', () => {

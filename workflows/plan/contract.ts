@@ -118,8 +118,8 @@ export interface RunIdentity {
     hasAllRecords?: true;
     chain?: RunChain;
   } & RevertChoices;
-  /** Set if the run uses fields that older workers would ignore. It selects the purpose of the run's seal (S8.21). */
-  revision?: 2 | 3 | 4;
+  /** The revision of the release that started the run (S8.21). Up to 0.4.0, it is lower or absent in most runs. */
+  revision?: number;
   /** The parent run's action that started this run. */
   nesting?: Nesting;
   /** The UIDs of the preempted runs that this run replaces. A Create accepts their objects. */
@@ -165,12 +165,6 @@ export const listChainUids = ({ uid, chain }: Omit<ChainMember, 'name'>): string
   uid,
   ...(chain?.parts ?? []),
 ];
-
-/** How often a run's progress is mirrored, and in which format. */
-export interface RunMirrorOptions extends MirrorOptions {
-  /** Set if the bridge that started the run accepts envelopes. Absent in runs started by an earlier release. */
-  envelope?: true;
-}
 
 /** The rules for steering a run. */
 export interface SteeringRules {
@@ -226,7 +220,7 @@ export interface RunInput {
   checksRisks?: true;
   /** Set for the Execute of a fenced drill. */
   drill?: DrillTimes;
-  mirror: RunMirrorOptions;
+  mirror: MirrorOptions;
   bounds: RunBounds;
   /** Whether the search attributes are registered. Upserting unregistered attributes would fail the workflow task. */
   searchAttributes: boolean;
@@ -263,7 +257,7 @@ export interface StageRunInput {
   /** In a continuation: the seals over the effects in `stage.carried`. */
   vouchers?: StageSeals;
   steering?: StageSteering;
-  mirror: RunMirrorOptions;
+  mirror: MirrorOptions;
   bounds: RunBounds;
 }
 
@@ -289,7 +283,7 @@ export interface StageRollbackInput {
   steering?: StageSteering;
   /** For a rollback within a run: the workers' seals over the stage's effects. */
   vouchers?: StageSeals;
-  mirror: RunMirrorOptions;
+  mirror: MirrorOptions;
   bounds: RunBounds;
 }
 

@@ -108,7 +108,7 @@ describe.each([...ALL_KIND_NAMES, FLOW_KIND, RESCUE_KIND])('$kind of $group', (k
     };
     expect(await complete('get', words.slice(0, -1))).toContain(words);
     expect(await complete('explain', `${word}/ch`)).toEqual([`${word}/chosen`]);
-    expect(await complete('list', words, '')).toEqual(['chosen', 'other']);
+    expect(await complete('get', words, '')).toEqual(['chosen', 'other']);
   });
 });
 
@@ -182,14 +182,14 @@ describe('selecting objects', () => {
     put(RUN, 'first');
     put(RUN, 'second', { spec: { workspaceRef: { name: 'dns' } } });
     put(FLOW_KIND, 'hot', { spec: { size: 7 } });
-    expect((await drover('tf list -w dns -o name')).out).toBe('terraformrun.iac.drover.dev/second');
+    expect((await drover('tf get -w dns -o name')).out).toBe('terraformrun.iac.drover.dev/second');
     expect((await drover('flow get')).out).toMatch(/^NAME +STATUS +FLOW +TASK +AGE\ncache\/hot$/);
     expect((await drover('flow get -o wide')).out).toMatch(/AGE +SIZE\ncache\/hot +7$/);
   });
 
   it('keeps the released output of the groups [O12.2]', async () => {
     for (const kind of [PLACEMENT, MIGRATION_NAME, FLOW_KIND]) put(kind, 'x');
-    expect(await json('placement list')).toMatchObject({ kind: 'List', items: [{ kind: PLACEMENT.kind }] });
+    expect(await json('placement get')).toMatchObject({ kind: 'List', items: [{ kind: PLACEMENT.kind }] });
     expect(await json('placement describe x')).toMatchObject({ object: { kind: PLACEMENT.kind } });
     expect(await json('migration get x')).toMatchObject({ kind: MIGRATION_NAME.kind });
     expect(await json('migration describe x')).toMatchObject({
@@ -335,10 +335,10 @@ describe('changing commands', () => {
     expect((await drover('placement describe x')).out).toMatch(/\nChange cause: failover: outage$/);
   });
 
-  it.each(['--reason', '--comment'])('tf override sends %s as its comment [O12.5]', async (flag) => {
+  it('tf override sends --reason as its comment [O12.5]', async () => {
     put(RUN, 'x', { status: { taskResults: [{ name: 'cost' }] } });
     expect((await drover('tf override x cost --yes')).code).toBe(64);
-    expect((await drover(`tf override x cost ${flag} agreed --yes`)).code).toBe(0);
+    expect((await drover('tf override x cost --reason agreed --yes')).code).toBe(0);
     expect(cluster.writes).toEqual([
       { metadata: { annotations: { 'iac.drover.dev/override': 'cost agreed' } } },
     ]);
