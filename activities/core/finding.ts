@@ -12,7 +12,7 @@ export interface PreflightFinding {
   level: 'ok' | 'warning' | 'problem' | 'untried';
   /**
    * For a problem, the reason the action would fail with. The other levels use `Accepted`, `TakesOver`, `TakesAway`,
-   * `ReplacesList`, `LiteralPlaceholder`, `NotChecked` and `NotTried`.
+   * `ReplacesList`, `KeepsClaims`, `LiteralPlaceholder`, `NotChecked` and `NotTried`.
    */
   reason: string;
   message: string;

@@ -50,7 +50,6 @@ export interface Workload {
     selector?: { matchLabels?: Record<string, string> };
     jobTemplate?: { spec?: WithTemplate };
     volumeClaimTemplates?: { metadata?: { name?: string } }[];
-    persistentVolumeClaimRetentionPolicy?: { whenScaled?: string };
   };
 }
 
@@ -62,10 +61,6 @@ export const hasReplicas = ({ kind }: Pick<Workload, 'kind'>): boolean =>
 
 export const isRunning = (workload: Workload): boolean =>
   hasReplicas(workload) ? (workload.spec?.replicas ?? 1) > 0 : workload.spec?.suspend !== true;
-
-export const deletesClaimsWhenStopped = ({ spec }: Workload): boolean =>
-  spec?.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete' &&
-  (spec.volumeClaimTemplates ?? []).length > 0;
 
 export const podSpecOf = ({ spec }: Workload): PodSpec =>
   (spec?.jobTemplate?.spec ?? spec)?.template?.spec ?? {};

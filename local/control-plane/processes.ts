@@ -13,7 +13,7 @@ const startTimeoutMs = 60_000;
 
 /**
  * The controllers that the examples and tests depend on: those that make Jobs, workloads, namespaces, garbage
- * collection and service accounts behave as on a real cluster, and the one that removes the not-ready taint from the
+ * collection, the deletion of claims and service accounts behave as on a real cluster, and the one that removes the not-ready taint from the
  * fake node. Controllers that need a cloud, volumes or a network are omitted.
  */
 const controllers = [
@@ -25,6 +25,7 @@ const controllers = [
   'job-controller',
   'namespace-controller',
   'node-lifecycle-controller',
+  'persistentvolumeclaim-protection-controller',
   'pod-garbage-collector-controller',
   'replicaset-controller',
   'resourcequota-controller',

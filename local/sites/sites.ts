@@ -33,7 +33,6 @@ const CONTROLLERS = [
   'horizontal-pod-autoscaler-controller',
   'persistentvolume-binder-controller',
   'persistentvolume-protection-controller',
-  'persistentvolumeclaim-protection-controller',
 ];
 
 /**

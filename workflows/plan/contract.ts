@@ -120,6 +120,8 @@ export interface RunIdentity {
   } & RevertChoices;
   /** Set if the run uses fields that older workers would ignore. It selects the purpose of the run's seal (S8.21). */
   revision?: 2 | 3 | 4;
+  /** Emergency only: it leaves out a step that would delete data. A run that 0.4.0 or earlier started lacks it. */
+  keepsData?: true;
   /** The parent run's action that started this run. */
   nesting?: Nesting;
   /** The UIDs of the preempted runs that this run replaces. A Create accepts their objects. */

@@ -206,7 +206,14 @@ function toNotBegunOutcome(
   switch (result.kind) {
     case 'skipped':
     case 'failed':
-      return { kind: result.kind, reason: result.reason, message: truncateAttemptMessage(result.message) };
+      return {
+        kind: result.kind,
+        reason: result.reason,
+        message: truncateAttemptMessage(result.message),
+        ...(result.outputs?.unaccepted !== undefined && {
+          outputs: { unaccepted: result.outputs.unaccepted },
+        }),
+      };
     case 'retry':
       throw createRetryFailure(result.reason, result.message, result.afterMs);
     case 'interrupted':

@@ -3,6 +3,15 @@ import type { ObjectReference } from '../../../api/core/schema.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { describeKey } from '../../../kube/object.js';
 import type { CleanupOutcome, CleanupTask } from '../../../workflows/plan/contract/tasks.js';
+import { checkDeletion, CLEAR } from '../actions/objects/losses/check.js';
+import type { Clearance, LossCheck } from '../actions/objects/losses/check.js';
+import {
+  buildLossCheck,
+  buildLossRefusal,
+  buildUndoCheck,
+  isExemptRun,
+} from '../actions/objects/losses/tasks.js';
+import type { KeptObject } from '../actions/objects/losses/tasks.js';
 import { isMarkedBy } from '../objects/marks.js';
 import { runHelper } from './attempt.js';
 import { refuseAction } from './failure.js';
@@ -40,8 +49,26 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
     task.moment === 'before' ? await findLeftovers(attempt, handler) : listCreatedObjects(task.made);
   if (found === undefined) return { kind: 'done' };
   if ('kind' in found) return found;
+  // What others have edited must not hold up the hook, so before it only claims count.
+  const check = task.moment === 'before' ? buildLossCheck(attempt) : buildUndoCheck(attempt);
+  if (task.moment === 'before' && !isExemptRun(attempt)) {
+    const blocked: KeptObject[] = [];
+    for (const one of found) {
+      const { losses } = await checkLeftover(one, { ...check, beforeEffect: undefined });
+      if (losses.length > 0) blocked.push({ key: one.key, losses });
+    }
+    if (blocked.length > 0) return { kind: 'failed', effect: 'None', ...buildLossRefusal(blocked) };
+  }
   const removed: string[] = [];
+  const notes: string[] = [];
+  const kept: KeptObject[] = [];
   for (const { key, uid } of found) {
+    const { losses, note } = await checkLeftover({ key, uid }, check);
+    if (losses.length > 0 && !isExemptRun(attempt)) {
+      kept.push({ key, losses });
+      continue;
+    }
+    if (note !== undefined) notes.push(note);
     const deletion = await deleteObject(
       attempt.kube,
       { key, uid },
@@ -63,6 +90,9 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
     }
     if (deletion.kind === 'deleted') removed.push(describeKey(key));
   }
+  const refusal = kept.length === 0 ? undefined : buildLossRefusal(kept);
+  if (refusal !== undefined && task.moment === 'before')
+    return { kind: 'failed', effect: 'None', ...refusal };
   const stopUnconfirmed: string[] = [];
   for (const { waitForPods } of found) {
     const pods = await waitForPods?.();
@@ -73,11 +103,21 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
     }
     if (pods?.kind === 'unconfirmed') stopUnconfirmed.push(...pods.places);
   }
+  const message = [removed.length > 0 && `removed ${removed.join(', ')}`, ...notes, refusal?.message]
+    .filter(Boolean)
+    .join('; ');
   return {
     kind: 'done',
-    ...(removed.length > 0 && { message: `removed ${removed.join(', ')}` }),
+    ...(message !== '' && { message }),
+    ...refusal?.outputs,
     ...(stopUnconfirmed.length > 0 && { stopUnconfirmed }),
   };
+}
+
+async function checkLeftover({ key, uid }: Leftover, check: LossCheck): Promise<Clearance> {
+  const current = await getObjectIfServed(check.kube, key, check.signal);
+  const isSame = current !== undefined && (uid === undefined || current.metadata.uid === uid);
+  return isSame ? checkDeletion(current, check) : CLEAR;
 }
 
 /** A continuation adopts what the same action has created. */

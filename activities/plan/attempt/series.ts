@@ -186,6 +186,7 @@ function conclude(state: State, result: AttemptResult, aborted: AbortReason | un
         phase: 'Skipped',
         reason: result.reason,
         message: truncateAttemptMessage(result.message),
+        ...(result.outputs !== undefined && { outputs: result.outputs }),
         ...counts,
       };
     case 'failed':

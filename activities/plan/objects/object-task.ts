@@ -34,10 +34,11 @@ export interface ObjectTask {
   subresource?: Subresource | undefined;
   /** Subresource `scale` only. An object that has replicas is not written. */
   onlyIfStopped?: boolean | undefined;
-  /** Subresource `scale` only. A write that would make Kubernetes delete claims fails. */
-  keepClaims?: boolean | undefined;
   /** Set if a label selector found the object. */
   selected?: SelectedObject | undefined;
   /** The state recorded before the effect, if there is something to restore. */
   prior?: PriorDocument | undefined;
 }
+
+export const mayCreate = ({ operation, selected, subresource }: ObjectTask): boolean =>
+  operation !== 'Patch' && operation !== 'Delete' && selected === undefined && subresource === undefined;

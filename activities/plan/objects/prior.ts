@@ -20,6 +20,8 @@ export interface PriorDocument {
   patchType?: 'strategic';
   /** The label selector that found the object. */
   selectedBy?: string;
+  /** For a drill that scales up a StatefulSet: the names of the claims that it had. */
+  claims?: string[];
   /** Recorded when the action may already have run, so an undo must not restore it. */
   isLate?: true;
   /** For a write to a subresource: its `status` or `spec.replicas`, as a part of an object. */

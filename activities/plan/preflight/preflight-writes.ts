@@ -14,6 +14,8 @@ import { describeKey } from '../../../kube/object.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { findCrdSpec } from '../actions/objects/documents.js';
 import { dryRunWrite } from '../actions/objects/dry-run.js';
+import { buildLossRefusal, buildTaskCheck, previewTasks } from '../actions/objects/losses/tasks.js';
+import { isSameKey } from '../objects/objects.js';
 import { untriedFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
@@ -33,6 +35,7 @@ export async function dryRunActionWrites(
   predicted: PredictedWrite[],
 ): Promise<void> {
   const objects = tasks.map(({ object }) => object);
+  const losses = await findLosses(tasks, attempt, predicted);
   for (const task of tasks) {
     if (attempt.action.hookCleanup?.beforeCreate === true && task.operation !== 'Patch')
       predicted.push(toPredictedWrite({ ...task, operation: 'Delete' }, attempt.action.name));
@@ -40,8 +43,35 @@ export async function dryRunActionWrites(
     findings.push(...findPlannedConflicts(task, predicted));
     predicted.push(toPredictedWrite(task, attempt.action.name));
   }
+  findings.push(...losses);
   const tooLarge = await findTooLarge(tasks, attempt);
   if (tooLarge !== undefined) findings.push(tooLarge);
+}
+
+/** What the action would refuse for lack of consent, and the retention policies that it would set. */
+async function findLosses(
+  tasks: readonly ObjectTask[],
+  attempt: Attempt,
+  predicted: readonly PredictedWrite[],
+): Promise<PreflightFinding[]> {
+  const deletesFirst = attempt.action.hookCleanup?.beforeCreate === true;
+  const gone = predicted.filter(({ operation }) => operation === 'Delete').map(({ object }) => object);
+  const isPresent = ({ object }: ObjectTask): boolean =>
+    !gone.some((one) => isSameKey(keyOf(one), keyOf(object)));
+  try {
+    const check = buildTaskCheck(tasks, attempt, gone);
+    const checked = await previewTasks(tasks.filter(isPresent), attempt, check, { deletesFirst });
+    return checked.flatMap((one): PreflightFinding[] => {
+      if (one.losses.length === 0)
+        return one.note === undefined ? [] : [{ level: 'warning', reason: 'KeepsClaims', message: one.note }];
+      const { reason, message, outputs } = buildLossRefusal([one]);
+      return [{ level: 'problem', reason, message, ...outputs }];
+    });
+  } catch (error) {
+    // The dry runs make the same requests, and report their errors.
+    if (attempt.signal.aborted || !(error instanceof KubeError)) throw error;
+    return [];
+  }
 }
 
 async function tryWrite(

@@ -2,6 +2,7 @@
 import { isObject } from '../../../api/core/json.js';
 import { formatTruncatedList } from '../../../api/core/text.js';
 import type { Comparison } from '../../../api/plan/read-back/types.js';
+import { hasContents } from '../../../api/plan/undo/contents.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { findRecreatingController } from '../actions/objects/recreated.js';
 import { findFieldManager, toFieldPath } from './field-path.js';
@@ -186,6 +187,8 @@ export function compareWithPrior(
   const holds = (detail: string): Comparison => ({ result: 'Holds', detail });
   return writes.map((write) => {
     if (write.kind === 'Created') {
+      // An undo succeeds without deleting one that it cannot show to be empty.
+      if (hasContents(write.key) && live !== undefined) return IGNORED;
       const isLeft = write === first && live !== undefined && live.object.metadata.uid === write.uid;
       return isLeft && !isTerminating(live) ? holds('it still exists') : { result: 'Undone' };
     }

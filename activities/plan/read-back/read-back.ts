@@ -2,6 +2,8 @@
 import { formatDuration } from '../../../api/core/duration.js';
 import { errorMessage } from '../../../api/core/errors.js';
 import { truncateWithEllipsis } from '../../../api/core/text.js';
+import { resolveActionScope } from '../../../api/plan/actions/action-scope.js';
+import { renderString } from '../../../api/plan/template/render.js';
 import { notChecked, toReadings } from '../../../api/plan/read-back/readings.js';
 import type { Reading, WritingAction } from '../../../api/plan/read-back/types.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
@@ -11,6 +13,8 @@ import { describeKey } from '../../../kube/object.js';
 import { forEachWithLimit } from '../../../runtime/concurrency.js';
 import { effectOwnerOf } from '../../../workflows/plan/contract.js';
 import type { ReadBackInput, SiteReadings } from '../../../workflows/plan/contract/read-back.js';
+import { findCreatingDrill } from '../actions/objects/drill-objects.js';
+import type { LossCheck } from '../actions/objects/losses/check.js';
 import type { SnapshotStore } from '../attempt/snapshots.js';
 import { getObjectIfServed } from '../objects/objects.js';
 import type { PriorStore } from '../objects/prior.js';
@@ -19,7 +23,7 @@ import { listRecordedWrites } from './recorded-write.js';
 import type { LiveObject, RecordedWrite } from './recorded-write.js';
 import { createClusterOpener, NotReadable } from './targets.js';
 import type { ActionCluster, OpenCluster, TargetDeps } from './targets.js';
-import { forecastContents, forecastUndos } from './undo-forecast.js';
+import { forecastLosses, forecastUndos } from './undo-forecast.js';
 import { isNamespace } from '../../../api/plan/undo/contents.js';
 
 export interface ReadBackDeps extends TargetDeps {
@@ -47,7 +51,15 @@ export async function readBack(
     signal.aborted
       ? `the check did not get to it within ${formatDuration(input.limitMs)}`
       : truncateWithEllipsis(errorMessage(error), MAX_CAUSE_CHARACTERS);
-  const context = { ...deps, input, site, signal, explain, open: createClusterOpener(input, signal, deps) };
+  const context = {
+    ...deps,
+    input,
+    site,
+    signal,
+    explain,
+    open: createClusterOpener(input, signal, deps),
+    accepted: new Map(),
+  };
 
   const loaded = new Map<WritingAction, LoadedAction>();
   await forEachWithLimit(input.actions, CONCURRENCY, async (source) => {
@@ -82,6 +94,8 @@ interface Context extends ReadBackDeps {
   signal: AbortSignal;
   explain: (error: unknown) => string;
   open: OpenCluster;
+  /** The rendered `accept` of each action that has one. */
+  accepted: Map<WritingAction, string[]>;
 }
 
 async function loadAction(source: WritingAction, context: Context): Promise<LoadedAction> {
@@ -105,6 +119,19 @@ async function loadAction(source: WritingAction, context: Context): Promise<Load
     const owner = { namespace: run.namespace, execution: { name, uid }, at };
     const found = source.priorRef && (await context.priors.find(owner, source.priorRef, { byDigest: true }));
     if (found?.ok === false) throw new NotReadable(`its prior state cannot be read (${found.reason})`);
+    if (context.input.isPreview === true && body.action.accept !== undefined) {
+      const view = {
+        run,
+        direction: 'forward',
+        outputs: {},
+        phases: {},
+        overrides: source.overrides,
+      } as const;
+      const { scope } = resolveActionScope(view, { ...body, passed: undefined });
+      // An entry that needs an output matches nothing here, so the forecast keeps its object.
+      const render = (entry: string): string => renderString(entry, { ...scope, outputStandIn: '?' });
+      context.accepted.set(source, body.action.accept.map(render));
+    }
     const writes = listRecordedWrites(source, body.action, found?.state);
     return { source, site, writes, cluster: await context.open(run, source, body) };
   } catch (error) {
@@ -141,6 +168,26 @@ const isDeletedWithNamespace = (
     .flatMap((action) => ('writes' in action && action.cluster.host === cluster.host ? action.writes : []))
     .some(({ kind, key }) => kind === 'Deleted' && isNamespace(key) && key.name === writes[0].key.namespace);
 
+/** The consent that the plan gives. A revert can add its own. */
+function describeConsent(
+  { action, source }: RecordedWrite,
+  cluster: ActionCluster,
+  { input: { runs }, accepted }: Context,
+): Omit<LossCheck, 'kube' | 'signal'> {
+  const isDrill = runs.some(({ name, fence }) => name === source.execution && fence !== undefined);
+  return {
+    accepted: new Set(accepted.get(source)),
+    dropsClaims: action.resource?.keepClaims === false,
+    isDrills: (object) => isDrill && findCreatingDrill(object) !== undefined,
+    undo: {
+      ownUids: runs.map((run) => effectOwnerOf(run).uid),
+      recorded: source.contents,
+      isRemote: cluster.host !== '',
+      overwrites: action.resource?.onConflict === 'Overwrite',
+    },
+  };
+}
+
 async function readObject({ cluster, writes }: ObjectWrites, context: Context): Promise<Reading[]> {
   const [{ key }] = writes;
   const object = `${describeKey(key)}${cluster.host === '' ? '' : ` in cluster ${cluster.host}`}`;
@@ -157,17 +204,15 @@ async function readObject({ cluster, writes }: ObjectWrites, context: Context): 
     const isUndone = context.input.expects === 'prior';
     const comparisons = (isUndone ? compareWithPrior : compareWithWritten)(writes, live);
     const undos = isUndone ? [] : forecastUndos(writes, live);
-    const deletion = undos.findIndex((undo) => undo?.forecast === 'Delete');
-    if (context.input.isPreview === true && live !== undefined && deletion >= 0)
-      undos[deletion] = await cluster.read((kube, signal) =>
-        forecastContents(live.object, {
-          kube,
-          signal,
-          ownUids: context.input.runs.map((run) => effectOwnerOf(run).uid),
-          recorded: writes[deletion]?.source.contents,
-          isRemote: cluster.host !== '',
-        }),
-      );
+    if (context.input.isPreview === true && live !== undefined)
+      for (const [index, write] of writes.entries())
+        undos[index] = await cluster.read((kube, signal) =>
+          forecastLosses(write, undos[index], live, {
+            kube,
+            signal,
+            ...describeConsent(write, cluster, context),
+          }),
+        );
     return writes.map(({ source: { execution, at, name } }, index) => ({
       execution,
       at,

@@ -3,11 +3,19 @@ import type { Comparison } from '../../../api/plan/read-back/types.js';
 import { acceptRecreated, hasRecordedContent } from '../actions/objects/undo/recreate.js';
 import { findRenamingController } from '../actions/objects/recreated.js';
 import { describeFields } from './compare.js';
-import { isSame, isTerminating, listChanges } from './recorded-write.js';
+import { isSame, isTerminating, listChanges, REPLICAS } from './recorded-write.js';
 import type { LiveObject, RecordedWrite, WriteOf } from './recorded-write.js';
-import { formatTruncatedList } from '../../../api/core/text.js';
+import { MAX_ACCEPT_ENTRIES } from '../../../api/plan/consent.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { findDeletionLosses, type DeletionCheck } from '../actions/objects/undo/deletion-losses.js';
+import {
+  checkDeletion,
+  checkScaleDown,
+  decideUndo,
+  describeCauses,
+  listEntries,
+} from '../actions/objects/losses/check.js';
+import type { LossCheck } from '../actions/objects/losses/check.js';
+import { readReplicas } from '../actions/objects/losses/stateful-set.js';
 
 type Forecast = Comparison['undo'];
 
@@ -33,7 +41,7 @@ export function forecastUndos(writes: readonly RecordedWrite[], live: LiveObject
   return writes.toReversed().map(forecast).reverse();
 }
 
-function conflict({ action }: RecordedWrite, detail: string, canOverwrite?: true): Forecast {
+function conflict({ action }: RecordedWrite, detail: string, canOverwrite?: true): NonNullable<Forecast> {
   return action.resource?.onConflict === 'Skip'
     ? { forecast: 'Leave', detail: `${detail}, and onConflict is Skip` }
     : { forecast: 'Conflict', detail, canOverwrite };
@@ -85,14 +93,34 @@ function forecastRestore(write: WriteOf<'Changed'>, { live, restored }: State): 
     : { forecast: 'Restore', detail: describeFields(open) };
 }
 
-const MAX_NAMED_LOSSES = 3;
-
-/** An undo leaves a Namespace or CRD that others use. */
-export async function forecastContents(object: KubeObject, check: DeletionCheck): Promise<Forecast> {
-  const { lost, unlisted } = await findDeletionLosses(object, check);
-  if (lost.length > 0)
-    return { forecast: 'Leave', detail: `it contains ${formatTruncatedList(lost, MAX_NAMED_LOSSES)}` };
-  const detail =
-    unlisted.length === 0 ? undefined : `with its contents; the account may not list ${unlisted.join(', ')}`;
-  return { forecast: 'Delete', detail };
+/** Corrects the forecast of a deletion or a restore by what the undo's check would find now. */
+export async function forecastLosses(
+  write: RecordedWrite,
+  forecast: Forecast,
+  live: LiveObject,
+  check: LossCheck,
+): Promise<Forecast> {
+  const { object } = live;
+  const scalesBack =
+    forecast?.forecast === 'Restore' &&
+    write.kind === 'Changed' &&
+    listChanges(write, live).some(({ field }) => field === REPLICAS);
+  if (forecast === undefined || (forecast.forecast !== 'Delete' && !scalesBack)) return forecast;
+  const { losses, note } = await (write.kind === 'Changed'
+    ? checkScaleDown(object, predictScaleBack(write, object), check)
+    : checkDeletion(object, check));
+  if (losses.length === 0)
+    return { ...forecast, detail: [forecast.detail, note].filter(Boolean).join('; ') || undefined };
+  const [detail, unaccepted] = [describeCauses(losses), listEntries(losses).slice(0, MAX_ACCEPT_ENTRIES)];
+  if (decideUndo(object, losses) !== 'conflict') return { forecast: 'Leave', detail, unaccepted };
+  return { ...conflict(write, detail, losses.every(({ kind }) => kind === 'edit') || undefined), unaccepted };
 }
+
+const predictScaleBack = (
+  { prior }: WriteOf<'Changed'>,
+  object: KubeObject,
+): Parameters<typeof checkScaleDown>[1] => ({
+  next: { ...object, spec: { ...(object.spec as object), replicas: readReplicas(prior.object) } },
+  setsPolicy: prior.part === undefined,
+  existing: prior.claims,
+});

@@ -62,7 +62,7 @@ const resourceActionSchema = z
       .boolean()
       .optional()
       .describe(
-        'With subresource scale: the action and its undo fail rather than scale down a StatefulSet that has whenScaled: Delete (default false).',
+        'With false, the action and its undo may delete bound claims, also through an owner, a Namespace or a retention policy (default true).',
       ),
     onConflict: z
       .enum(['Fail', 'Overwrite', 'Skip'])
@@ -152,11 +152,9 @@ function checkResource(resource: KubernetesResourceAction, step: StepFields, pat
     ...checkDocuments(objects, where),
     ...checkSelection(resource, sample.value, path),
     ...checkSubresource(resource, objects, where),
-    ...(['onlyIfStopped', 'keepClaims'] as const)
-      .filter((field) => resource[field] === true && resource.subresource !== 'scale')
-      .map((field) =>
-        error(`${path}.${field}`, 'InvalidField', 'applies only with subresource scale; remove it'),
-      ),
+    ...(resource.onlyIfStopped === true && resource.subresource !== 'scale'
+      ? [error(`${path}.onlyIfStopped`, 'InvalidField', 'applies only with subresource scale; remove it')]
+      : []),
     ...checkOutputSource(step, objects.filter(isObject), where),
     ...checkNames(manifest, objects, where),
     ...warnAboutUnusableParts(objects, operation, where),

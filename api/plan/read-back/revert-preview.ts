@@ -2,7 +2,6 @@
 import { MAX_READINGS, type RevertPreview, type RevertStep } from '../schema/read-back.js';
 import type { UndoStageInput } from '../snapshot/run.js';
 import type { DRPlanExecutionStatus } from '../types.js';
-import { withoutFinally } from '../progress.js';
 import { mayCommandOutlive } from '../undo/action-effect.js';
 import { isRequestKind } from '../undo/job-work.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
@@ -77,6 +76,7 @@ export function buildRevertPreview(
             undo: undo.forecast,
             message: undo.detail,
             canOverwrite: undo.canOverwrite,
+            unaccepted: undo.unaccepted,
           },
         ],
   );
@@ -88,13 +88,3 @@ export function buildRevertPreview(
     omitted: countUnlisted(readings) + Math.max(0, all.length - MAX_READINGS) || undefined,
   };
 }
-
-/** The objects that a run has created and no revert has deleted. Status alone shows them. */
-export const listCreatedObjects = (
-  { stageStatuses = [], undone = [] }: DRPlanExecutionStatus = {},
-  skip: readonly string[] = [],
-): string[] =>
-  listPlacedActions(withoutFinally(stageStatuses))
-    .filter(({ position, status }) => writesObjects(status) && ![...undone, ...skip].includes(position))
-    .flatMap(({ status }) => status.outputs?.created ?? [])
-    .map(({ kind, namespace, name }) => `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`);

@@ -47,7 +47,14 @@ export interface Comparison {
   endsRecovery?: true | undefined;
   /** `Undone` is true of only some of the fields. */
   isPartial?: true | undefined;
-  undo?: { forecast: UndoForecast; detail?: string | undefined; canOverwrite?: true | undefined } | undefined;
+  undo?:
+    | {
+        forecast: UndoForecast;
+        detail?: string | undefined;
+        canOverwrite?: true | undefined;
+        unaccepted?: string[] | undefined;
+      }
+    | undefined;
 }
 
 export interface Reading extends Comparison, Pick<WritingAction, 'execution' | 'at' | 'name'> {

@@ -191,9 +191,13 @@ export const KUBERNETES_ACTIONS = {
       'Correct its `clusterAffinity`, or label the clusters.',
     ],
     NoReadyCluster: ['None of the selected clusters is Ready.', 'Check the agents of those clusters.'],
-    WouldDeleteClaims: [
-      'With `whenScaled: Delete`, fewer replicas would delete claims, which `keepClaims` forbids.',
-      "Set the StatefulSet's `whenScaled` to Retain.",
+    DeletesData: [
+      'The action would delete a bound claim that it does not name.',
+      'Accept the entries in `outputs.unaccepted`, or let the plan patch the StatefulSet, so that Drover can keep its claims.',
+    ],
+    DeletesObject: [
+      'The action would delete an object that may own claims, which its account may not list.',
+      'Apply the output of `drover rbac` again, or accept the entries in `outputs.unaccepted`.',
     ],
     NoSubresource: ['The kind has no such subresource.', 'Remove `resource.subresource`.'],
     NotFound: ['The object does not exist.', 'Create it, or correct its name and namespace.'],

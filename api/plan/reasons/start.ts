@@ -190,8 +190,8 @@ export const REVERTS = {
       'Revert again after moving back. If that cluster is gone, revert with `--skip`.',
     ],
     LeftInUse: [
-      'A Namespace or CRD that the run created was not deleted, because others have objects in it.',
-      'If they are not needed, run the `kubectl delete` command in the message.',
+      'An object was not deleted, because it has data, or edits or objects of others.',
+      'If they are not needed, revert again and accept the entries in `outputs.unaccepted`.',
     ],
     LeftToAttempt: [
       'An earlier attempt has done the same, and its revert undoes it in the right order.',

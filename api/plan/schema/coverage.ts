@@ -27,7 +27,6 @@ export type Protects = z.infer<typeof protectsSchema>;
 /** The results that give a warning, worst first. */
 export const COVERAGE_GAPS = [
   'DependencyMissing',
-  'DeletesClaims',
   'TwinMissing',
   'NotStarted',
   'RunsOnBoth',

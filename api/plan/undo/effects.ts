@@ -49,6 +49,13 @@ export const mayHaveUnobserved = (status: DRPlanExecutionStatus = {}): boolean =
     (action) => action.type === 'Plan' && action.phase !== 'Succeeded' && mayHaveEffect(action),
   ).length > 0;
 
+/** Whether a revert with this `accept` may delete what an earlier revert has kept (S3.81). */
+export const mayDeleteKept = (
+  accept: readonly string[] = [],
+  { conditions = [] }: DRPlanExecutionStatus = {},
+): boolean =>
+  accept.length > 0 && conditions.some(({ type, status }) => type === 'FullyReverted' && status === 'False');
+
 export const mayCommandRun = (stages: readonly StageStatus[] | undefined, source: StatusSource): boolean =>
   listEffectPositions(stages, [], (action) => mayCommandOutlive(action, source)).length > 0;
 

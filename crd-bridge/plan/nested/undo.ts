@@ -5,6 +5,7 @@ import {
   hasEffects,
   listUnobservedPositions,
   mayHaveLeftCommand,
+  mayDeleteKept,
   mayHaveUnobserved,
   mayUndoStepRun,
 } from '../../../api/plan/undo/effects.js';
@@ -142,6 +143,7 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
 function findEarlierUndo(nested: DRPlanExecution, { task }: NestedTask): UndoResult | undefined {
   const { status } = nested;
   if (task.run.target?.undoUnknown === true && mayHaveUnobserved(status)) return undefined;
+  if (mayDeleteKept(task.run.accept, status)) return undefined;
   const subject = formatNestedExecution(nested);
   if (cleanUpReasonOf(status) === 'RequestsNotUndone')
     return { kind: 'irreversible', message: `${subject} sent requests without a rollback` };
@@ -228,6 +230,7 @@ function buildRevertSpec(nested: DRPlanExecution, { task }: NestedTask): DRPlanE
         ? nested.spec.runMode
         : (task.run.runMode as DRPlanExecutionSpec['runMode']),
     undoUnknown: task.run.target?.undoUnknown,
+    accept: task.run.accept,
     ...(skipsAll(task.run.target?.skip) && {
       skipActions: [SKIP_ALL],
       reason: `part of execution "${task.run.name}", which leaves all changes in place`,

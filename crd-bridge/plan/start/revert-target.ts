@@ -10,7 +10,12 @@ import type { ActionStatus, DRPlanExecution, ExecutionRecord } from '../../../ap
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
 import { findParentReference, listPartLinks, nestingOf, startedAt } from '../../../api/plan/runs/links.js';
-import { listUnobservedPositions, mayHaveUnobserved, hasEffects } from '../../../api/plan/undo/effects.js';
+import {
+  listUnobservedPositions,
+  mayDeleteKept,
+  mayHaveUnobserved,
+  hasEffects,
+} from '../../../api/plan/undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { findsOwnEffect } from '../../../api/plan/undo/undo.js';
@@ -59,7 +64,7 @@ export function checkRevertTarget(
     };
   }
   const hasDoubts = revert.spec.undoUnknown === true && mayHaveUnobserved(status);
-  if (status?.revertedBy !== undefined && !hasDoubts) {
+  if (status?.revertedBy !== undefined && !hasDoubts && !mayDeleteKept(revert.spec.accept, status)) {
     return {
       reason: 'AlreadyReverted',
       message: `execution "${name}" was already reverted by "${status.revertedBy.name}"`,
@@ -142,7 +147,7 @@ export function checkTargetIsNewest(
 ): PlanRefusal | undefined {
   const { namespace } = target.metadata;
   const { continuedBy: successor, revertedBy, reversedBy } = target.status ?? {};
-  // Only a revert with undoUnknown gets this far, and it would undo every skipped action.
+  // Only a revert with undoUnknown or accept gets this far, and it would undo every skipped action.
   const earlier = revertedBy && graph.find(namespace, revertedBy);
   if (earlier !== undefined && earlier.metadata.uid !== revert.metadata.uid && isSkipAllRevert(earlier.spec))
     return {

@@ -54,6 +54,7 @@ export function buildRunIdentity(
       : { runMode: 'Drill', fence: work.fence }),
     ...(requester !== undefined && { requestedBy: requester }),
     ...(execution.spec.accept !== undefined && { accept: execution.spec.accept }),
+    ...(execution.spec.runMode === 'Emergency' && { keepsData: true }),
     ...(account !== undefined && { serviceAccountName: account }),
     ...(work.continuation !== undefined && { chain: toRunChain(work.continuation.chain) }),
     ...(work.target !== undefined && { target: work.target }),

@@ -155,7 +155,9 @@ async function deleteHookObjects(
     );
     if (cleaned.kind === 'failed')
       return appendMessage(`cannot delete the objects that it created: ${cleaned.message}`);
-    return cleaned.message === undefined ? outcome : appendMessage(cleaned.message);
+    const noted = cleaned.message === undefined ? outcome : appendMessage(cleaned.message);
+    const unaccepted = cleaned.kind === 'done' ? cleaned.unaccepted : undefined;
+    return unaccepted === undefined ? noted : { ...noted, outputs: { ...outputs, unaccepted } };
   } catch (error) {
     if (!(error instanceof ActivityFailure || error instanceof SiteGone || error instanceof CancelledFailure))
       throw error;

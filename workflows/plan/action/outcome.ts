@@ -1,5 +1,6 @@
 /** Writes outcomes to the status of actions and workflows, and determines their effect on dependents. */
 import { isTerminalItem } from '../../../api/core/phase.js';
+import { isRiskReason } from '../../../api/plan/consent.js';
 import { unnamedCommandOf } from '../../../api/plan/outage.js';
 import { formatElapsed, progressOf } from '../../../api/plan/progress.js';
 import { DECISION_NEEDED, isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
@@ -62,7 +63,7 @@ export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void
   if (outcome.phase === 'Failed' && outcome.unreachable !== undefined)
     status.unreachable = outcome.unreachable;
   else if (!isCancelled) delete status.unreachable;
-  if (outcome.phase !== 'Skipped' && outcome.outputs !== undefined)
+  if (outcome.outputs !== undefined)
     status.outputs = withEarlierPods(outcome.outputs, status.outputs?.execPods);
 }
 
@@ -83,6 +84,10 @@ export function withLostCommand(
   const { stopUnconfirmed = [unnamedCommandOf(action.name)] } = outcome.outputs ?? {};
   return { ...outcome, outputs: { ...outcome.outputs, stopUnconfirmed } };
 }
+
+/** An Emergency run goes on past a step that lacks consent, and owes it. */
+export const isLeftOut = ({ reason = '' }: ActionStatus, { runMode }: { runMode: string }): boolean =>
+  runMode === 'Emergency' && isRiskReason(reason);
 
 /** Turns an action's own failure into a skip. The action keeps its effect and outputs, so that a revert undoes it. */
 export function tolerateFailure(status: ActionStatus): void {

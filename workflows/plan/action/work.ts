@@ -19,7 +19,7 @@ import type { RunBounds, RunIdentity } from '../contract.js';
 import type { ActionOutcome, ActionTask } from '../contract/tasks.js';
 import { abandonedOutcome, cancelOrAbandon, detachStatus } from './give-up.js';
 import { showUnreachable } from './notes.js';
-import { applyOutcome, tolerateFailure, withLostCommand } from './outcome.js';
+import { applyOutcome, isLeftOut, tolerateFailure, withLostCommand } from './outcome.js';
 import type { SealStore } from '../seals/seal-store.js';
 import type { ActionControls } from './series.js';
 import type { ActionSteering } from '../stage/steering.js';
@@ -223,7 +223,8 @@ function finishAction(
     Object.assign(own, { reason: 'Cancelled', message: `cancelled, and ${userSkip.message}` });
   else if (userSkip !== undefined) markSkipped(own, userSkip);
   if (own.effect === 'None' && isGivenUp) own.effect = 'Unknown';
-  if (runner.input.actions[index]?.emergency?.tolerateFailure === true) tolerateFailure(own);
+  if (runner.input.actions[index]?.emergency?.tolerateFailure === true || isLeftOut(own, runner.run))
+    tolerateFailure(own);
   // A step that runs again is still undone after the steps that follow it.
   const keepsOrder = (runner.run.chain !== undefined || hasSucceededBefore(own)) && own.order !== undefined;
   if (outcome.phase !== 'Skipped' && !keepsOrder) own.order = runner.nextOrder();

@@ -149,6 +149,7 @@ export type NotStarted =
       unreachable?: Unreachable;
       retryCount?: number;
       effect?: 'Unknown';
+      outputs?: Pick<ActionOutputs, 'unaccepted'>;
     };
 
 /** The clusters of a per-cluster action, or the reason why it does not start. */
@@ -188,7 +189,15 @@ export type ActionOutcome = { spent?: Spent } & (
       round: number;
       retryCount: number;
     }
-  | { phase: 'Skipped'; reason: string; message: string; round: number; retryCount: number }
+  | {
+      phase: 'Skipped';
+      reason: string;
+      message: string;
+      /** For an undo that has kept an object. */
+      outputs?: ActionOutputs;
+      round: number;
+      retryCount: number;
+    }
   | {
       phase: 'Failed';
       reason: string;
@@ -224,6 +233,8 @@ export type CleanupOutcome =
   | {
       kind: 'done';
       message?: string;
+      /** The entries of `accept` for the objects that were kept. */
+      unaccepted?: string[];
       /** Leftovers that were deleted but may still be running. */
       stopUnconfirmed?: string[];
     }

@@ -89,7 +89,7 @@ async function listControllers(pod: KubeObject, { kube, signal }: Attempt): Prom
   return owners;
 }
 
-async function deleteUnlessReplaced(object: KubeObject, attempt: Attempt): Promise<void> {
+export async function deleteUnlessReplaced(object: KubeObject, attempt: Attempt): Promise<void> {
   const { kube, signal } = attempt;
   attempt.beforeEffect();
   try {

@@ -77,7 +77,7 @@ function hasPriorValue(path: FieldPath, prior: KubeObject, current: KubeObject):
   return path.at(-1) === '.' ? (was === undefined) === (is === undefined) : isDeepStrictEqual(was, is);
 }
 
-function pathsOf(fields: unknown, path: FieldPath = []): FieldPath[] {
+export function pathsOf(fields: unknown, path: FieldPath = []): FieldPath[] {
   const children = isObject(fields) ? Object.entries(fields) : [];
   if (children.length === 0) return path.length === 0 ? [] : [path];
   return children.flatMap(([element, inner]) => pathsOf(inner, [...path, element]));

@@ -94,7 +94,6 @@ async function render(attempt: Attempt, purpose: 'act' | 'find'): Promise<Render
     fieldValidation,
     subresource,
     onlyIfStopped: resource.onlyIfStopped,
-    keepClaims: resource.keepClaims,
     gracePeriodSeconds: resource.gracePeriodSeconds,
   }));
   if (selector === undefined && allowEmpty && operation === 'Patch')

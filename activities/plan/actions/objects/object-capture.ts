@@ -10,6 +10,7 @@ import { checkPriorStateSize } from '../../objects/prior-store.js';
 import type { PriorDocument } from '../../objects/prior.js';
 import { readSubresourcePart } from './subresource.js';
 import { isCreatedByDrill } from './drill-objects.js';
+import { listExistingClaims } from './drill-set-claims.js';
 
 /** Reads the current state of the tasks' objects, in the form in which it is recorded. */
 export async function readPriorDocuments(
@@ -29,6 +30,10 @@ export async function readPriorDocuments(
     const found = mayCreate && isReplaced ? undefined : live;
     const value =
       subresource && found && (await readSubresourcePart(kube, key, { subresource, signal }, found));
+    const claims =
+      found &&
+      task.run.fence &&
+      (await listExistingClaims({ ...found, apiVersion, kind }, object, { kube, signal }));
     documents.push({
       key,
       operation,
@@ -37,6 +42,7 @@ export async function readPriorDocuments(
         owners: listFieldOwners(found, { writesStatus: subresource === 'status' }),
       }),
       intent: object,
+      ...claims,
       ...(patchType === 'strategic' && { patchType }),
       ...(selected !== undefined && { selectedBy: selected.by }),
       ...(subresource !== undefined && { part: { subresource, value: value ?? {} } }),

@@ -6,6 +6,7 @@ import {
   type LostItems,
 } from '../../../../api/core/documents/named-lists.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
+import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey, type KubeObject, type ObjectKey } from '../../../../kube/object.js';
 import { refuseAction } from '../../attempt/failure.js';
@@ -33,7 +34,7 @@ export type ObjectEffect =
       /** Additional information for the user. */
       note?: string;
     }
-  | { kind: 'failed'; reason: string; message: string; effect: 'Done' | 'None' }
+  | { kind: 'failed'; reason: string; message: string; effect: 'Done' | 'None'; outputs?: ActionOutputs }
   | { kind: 'retry'; reason: string; message: string; effect: 'Done' | 'None' };
 
 export interface EffectBounds {
@@ -86,6 +87,11 @@ export function doneEffect(
     ...(more.exact === true && { exact: true }),
     ...(notes.length > 0 && { note: `${describeKey(key)}: ${notes.join('; ')}` }),
   };
+}
+
+export function withNotes(effect: ObjectEffect, notes: readonly (string | undefined)[]): ObjectEffect {
+  if (effect.kind !== 'done' || notes.every((note) => note === undefined)) return effect;
+  return { ...effect, note: [...notes, effect.note].filter(Boolean).join('; ') };
 }
 
 /** Waits within the attempt's timeout until a terminating object is gone. Returns a result if it is not. */

@@ -11,9 +11,12 @@ import type { EffectBounds, ObjectEffect } from './object-effect.js';
 import { capturePriorState, performObjectTasks } from './object-perform.js';
 import type { PerformedTasks } from './object-perform.js';
 import { settleObjectTasks } from './object-settle.js';
-import { restoreOwnersAfterRollback, undoObjectTasks } from './object-undo-all.js';
+import { loadRecordedState, restoreOwnersAfterRollback, undoObjectTasks } from './object-undo-all.js';
+import type { UndoOptions } from './object-undo-all.js';
+import { withoutDrillClaims } from './drill-set-claims.js';
+import { admitTasks, performChecked } from './losses/writes.js';
 import { executeObjectTask } from './object-write.js';
-import type { ObjectTask } from '../../objects/object-task.js';
+import { mayCreate, type ObjectTask } from '../../objects/object-task.js';
 import type { PriorDocument } from '../../objects/prior.js';
 import { withObjectSource } from './object-source.js';
 import { recordPriorState } from './prior-record.js';
@@ -72,6 +75,27 @@ export function createObjectHandler<Plan extends ObjectPlan>(
     const message = refusals.find((refusal) => refusal !== undefined);
     return message === undefined ? plan : { ok: false, reason: 'PolicyRefused', message };
   };
+  const execute = (task: ObjectTask, attempt: Attempt, plan: Plan): Promise<ObjectEffect> =>
+    perform === undefined ? executeObjectTask(task, attempt, bounds) : perform(task, attempt, plan);
+  const run = async (attempt: Attempt): Promise<AttemptResult> => {
+    const plan = await render(attempt);
+    if (!plan.ok) return refusalResult(plan);
+    const obstacle = await rules.obstacle?.(plan, attempt);
+    if (obstacle !== undefined) return obstacle;
+    const admitted = await admitTasks(plan.tasks, attempt);
+    if ('kind' in admitted) return admitted;
+    const performed = await performObjectTasks(admitted.tasks, attempt, {
+      outputsOf: rules.outputsOf(plan),
+      perform: (task, tracked) =>
+        performChecked(task, plan.tasks, tracked, (checked) => execute(checked, tracked, plan)),
+    });
+    if (performed.stopped !== undefined) return performed.stopped;
+    const owners = await restoreOwnersAfterRollback(plan.tasks, attempt);
+    const notes = joinNotes([plan.selection, performed.notes, ...owners]);
+    if (admitted.left !== undefined) return { ...admitted.left, kind: 'skipped', reason: 'LeftInUse' };
+    if (rules.conclude !== undefined) return rules.conclude(plan, { ...performed, notes }, attempt);
+    return withObjectSource(succeededWithNotes(performed, [notes]), performed.effects, attempt);
+  };
   return {
     async writes(attempt) {
       const plan = await render(attempt);
@@ -79,22 +103,7 @@ export function createObjectHandler<Plan extends ObjectPlan>(
       const { tasks, warning = tasks.length === 0 ? plan.selection : undefined } = plan;
       return { ok: true, tasks, notStarted: plan.notStarted, ...(warning !== undefined && { warning }) };
     },
-    async run(attempt) {
-      const plan = await render(attempt);
-      if (!plan.ok) return refusalResult(plan);
-      const obstacle = await rules.obstacle?.(plan, attempt);
-      if (obstacle !== undefined) return obstacle;
-      const performed = await performObjectTasks(plan.tasks, attempt, {
-        outputsOf: rules.outputsOf(plan),
-        perform: (task, tracked) =>
-          perform === undefined ? executeObjectTask(task, tracked, bounds) : perform(task, tracked, plan),
-      });
-      if (performed.stopped !== undefined) return performed.stopped;
-      const owners = await restoreOwnersAfterRollback(plan.tasks, attempt);
-      const notes = joinNotes([plan.selection, performed.notes, ...owners]);
-      if (rules.conclude !== undefined) return rules.conclude(plan, { ...performed, notes }, attempt);
-      return withObjectSource(succeededWithNotes(performed, [notes]), performed.effects, attempt);
-    },
+    run: (attempt) => withDrillClaimsDeleted(attempt, () => run(attempt)),
     async capture(attempt) {
       const plan = await render(attempt);
       if (!plan.ok) return { kind: 'failed', reason: plan.reason, message: plan.message };
@@ -105,15 +114,10 @@ export function createObjectHandler<Plan extends ObjectPlan>(
     async leftovers(attempt) {
       const plan = await rules.render(attempt, 'find');
       if (!plan.ok) return refusalResult(plan);
-      const mayCreate = ({ operation, selected, subresource }: ObjectTask): boolean =>
-        operation !== 'Patch' &&
-        operation !== 'Delete' &&
-        selected === undefined &&
-        subresource === undefined;
       return plan.tasks.filter(mayCreate).map(({ object }) => ({ key: keyOf(object) }));
     },
     async undo(attempt) {
-      return undoObjectTasks(attempt, {
+      const options: UndoOptions = {
         bounds,
         forwardTasks: async () => {
           // A selector creates nothing, and without a record it has changed nothing.
@@ -124,7 +128,8 @@ export function createObjectHandler<Plan extends ObjectPlan>(
         ...(beforeDelete !== undefined && {
           beforeDelete: (object: KubeObject) => beforeDelete(object, attempt),
         }),
-      });
+      };
+      return withDrillClaimsDeleted(attempt, () => undoObjectTasks(attempt, options));
     },
     async settle(attempt) {
       if (isAutomaticUndo(attempt)) return interruptedUndoResult();
@@ -133,6 +138,19 @@ export function createObjectHandler<Plan extends ObjectPlan>(
     },
   };
 }
+
+const withDrillClaimsDeleted = (
+  attempt: Attempt,
+  undo: () => Promise<AttemptResult>,
+): Promise<AttemptResult> =>
+  withoutDrillClaims(
+    attempt,
+    async () => {
+      const recorded = await loadRecordedState(attempt);
+      return (recorded.ok ? recorded.state?.documents : undefined) ?? [];
+    },
+    undo,
+  );
 
 /** A success result with additional notes for the user. */
 export function succeededWithNotes(

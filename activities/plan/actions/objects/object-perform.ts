@@ -145,10 +145,11 @@ export async function capturePriorState(tasks: ObjectTask[], attempt: Attempt): 
 function withPartialProgress(
   stopped: AttemptResult,
   effects: PerformedTasks['effects'],
-  outputs: ActionOutputs,
+  done: ActionOutputs,
   total: number,
 ): AttemptResult {
   if (stopped.kind === 'succeeded' || stopped.kind === 'skipped') return stopped;
+  const outputs = { ...stopped.outputs, ...done };
   const written = effects.filter(({ untouched }) => untouched !== true);
   if (written.length === 0) return { ...stopped, outputs };
   const names = written.map(({ reference }) => describeKey({ kind: '', ...reference }));

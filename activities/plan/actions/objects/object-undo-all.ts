@@ -1,4 +1,5 @@
 import { ANNOTATIONS, FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
+import { MAX_ACCEPT_ENTRIES } from '../../../../api/plan/consent.js';
 import { isRequestKind, REQUEST_WORK_ADVICE, WORK_NOT_UNDONE } from '../../../../api/plan/undo/job-work.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import { describeKey } from '../../../../kube/object.js';
@@ -261,6 +262,9 @@ async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<A
   const skipped: string[] = [];
   let undone = 0;
   let reason: string | undefined;
+  const entries = new Set<string>();
+  const listUnaccepted = (): { unaccepted: string[] } | undefined =>
+    entries.size === 0 ? undefined : { unaccepted: [...entries].slice(0, MAX_ACCEPT_ENTRIES) };
   for (const step of steps) {
     let effect: UndoEffect;
     try {
@@ -272,6 +276,7 @@ async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<A
         ? { ...stopped, message: [stopped.message, ...messages].join('; ') }
         : stopped;
     }
+    if ('unaccepted' in effect) for (const entry of effect.unaccepted ?? []) entries.add(entry);
     switch (effect.kind) {
       case 'undone':
       case 'already':
@@ -284,7 +289,7 @@ async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<A
         break;
       case 'failed':
       case 'retry': {
-        const message = [effect.message, ...messages].join('; ');
+        const message = [effect.message, ...skipped, ...messages].join('; ');
         const effectSoFar = undone > 0 ? 'Done' : 'None';
         return effect.kind === 'failed'
           ? {
@@ -292,7 +297,7 @@ async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<A
               reason: effect.reason,
               message,
               effect: effectSoFar,
-              ...(effect.conflict && { outputs: { conflict: effect.conflict } }),
+              ...(effect.conflict && { outputs: { conflict: effect.conflict, ...listUnaccepted() } }),
             }
           : { kind: 'retry', reason: effect.reason, message, round: 'Unclear', effect: effectSoFar };
       }
@@ -301,5 +306,6 @@ async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<A
   const message = [...skipped, ...messages].join('; ');
   const ranIn = attempt.task.forward?.ranIn;
   if (ranIn !== undefined && undone < steps.length) return inOtherCluster(ranIn, message);
-  return reason === undefined ? { kind: 'succeeded', message } : { kind: 'skipped', reason, message };
+  if (reason === undefined) return { kind: 'succeeded', message };
+  return { kind: 'skipped', reason, message, ...(entries.size > 0 && { outputs: listUnaccepted() }) };
 }

@@ -11,6 +11,9 @@ import { isMarkedBy, isMarkedSince, withMarksOf, withoutMarks } from '../../obje
 import { timeLeftToWait, waitUntilGone } from '../../objects/object-wait.js';
 import { getObjectIfServed, toServedKey, withoutServerFields } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
+import { checkScaleDown } from './losses/check.js';
+import { withRetainWhenScaled } from './losses/stateful-set.js';
+import { buildLossCheck } from './losses/tasks.js';
 import { restoreFieldOwners } from './owner-restore.js';
 import { listWrittenFields } from './requested-fields.js';
 import { isMergeable, createJsonPatch, createMergePatch, keepsAnyEffect, planRestore } from './restore.js';
@@ -122,16 +125,20 @@ async function restoreValues(
       case 'patch':
         break;
     }
+    const change = { next: plan.desired, setsPolicy: true, existing: prior.claims };
+    const { mustRetain, note } = await checkScaleDown(current, change, buildLossCheck(attempt));
+    const write = mustRetain ? buildRestorePatch(current, withRetainWhenScaled(plan.desired)) : plan;
     attempt.beforeEffect();
     try {
-      await attempt.kube.patch(toServedKey(key, current), plan.patch, {
-        kind: plan.type,
+      await attempt.kube.patch(toServedKey(key, current), write.patch, {
+        kind: write.type,
         // Another version may lack a recorded field, which must not be dropped silently.
         ...(current.apiVersion !== key.apiVersion && { fieldValidation: 'Strict' }),
         fieldManager: FIELD_MANAGER,
         signal: attempt.signal,
       });
-      return { kind: 'undone', message: `${describeKey(key)} restored${plan.overwritten ?? ''}` };
+      const message = `${describeKey(key)} restored${plan.overwritten ?? ''}`;
+      return { kind: 'undone', message: note === undefined ? message : `${message}; ${note}` };
     } catch (error) {
       if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
     }
@@ -163,7 +170,12 @@ const mayHaveLostMark = (prior: RecordedObject, current: KubeObject, context: Un
 
 export type ObjectRestore =
   | Exclude<ReturnType<typeof planRestore>, { kind: 'change' }>
-  | { kind: 'patch'; type: 'merge' | 'json'; patch: unknown; overwritten?: string };
+  | ({ kind: 'patch'; desired: KubeObject; overwritten?: string } & RestorePatch);
+
+interface RestorePatch {
+  type: 'merge' | 'json';
+  patch: unknown;
+}
 
 /** Plans the restore of one object as a patch that applies only to the version that was read. */
 export function planObjectRestore(
@@ -186,7 +198,14 @@ export function planObjectRestore(
   // Restores the previous marks, unless another action has written its own since.
   const desired = withMarksOf(values, isMarkedBy(current, forwardKey) ? prior.object : current);
   const now = withoutServerFields(current);
+  if (isMergeable(now, desired) && Object.keys(createMergePatch(now, desired) as object).length === 0)
+    return { kind: 'nothing' };
   const noted = plan.kind === 'change' && plan.overwritten !== '' && { overwritten: plan.overwritten };
+  return { kind: 'patch', desired, ...buildRestorePatch(current, desired), ...noted };
+}
+
+function buildRestorePatch(current: KubeObject, desired: KubeObject): RestorePatch {
+  const now = withoutServerFields(current);
   const { resourceVersion, uid } = current.metadata;
   if (!isMergeable(now, desired)) {
     const operations = createJsonPatch(now, desired);
@@ -195,17 +214,11 @@ export function planObjectRestore(
       path: `/metadata/${field}`,
       value,
     }));
-    return { kind: 'patch', type: 'json', patch: [...operations, ...pins], ...noted };
+    return { type: 'json', patch: [...operations, ...pins] };
   }
   const patch = createMergePatch(now, desired) as Record<string, unknown>;
-  if (Object.keys(patch).length === 0) return { kind: 'nothing' };
   const metadata = isObject(patch.metadata) ? patch.metadata : {};
-  return {
-    kind: 'patch',
-    type: 'merge',
-    patch: { ...patch, metadata: { ...metadata, resourceVersion, uid } },
-    ...noted,
-  };
+  return { type: 'merge', patch: { ...patch, metadata: { ...metadata, resourceVersion, uid } } };
 }
 
 /** A Replace that deletes and then creates leaves no object if it is interrupted in between. */

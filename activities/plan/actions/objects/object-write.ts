@@ -25,6 +25,7 @@ import {
   waitForDeletion,
   notFoundEffect,
   describeFinalizers,
+  withNotes,
 } from './object-effect.js';
 import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } from './ownership.js';
 import { checkWriteDoesSomething, mayDoNothing, reviewWrite } from './write-review.js';
@@ -32,6 +33,9 @@ import { partOf, readIfKeptRunning, writeSubresource } from './subresource.js';
 import type { SubresourceTask } from './subresource.js';
 import { releaseDrillClaim } from './drill-claim.js';
 import { isCreatedByDrill, withDrillMark } from './drill-objects.js';
+import { deleteCausedClaims } from './drill-set-claims.js';
+import { checkDeletion } from './losses/check.js';
+import { buildLossCheck, buildLossRefusal, isExemptRun } from './losses/tasks.js';
 
 /** Number of read-modify-write tries within one attempt. */
 const WRITE_TRIES = 5;
@@ -175,6 +179,11 @@ async function replaceDrillObject(
   attempt: Attempt,
   bounds: EffectBounds,
 ): Promise<ObjectEffect> {
+  const { losses, note } = await checkDeletion(found, buildLossCheck(attempt));
+  if (losses.length > 0 && !isExemptRun(attempt))
+    return { kind: 'failed', effect: 'None', ...buildLossRefusal([{ key: keyOf(found), losses }]) };
+  // Once the StatefulSet is gone, a repeated attempt could not tell which claims it has caused.
+  await deleteCausedClaims({ set: found }, attempt);
   const release = await releaseDrillClaim(found, attempt);
   if (release.kind === 'used') {
     const message = `${describeKey(keyOf(task.object))} is a drill's and is being deleted, but pod ${release.pod} of a real run has already used it; delete the pod or its Job, and run the plan again with the claim created first`;
@@ -185,7 +194,9 @@ async function replaceDrillObject(
       `waiting until ${describeKey(keyOf(task.object))}, which a drill created, is deleted${describeFinalizers(found)}; delete what still uses it${release.kind === 'forbidden' ? ` (${release.message})` : ''}`,
     );
   const removed = await remove({ ...task, prior: undefined }, attempt, bounds, found.metadata.uid);
-  return removed.kind === 'done' ? operate(task, attempt, bounds) : removed;
+  if (removed.kind !== 'done') return removed;
+  const { problem } = await deleteCausedClaims({ set: found }, attempt);
+  return withNotes(await operate(task, attempt, bounds), [note, problem]);
 }
 
 async function apply(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Promise<ObjectEffect> {

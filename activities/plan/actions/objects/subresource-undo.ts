@@ -8,12 +8,15 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { getObjectIfServed, toServedKey } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
 import { fieldMaskOf } from './field-mask.js';
+import { checkScaleDown } from './losses/check.js';
+import { buildLossCheck } from './losses/tasks.js';
 import { createMergePatch, planRestore } from './restore.js';
-import { describeClaimLoss, partOf, readSubresourcePart } from './subresource.js';
+import { partOf, readSubresourcePart } from './subresource.js';
 import {
   changedSinceEffect,
   deletedSinceEffect,
   leaveToOtherRun,
+  lossConflictEffect,
   mayOverwrite,
   WRITE_TRIES,
 } from './undo-conflict.js';
@@ -49,6 +52,7 @@ export async function restoreSubresource(
   const { kube, signal } = attempt;
   const { key } = prior;
   const intent = partOf(prior.intent, subresource);
+  let retained = '';
   for (let tries = 1; ; tries += 1) {
     const object = await getObjectIfServed(kube, key, signal);
     const current =
@@ -66,9 +70,15 @@ export async function restoreSubresource(
     if (plan.kind === 'nothing')
       return { kind: 'already', message: `${describeKey(key)} already has its previous ${subresource}` };
     if (plan.kind === 'conflict') return changedSinceEffect(prior, object, plan.conflicts, context);
-    const loss = attempt.action.resource?.keepClaims === true ? describeClaimLoss(object, value) : undefined;
-    if (loss !== undefined)
-      return { kind: 'failed', reason: 'WouldDeleteClaims', message: `${describeKey(key)} ${loss}` };
+    const next = mergePatch(object, plan.desired) as KubeObject;
+    const change = { next, setsPolicy: false, existing: prior.claims };
+    const { losses, note } = await checkScaleDown(object, change, buildLossCheck(attempt));
+    if (losses.length > 0) return lossConflictEffect(key, losses, context);
+    if (note !== undefined && tries < WRITE_TRIES) {
+      // The new policy is a new version of the object.
+      retained = `; ${note}`;
+      continue;
+    }
     attempt.beforeEffect();
     try {
       const { resourceVersion, uid } = object.metadata;
@@ -82,7 +92,10 @@ export async function restoreSubresource(
         fieldManager: FIELD_MANAGER,
         signal,
       });
-      return { kind: 'undone', message: `${subresource} of ${describeKey(key)} restored${plan.overwritten}` };
+      return {
+        kind: 'undone',
+        message: `${subresource} of ${describeKey(key)} restored${plan.overwritten}${retained}`,
+      };
     } catch (error) {
       if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
     }

@@ -5,7 +5,6 @@
 import { isObject } from '../../../../api/core/json.js';
 import type { Reason } from '../../../../api/plan/reasons.js';
 import type { Subresource } from '../../../../api/plan/validate/manifest-parts.js';
-import { deletesClaimsWhenStopped, type Workload } from '../../../../api/plan/workloads.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeClient, WriteOptions } from '../../../../kube/client.js';
 import { isNotFound, KubeError } from '../../../../kube/error.js';
@@ -53,14 +52,6 @@ export async function readIfKeptRunning(
   return isObject(scale?.spec) && Number(scale.spec.replicas ?? 0) > 0 ? scale : undefined;
 }
 
-/** @returns why a `keepClaims` action may not write these replicas to an object */
-export function describeClaimLoss(current: Workload, wanted: Part): string | undefined {
-  const { replicas = 0 } = (wanted as Pick<Workload, 'spec'>).spec ?? {};
-  return deletesClaimsWhenStopped(current) && replicas < (current.spec?.replicas ?? 1)
-    ? 'was not scaled down, because that would delete its claims; set spec.persistentVolumeClaimRetentionPolicy.whenScaled to Retain'
-    : undefined;
-}
-
 async function hasSubresource(
   kube: KubeClient,
   { apiVersion, kind }: ObjectKey,
@@ -101,12 +92,6 @@ export async function writeSubresource(
   });
   if (!(await hasSubresource(kube, key, subresource)))
     return failed('NoSubresource', `has no ${subresource} subresource; remove resource.subresource`);
-  const current =
-    task.keepClaims === true
-      ? await kube.get<KubeObject & Workload>(key, { signal: options.signal })
-      : undefined;
-  const loss = current && describeClaimLoss(current, object);
-  if (loss !== undefined) return failed('WouldDeleteClaims', loss);
   const body = subresource === 'scale' ? { ...object, apiVersion: 'autoscaling/v1', kind: 'Scale' } : object;
   const kind = operation === 'Apply' ? 'apply' : patchType;
   const send = (force: boolean): Promise<KubeObject> =>

@@ -11,6 +11,7 @@ import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { undoneUid } from '../../../../workflows/plan/contract.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { isMarkedBy } from '../../objects/marks.js';
+import { describeKept, listEntries, type Loss } from './losses/check.js';
 import { isMarkWrittenBy } from './managed-fields.js';
 import { listRequestedFields } from './requested-fields.js';
 import type { RestoreConflict } from './restore.js';
@@ -24,8 +25,8 @@ export type UndoEffect =
   /** There is nothing left to undo. */
   | { kind: 'already'; message: string }
   /** The object keeps the action's effect. Without a reason, that is because of a conflict. */
-  | { kind: 'skipped'; reason?: 'LeftInUse' | 'PartlyRestored'; message: string }
-  | { kind: 'failed'; reason: string; message: string; conflict?: UndoConflict }
+  | { kind: 'skipped'; reason?: 'LeftInUse' | 'PartlyRestored'; message: string; unaccepted?: string[] }
+  | { kind: 'failed'; reason: string; message: string; conflict?: UndoConflict; unaccepted?: string[] }
   | { kind: 'retry'; reason: string; message: string };
 
 export interface UndoContext {
@@ -137,6 +138,20 @@ export function deletedSinceEffect({ key, part }: RecordedObject, context: UndoC
   );
 }
 
+/** The result for an object that may run something, and that the undo cannot stop without a loss (S3.81). */
+export function lossConflictEffect(
+  key: ObjectKey,
+  losses: readonly Loss[],
+  context: UndoContext,
+): UndoEffect {
+  const effect = conflictEffect(describeKept(key, losses), context, {
+    key,
+    canOverwrite: losses.every(({ kind }) => kind === 'edit'),
+    remedy: 'stop or delete it yourself,',
+  });
+  return { ...effect, unaccepted: listEntries(losses) };
+}
+
 type ConflictingField = NonNullable<UndoConflict['fields']>[number];
 
 interface Conflict {
@@ -152,7 +167,7 @@ export function conflictEffect(
   problem: string,
   { attempt }: UndoContext,
   { key, fields = [], canOverwrite, remedy }: Conflict,
-): UndoEffect {
+): Extract<UndoEffect, { kind: 'skipped' | 'failed' }> {
   if (conflictPolicyOf(attempt) === 'Skip')
     return { kind: 'skipped', message: `${problem}; it is left as it is, because onConflict is Skip` };
   const choices = [

@@ -12,10 +12,6 @@ const web = (replicas, pod = {}, metadata = {}) => ({
 const START = { kind: 'Deployment', metadata: { name: 'web' }, spec: { replicas: 2 } };
 const mounting = (secret) => ({ volumes: [{ name: 'tls', secret }] });
 const PULLING = web(0, { imagePullSecrets: [{ name: 'pull' }] });
-const DELETING = {
-  volumeClaimTemplates: [{}],
-  persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' },
-};
 const NO_SECRETS = new Map([['Secret', new Set()]]);
 
 it.each([
@@ -75,11 +71,6 @@ it.each([
     'a pull Secret that no site has',
     { to: [PULLING], present: NO_SECRETS, sourceSecrets: new Set() },
     'Covered',
-  ],
-  [
-    'claims that a stop deletes',
-    { from: [{ ...web(2), spec: { ...web(2).spec, ...DELETING } }] },
-    'DeletesClaims',
   ],
 ])('judges a workload with %s [O5.10]', (_, facts, result) => {
   const usual = {

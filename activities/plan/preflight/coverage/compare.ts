@@ -2,7 +2,6 @@
 import { countOf, formatTruncatedList } from '../../../../api/core/text.js';
 import { COVERAGE_GAPS, type CoveredWorkload } from '../../../../api/plan/schema/coverage.js';
 import {
-  deletesClaimsWhenStopped,
   hasReplicas,
   isRunning,
   listContainers,
@@ -37,10 +36,6 @@ const NEED_NO_SOURCE = ['DependencyMissing', 'Excluded', 'Owned'];
 const RUNS_ON_BOTH = {
   result: 'RunsOnBoth',
   message: 'it runs on both clusters, and no step moves it; if that is intended, exclude it',
-};
-const DELETES_CLAIMS = {
-  result: 'DeletesClaims',
-  message: 'stopping it deletes its claims; set persistentVolumeClaimRetentionPolicy.whenScaled to Retain',
 };
 
 export function compareWorkloads(facts: CoverageFacts): CoveredWorkload[] {
@@ -85,7 +80,6 @@ function judge(pair: Pair, facts: CoverageFacts): Finding {
   if (!isStarted && running.length === 0) return { result: 'Idle', message: 'it runs on neither cluster' };
   const findings = [
     ...checkTwin(pair, writes, facts),
-    ...(source !== undefined && deletesClaimsWhenStopped(source) ? [DELETES_CLAIMS] : []),
     ...(isStarted || twin?.kind === 'DaemonSet'
       ? []
       : [running.length === 2 ? RUNS_ON_BOTH : notStarted(facts)]),

@@ -1,4 +1,5 @@
 /** Finds what an action writes without a cluster, which the handlers' own `writes` need. */
+import { isObject } from '../../../../api/core/json.js';
 import { resolvePerClusterOptions } from '../../../../api/plan/actions/action-defaults.js';
 import { RenderError, renderString } from '../../../../api/plan/template/render.js';
 import type { Action, ActionType } from '../../../../api/plan/types.js';
@@ -6,7 +7,8 @@ import { keyOf } from '../../../../kube/client.js';
 import { APPS } from '../../actions/clusternet/clusternet.js';
 import { readManifest } from '../../actions/objects/documents.js';
 import { renderObjectOperation } from '../../actions/objects/operations.js';
-import { listContainedTypes } from '../../actions/objects/undo/deletion-losses.js';
+import { listContainedTypes } from '../../actions/objects/losses/contents.js';
+import { listClaimPrefixes } from '../../actions/objects/losses/stateful-set.js';
 import type { ObjectOperation } from '../../objects/object-task.js';
 import { renderNamespace } from './need.js';
 import type { NeedContext } from './need.js';
@@ -52,6 +54,8 @@ function listManifestWrites(action: Action, context: NeedContext): Write[] {
       subresource,
       mayBeAbsent: !hasSelector && subresource === undefined,
       contains: listContainedTypes(object),
+      hasClaims: listClaimPrefixes(object).length > 0,
+      setsReplicas: isObject(object.spec) && object.spec.replicas !== undefined,
     };
   });
 }

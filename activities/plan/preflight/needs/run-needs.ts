@@ -11,6 +11,7 @@ import { hasValueFrom } from '../../../../api/plan/template/value-from.js';
 import type { ManifestRef } from '../../../../api/plan/template/value-from.js';
 import type { Action, Parameter } from '../../../../api/plan/types.js';
 import { findWorkloadWaitMs, mayScale } from '../../../../api/plan/undo/undo-settings.js';
+import { isStatefulSet } from '../../actions/objects/losses/stateful-set.js';
 import { SCALABLE_KINDS } from '../../actions/objects/undo/scaled-workloads.js';
 import { listActionNeeds, listSecretNeeds } from './action-needs.js';
 import { coreObjects, optionalNeed, renderNamespace, STAND_IN } from './need.js';
@@ -209,7 +210,9 @@ function* listStep(action: Action, context: StepContext): Generator<Requirement>
   if (context.isFenced) needs.push(...listDrillNeeds(action, writes, needs));
   for (const need of needs) yield { kind: 'need', need, target };
   for (const message of listGaps(action, writes, context)) yield { kind: 'gap', message };
-  for (const { on, subresource } of writes.filter((write) => write.subresource !== undefined))
+  for (const { on, subresource } of writes.filter(
+    (write) => write.subresource !== undefined && !(write.subresource === 'scale' && isStatefulSet(write.on)),
+  ))
     yield {
       kind: 'gap',
       isAdvice: true,
@@ -243,6 +246,10 @@ function* listDrillNeeds(
   // A real run replaces what a drill created.
   for (const { operation, on, mayBeAbsent } of writes)
     if (mayBeAbsent && (operation === 'Create' || operation === 'Apply')) yield { verbs: ['delete'], on };
+  // The clean-up deletes the claims that a StatefulSet has created.
+  for (const { operation, on, hasClaims, setsReplicas } of writes)
+    if (isStatefulSet(on) && operation !== 'Delete' && (hasClaims === true || setsReplicas === true))
+      yield optionalNeed(['get', 'list', 'delete'], coreObjects('PersistentVolumeClaim', on.namespace));
   if (target === undefined) return;
   // The fence reads the labels of a namespace, and on a target the worker has no identity of its own.
   for (const { on } of needs)

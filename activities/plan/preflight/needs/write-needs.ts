@@ -1,8 +1,11 @@
 /** The permissions for writing one object, and for undoing that. */
 import { resolvePerClusterOptions } from '../../../../api/plan/actions/action-defaults.js';
 import type { Action } from '../../../../api/plan/types.js';
+import { hasContents, isNamespace } from '../../../../api/plan/undo/contents.js';
 import { APPS, CLUSTERS } from '../../actions/clusternet/clusternet.js';
 import { MANIFESTS } from '../../actions/clusternet/override-sources.js';
+import { usuallyOwnsClaims } from '../../actions/objects/losses/claims.js';
+import { isStatefulSet } from '../../actions/objects/losses/stateful-set.js';
 import type { ObjectOperation } from '../../objects/object-task.js';
 import { coreObjects, optionalNeed } from './need.js';
 import type { Need } from './need.js';
@@ -15,6 +18,9 @@ export interface Write {
   mayBeAbsent: boolean;
   /** For a Namespace or a CRD: the kinds that are deleted with it. */
   contains?: readonly Need['on'][];
+  /** For a StatefulSet: its manifest has claim templates. */
+  hasClaims?: boolean;
+  setsReplicas?: boolean;
 }
 
 const VERBS: Record<ObjectOperation, { forward: string[]; undo: string[] }> = {
@@ -41,6 +47,7 @@ export function listWriteNeeds(write: Write, action: Action): Need[] {
         ];
   if (action.resource?.selector !== undefined)
     needs.push({ verbs: ['list'], on: { ...on, name: undefined } });
+  needs.push(...listLossNeeds(write, action));
   if (action.type === 'Subscription') needs.push(...listSubscriptionNeeds(write, action));
   if (action.type === 'Localization' || action.type === 'Globalization')
     needs.push(...listOverrideNeeds(write));
@@ -69,6 +76,32 @@ function listObjectNeeds({ operation, on, mayBeAbsent, contains = [] }: Write, a
       ? [{ ...optionalNeed(['patch'], on), isForUndo: true }]
       : []),
   ];
+}
+
+/** The check before a deletion or a scale-down. Its own findings report a missing permission where that matters. */
+function listLossNeeds(
+  { operation, on, subresource, mayBeAbsent, hasClaims }: Write,
+  action: Action,
+): Need[] {
+  if (action.resource?.keepClaims === false || subresource === 'status' || !usuallyOwnsClaims(on)) return [];
+  const creates = operation === 'Create' || (operation === 'Apply' && mayBeAbsent);
+  const isCleanedUp = Object.values(action.hookCleanup ?? {}).includes(true);
+  const isForUndo = operation !== 'Delete' && !isCleanedUp;
+  const deletes = !isForUndo || (creates && action.rollback === undefined);
+  // A Role would have to be in the Namespace that is deleted, and the instances of a CRD can be anywhere.
+  const claims = coreObjects('PersistentVolumeClaim', hasContents(on) ? undefined : on.namespace);
+  const needs: Need[] = [];
+  if (isStatefulSet(on)) {
+    const mayOwn = deletes && (hasClaims === true || operation === 'Delete');
+    if (mayOwn) needs.push(optionalNeed(['list'], claims));
+    if (mayOwn || subresource === 'scale') needs.push(optionalNeed(['patch'], on));
+  } else if (deletes) {
+    needs.push(optionalNeed(['list'], claims));
+    // An operator's claims often belong to its StatefulSets.
+    const sets = { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace: claims.namespace };
+    if (!isNamespace(on)) needs.push(optionalNeed(['get'], sets));
+  }
+  return needs.map((need) => ({ ...need, isForUndo: isForUndo && need.on !== on }));
 }
 
 function listSubscriptionNeeds({ operation, on }: Write, action: Action): Need[] {

@@ -3,7 +3,6 @@ import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import {
-  deletesClaimsWhenStopped,
   hasReplicas,
   isRunning,
   listContainers,
@@ -65,7 +64,6 @@ export function deriveApplication(
   const stopped = listMovable(live).filter(
     (one) => hasReplicas(one) && (isRunning(one) || other.has(nameWorkload(one))),
   );
-  for (const site of sites) assertKeepsClaims(site, listMovable(site));
   const scaledObjects = live.scaledObjects.filter(
     (one) => !isPaused(one) && stopped.some((workload) => scales(one, workload)),
   );
@@ -93,19 +91,6 @@ function assertExcluded(sites: readonly Site[], exclude: readonly string[]): voi
     throw usageError(
       `--exclude is ${JSON.stringify(unknown)}, but neither cluster has that workload`,
       `the workloads are ${formatTruncatedList(known, MAX_NAMED) || 'none'}`,
-    );
-}
-
-function assertKeepsClaims({ context }: Site, workloads: readonly LiveWorkload[]): void {
-  const names = workloads.filter(deletesClaimsWhenStopped).map(nameWorkload);
-  if (names.length > 0)
-    throw new CliError(
-      `stopping ${formatTruncatedList(names, MAX_NAMED)} on context "${context}" would delete its claims and their data`,
-      {
-        hints: [
-          'set spec.persistentVolumeClaimRetentionPolicy.whenScaled to Retain, or pass --exclude KIND/NAME',
-        ],
-      },
     );
 }
 

@@ -152,16 +152,6 @@ describe('Argo CD [O12.15]', () => {
   });
 });
 
-it('refuses a StatefulSet whose stop would delete its claims [O12.15]', async () => {
-  const more = { volumeClaimTemplates: [{}], persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
-  const db = (replicas: number) => [
-    { ...deployment('db', 0), kind: 'StatefulSet', spec: { replicas, ...more } },
-  ];
-  await expect(generate(site('east', db(1)), site('west', db(0)))).rejects.toThrow(
-    'stopping StatefulSet/db on context "east" would delete its claims',
-  );
-});
-
 it('leaves owned and excluded workloads alone, although they run on both sites [O12.15]', async () => {
   const ownerReferences = [
     { apiVersion: 'kafka.strimzi.io/v1', kind: 'Kafka', name: 'bus', controller: true },

@@ -212,26 +212,6 @@ function buildSuspensions(direction: Direction, side: Side, name: string): Gener
   return [...build(name, false), ...shared];
 }
 
-const keepClaims = (kind: string): object => (kind === 'StatefulSet' ? { keepClaims: true } : {});
-
-/** `init` refuses such a StatefulSet, but a later release can set the policy. This fails before anything is stopped. */
-function buildClaimChecks(direction: Direction): GeneratedAction[] {
-  const { stopped, namespace } = direction.app;
-  const withClaims = stopped.filter(({ spec }) => (spec?.volumeClaimTemplates ?? []).length > 0);
-  const policy = 'object.spec.persistentVolumeClaimRetentionPolicy';
-  return splitInGroups('stop-keeps-claims', withClaims).map(({ name, items }) => ({
-    [COMMENT]: 'With whenScaled: Delete, stopping a StatefulSet would delete its data.',
-    ...buildStep('from', name, 'Wait'),
-    timeout: '10s',
-    wait: {
-      for: { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace, selector: ALL },
-      allowEmpty: true,
-      condition: 'true',
-      failWhen: `object.metadata.name in [${listNames(items)}] && has(${policy}) && ${policy}.whenScaled == "Delete"`,
-    },
-  }));
-}
-
 const LAST_SCHEDULE =
   'object != null && has(object.status.lastScheduleTime) ? object.status.lastScheduleTime : ""';
 const nameJobsWait = ({ metadata }: LiveWorkload): string => nameAfter('jobs-of', metadata.name);
@@ -283,7 +263,7 @@ export function buildSuspendActions(direction: Direction): GeneratedAction[] {
     [COMMENT]: 'Nothing is stopped unless the new site can take over.',
     timeout: '30s',
   });
-  const checks = [check, ...buildClaimChecks(direction)];
+  const checks = [check];
   return [
     ...checks,
     ...withComment(
@@ -304,7 +284,7 @@ export function buildStopActions(direction: Direction): GeneratedAction[] {
   const { stopped, namespace } = direction.app;
   return groupByKind(stopped).flatMap(({ name, kind, items }, index) => {
     const objects = items.map((one) => toManifest(toKey(one), { spec: { replicas: 0 } }));
-    const stop = buildPatch('from', `stop-${name}`, objects, { subresource: 'scale', ...keepClaims(kind) });
+    const stop = buildPatch('from', `stop-${name}`, objects, { subresource: 'scale' });
     const { label, ownerName } = POD_RULES[kind] ?? {};
     const wait = {
       ...buildStep('from', `pods-of-${name}`, 'Wait'),
@@ -337,11 +317,11 @@ export function buildStartActions(direction: Direction): GeneratedAction[] {
   const { app, to } = direction;
   // The Wait for a missing workload fails, but the others run by then.
   const fields = { subresource: 'scale', allowEmpty: true, onlyIfStopped: true, onConflict: 'Overwrite' };
-  const starts = groupByKind(app.started).map(({ name, kind, items }) => {
+  const starts = groupByKind(app.started).map(({ name, items }) => {
     const objects = items.map((one) =>
       toManifest(toKey(one), { spec: { replicas: chooseReplicas(one, to) } }),
     );
-    return buildPatch('to', `start-${name}`, objects, { ...fields, ...keepClaims(kind) });
+    return buildPatch('to', `start-${name}`, objects, fields);
   });
   return withStartGuards(direction, [
     ...buildPatches(

@@ -25,7 +25,6 @@ import { listRunsToRevert, readPlanOf, revertInTurn } from './revert-attempts.js
 import { EXIT } from '../../core/exit-codes.js';
 import { showRevertDryRun } from './revert-dry-run.js';
 import { requireFullRevert } from './revert-strict.js';
-import { describeDeletions } from './revert-deletions.js';
 import { warnAboutGivenUpTargets } from '../../../../api/plan/runs/given-up-targets.js';
 
 /** Options of `drover revert`. */
@@ -76,7 +75,6 @@ export async function runRevertCommand(
       ...attempts.map((attempt) => ['and then', describeRun(attempt)] as const),
       ...(restored === undefined ? [] : [['restored from', `cluster ${restored.cluster}`] as const]),
       ...choices,
-      ...(await describeDeletions(kube, spec, [target, ...attempts])),
       ['execution', name],
     ],
     warnings: [

@@ -1,120 +1,85 @@
 /** The automatic undo for an object that the action created (S3.16). Every step is idempotent. */
 import { MIGRATION_NAME } from '../../../../../api/migration/names.js';
 import type { Migration } from '../../../../../api/migration/schema.js';
-import { hasContents } from '../../../../../api/plan/undo/contents.js';
 import { isConflict } from '../../../../../kube/error.js';
 import { describeKey } from '../../../../../kube/object.js';
-import type { ObjectKey } from '../../../../../kube/object.js';
-import { undoneUid } from '../../../../../workflows/plan/contract.js';
+import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
 import { deleteObject, replacedMessage } from '../../../objects/object-delete.js';
-import type { Deletion } from '../../../objects/object-delete.js';
 import { getObjectIfServed } from '../../../objects/objects.js';
-import { isRecreatedByUndo, leaveToOtherRun, WRITE_TRIES } from '../undo-conflict.js';
+import { deleteCausedClaims } from '../drill-set-claims.js';
+import { checkDeletion, decideUndo, describeKept, listEntries, type Loss } from '../losses/check.js';
+import { buildUndoCheck } from '../losses/tasks.js';
+import {
+  conflictPolicyOf,
+  isRecreatedByUndo,
+  leaveToOtherRun,
+  lossConflictEffect,
+  WRITE_TRIES,
+} from '../undo-conflict.js';
 import type { UndoContext, UndoEffect } from '../undo-conflict.js';
-import { describeDeletionLosses, findDeletionLosses } from './deletion-losses.js';
 
 /**
- * Deletes an object that the action created. A different object with the same name is left alone, unless an undo
- * recreated it after a later action of the run deleted the original. So is a Namespace or CRD that others use.
+ * Deletes an object that the action created, unless that would lose data. A different object with the same name is
+ * left alone, unless an undo recreated it after a later action of the run deleted the original.
  */
 export async function deleteCreatedObject(
-  created: { key: ObjectKey; uid: string },
+  { key, uid }: { key: ObjectKey; uid: string },
   context: UndoContext,
 ): Promise<UndoEffect> {
-  if (await isUnfinishedMigration(created.key, context))
-    return {
-      kind: 'skipped',
-      reason: 'LeftInUse',
-      message: `${describeKey(created.key)} was kept, because its clusters may still need "drover migration rollback" or "clean"; delete it after that`,
-    };
-  if (!hasContents(created.key)) return deleteUnlessWritten(created, context);
-  const { kube, signal, task, identity, action } = context.attempt;
-  const current = await getObjectIfServed(kube, created.key, signal);
-  const isOwn =
-    current !== undefined && (current.metadata.uid === created.uid || isRecreatedByUndo(current, context));
-  if (!isOwn || current.metadata.deletionTimestamp !== undefined)
-    return deleteUnlessWritten(created, context);
-  const ownUids = [undoneUid(task.run), task.run.uid];
-  const { lost, unlisted } = await findDeletionLosses(current, {
-    kube,
-    signal,
-    ownUids,
-    recorded: task.contents,
-    isRemote: action.target !== undefined,
-  });
-  if (lost.length > 0)
-    return { kind: 'skipped', reason: 'LeftInUse', message: describeDeletionLosses(created.key, lost) };
-  const effect = await deleteUnlessWritten(created, context);
-  if (unlisted.length === 0 || effect.kind !== 'undone') return effect;
-  const basis = task.contents === undefined ? 'its own labels' : "Drover's records";
-  const note = `only ${basis} were checked for its contents, because ${identity} may not list ${unlisted.join(', ')}; "drover rbac" adds that permission`;
-  return { ...effect, message: `${effect.message}; ${note}` };
-}
-
-/** Only the migration can finish the clusters that it has left pending, and deleting it undoes nothing. */
-async function isUnfinishedMigration(key: ObjectKey, { attempt }: UndoContext): Promise<boolean> {
-  if (key.kind !== MIGRATION_NAME.kind) return false;
-  const { status } = ((await getObjectIfServed(attempt.kube, key, attempt.signal)) ??
-    {}) as Partial<Migration>;
-  const hasOpenStage = status?.conditions?.some((one) => one.status !== 'True') === true;
-  return status?.phase === 'Failed' || (status?.phase === 'Completed' && hasOpenStage);
-}
-
-async function deleteUnlessWritten(
-  created: { key: ObjectKey; uid: string },
-  context: UndoContext,
-): Promise<UndoEffect> {
-  const { attempt } = context;
-  if (attempt.task.run.fence === undefined) return deleteVersion(created, context);
+  const { kube, signal } = context.attempt;
   for (let tries = 1; ; tries += 1) {
-    const current = await getObjectIfServed(attempt.kube, created.key, attempt.signal);
-    const left =
-      current?.metadata.uid === created.uid ? leaveToOtherRun(current, undefined, context) : undefined;
+    const current = await getObjectIfServed(kube, key, signal);
+    if (current === undefined) return { kind: 'already', message: `${describeKey(key)} is already gone` };
+    if (key.kind === MIGRATION_NAME.kind && isUnfinishedMigration(current))
+      return {
+        kind: 'skipped',
+        reason: 'LeftInUse',
+        message: `${describeKey(key)} was kept, because its clusters may still need "drover migration rollback" or "clean"; delete it after that`,
+      };
+    if (current.metadata.uid !== uid && !isRecreatedByUndo(current, context))
+      return { kind: 'already', message: replacedMessage(key, current) };
     try {
-      return left ?? (await deleteVersion(created, context, current?.metadata.resourceVersion));
+      return leaveToOtherRun(current, undefined, context) ?? (await deleteChecked(key, current, context));
     } catch (error) {
       if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
     }
   }
 }
 
-async function deleteVersion(
-  created: { key: ObjectKey; uid: string },
-  context: UndoContext,
-  resourceVersion?: string,
-): Promise<UndoEffect> {
+/** Only the migration can finish the clusters that it has left pending, and deleting it undoes nothing. */
+function isUnfinishedMigration(object: KubeObject): boolean {
+  const { status } = object as Partial<Migration>;
+  const hasOpenStage = status?.conditions?.some((one) => one.status !== 'True') === true;
+  return status?.phase === 'Failed' || (status?.phase === 'Completed' && hasOpenStage);
+}
+
+async function deleteChecked(key: ObjectKey, current: KubeObject, context: UndoContext): Promise<UndoEffect> {
   const { attempt } = context;
-  const { key } = created;
-  let note: string | undefined;
-  const remove = async (uid: string): Promise<Deletion> => {
-    if (context.beforeDelete !== undefined) {
-      const found = await getObjectIfServed(attempt.kube, key, attempt.signal);
-      if (found?.metadata.uid === uid && found.metadata.deletionTimestamp === undefined) {
-        note = await context.beforeDelete(found);
-      }
-    }
-    return deleteObject(
-      attempt.kube,
-      { key, uid },
-      {
-        signal: attempt.signal,
-        deadline: attempt.deadline,
-        resourceVersion,
-        finalizerWaitMs: context.finalizerWaitMs,
-        beforeEffect: () => attempt.beforeEffect(),
-      },
-    );
-  };
-  let result = await remove(created.uid);
-  const other = result.kind === 'absent' ? result.replacedBy : undefined;
-  if (other?.metadata.uid !== undefined && isRecreatedByUndo(other, context)) {
-    result = await remove(other.metadata.uid);
-  }
+  const { uid, resourceVersion, deletionTimestamp } = current.metadata;
+  const check = buildUndoCheck(attempt, { overwrites: conflictPolicyOf(attempt) === 'Overwrite' });
+  const { losses, note: retained } = await checkDeletion(current, check);
+  if (losses.length > 0) return keepObject(key, current, losses, context);
+  const isDrill = attempt.task.run.fence !== undefined;
+  // Once the StatefulSet is gone, a repeated attempt could not tell which claims it has caused.
+  if (isDrill) await deleteCausedClaims({ set: current }, attempt);
+  const note = deletionTimestamp === undefined ? await context.beforeDelete?.(current) : undefined;
+  const result = await deleteObject(
+    attempt.kube,
+    { key, uid },
+    {
+      signal: attempt.signal,
+      deadline: attempt.deadline,
+      // A real run may take over a drill's object at any time.
+      resourceVersion: isDrill && retained === undefined ? resourceVersion : undefined,
+      finalizerWaitMs: context.finalizerWaitMs,
+      beforeEffect: () => attempt.beforeEffect(),
+    },
+  );
   switch (result.kind) {
     case 'deleted':
       return {
         kind: 'undone',
-        message: `${describeKey(key)} deleted${note === undefined ? '' : `; ${note}`}`,
+        message: [`${describeKey(key)} deleted`, retained, note].filter(Boolean).join('; '),
       };
     case 'absent':
       return {
@@ -126,5 +91,20 @@ async function deleteVersion(
       };
     case 'terminating':
       return { kind: result.final ? 'failed' : 'retry', reason: 'StillTerminating', message: result.message };
+  }
+}
+
+function keepObject(key: ObjectKey, current: KubeObject, losses: Loss[], context: UndoContext): UndoEffect {
+  const message = describeKept(key, losses);
+  switch (decideUndo(current, losses)) {
+    case 'stay':
+      return {
+        kind: 'already',
+        message: `${message}; if it is empty, run "kubectl delete ${key.kind.toLowerCase()} ${key.name}"`,
+      };
+    case 'leave':
+      return { kind: 'skipped', reason: 'LeftInUse', message, unaccepted: listEntries(losses) };
+    case 'conflict':
+      return lossConflictEffect(key, losses, context);
   }
 }

@@ -1,16 +1,15 @@
 /** Finds what the deletion of a Namespace or a CRD would take from others. It only reads. */
 import { LABELS } from '../../../../../api/core/group.js';
 import { isObject } from '../../../../../api/core/json.js';
-import { formatTruncatedList } from '../../../../../api/core/text.js';
-import { hasContents, isCrd, isNamespace } from '../../../../../api/plan/undo/contents.js';
+import { isCrd, isNamespace } from '../../../../../api/plan/undo/contents.js';
 import type { RecordedContents } from '../../../../../api/plan/undo/contents.js';
-import type { KubeClient } from '../../../../../kube/client.js';
-import { isForbidden, isKindNotFound } from '../../../../../kube/error.js';
+import { isForbidden, isKindNotFound, KubeError } from '../../../../../kube/error.js';
 import { describeKey } from '../../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
 import { listPages } from '../../../../../kube/pages.js';
-import { getObjectIfServed } from '../../../objects/objects.js';
+import { forEachWithLimit } from '../../../../../runtime/concurrency.js';
 import { jobEndOf } from '../../job/job-state.js';
+import { isBound, isClaim, readIfAllowed, type Reader } from './claims.js';
 
 type ObjectType = Pick<ObjectKey, 'apiVersion' | 'kind'>;
 
@@ -23,7 +22,7 @@ const NAMESPACE_CONTENTS: readonly ObjectType[] = [
   ...['CronJob', 'Job'].map((kind) => ({ apiVersion: 'batch/v1', kind })),
 ];
 
-/** The kinds to list before an object is deleted: a Namespace's claims and workloads, or a CRD's instances. */
+/** The kinds in an object that a generated role may list: a Namespace's claims and workloads, or a CRD's instances. */
 export function listContainedTypes(object: KubeObject): readonly ObjectType[] {
   if (isNamespace(object)) return NAMESPACE_CONTENTS;
   const { spec } = object;
@@ -33,9 +32,7 @@ export function listContainedTypes(object: KubeObject): readonly ObjectType[] {
   return version === undefined ? [] : [{ apiVersion, kind: String(spec.names.kind) }];
 }
 
-export interface DeletionCheck {
-  kube: KubeClient;
-  signal: AbortSignal;
+export interface RunRecords {
   /** The UIDs that label the objects of the run being undone, and of its revert. */
   ownUids: readonly string[];
   /** Without Drover's records, only the object's own mark shows that another run has written it. */
@@ -44,43 +41,92 @@ export interface DeletionCheck {
   isRemote?: boolean;
 }
 
-export interface DeletionLosses {
-  /** Such as `PersistentVolumeClaim shop/orders`. */
-  lost: string[];
-  /** The kinds that could not be listed, so an empty `lost` is no proof for them. */
+type DeletionCheck = Reader & RunRecords;
+
+export interface Contents {
+  /** Such as `Secret shop/orders`. Bound claims are left to the search for claims. */
+  foreign: string[];
+  /** The objects that the run has written. */
+  own: KubeObject[];
+  /** What could not be listed, so an empty `foreign` is no proof for it. */
   unlisted: string[];
 }
 
+const CONCURRENCY = 8;
+
+/** Kubernetes and its add-ons keep these up to date, and nothing is lost with them. */
+const DERIVED_KINDS = new Set(['Event', 'Lease', 'Endpoints', 'EndpointSlice']);
+const IN_EVERY_NAMESPACE = new Set([
+  'ServiceAccount/default',
+  'ConfigMap/kube-root-ca.crt',
+  'ConfigMap/istio-ca-root-cert',
+  'ConfigMap/openshift-service-ca.crt',
+]);
+
 /**
- * @param object the live object. For a kind other than Namespace or CRD, the result is empty and nothing is read.
+ * @param object a live Namespace or CRD
  * @throws KubeError if a read fails for another cause than a missing permission
  */
-export async function findDeletionLosses(object: KubeObject, check: DeletionCheck): Promise<DeletionLosses> {
-  if (!hasContents(object)) return { lost: [], unlisted: [] };
+export async function findForeignContents(object: KubeObject, check: DeletionCheck): Promise<Contents> {
+  const { kube, signal } = check;
   const namespace = isNamespace(object) ? object.metadata.name : undefined;
-  const contents: KubeObject[] = [];
   const unlisted: string[] = [];
-  for (const type of listContainedTypes(object)) {
+  const types =
+    namespace === undefined ? listContainedTypes(object) : await discoverNamespacedTypes(check, unlisted);
+  const contents: KubeObject[] = [];
+  const listedKinds: ObjectType[] = [];
+  await forEachWithLimit(types, CONCURRENCY, async (type) => {
     try {
-      for await (const { items } of listPages<KubeObject>(check.kube, type, {
-        namespace,
-        signal: check.signal,
-      }))
+      for await (const { items } of listPages<KubeObject>(kube, type, { namespace, signal }))
         contents.push(...items.map(({ metadata, status }) => ({ ...type, metadata, status })));
+      listedKinds.push(type);
     } catch (error) {
       if (isForbidden(error)) unlisted.push(type.kind);
       else if (!isKindNotFound(error)) throw error;
     }
-  }
+  });
   const recorded = await listRecordedLosses(object, check);
-  const listedKinds = listContainedTypes(object).filter(({ kind }) => !unlisted.includes(kind));
-  const foreign = (await listForeignObjects(contents, listedKinds, check)).map(({ kind = '', metadata }) =>
-    describeKey({ kind, ...metadata }),
-  );
+  const foreign = (await listForeignObjects(contents, listedKinds, check))
+    .filter((one) => !(isClaim(one) && isBound(one)))
+    .map(({ kind = '', metadata }) => describeKey({ kind, ...metadata }))
+    .sort();
   return {
-    lost: [...new Map([...foreign.map((name) => [name, name] as const), ...recorded]).values()],
-    unlisted,
+    foreign: [...new Map([...foreign.map((name) => [name, name] as const), ...recorded]).values()],
+    own: contents.filter((one) => isInUse(one) && isOwn(one, check) && !(isClaim(one) && isBound(one))),
+    unlisted: unlisted.sort(),
   };
+}
+
+interface Discovery {
+  groups?: { versions: { groupVersion: string }[] }[];
+  resources?: { name: string; kind: string; namespaced: boolean; verbs: string[] }[];
+}
+
+/** @param unlisted receives the API groups that do not answer */
+async function discoverNamespacedTypes({ kube, signal }: Reader, unlisted: string[]): Promise<ObjectType[]> {
+  const read = (path: string): Promise<Discovery> => kube.raw<Discovery>({ method: 'GET', path, signal });
+  const { groups = [] } = await read('/apis');
+  // The preferred version of a group need not serve all of its kinds.
+  const versions = [['v1'], ...groups.map((group) => group.versions.map((one) => one.groupVersion))];
+  const types: ObjectType[] = [];
+  await forEachWithLimit(versions, CONCURRENCY, async (ofGroup) => {
+    const known = new Set(DERIVED_KINDS);
+    for (const apiVersion of ofGroup) {
+      const path = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
+      const { resources = [] } = await read(path).catch((error: unknown): Discovery => {
+        if (!(error instanceof KubeError) || error.code === 0) throw error;
+        if (error.code !== 404) unlisted.push(apiVersion);
+        return {};
+      });
+      for (const { name, kind, namespaced, verbs } of resources) {
+        const isStored = !name.includes('/') && verbs.includes('list') && verbs.includes('delete');
+        if (!namespaced || !isStored || known.has(kind)) continue;
+        known.add(kind);
+        types.push({ apiVersion, kind });
+      }
+    }
+  });
+  return types;
 }
 
 async function listForeignObjects(
@@ -100,7 +146,8 @@ async function listForeignObjects(
 
 function isInUse(object: KubeObject): boolean {
   const { kind, metadata, status } = object;
-  if (metadata.deletionTimestamp !== undefined) return false;
+  if (metadata.deletionTimestamp !== undefined || IN_EVERY_NAMESPACE.has(`${kind}/${metadata.name}`))
+    return false;
   if (kind === 'Job') return jobEndOf(object) === undefined;
   return kind !== 'Pod' || !isObject(status) || (status.phase !== 'Succeeded' && status.phase !== 'Failed');
 }
@@ -159,18 +206,3 @@ function isDeletedWith({ apiVersion, kind, namespace, name }: ObjectKey, object:
     apiVersion.startsWith(`${String(spec.group)}/`)
   );
 }
-
-const readIfAllowed = (
-  key: ObjectKey,
-  { kube, signal }: DeletionCheck,
-): Promise<KubeObject | 'forbidden' | undefined> =>
-  getObjectIfServed(kube, key, signal).catch((error: unknown) => {
-    if (isForbidden(error)) return 'forbidden' as const;
-    throw error;
-  });
-
-const NAMED_LOSSES = 5;
-
-/** Explains why an undo leaves an object, with the command that deletes it. */
-export const describeDeletionLosses = (key: ObjectKey, lost: readonly string[]): string =>
-  `${describeKey(key)} was not deleted, because that would also delete ${formatTruncatedList(lost, NAMED_LOSSES)}; to delete it anyway, run "kubectl delete ${key.kind.toLowerCase()} ${key.name}"`;
