@@ -227,7 +227,7 @@ const TEXT = `The admission webhook applies further [input limits](../dev/contra
 - **The \`stdin\` of an Exec needs a shell in the container.** With \`directStdin\` it does not, but a command can then succeed with a part of its input.
   [Commands](../plans/commands.md#send-input-to-a-command) lists what the container needs.
 - **A revert is not a restore.** It restores the fields that the run changed, and overwrites later edits of them only if you ask it to.
-  It deletes the objects that the run created, even if they were edited since, except a Namespace or CRD that others use. An HTTP action is undone
+  It deletes the objects that the run created, but [keeps](../plans/deletions.md) bound claims and what others have edited or added. An HTTP action is undone
   only by the \`rollback\` that you write, and deleting a Job does not undo its work. Drover does not back up data or compare replicas.
 - **Executions are not queued.** An execution fails if its plan is in use or its start deadline has passed. Create a new one to try again.
 - **Schedules need a [DRTrigger](../plans/triggers.md).** The \`trigger\` annotation of bcs-drplan-controller starts nothing, and Drover emits an Event when it is set.

@@ -266,7 +266,7 @@ describe.concurrent('a recreated object [S3.75]', () => {
   });
 });
 
-describe.concurrent('a Namespace or CRD that the run created [S3.76]', () => {
+describe.concurrent('a Namespace or CRD that the run created [S16.4]', () => {
   const within = ({ metadata }: KubeObject) => ({ namespace: metadata.name });
   const isKept = async (object: KubeObject): Promise<boolean> => {
     const found = await read(object);
@@ -292,7 +292,7 @@ describe.concurrent('a Namespace or CRD that the run created [S3.76]', () => {
     );
     const { phase, full, steps } = await revert(ran);
     expect([phase, full?.status, steps[1]?.reason]).toEqual(['Succeeded', 'False', 'LeftInUse']);
-    expect(steps[1]?.message).toContain(`kubectl delete namespace ${namespace.metadata.name}`);
+    expect(steps[1]?.outputs?.unaccepted).toEqual([`DeletesObject:Namespace/${namespace.metadata.name}`]);
     expect(await Promise.all([namespace, claim, own, before].map(isKept))).toEqual([
       true,
       true,
@@ -302,19 +302,19 @@ describe.concurrent('a Namespace or CRD that the run created [S3.76]', () => {
   });
 
   it.for([
-    ['stays while another run has an object in it', false],
-    ['is deleted once the other run is reverted', true],
-  ])('%s, even if the plan may not list', async ([_, isReverted], { expect }) => {
+    ['spoils the revert while another run has an object in it', false],
+    ['stays without harm once the other run is reverted', true],
+  ])('%s, if the plan may not list', async ([_, isReverted], { expect }) => {
     const namespace = buildNamespace();
     const ran = await run([write('Apply', namespace)], await createAccount({ namespaces: WRITES }));
     const other = await run([write('Apply', build('v1', 'ConfigMap', {}, within(namespace)))]);
     if (isReverted) await revert(other);
-    expect(await foresee(ran, namespace)).toBe(isReverted ? 'Delete' : 'Leave');
-    const { steps } = await revert(ran);
+    expect(await foresee(ran, namespace)).toBe('Leave');
+    const { steps, full } = await revert(ran);
     expect(steps[0]?.message).toContain(
-      isReverted ? "only Drover's records were checked" : `written by execution "${other.metadata.name}"`,
+      isReverted ? 'the account cannot list' : `written by execution "${other.metadata.name}"`,
     );
-    expect(await isKept(namespace)).toBe(!isReverted);
+    expect([await isKept(namespace), full?.status]).toEqual([true, isReverted ? 'True' : 'False']);
   });
 
   it('is deleted with the pods and claims of its own workloads', async ({ expect }) => {

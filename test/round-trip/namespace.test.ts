@@ -326,34 +326,32 @@ describe.concurrent('generated plans', () => {
     expect(condition(reverted, 'FullyReverted').status).toBe('False');
   });
 
-  it('keep the claims of a StatefulSet in an Emergency run and in its revert [O12.15] [S8.16]', async ({
+  it('keep the claims of a StatefulSet in an Emergency run and in its revert [O12.15] [S16.2]', async ({
     expect,
   }) => {
-    const { stack, app, init, away, protect, run, readStates } = await deploy(listShop);
+    const { stack, app, away, protect, run, readStates } = await deploy(listShop);
     await protect();
     const db = { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace: app, name: 'db' };
     const spec = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
     await sites.a.patch(db, { spec }, { kind: 'merge' });
     const moved = await run(away, { runMode: 'Emergency' });
-    expect(await readStates()).toEqual([{ ...STOPPED, db: 1 }, RUNNING]);
-    expect(JSON.stringify(moved.status)).toContain('WouldDeleteClaims');
+    expect(await readStates()).toEqual([STOPPED, RUNNING]);
 
     await sites.b.patch(db, { spec }, { kind: 'merge' });
-    await sites.a.patch(
-      { ...db, kind: 'Deployment', name: 'web' },
-      { spec: { replicas: 3 } },
-      { kind: 'merge' },
-    );
-    expect((await stack.ended(await stack.revert(moved))).status.message).toContain(
-      'would delete its claims',
-    );
-    expect((await readStates())[1]).toMatchObject({ db: 1 });
+    expect((await stack.ended(await stack.revert(moved))).status.phase).toBe('Succeeded');
+    expect(await readStates()).toEqual([RUNNING, STOPPED]);
+    for (const kube of [sites.a, sites.b])
+      expect((await kube.get(db)).spec.persistentVolumeClaimRetentionPolicy.whenScaled).toBe('Retain');
+  });
 
-    for (const [kind, name] of [
-      ['StatefulSet', 'db'],
-      ['Deployment', 'web'],
-    ])
-      await sites.b.patch({ ...db, kind, name }, { spec: { replicas: 0 } }, { kind: 'merge' });
+  it('are not written again while a run has suspended a part of the site [O12.15]', async ({ expect }) => {
+    const { app, init, away, protect, run } = await deploy(listShop);
+    await protect();
+    await run(away);
+    const web = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'web' };
+    await sites.a.patch(web, { spec: { replicas: 3 } }, { kind: 'merge' });
+    for (const key of [web, { ...web, kind: 'StatefulSet', name: 'db' }])
+      await sites.b.patch(key, { spec: { replicas: 0 } }, { kind: 'merge' });
     expect((await sites.cli(...init)).err).toContain('a run has suspended CronJob/report');
   });
 
@@ -381,15 +379,9 @@ describe.concurrent('generated plans', () => {
   );
 
   it('notice what a release has changed since init [O5.11] [O12.15]', async ({ expect }) => {
-    const { stack, app, away, protect, readStates } = await deploy(listShop);
+    const { stack, app, away, protect } = await deploy(listShop);
     await protect();
     const key = { apiVersion: 'apps/v1', namespace: app };
-    const spec = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
-    await sites.a.patch({ ...key, kind: 'StatefulSet', name: 'db' }, { spec }, { kind: 'merge' });
-    expect((await stack.ended(await stack.execute(away))).status.message).toContain('stop-keeps-claims');
-    expect(await readStates()).toEqual([RUNNING, STOPPED]);
-    spec.persistentVolumeClaimRetentionPolicy.whenScaled = 'Retain';
-    await sites.a.patch({ ...key, kind: 'StatefulSet', name: 'db' }, { spec }, { kind: 'merge' });
     for (const kube of [sites.a, sites.b]) await kube.delete({ ...key, kind: 'Deployment', name: 'web' });
     expect((await checkNow(stack, away)).checks.EmergencyReady).toMatch(/^False: .*start-deployments.*\/web/);
     await sites.b.delete({ apiVersion: 'batch/v1', kind: 'CronJob', namespace: app, name: 'report' });

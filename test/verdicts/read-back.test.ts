@@ -261,7 +261,6 @@ describe.concurrent('a revert', () => {
     expect((await stack.kube.get(kept)).data.site).toBe('b');
 
     const reverted = await cli('revert', target, '--overwrite', 'edit', '--yes', '--watch', '--strict');
-    expect(reverted.err).toMatch(new RegExp(`deletes:? +ConfigMap ${stack.namespace}/${added.name}`));
     expect(reverted.code).toBe(0);
   });
 

@@ -15,6 +15,7 @@ import {
   listEntries,
 } from '../actions/objects/losses/check.js';
 import type { LossCheck } from '../actions/objects/losses/check.js';
+import { listDrillClaimRisks } from '../actions/objects/drill-set-claims.js';
 import { readReplicas } from '../actions/objects/losses/stateful-set.js';
 
 type Forecast = Comparison['undo'];
@@ -109,8 +110,12 @@ export async function forecastLosses(
   const { losses, note } = await (write.kind === 'Changed'
     ? checkScaleDown(object, predictScaleBack(write, object), check)
     : checkDeletion(object, check));
-  if (losses.length === 0)
-    return { ...forecast, detail: [forecast.detail, note].filter(Boolean).join('; ') || undefined };
+  if (losses.length === 0) {
+    const kept = write.kind === 'Changed' ? await listDrillClaimRisks(write.prior, check) : [];
+    const left = kept.length > 0 && "the drill's bound claims stay, because a real run may have used them";
+    const detail = [forecast.detail, note, left].filter(Boolean).join('; ') || undefined;
+    return { ...forecast, detail, ...(left && { unaccepted: kept.slice(0, MAX_ACCEPT_ENTRIES) }) };
+  }
   const [detail, unaccepted] = [describeCauses(losses), listEntries(losses).slice(0, MAX_ACCEPT_ENTRIES)];
   if (decideUndo(object, losses) !== 'conflict') return { forecast: 'Leave', detail, unaccepted };
   return { ...conflict(write, detail, losses.every(({ kind }) => kind === 'edit') || undefined), unaccepted };
@@ -122,5 +127,4 @@ const predictScaleBack = (
 ): Parameters<typeof checkScaleDown>[1] => ({
   next: { ...object, spec: { ...(object.spec as object), replicas: readReplicas(prior.object) } },
   setsPolicy: prior.part === undefined,
-  existing: prior.claims,
 });

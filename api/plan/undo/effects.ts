@@ -49,7 +49,7 @@ export const mayHaveUnobserved = (status: DRPlanExecutionStatus = {}): boolean =
     (action) => action.type === 'Plan' && action.phase !== 'Succeeded' && mayHaveEffect(action),
   ).length > 0;
 
-/** Whether a revert with this `accept` may delete what an earlier revert has kept (S3.81). */
+/** Whether a revert with this `accept` may delete what an earlier revert has kept (S16.5). */
 export const mayDeleteKept = (
   accept: readonly string[] = [],
   { conditions = [] }: DRPlanExecutionStatus = {},

@@ -230,7 +230,6 @@ function buildRevertSpec(nested: DRPlanExecution, { task }: NestedTask): DRPlanE
         ? nested.spec.runMode
         : (task.run.runMode as DRPlanExecutionSpec['runMode']),
     undoUnknown: task.run.target?.undoUnknown,
-    accept: task.run.accept,
     ...(skipsAll(task.run.target?.skip) && {
       skipActions: [SKIP_ALL],
       reason: `part of execution "${task.run.name}", which leaves all changes in place`,

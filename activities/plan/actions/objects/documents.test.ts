@@ -71,6 +71,7 @@ describe('planObjectRestore', () => {
     );
     expect(plan).toEqual({
       kind: 'patch',
+      desired: expect.anything(),
       type: 'merge',
       patch: {
         data: { a: '1' },

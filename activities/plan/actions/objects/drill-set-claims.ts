@@ -1,5 +1,5 @@
 /**
- * Deletes the claims that Kubernetes has created because a drill started a StatefulSet (O4.12). They have no marks and
+ * Deletes the claims that Kubernetes has created because a drill started a StatefulSet (S16.7). They have no marks and
  * outlive it, so a real run would start on the drill's data.
  */
 import { LABELS } from '../../../../api/core/group.js';
@@ -13,7 +13,7 @@ import { timeLeftToWait, waitUntilGone } from '../../objects/object-wait.js';
 import { getObjectIfServed, keyFromReference } from '../../objects/objects.js';
 import type { PriorDocument } from '../../objects/prior.js';
 import { deleteUnlessReplaced } from './drill-claim.js';
-import { formatClaimRisk } from './losses/check.js';
+import { formatClaimRisk, type LossCheck } from './losses/check.js';
 import { isBound, isCreatedAfter, listClaims, type Reader } from './losses/claims.js';
 import {
   findOrdinal,
@@ -69,13 +69,7 @@ export async function deleteCausedClaims(
   const claims = await listClaims(set.metadata.namespace, attempt);
   if (claims === 'forbidden' || (scaled !== undefined && scaled.existing === undefined))
     return { deleted: [], problem: `${left}, because ${attempt.identity} could not list claims` };
-  const caused = claims.filter((claim) => {
-    const { name, labels } = claim.metadata;
-    const ordinal = findOrdinal(set, claim);
-    if (ordinal === undefined || labels?.[LABELS.execution] !== undefined) return false;
-    if (live !== undefined && usesOrdinal(live, ordinal)) return false;
-    return scaled === undefined ? isCreatedAfter(claim, set) : scaled.existing?.includes(name) === false;
-  });
+  const caused = claims.filter((claim) => isCaused(claim, { set, scaled }, live));
   const kept = scaled === undefined ? [] : caused.filter((claim) => mayHaveRealData(claim, attempt));
   const deleted = caused.filter((claim) => !kept.includes(claim));
   try {
@@ -90,11 +84,38 @@ export async function deleteCausedClaims(
 }
 
 /** Before a user reverts a drill, a real run may have scaled up the same StatefulSet. */
+const isRevertByUser = ({ task: { run } }: Attempt): boolean =>
+  run.operation === 'Revert' && run.nesting === undefined;
+
+/** The claims that a drill did not cause, if all others are sure to have only its data. */
+export const listClaimsBeforeDrill = ({ claims }: PriorDocument, attempt: Attempt): string[] | undefined =>
+  claims === undefined || isRevertByUser(attempt) ? undefined : claims;
+
 function mayHaveRealData(claim: KubeObject, attempt: Attempt): boolean {
-  const { operation, nesting } = attempt.task.run;
-  if (operation !== 'Revert' || nesting !== undefined || !isBound(claim)) return false;
+  if (!isRevertByUser(attempt) || !isBound(claim)) return false;
   const { accepted, dropsClaims } = buildLossCheck(attempt);
   return !dropsClaims && !accepted.has(formatClaimRisk(claim.metadata));
+}
+
+/** The entries without which a user's revert of a drill keeps the claims of a StatefulSet that the drill scaled up. */
+export async function listDrillClaimRisks(
+  { object: set, claims: existing }: PriorDocument,
+  check: LossCheck,
+): Promise<string[]> {
+  if (set === null || existing === undefined || check.dropsClaims) return [];
+  const claims = await listClaims(set.metadata.namespace, check);
+  return (claims === 'forbidden' ? [] : claims)
+    .filter((claim) => isBound(claim) && isCaused(claim, { set, scaled: { existing } }, set))
+    .map(({ metadata }) => formatClaimRisk(metadata))
+    .filter((entry) => !check.accepted.has(entry));
+}
+
+function isCaused(claim: KubeObject, { set, scaled }: StartedSet, live: KubeObject | undefined): boolean {
+  const { name, labels } = claim.metadata;
+  const ordinal = findOrdinal(set, claim);
+  if (ordinal === undefined || labels?.[LABELS.execution] !== undefined) return false;
+  if (live !== undefined && usesOrdinal(live, ordinal)) return false;
+  return scaled === undefined ? isCreatedAfter(claim, set) : scaled.existing?.includes(name) === false;
 }
 
 /**

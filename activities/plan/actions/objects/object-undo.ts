@@ -11,6 +11,7 @@ import { isMarkedBy, isMarkedSince, withMarksOf, withoutMarks } from '../../obje
 import { timeLeftToWait, waitUntilGone } from '../../objects/object-wait.js';
 import { getObjectIfServed, toServedKey, withoutServerFields } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
+import { listClaimsBeforeDrill } from './drill-set-claims.js';
 import { checkScaleDown } from './losses/check.js';
 import { withRetainWhenScaled } from './losses/stateful-set.js';
 import { buildLossCheck } from './losses/tasks.js';
@@ -125,7 +126,7 @@ async function restoreValues(
       case 'patch':
         break;
     }
-    const change = { next: plan.desired, setsPolicy: true, existing: prior.claims };
+    const change = { next: plan.desired, setsPolicy: true, existing: listClaimsBeforeDrill(prior, attempt) };
     const { mustRetain, note } = await checkScaleDown(current, change, buildLossCheck(attempt));
     const write = mustRetain ? buildRestorePatch(current, withRetainWhenScaled(plan.desired)) : plan;
     attempt.beforeEffect();

@@ -8,6 +8,7 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { getObjectIfServed, toServedKey } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
 import { fieldMaskOf } from './field-mask.js';
+import { listClaimsBeforeDrill } from './drill-set-claims.js';
 import { checkScaleDown } from './losses/check.js';
 import { buildLossCheck } from './losses/tasks.js';
 import { createMergePatch, planRestore } from './restore.js';
@@ -71,7 +72,7 @@ export async function restoreSubresource(
       return { kind: 'already', message: `${describeKey(key)} already has its previous ${subresource}` };
     if (plan.kind === 'conflict') return changedSinceEffect(prior, object, plan.conflicts, context);
     const next = mergePatch(object, plan.desired) as KubeObject;
-    const change = { next, setsPolicy: false, existing: prior.claims };
+    const change = { next, setsPolicy: false, existing: listClaimsBeforeDrill(prior, attempt) };
     const { losses, note } = await checkScaleDown(object, change, buildLossCheck(attempt));
     if (losses.length > 0) return lossConflictEffect(key, losses, context);
     if (note !== undefined && tries < WRITE_TRIES) {

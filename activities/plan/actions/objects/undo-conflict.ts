@@ -138,7 +138,7 @@ export function deletedSinceEffect({ key, part }: RecordedObject, context: UndoC
   );
 }
 
-/** The result for an object that may run something, and that the undo cannot stop without a loss (S3.81). */
+/** The result for an object that may run something, and that the undo cannot stop without a loss (S16.5). */
 export function lossConflictEffect(
   key: ObjectKey,
   losses: readonly Loss[],

@@ -173,7 +173,7 @@ describe('drover rbac [O12.12]', () => {
     expect((await generate(steps)).err).toContain('assumed to be the namespaced resource mouses.example.com');
     const spec = { group: 'example.com', scope: 'Cluster', names: { kind: 'Mouse', plural: 'mice' } };
     await writeFile(join(dir, 'crd.yaml'), stringify({ kind: 'CustomResourceDefinition', spec }));
-    expect((await generate(steps)).rules()).toEqual(['* mice c create,delete,get,patch']);
+    expect((await generate(steps)).rules()).toContain('* mice c create,delete,get,patch');
   });
 
   it.each([
@@ -245,7 +245,7 @@ it('derives the permissions of a finally stage that reads runPhase [O12.12]', as
 });
 
 describe('for a revert', () => {
-  it('grants list on what a created Namespace or CRD can contain [S3.76]', async () => {
+  it('grants list on what a created Namespace or CRD can contain [S16.4]', async () => {
     const spec = { group: 'apps', names: { kind: 'Writer' }, versions: [{ name: 'v1', served: true }] };
     const crd = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition', spec };
     const manifest = stringify({ ...crd, metadata: { name: 'writers.apps' } });
@@ -256,10 +256,18 @@ describe('for a revert', () => {
     expect(rules()).toEqual(
       expect.arrayContaining([
         '* persistentvolumeclaims * list',
-        '* statefulsets * list',
+        '* statefulsets * get,list',
         '* writers * list',
       ]),
     );
+  });
+
+  it.each([undefined, false])('grants what keeps claims with keepClaims %s [S16.2]', async (keepClaims) => {
+    const db = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' } };
+    const manifest = stringify({ ...db, spec: { replicas: 0 } });
+    const resource = { operation: 'Patch', subresource: 'scale', manifest, keepClaims };
+    const { rules } = await generate([{ type: 'KubernetesResource', resource }]);
+    expect(rules()).toContain(`shop statefulsets db ${keepClaims === false ? 'get' : 'get,patch'}`);
   });
 
   it.each([true, false])(

@@ -1,5 +1,5 @@
 /**
- * The one check before an object is deleted or a StatefulSet is scaled down (S3.80 to S3.82). Actions, undos,
+ * The one check before an object is deleted or a StatefulSet is scaled down (S16.1 to S16.4). Actions, undos,
  * clean-ups and previews all call it, and decide only how to report its result.
  */
 import { formatTruncatedList } from '../../../../../api/core/text.js';

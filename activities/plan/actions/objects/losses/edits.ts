@@ -1,4 +1,4 @@
-/** Reads from managedFields what others have edited in an object that Drover created (S3.81). Pure. */
+/** Reads from managedFields what others have edited in an object that Drover created (S16.3). Pure. */
 import { FIELD_MANAGER } from '../../../../../api/core/group.js';
 import { isObject } from '../../../../../api/core/json.js';
 import { formatTruncatedList } from '../../../../../api/core/text.js';

@@ -1,0 +1,325 @@
+/** No action, undo or clean-up deletes a bound claim or the work of others without consent. */
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import { LABELS } from '../../api/core/group.js';
+import { buildContinuationSpec } from '../../api/plan/continuation.js';
+import { CHECK_REVERT_ANNOTATION } from '../../api/plan/read-back/names.js';
+import { listOwedSteps } from '../../api/plan/runs/owed-steps.js';
+import { listActionStatuses } from '../../api/plan/status-actions.js';
+import { keyOf } from '../../kube/client.js';
+import { resourceAction } from '../support/resource-actions.js';
+import { condition, openStack, poll, unique } from '../support/stack.js';
+
+let stack;
+beforeAll(async () => {
+  stack = await openStack('loss');
+});
+afterAll(() => stack.close());
+
+const CLAIM = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+const build = (kind, fields = {}, metadata = {}) => ({
+  apiVersion: ['StatefulSet', 'Deployment'].includes(kind) ? 'apps/v1' : 'v1',
+  kind,
+  metadata: { name: unique('o'), namespace: kind === 'Namespace' ? undefined : stack.namespace, ...metadata },
+  ...fields,
+});
+const buildClaim = (metadata) => build('PersistentVolumeClaim', { spec: CLAIM }, metadata);
+function buildWorkload(kind, spec, metadata) {
+  const labels = { app: unique('app') };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'app', image: 'shop:1' }] } };
+  return build(
+    kind,
+    { spec: { replicas: 2, selector: { matchLabels: labels }, template, ...spec } },
+    metadata,
+  );
+}
+const buildSet = (policy, spec, metadata) =>
+  buildWorkload(
+    'StatefulSet',
+    {
+      podManagementPolicy: 'Parallel',
+      volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: CLAIM }],
+      persistentVolumeClaimRetentionPolicy: policy,
+      ...spec,
+    },
+    metadata,
+  );
+const claimOf = ({ metadata: { name, namespace } }, ordinal) =>
+  buildClaim({ namespace, name: `data-${name}-${ordinal}` });
+const only = ({ apiVersion, kind, metadata: { name, namespace } }, fields) => ({
+  apiVersion,
+  kind,
+  metadata: { name, namespace },
+  ...fields,
+});
+const write = (operation, manifest, more) => ({
+  name: unique('a'),
+  ...resourceAction({ operation, manifest, ...more }),
+});
+const scale = (set, replicas, more) =>
+  write('Patch', only(set, { spec: { replicas } }), { subresource: 'scale', ...more });
+const dataOf = ({ metadata }) => `DeletesData:${metadata.namespace}/${metadata.name}`;
+const objectOf = ({ kind, metadata }) =>
+  `DeletesObject:${[kind, metadata.namespace, metadata.name].filter(Boolean).join('/')}`;
+
+const read = (object) => stack.kube.get(keyOf(object));
+const edit = (object, patch) =>
+  stack.kube.patch(keyOf(object), patch, { kind: 'merge', fieldManager: 'kubectl-edit' });
+const isKept = async (object) => {
+  const found = await read(object);
+  return found !== undefined && found.metadata.deletionTimestamp === undefined;
+};
+const areKept = (...objects) => Promise.all(objects.map(isKept));
+async function bind(claim) {
+  await poll(() => read(claim), Boolean);
+  const options = { kind: 'merge', subresource: 'status' };
+  return stack.kube.patch(keyOf(claim), { status: { phase: 'Bound' } }, options);
+}
+const createBound = async (metadata) => bind(await stack.kube.create(buildClaim(metadata)));
+const bindClaims = (set) => Promise.all([0, 1].map((ordinal) => bind(claimOf(set, ordinal))));
+/** The garbage collector has gone through everything that was deleted before. */
+async function collectGarbage() {
+  const owner = await stack.kube.create(build('ConfigMap'));
+  const dependent = await stack.kube.create(build('ConfigMap', {}, ownedBy(owner)));
+  await stack.kube.delete(keyOf(owner));
+  await poll(async () => (await read(dependent)) === undefined);
+}
+const ownedBy = ({ apiVersion, kind, metadata: { name, uid } }) => ({
+  ownerReferences: [{ apiVersion, kind, name, uid }],
+});
+async function waitForPods(set, count) {
+  await poll(async () => (await read(set)).status.replicas === count);
+  await collectGarbage();
+}
+
+async function finish(execution) {
+  const ended = await stack.ended(await execution, 90_000);
+  const steps = listActionStatuses(ended.status.stageStatuses);
+  return {
+    ended,
+    steps,
+    phase: ended.status.phase,
+    full: condition(ended, 'FullyReverted')?.status,
+    unaccepted: steps.flatMap(({ outputs }) => outputs?.unaccepted ?? []).sort(),
+  };
+}
+async function run(actions, { plan, ...spec } = {}) {
+  const name = unique('plan');
+  await stack.simplePlan(name, actions, { plan });
+  return finish(stack.execute(name, spec));
+}
+const revert = ({ ended }, spec) => finish(stack.revert(ended, spec));
+async function foresee({ ended }) {
+  await edit(ended, { metadata: { annotations: { [CHECK_REVERT_ANNOTATION]: 'now' } } });
+  return (await poll(async () => (await read(ended)).status.revertPreview)).steps;
+}
+
+async function createAccount(rules) {
+  const { name, namespace } = (await stack.create(build('ServiceAccount'))).metadata;
+  const rbac = (kind, fields) =>
+    stack.kube.create({ apiVersion: 'rbac.authorization.k8s.io/v1', kind, metadata: { name }, ...fields });
+  await rbac('ClusterRole', {
+    rules: Object.entries(rules).map(([one, verbs]) => ({ apiGroups: ['*'], resources: [one], verbs })),
+  });
+  await rbac('ClusterRoleBinding', {
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name },
+    subjects: [{ kind: 'ServiceAccount', name, namespace }],
+  });
+  return { serviceAccountName: name };
+}
+const SCALE_ONLY = { statefulsets: ['get'], 'statefulsets/scale': ['get', 'patch'] };
+
+describe.concurrent('an undo [S16.1] [S16.3] [S16.5]', { timeout: 120_000 }, () => {
+  it('keeps a bound claim and an edited Secret until a later revert accepts each', async ({ expect }) => {
+    const [claim, pending, secret] = [
+      buildClaim(),
+      buildClaim(),
+      build('Secret', { stringData: { a: '1' } }),
+    ];
+    const ran = await run([write('Apply', [claim, pending]), write('Create', secret)]);
+    await Promise.all([bind(claim), edit(secret, { stringData: { b: '2' } })]);
+    const unaccepted = [dataOf(claim), objectOf(secret)];
+    const left = (await foresee(ran)).filter(({ undo }) => undo === 'Leave');
+    expect(left.flatMap((step) => step.unaccepted).sort()).toEqual(unaccepted);
+    expect(await revert(ran)).toMatchObject({ phase: 'Succeeded', full: 'False', unaccepted });
+    expect(await areKept(claim, pending, secret)).toEqual([true, false, true]);
+    expect(await revert(ran, { accept: [objectOf(secret)] })).toMatchObject({ full: 'False' });
+    expect(await areKept(claim, secret)).toEqual([true, false]);
+    expect(await revert(ran, { accept: [dataOf(claim)] })).toMatchObject({ full: 'True' });
+    expect(await read(claim)).toBeUndefined();
+  });
+
+  it('deletes a workload that was scaled, labelled and restarted', async ({ expect }) => {
+    const web = buildWorkload('Deployment');
+    const ran = await run([write('Apply', web)]);
+    const template = { metadata: { annotations: { restartedAt: 'now' } } };
+    await edit(web, { metadata: { labels: { team: 'a' } }, spec: { replicas: 1, template } });
+    expect([(await revert(ran)).full, await read(web)]).toEqual(['True', undefined]);
+  });
+
+  it.for(['overwriteActions', 'accept'])(
+    'stops at an edited workload without %s',
+    async (way, { expect }) => {
+      const [fence, web] = [build('ConfigMap'), buildWorkload('Deployment')];
+      const actions = [write('Create', fence), write('Create', web)];
+      const ran = await run(actions);
+      await edit(web, { spec: { minReadySeconds: 3 } });
+      expect((await foresee(ran))[0]).toMatchObject({ undo: 'Conflict', canOverwrite: true });
+      const { phase, steps, unaccepted } = await revert(ran);
+      expect([phase, steps[1].reason, unaccepted]).toEqual(['Failed', 'Conflict', [objectOf(web)]]);
+      expect(await areKept(fence, web)).toEqual([true, true]);
+      const { full } = await revert(ran, { [way]: way === 'accept' ? unaccepted : [actions[1].name] });
+      expect([full, ...(await areKept(fence, web))]).toEqual(['True', false, false]);
+    },
+  );
+
+  it("keeps a Namespace with another team's Secret [S16.4]", async ({ expect }) => {
+    const namespace = build('Namespace');
+    const ran = await run([write('Apply', namespace)]);
+    const secret = await stack.kube.create(build('Secret', {}, { namespace: namespace.metadata.name }));
+    const { full, unaccepted } = await revert(ran);
+    expect([full, unaccepted, await isKept(secret)]).toEqual(['False', [objectOf(namespace)], true]);
+    const claim = await createBound({ namespace: namespace.metadata.name });
+    expect((await revert(ran, { accept: unaccepted })).unaccepted).toEqual([dataOf(claim)]);
+    expect(await isKept(namespace)).toBe(true);
+  });
+
+  it('lets a custom rollback delete only the claims that it names', async ({ expect }) => {
+    const labels = { tier: unique('t') };
+    const [named, matched] = await Promise.all([createBound(), createBound({ labels })]);
+    const withRollback = ({ type, resource }) => ({
+      ...write('Create', build('ConfigMap')),
+      rollback: { type, resource },
+    });
+    const any = { apiVersion: 'v1', kind: 'PersistentVolumeClaim' };
+    const ran = await run([
+      withRollback(write('Delete', only(named))),
+      withRollback(write('Delete', any, { selector: { matchLabels: labels } })),
+    ]);
+    expect(await revert(ran)).toMatchObject({ full: 'False', unaccepted: [dataOf(matched)] });
+    expect(await areKept(named, matched)).toEqual([false, true]);
+  });
+});
+
+describe.concurrent('a StatefulSet whose policy deletes claims [S16.2]', { timeout: 120_000 }, () => {
+  const stopped = (set) => ({ ...set, spec: { ...set.spec, replicas: 0 } });
+  it.for([
+    ['its scale', (set) => scale(set, 0)],
+    ['a Patch', (set) => write('Patch', only(set, { spec: { replicas: 0 } }), { onConflict: 'Fail' })],
+    ['an Apply that has the policy', (set) => write('Apply', stopped(set))],
+    ['a Replace', (set) => write('Replace', stopped(set))],
+  ])('is stopped through %s, and keeps them', async ([, stop], { expect }) => {
+    const set = buildSet({ whenScaled: 'Delete' });
+    await stack.kube.create(set);
+    const claims = await bindClaims(set);
+    const ran = await run([stop(set)]);
+    expect(ran.steps[0].message).toContain('was set to Retain');
+    await waitForPods(set, 0);
+    expect((await revert(ran)).full).toBe('True');
+    await waitForPods(set, 2);
+    expect(await Promise.all(claims.map(read))).toMatchObject(
+      claims.map(({ metadata: { uid } }) => ({ metadata: { uid } })),
+    );
+    expect(await areKept(...claims)).toEqual([true, true]);
+  });
+
+  it.for([
+    ['scale', (set) => scale(set, 2)],
+    ['Apply', (set) => write('Apply', only(set, { spec: { replicas: 2 } }))],
+    ['creation', (set) => write('Apply', set), true],
+  ])('keeps them in the undo of its %s', async ([, start, isNew], { expect }) => {
+    const set = buildSet({ whenScaled: 'Delete', whenDeleted: 'Delete' });
+    if (!isNew) await stack.kube.create(stopped(set));
+    const ran = await run([start(set)]);
+    const claims = await bindClaims(set);
+    expect((await foresee(ran))[0].message).toContain('would be set to Retain');
+    const { full, steps } = await revert(ran);
+    expect([full, steps[0].message]).toEqual(['True', expect.stringContaining('was set to Retain')]);
+    await poll(async () => !(await read(set))?.status.replicas);
+    await collectGarbage();
+    expect(await areKept(...claims)).toEqual([true, true]);
+  });
+
+  it('loses them with keepClaims: false', async ({ expect }) => {
+    const set = await stack.kube.create(buildSet({ whenScaled: 'Delete' }));
+    const claims = await bindClaims(set);
+    await poll(async () => (await read(set)).status.replicas === 2);
+    expect((await run([scale(set, 0, { keepClaims: false })])).phase).toBe('Succeeded');
+    expect((await read(set)).spec.persistentVolumeClaimRetentionPolicy.whenScaled).toBe('Delete');
+    await poll(async () => !(await areKept(...claims)).includes(true));
+  });
+
+  it.for([
+    ['Retain', 'Succeeded', 0],
+    ['Delete', 'Failed', 2],
+  ])('with %s and a role that may only scale: %s', async ([whenScaled, phase, replicas], { expect }) => {
+    const set = await stack.kube.create(buildSet({ whenScaled }));
+    const ran = await run([scale(set, 0)], { plan: await createAccount(SCALE_ONLY) });
+    expect([ran.phase, (await read(set)).spec.replicas]).toEqual([phase, replicas]);
+  });
+});
+
+describe.concurrent('a forward Delete [S16.1] [S16.6]', { timeout: 120_000 }, () => {
+  it('is left out of an Emergency run, which owes it', async ({ expect }) => {
+    const owner = await stack.kube.create(build('ConfigMap'));
+    const middle = await stack.kube.create(build('Secret', {}, ownedBy(owner)));
+    const [claim, later] = [await createBound(ownedBy(middle)), build('ConfigMap')];
+    const actions = [write('Delete', only(owner)), write('Create', later)];
+    expect((await run(actions)).phase).toBe('Failed');
+    expect(await areKept(owner, later)).toEqual([true, false]);
+
+    const { ended, phase, unaccepted } = await run(actions, { runMode: 'Emergency' });
+    expect([phase, unaccepted]).toEqual(['Succeeded', [dataOf(claim)]]);
+    expect(await areKept(owner, later)).toEqual([true, true]);
+    const repeatActions = listOwedSteps(ended).map(({ position }) => position);
+    const spec = { ...buildContinuationSpec(ended), repeatActions, accept: unaccepted, reason: 'copied' };
+    expect((await finish(stack.execute(ended.spec.planRef, spec))).phase).toBe('Succeeded');
+    await poll(async () => !(await isKept(claim)));
+  });
+
+  it('of a Namespace needs consent for the claims that the plan does not name', async ({ expect }) => {
+    const namespace = await stack.kube.create(build('Namespace'));
+    const within = { namespace: namespace.metadata.name };
+    const [named, other] = await Promise.all([createBound(within), createBound(within)]);
+    const actions = [write('Delete', only(named)), write('Delete', only(namespace))];
+    const preview = JSON.stringify((await run(actions, { runMode: 'Preview' })).ended.status.preflight);
+    expect(preview).toContain(`claim ${within.namespace}/${other.metadata.name} would be lost`);
+    expect(preview).not.toContain(`${named.metadata.name} would be lost`);
+    const plan = await createAccount({ namespaces: ['get', 'delete'] });
+    expect((await run([actions[1]], { plan })).phase).toBe('Failed');
+    expect(await areKept(namespace, named, other)).toEqual([true, true, true]);
+    expect((await run([actions[0], { ...actions[1], accept: [dataOf(other)] }])).phase).toBe('Succeeded');
+    expect(await read(namespace)).toBeUndefined();
+  });
+
+  it("is not part of a hook's clean-up", async ({ expect }) => {
+    const claim = await createBound();
+    const hook = { ...write('Create', only(claim, { spec: CLAIM })), hookCleanup: { beforeCreate: true } };
+    const { phase, unaccepted } = await run([hook], { runMode: 'Emergency' });
+    expect([phase, unaccepted]).toEqual(['Succeeded', [dataOf(claim)]]);
+    expect((await read(claim)).metadata).toEqual(claim.metadata);
+  });
+});
+
+describe.concurrent('a drill [S16.7]', { timeout: 120_000 }, () => {
+  it.for(['creates', 'scales up'])(
+    'deletes only the claims that it has caused if it %s a StatefulSet',
+    async (how, { expect }) => {
+      const labels = { [LABELS.drillTarget]: 'allowed' };
+      const { name: namespace } = (await stack.kube.create(build('Namespace', {}, { labels }))).metadata;
+      const set = buildSet(undefined, {}, { namespace });
+      const [older, caused] = [await createBound(claimOf(set, 0).metadata), claimOf(set, 1)];
+      if (how !== 'creates') await stack.kube.create({ ...set, spec: { ...set.spec, replicas: 0 } });
+      const until = { for: keyOf(caused), condition: 'object != null && object.status.phase == "Bound"' };
+      const drill = run(
+        [
+          how === 'creates' ? write('Apply', set) : scale(set, 2),
+          { name: 'test', type: 'Wait', wait: until },
+        ],
+        { runMode: 'Drill', plan: { drill: { fence: { namespaces: [namespace] }, default: 'Run' } } },
+      );
+      await bind(caused);
+      expect((await drill).phase).toBe('Succeeded');
+      expect([await isKept(older), await read(caused)]).toEqual([true, undefined]);
+    },
+  );
+});
