@@ -5,6 +5,7 @@ import {
   hasEffects,
   listUnobservedPositions,
   mayHaveLeftCommand,
+  mayDeleteKept,
   mayHaveUnobserved,
   mayUndoStepRun,
 } from '../../../api/plan/undo/effects.js';
@@ -143,6 +144,7 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
 function findEarlierUndo(nested: DRPlanExecution, { task }: NestedTask): UndoResult | undefined {
   const { status } = nested;
   if (task.run.target?.undoUnknown === true && mayHaveUnobserved(status)) return undefined;
+  if (mayDeleteKept(task.run.accept, status)) return undefined;
   const subject = formatNestedExecution(nested);
   if (cleanUpReasonOf(status) === 'RequestsNotUndone')
     return { kind: 'irreversible', message: `${subject} sent requests without a rollback` };
