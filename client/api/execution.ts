@@ -2,9 +2,11 @@
 import { isTerminalExecution } from '../../api/core/phase.js';
 import { pendingApprovals, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
 import type { DRPlanExecution, StageStatus } from '../../api/plan/types.js';
+import { describeUnskippedRemains } from '../../api/plan/undo/report.js';
 import type { Approval, Execution, ExecutionPhase, Progress, Stage, StepPhase } from './types.js';
 
-export function toExecution({ metadata, spec, status = {} }: DRPlanExecution): Execution {
+export function toExecution(execution: DRPlanExecution): Execution {
+  const { metadata, spec, status = {} } = execution;
   const stages = status.stageStatuses ?? [];
   const finished = isTerminalExecution(status.phase);
   return {
@@ -19,6 +21,7 @@ export function toExecution({ metadata, spec, status = {} }: DRPlanExecution): E
     pendingApprovals: finished ? [] : pendingApprovals(stages).map(toApproval),
     continuedBy: status?.continuedBy?.name,
     revertedBy: status.revertedBy?.name,
+    notReverted: describeUnskippedRemains(execution),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Client methods that return after one or two requests. */
+import { listAttemptsBefore } from '../../api/plan/effects/attempts.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
 import {
   describeOtherRound,
@@ -12,6 +13,7 @@ import { generateExecutionName } from '../shared/execution-name.js';
 import {
   buildRevertSpec,
   findRevertObstacle,
+  readPlanStatus,
   requestCancel,
   selectApprovals,
   sendApprovalAnswer,
@@ -130,7 +132,9 @@ export async function revertExecution(
   const target = resolveRef(connection, ref);
   return runCall(`the revert request for ${describeTarget(target)}`, options, async (call) => {
     const execution = await readExecution(connection, target, call);
-    const obstacle = findRevertObstacle(execution, options);
+    const mayResume = execution.status?.revertedBy !== undefined && options.allAttempts !== false;
+    const plan = mayResume ? await readPlanStatus(connection.kube, execution, call) : undefined;
+    const obstacle = findRevertObstacle(execution, options, listAttemptsBefore(plan, execution));
     if (obstacle !== undefined) throw new DroverError('InvalidState', obstacle.message);
     const spec = buildRevertSpec(execution, options);
     const name = options.name ?? generateExecutionName(spec.planRef, 'Revert');

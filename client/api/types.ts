@@ -98,6 +98,8 @@ export interface ContinueOptions extends CallOptions {
 export interface RevertOptions extends CallOptions {
   /** Name of the new execution. */
   name?: string | undefined;
+  /** With `false`, the earlier attempts that the run has repeated stay in effect. */
+  allAttempts?: boolean | undefined;
   /** Reverts the execution although a newer one has not been reverted. */
   force?: boolean | undefined;
   /** Actions that are not undone, by name or by position such as `0/1/2`. */
@@ -146,6 +148,11 @@ export interface Execution extends Progress<ExecutionPhase> {
   readonly pendingApprovals: readonly Approval[];
   /** Name of the execution that has reverted this one. */
   readonly revertedBy: string | undefined;
+  /**
+   * Set if a revert has Succeeded but has left something in effect that the user did not skip. It describes what remains.
+   * `drover revert --watch` exits with 1 in that case.
+   */
+  readonly notReverted?: string | undefined;
   /** Name of the execution that has continued this one. */
   readonly continuedBy?: string | undefined;
 }
@@ -210,7 +217,7 @@ export interface DroverClient {
   get(execution: ExecutionRef, options?: CallOptions): Promise<Execution>;
   /** Yields the current state and each change, and ends after the finished state. It reconnects by itself. */
   watch(execution: ExecutionRef, options?: WatchOptions): AsyncIterable<Execution>;
-  /** Waits until the run has finished. A failed or cancelled run is a result, not an error: check `phase`. */
+  /** Waits until the run has finished. A failed or cancelled run is a result, not an error: check `phase`, and `notReverted` of a revert. */
   wait(execution: ExecutionRef, options?: WaitOptions): Promise<Execution>;
   /** Requests a cancel, and returns without waiting for the run to stop. */
   cancel(execution: ExecutionRef, options?: CancelOptions): Promise<Execution>;
@@ -220,6 +227,6 @@ export interface DroverClient {
   reject(execution: ExecutionRef, options?: AnswerOptions): Promise<Answer>;
   /** Starts an execution that keeps the finished actions of a failed or cancelled run, and returns it. */
   continue(execution: ExecutionRef, options?: ContinueOptions): Promise<Execution>;
-  /** Starts the revert of a finished run, and returns that new execution. */
+  /** Starts the revert of a finished run and its earlier attempts, and returns that new execution. */
   revert(execution: ExecutionRef, options?: RevertOptions): Promise<Execution>;
 }

@@ -6,7 +6,7 @@ import { isTerminalExecution } from '../../api/core/phase.js';
 import { pendingApprovals, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
 import { buildContinuationSpec } from '../../api/plan/continuation.js';
 import { SKIP_ALL } from '../../api/plan/effects/skip-all.js';
-import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
+import type { DRPlan, DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import type { CallOptions, KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
 import { mayHaveUnobserved } from '../../api/plan/undo/effects.js';
@@ -109,10 +109,26 @@ export type RevertObstacle = { message: string } & (
   | { kind: 'reverted'; by: string }
 );
 
-/** Returns the reason why an execution cannot be reverted, based only on the execution itself. */
+/** The bridge decides for itself, so a plan that cannot be read does not stop the revert. */
+export const readPlanStatus = (
+  kube: KubeClient,
+  { metadata: { namespace }, spec }: DRPlanExecution,
+  call: CallOptions = {},
+): Promise<DRPlan['status']> =>
+  kube.get<DRPlan>({ apiVersion: API_VERSION, kind: 'DRPlan', namespace, name: spec.planRef }, call).then(
+    (plan) => plan?.status,
+    () => undefined,
+  );
+
+/**
+ * Returns the reason why an execution cannot be reverted.
+ *
+ * @param attempts the earlier attempts that the revert would take
+ */
 export function findRevertObstacle(
   { metadata, spec, status }: DRPlanExecution,
   { undoUnknown = false }: RevertRequest = {},
+  attempts: readonly string[] = [],
 ): RevertObstacle | undefined {
   const subject = `execution "${metadata.name}"`;
   if (spec.operationType === 'Revert')
@@ -120,14 +136,13 @@ export function findRevertObstacle(
   if (!isTerminalExecution(status?.phase))
     return { kind: 'notEnded', message: `${subject} has not finished (${status?.phase ?? 'Pending'})` };
   const by = status?.revertedBy?.name;
-  if (by === undefined || (undoUnknown && mayHaveUnobserved(status))) return undefined;
+  if (by === undefined || attempts.length > 0 || (undoUnknown && mayHaveUnobserved(status))) return undefined;
   return { kind: 'reverted', by, message: `${subject} was already reverted by "${by}"` };
 }
 
 /** How a revert differs from the default. */
 export interface RevertRequest {
   force?: boolean | undefined;
-  /** The caller reverts the earlier attempts next. */
   allAttempts?: boolean | undefined;
   undoUnknown?: boolean | undefined;
   skip?: readonly string[] | undefined;
@@ -141,7 +156,7 @@ export const buildRevertSpec = (
   target: DRPlanExecution,
   {
     force = false,
-    allAttempts = false,
+    allAttempts,
     undoUnknown = false,
     skip = [],
     skipAll = false,
@@ -153,7 +168,7 @@ export const buildRevertSpec = (
   operationType: 'Revert',
   revertExecutionRef: target.metadata.name,
   ...(force && { force }),
-  ...(allAttempts && { allAttempts }),
+  ...(allAttempts === false && { allAttempts }),
   ...(undoUnknown && { undoUnknown }),
   ...((skipAll || skip.length > 0) && { skipActions: skipAll ? [SKIP_ALL, ...skip] : [...skip] }),
   ...(overwrite.length > 0 && { overwriteActions: [...overwrite] }),

@@ -30,6 +30,7 @@ import { withCompletionMetrics } from './metrics/counting-writer.js';
 import { createPlanMetrics } from './metrics/plan-metrics.js';
 import type { PlanMetrics } from './metrics/plan-metrics.js';
 import { createContentsActivity } from './effects/contents.js';
+import { createAttemptActivity } from './nested/earlier-attempt.js';
 import { createNestedPlans } from './nested/nested-plans.js';
 import { createParentRefreshHandler } from './nested/refresh-parent.js';
 import { withNotifications } from './notifications/notifying-writer.js';
@@ -88,7 +89,7 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
   const readDeps = { ...deps, workflows: services.workflows };
   const workflows = createWorkflowKind(deps);
   const plans = createPlanKind(deps, workflows);
-  const executions = createExecutionKind(deps, createExecutionStarts(deps));
+  const executions = createExecutionKind(deps, createExecutionStarts(readDeps));
   const verifier = createCallerVerifier({
     ...deps,
     caller: () => activityInfo().workflowExecution,
@@ -235,6 +236,7 @@ function createActivities(deps: DrDeps, verifier: CallerVerifier, actionRuns: Ac
     ...createUndeliveredActivity(deps),
     ...createContentsActivity({ ...deps, verifier }),
     ...createNestedPlans({ ...deps, verifier, authority, actionRuns }),
+    ...createAttemptActivity({ ...deps, verifier, authority, actionRuns }),
   };
 }
 

@@ -93,7 +93,7 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
   }) => {
     const { plan, first, second, sites } = await failThenSucceed();
     const revert = unique('revert');
-    expect((await cli('revert', second, '--name', revert)).text).toContain(
+    expect((await cli('revert', second, '--no-all-attempts', '--name', revert)).text).toContain(
       `attempt "${first}" is not reverted`,
     );
     const hidden = { status: 'False', message: expect.stringContaining(`drover revert ${first}`) };
@@ -108,13 +108,14 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     await untilPlan(plan, (now) => condition(now, 'UnrevertedAttempts') === undefined);
   });
 
-  it('is reverted together with it by --all-attempts, newest first', async ({ expect }) => {
+  it('is reverted together with it, newest first', async ({ expect }) => {
     const { plan, first, second, sites } = await failThenSucceed();
     const revert = unique('revert');
-    const result = await cli('revert', second, '--all-attempts', '--watch', '--name', revert);
+    const result = await cli('revert', second, '--watch', '--name', revert);
     expect(result).toMatchObject({ code: 0, text: expect.stringMatching(`and then +${first}`) });
     expect(await sites()).toEqual([1, 0]);
-    const last = await stack.get(named(`${revert}-2`));
+    expect(condition(await stack.get(named(revert)), 'FullyReverted').status).toBe('True');
+    const last = await stack.get(named((await stack.get(named(first))).status.revertedBy.name));
     expect([last.spec.revertExecutionRef, condition(last, 'FullyReverted').status]).toEqual([first, 'True']);
     expect((await stack.getPlan(plan)).status.phase).toBe('Ready');
   });
@@ -136,14 +137,82 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     const [old, standby] = [await createDeployment(1), await createDeployment(0)];
     const fence = { name: 'fence', ...patch(old, 0), rollback: patch(old, 1) };
     const plan = await createPlan([fence, scale(standby, 1), awaitConfigMap(unique('missing'))]);
-    const [first, second] = [await run(plan), await run(plan)];
-    const undone = await stack.ended(await stack.revert(second, { allAttempts: true }));
-    expect([actionAt(undone, 0, 0, 0).reason, await replicasOf(old, standby)]).toEqual([
+    await run(plan);
+    const undone = await stack.ended(await stack.revert(await run(plan)));
+    expect([actionAt(undone, 0, 0, 0).reason, condition(undone, 'FullyReverted').status]).toEqual([
       'LeftToAttempt',
-      [0, 1],
+      'True',
     ]);
-    expect(condition(await stack.ended(await stack.revert(first)), 'FullyReverted').status).toBe('True');
     expect(await replicasOf(old, standby)).toEqual([1, 0]);
+  });
+
+  it('stops as a whole when it is cancelled, and a second revert goes on', async ({ expect }) => {
+    const [web, other, open] = [await createDeployment(0), await createDeployment(0), unique('open')];
+    const gate = { type: 'Wait', timeout: '2m', wait: awaitConfigMap(open).wait };
+    const held = { ...scale(other, 1), rollback: gate };
+    const plan = await createPlan([scale(web, 1), held, awaitConfigMap(unique('missing'))]);
+    const [first, second] = [await run(plan), await run(plan)];
+    const revert = await stack.revert(second);
+    const holder = ({ status }: DRPlan) => status.currentExecution?.name ?? '';
+    const next = holder(await untilPlan(plan, (now) => holder(now).startsWith(first.metadata.name)));
+    expect((await stack.get(revert)).status.phase).toBe('Running');
+    await expect(stack.execute(plan)).rejects.toThrow('is in use');
+    await cli('cancel', revert.metadata.name);
+    expect((await stack.ended(revert)).status.phase).toBe('Cancelled');
+    expect([(await stack.get(named(next))).status.phase, await replicasOf(web)]).toEqual(['Cancelled', [1]]);
+    await stack.create({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: open, namespace: stack.namespace },
+    });
+    const again = await stack.ended(await stack.revert(second));
+    expect([condition(again, 'FullyReverted').status, await replicasOf(web)]).toEqual(['True', [0]]);
+  });
+
+  it('is checked together with it by --dry-run, and ended together with it by --skip-all', async ({
+    expect,
+  }) => {
+    const { first, second, sites } = await failThenSucceed();
+    const check = await cli('revert', second, '--dry-run');
+    expect(check).toMatchObject({ code: 0, text: expect.stringMatching(`Restore .*of ${first}`) });
+    const ended = await cli('revert', second, '--skip-all', '--reason', 'west is home', '--watch');
+    expect([ended.code, await sites()], ended.text).toEqual([0, [0, 1]]);
+    expect((await stack.get(named(first))).status.revertedBy).toBeDefined();
+  });
+
+  it('takes the attempts of a nested plan, both its own and those of the outer run', async ({ expect }) => {
+    const [web, fix] = [await createDeployment(0), unique('fix')];
+    const inner = await createPlan([scale(web, 1), awaitConfigMap(fix)]);
+    const outer = await createPlan([
+      { name: 'inner', type: 'Plan', plan: { name: inner }, retryPolicy: { limit: 0 } },
+    ]);
+    await run(inner);
+    await run(outer);
+    await stack.create({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: fix, namespace: stack.namespace },
+    });
+    const result = await cli('revert', (await run(outer)).metadata.name, '--watch');
+    expect([result.code, await replicasOf(web)], result.text).toEqual([0, [0]]);
+  });
+
+  it('exits with 1 only for what remains without having been skipped [S5.49]', async ({ expect }) => {
+    const { second } = await failThenSucceed();
+    const revert = unique('revert');
+    const alone = await cli('revert', second, '--no-all-attempts', '--watch', '--name', revert);
+    expect(alone).toMatchObject({ code: 1, text: expect.stringContaining('is not fully reverted') });
+    expect((await drover('watch', revert, '-n', stack.namespace)).code).toBe(1);
+    const other = (await failThenSucceed()).second;
+    expect((await cli('revert', other, '--no-all-attempts', '--no-strict', '--watch')).code).toBe(0);
+
+    const web = await createDeployment(0);
+    const { resource } = patch(web, 1);
+    const inner = await createPlan([{ ...scale(web, 1), resource: { ...resource, onConflict: 'Skip' } }]);
+    const outer = await run(await createPlan([{ name: 'inner', type: 'Plan', plan: { name: inner } }]));
+    await setReplicas(web, 4);
+    const skipped = await cli('revert', outer.metadata.name, '--watch');
+    expect([skipped.code, await replicasOf(web)], skipped.text).toEqual([0, [4]]);
   });
 
   it('sends the rollback of each attempt if they differ, if only in a header [S5.65]', async ({
@@ -169,21 +238,15 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     expect(recorder.of('/unlock').map(({ headers }) => headers['x-owner'])).toEqual(attempts.toReversed());
   });
 
-  it('does not restore the values from before an attempt that was repaired by hand months ago [S5.65]', async ({
+  it('does not restore the values from before an attempt that was repaired by hand [S5.65]', async ({
     expect,
   }) => {
     const old = await createDeployment(2);
     const plan = await createPlan([scale(old, 0), awaitConfigMap(unique('missing'))]);
-    const { apiVersion, kind, metadata } = await run(plan);
-    const startTime = new Date(Date.now() - 150 * 24 * 3_600_000).toISOString();
-    await stack.kube.patch(
-      { apiVersion, kind, ...metadata },
-      { status: { startTime } },
-      { kind: 'merge', subresource: 'status' },
-    );
+    await run(plan);
     await setReplicas(old, 6);
     const { code } = await cli('revert', (await run(plan)).metadata.name, '--all-attempts', '--watch');
-    expect([code, await replicasOf(old)]).toEqual([1, [6]]);
+    expect([code, await replicasOf(old)]).toEqual([0, [6]]);
   });
 
   it.for([
@@ -199,16 +262,12 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
       const first = (await run(plan)).metadata.name;
       await setReplicas(old, 6);
       await run(plan);
-      const { code, text } = await cli(
-        'revert',
-        (await run(plan)).metadata.name,
-        '--all-attempts',
-        '--watch',
-      );
+      const last = (await run(plan)).metadata.name;
+      const { code, text } = await cli('revert', last, '--watch');
       expect([code, await replicasOf(old, standby)], text).toEqual([1, [6, 0]]);
-      expect(text).toContain(`drover revert ${first}`);
-      await cli('revert', first, flag, 'stop', '--reason', 'checked', '--watch');
-      expect(await replicasOf(old, standby)).toEqual([replicas, 0]);
+      expect(text).toContain(`drover revert ${last}`);
+      const again = await cli('revert', last, flag, 'stop', '--reason', 'checked', '--watch');
+      expect([again.code, await replicasOf(old, standby)], again.text).toEqual([0, [replicas, 0]]);
       expect((await stack.get(named(first))).status.revertedBy).toBeDefined();
     },
   );

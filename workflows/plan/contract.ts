@@ -117,6 +117,8 @@ export interface RunIdentity {
     /** It was restored from a journal without gaps. */
     hasAllRecords?: true;
     chain?: RunChain;
+    /** The earlier attempts that are reverted next, newest first. Absent unless the revert takes all attempts. */
+    attempts?: string[];
   } & RevertChoices;
   /** Set if the run uses fields that older workers would ignore. It selects the purpose of the run's seal (S8.21). */
   revision?: 2 | 3 | 4;

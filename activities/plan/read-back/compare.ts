@@ -39,6 +39,35 @@ export function compareWithWritten(
   });
 }
 
+/**
+ * Shows whether each run's writes still held when a newer run changed the object, or else whether they hold now. A write
+ * that may not have happened is no evidence of a repair.
+ */
+export function compareWithFound(
+  writes: readonly RecordedWrite[],
+  live: LiveObject | undefined,
+): Comparison[] {
+  const hasChanged = (write: RecordedWrite): boolean =>
+    write.source.isUndone !== true &&
+    (write.kind !== 'Changed' || listChanges(write, { object: write.prior.object }).length > 0);
+  return writes.map((write) => {
+    const own = writes.filter(({ source }) => source.execution === write.source.execution);
+    const next = writes.slice(writes.findLastIndex((one) => own.includes(one)) + 1).find(hasChanged);
+    const finished = own.map((one) => ({ ...one, source: { ...one.source, isUnfinished: undefined } }));
+    const comparison = compareWithWritten(finished, next === undefined ? live : foundBy(next))[
+      own.indexOf(write)
+    ];
+    const isInDoubt = comparison?.result === 'Undone' && write.source.isUnfinished === true;
+    return comparison === undefined || isInDoubt ? IGNORED : comparison;
+  });
+}
+
+function foundBy(write: RecordedWrite): LiveObject | undefined {
+  if (write.kind === 'Created') return undefined;
+  const { object, part } = write.prior;
+  return { object, scale: part?.subresource === 'scale' ? { ...object, ...part.value } : undefined };
+}
+
 /** Without a field, it answers for the object's existence. Any later write ends a deletion. */
 function hasEnded({ kind, key, source: { ends = [], at } }: RecordedWrite, field?: string): boolean {
   const all = kind === 'Deleted' ? ends.map((end) => ({ ...end, fields: [[]] })) : ends;

@@ -14,7 +14,7 @@ import type { ReadBackInput, SiteReadings } from '../../../workflows/plan/contra
 import type { SnapshotStore } from '../attempt/snapshots.js';
 import { getObjectIfServed } from '../objects/objects.js';
 import type { PriorStore } from '../objects/prior.js';
-import { compareWithPrior, compareWithWritten } from './compare.js';
+import { compareWithFound, compareWithPrior, compareWithWritten } from './compare.js';
 import { listRecordedWrites } from './recorded-write.js';
 import type { LiveObject, RecordedWrite } from './recorded-write.js';
 import { createClusterOpener, NotReadable } from './targets.js';
@@ -33,6 +33,7 @@ type LoadedAction = { source: WritingAction; site: string | undefined } & (
   | { cause: string }
 );
 
+const COMPARE = { written: compareWithWritten, prior: compareWithPrior, found: compareWithFound };
 const CONCURRENCY = 8;
 const MAX_CAUSE_CHARACTERS = 300;
 
@@ -154,9 +155,9 @@ async function readObject({ cluster, writes }: ObjectWrites, context: Context): 
       const served = { ...key, apiVersion: found.apiVersion ?? key.apiVersion };
       return { object: found, scale: await kube.get(served, { subresource: 'scale', signal }) };
     });
-    const isUndone = context.input.expects === 'prior';
-    const comparisons = (isUndone ? compareWithPrior : compareWithWritten)(writes, live);
-    const undos = isUndone ? [] : forecastUndos(writes, live);
+    const { expects } = context.input;
+    const comparisons = COMPARE[expects](writes, live);
+    const undos = expects === 'written' ? forecastUndos(writes, live) : [];
     const deletion = undos.findIndex((undo) => undo?.forecast === 'Delete');
     if (context.input.isPreview === true && live !== undefined && deletion >= 0)
       undos[deletion] = await cluster.read((kube, signal) =>

@@ -2,12 +2,16 @@
  * Failed, cancelled or repeated runs that are still in effect. A run that repeats one records that attempt's values as its prior
  * state, so its revert alone does not restore the original state.
  */
-import { startedAt } from '../runs/links.js';
+import { nestingOf, startedAt } from '../runs/links.js';
 import type { UnrevertedAttempt } from '../schema/attempts.js';
 import type { DRPlanExecution, DRPlanStatus } from '../types.js';
 
 export const ATTEMPTS_CONDITION = 'UnrevertedAttempts';
 export const ATTEMPT_REASON = 'AttemptNotReverted';
+
+/** The outer run decides for a nested revert, and states its decision (S5.63). */
+export const takesAllAttempts = (revert: DRPlanExecution): boolean =>
+  revert.spec.allAttempts ?? nestingOf(revert) === undefined;
 
 /** The attempts that must be reverted after a run to restore the state before all of them, newest first. */
 export function listAttemptsBefore(plan: DRPlanStatus | undefined, run: DRPlanExecution): string[] {
@@ -32,29 +36,17 @@ export function describeAttempts(names: readonly string[]): string {
     : `the earlier attempts ${list} are not reverted, and their changes are still in effect`;
 }
 
-/** The arguments of the `drover` command that reverts these attempts, which are given newest first. */
-export const formatAttemptsRevert = ([newest, ...older]: readonly string[]): string =>
-  `revert ${newest}${older.length === 0 ? '' : ' --all-attempts'}`;
-
 /** For a status, once nothing newer is in effect. */
 export const adviseOnAttempts = (names: readonly string[]): string =>
-  `${describeAttempts(names)}; to restore the original state, run: drover ${formatAttemptsRevert(names)}; to keep the changes, add --skip-all --reason TEXT`;
+  `${describeAttempts(names)}; to restore the original state, run: drover revert ${names[0]}; to keep the changes, add --skip-all --reason TEXT`;
 
 /** Admission's warnings begin with the reason, so that a client which shows its own can leave them out. */
 export const toAdmissionWarning = (text: string): string => `${ATTEMPT_REASON}: ${text}`;
 
-/** For the confirmation of a revert that leaves attempts in effect. */
-export function warnBeforeRevert(
-  plan: DRPlanStatus | undefined,
-  run: DRPlanExecution,
-  skipsAll = false,
-): string[] {
+/** For the confirmation of a revert with `allAttempts: false`. */
+export function warnBeforeRevert(plan: DRPlanStatus | undefined, run: DRPlanExecution): string[] {
   const names = listAttemptsBefore(plan, run);
-  if (names.length === 0) return [];
-  const advice = skipsAll
-    ? 'to end them too, add --all-attempts'
-    : `to restore the original state, run instead: drover revert ${run.metadata.name} --all-attempts -n ${run.metadata.namespace ?? 'default'}`;
-  return [`${describeAttempts(names)} after this revert; ${advice}`];
+  return names.length === 0 ? [] : [`${describeAttempts(names)} after this revert`];
 }
 
 /** For the confirmation of a new run. A failed `finally` stage, for example, leaves the plan Ready. */

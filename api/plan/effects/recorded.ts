@@ -86,7 +86,7 @@ export function summarizeWrites(run: DRPlanExecution): WriteSummary | undefined 
   return { keys: [...keys], signature: `${snapshotRef?.digest.slice(-DIGEST_LENGTH)} ${actions}` };
 }
 
-function findRoute({ type }: ActionStatus): WriteRoute | undefined {
+export function findRoute({ type }: ActionStatus): WriteRoute | undefined {
   const { operations, field } = findDescriptor(type) ?? {};
   if (field === undefined) return undefined;
   if (operations !== undefined) return 'object';

@@ -145,7 +145,9 @@ export const SKIPS = {
       'Continue with `--skip` or `--repeat`.',
     ],
     PlanStopped: ['The plan stopped at an earlier failure.'],
-    SkippedByUser: ['A user skipped the action.'],
+    SkippedByUser: [
+      'A user skipped the action. In `FullyReverted`: only what the user or `onConflict` skipped remains.',
+    ],
     Elapsed: ['A Wait for a duration has ended. That alone shows no recovery.'],
     SkippedInDrill: ['The plan excludes the action from drills.'],
     ToleratedInEmergency: [

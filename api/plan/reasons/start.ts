@@ -195,7 +195,7 @@ export const REVERTS = {
     ],
     LeftToAttempt: [
       'An earlier attempt has done the same, and its revert undoes it in the right order.',
-      'Revert that attempt next, as `--all-attempts` does.',
+      'If the revert stops before that attempt, revert again.',
     ],
     LeftInOtherCluster: [
       'The action was repeated in another cluster, and its earlier objects remain.',

@@ -108,7 +108,7 @@ export const executionSpecSchema = z
       .boolean()
       .optional()
       .describe(
-        'Revert: the earlier attempts are reverted next, so this revert leaves to them what they have done too.',
+        'Revert: also undo the earlier attempts that the run has repeated (default true). With false, they stay in effect.',
       ),
     undoUnknown: z
       .boolean()

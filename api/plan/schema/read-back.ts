@@ -6,7 +6,7 @@ export const MAX_READINGS = 200;
 
 const revertStepSchema = z
   .object({
-    execution: z.string().optional().describe('The nested execution that has the action.'),
+    execution: z.string().optional().describe('The nested execution or earlier attempt that has the action.'),
     at: z.string().describe('Position of the action, such as 0/1/2.'),
     action: z.string().describe('Name of the action.'),
     object: z.string().optional().describe('Kind, namespace and name of the object.'),

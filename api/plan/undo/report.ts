@@ -1,6 +1,6 @@
 /** Reads from the status of an undo which effects it has removed, and which remain. */
 import type { UndoStageInput } from '../snapshot/run.js';
-import type { ActionStatus, StageStatus } from '../types.js';
+import type { ActionStatus, DRPlanExecution, StageStatus } from '../types.js';
 import { WORK_NOT_UNDONE } from './job-work.js';
 import { LEFT_IN_OTHER_CLUSTER } from './other-cluster.js';
 import { LEFT_TO_ATTEMPT, OTHER_POD, positionOf } from './undo.js';
@@ -76,6 +76,17 @@ export function reportUndoRemainder(
     ...(unfinishedHooks.length > 0 && { unfinishedHooks }),
     ...(undoneElsewhere.length > 0 && { undoneElsewhere }),
   };
+}
+
+/** The reason of `FullyReverted=False` if nothing remains but what the user has skipped. */
+export const ONLY_SKIPPED = 'SkippedByUser';
+
+/** What a revert that has succeeded leaves in effect, unless its user has skipped all of that (S5.49). */
+export function describeUnskippedRemains({ spec, status }: DRPlanExecution): string | undefined {
+  if (spec.operationType !== 'Revert' || status?.phase !== 'Succeeded') return undefined;
+  const result = status.conditions?.find(({ type }) => type === 'FullyReverted');
+  if (result === undefined) return 'its status does not show that everything was undone';
+  return result.status === 'True' || result.reason === ONLY_SKIPPED ? undefined : result.message;
 }
 
 export interface RevertReport extends UndoRemainder {

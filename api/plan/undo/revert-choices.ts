@@ -4,16 +4,20 @@ import type { Problem } from '../../core/problem.js';
 import { findSimilarNames } from '../../core/similar-names.js';
 import { findDescriptor } from '../actions/table.js';
 import { SKIP_ALL, skipsAll } from '../effects/skip-all.js';
-import type { DRPlanExecutionSpec, StageStatus } from '../types.js';
+import type { DRPlanExecution, DRPlanExecutionSpec, StageStatus } from '../types.js';
 import { listPlacedActions, type PlacedAction } from './placed-actions.js';
 import type { RevertChoices } from './undo.js';
 
 const MAX_LISTED = 10;
 
-/** @param stages the status of the execution to undo */
+/**
+ * @param stages the status of the execution to undo
+ * @param attempts those of its earlier attempts, which may have actions that the plan has since lost
+ */
 export function resolveRevertChoices(
   spec: Pick<DRPlanExecutionSpec, 'skipActions' | 'overwriteActions' | 'undoUnknown'>,
   stages: readonly StageStatus[],
+  attempts: readonly DRPlanExecution[] = [],
 ): { choices: RevertChoices; problems: Problem[] } {
   if (spec.skipActions === undefined && spec.overwriteActions === undefined)
     return { choices: {}, problems: [] };
@@ -26,6 +30,7 @@ export function resolveRevertChoices(
     refuse: (action: PlacedAction) => string | undefined,
   ): string[] =>
     (spec[field] ?? []).flatMap((entry, index) => {
+      if (!namesAction(entry, actions) && namesAction(entry, attempts.flatMap(listActionsOf))) return [];
       const found = findPlacedAction(entry, actions, 'the execution to undo');
       const why = typeof found === 'string' ? found : refuse(found);
       if (why !== undefined)
@@ -40,6 +45,40 @@ export function resolveRevertChoices(
     choices: { ...(skip.length > 0 && { skip }), ...(overwrite.length > 0 && { overwrite }) },
     problems,
   };
+}
+
+const listActionsOf = ({ status }: DRPlanExecution): PlacedAction[] =>
+  listPlacedActions(status?.stageStatuses ?? []);
+
+const namesAction = (entry: string, actions: readonly PlacedAction[]): boolean =>
+  actions.some(({ position, name, path }) => [position, name, path].includes(entry));
+
+type ChoiceFields = Pick<DRPlanExecutionSpec, 'skipActions' | 'overwriteActions'>;
+
+/**
+ * The choices of a revert, for the revert of its target's next attempt. If the plan was edited between the two runs, the same
+ * position may be another action.
+ *
+ * @param attempts newest first
+ */
+export function passChoicesOn(
+  spec: ChoiceFields,
+  target: DRPlanExecution,
+  attempts: readonly DRPlanExecution[],
+): ChoiceFields {
+  if (skipsAll(spec.skipActions)) return { skipActions: [SKIP_ALL] };
+  const [own, earlier] = [listActionsOf(target), attempts.map(listActionsOf)];
+  const pathAt = (entry: string, actions: readonly PlacedAction[] = []): string | undefined =>
+    actions.find(({ position }) => position === entry)?.path;
+  const passOn = (entries: readonly string[] = []): string[] | undefined => {
+    const kept = entries
+      .map((entry) =>
+        pathAt(entry, own) === pathAt(entry, earlier[0]) ? entry : (pathAt(entry, own) ?? entry),
+      )
+      .filter((entry) => namesAction(entry, earlier.flat()));
+    return kept.length === 0 ? undefined : kept;
+  };
+  return { skipActions: passOn(spec.skipActions), overwriteActions: passOn(spec.overwriteActions) };
 }
 
 function checkSkipAll(
@@ -100,9 +139,11 @@ export const listRevertFlags = ({
   skip = [],
   undoUnknown,
   force,
-}: RevertChoices & Pick<DRPlanExecutionSpec, 'undoUnknown' | 'force'>): string[] => [
+  allAttempts,
+}: RevertChoices & Pick<DRPlanExecutionSpec, 'undoUnknown' | 'force' | 'allAttempts'>): string[] => [
   ...overwrite.flatMap((action) => ['--overwrite', action]),
   ...(skipsAll(skip) ? ['--skip-all'] : skip.flatMap((action) => ['--skip', action])),
   ...(undoUnknown === true ? ['--undo-unknown'] : []),
   ...(force === true ? ['--force'] : []),
+  ...(allAttempts === false ? ['--no-all-attempts'] : []),
 ];

@@ -8,7 +8,7 @@ import {
   readNamesInput,
   requiredText,
 } from '../../core/view/parts.js';
-import { describeAttempts, listAttemptsBefore, listOpenAttempts } from '../effects/attempts.js';
+import { listAttemptsBefore } from '../effects/attempts.js';
 import type { UndoConflict } from '../schema/undo-conflict.js';
 import type { DRPlanExecution, DRPlanExecutionSpec, DRPlanStatus } from '../types.js';
 import { hasEffects, mayHaveUnobserved } from '../undo/effects.js';
@@ -30,10 +30,11 @@ export function listRevertOperations(
   plan?: DRPlanStatus,
 ): ViewOperation[] {
   const { metadata, spec, status = {} } = execution;
-  if (spec.operationType === 'Revert')
-    return status.phase === 'Succeeded' || reverted?.status?.revertedBy !== undefined
-      ? listAttemptReverts(execution, plan)
-      : listResumptions(execution, reverted?.spec.runMode);
+  if (spec.operationType === 'Revert') {
+    const isDone =
+      reverted?.status?.revertedBy !== undefined && listAttemptsBefore(plan, reverted).length === 0;
+    return status.phase === 'Succeeded' || isDone ? [] : listResumptions(execution, reverted?.spec.runMode);
+  }
   // A fenced drill can be reverted only if it has leftovers (O4.8).
   const hasChanges = isFencedDrill(execution)
     ? findViewedCondition(status, 'CleanedUp')?.status === 'False'
@@ -46,7 +47,6 @@ export function listRevertOperations(
     operationType: 'Revert',
     revertExecutionRef: metadata.name,
     ...(isReverted && { undoUnknown: true }),
-    ...(attempts.length > 0 && { allAttempts: true }),
   });
   return [
     isReverted
@@ -54,7 +54,7 @@ export function listRevertOperations(
       : {
           ...revert,
           description: [
-            describeRevert(attempts, metadata.name),
+            describeRevert(attempts),
             ...warnAboutGivenUpTargets(execution).map((text) => `Note that ${text}.`),
           ].join(' '),
           check: CHECK_REVERT,
@@ -63,30 +63,10 @@ export function listRevertOperations(
   ];
 }
 
-const describeRevert = (attempts: readonly string[], name: string): string =>
+const describeRevert = (attempts: readonly string[]): string =>
   attempts.length === 0
     ? 'A new execution undoes the actions of this run, in reverse order.'
-    : `To restore the original state, run "drover revert ${name} --all-attempts", or go on from this revert's page: it undoes only what this run alone has done, and ${describeAttempts(attempts)}.`;
-
-/** The plan's last revert offers the next step towards the original state. */
-function listAttemptReverts(revert: DRPlanExecution, plan: DRPlanStatus = {}): ViewOperation[] {
-  const [attempt, older] = listOpenAttempts(plan.unrevertedAttempts);
-  if (attempt === undefined || plan.executionHistory?.[0]?.uid !== revert.metadata.uid) return [];
-  const spec = {
-    planRef: revert.spec.planRef,
-    operationType: 'Revert',
-    revertExecutionRef: attempt,
-    ...(older !== undefined && { allAttempts: true }),
-  } as const;
-  return [
-    {
-      ...buildRevert(revert, undefined, spec),
-      id: 'revert-attempt',
-      label: 'Revert the earlier attempt',
-      description: `A new execution undoes "${attempt}", which holds the state from before it.`,
-    },
-  ];
-}
+    : `A new execution undoes the actions of this run, and then its earlier attempts: ${attempts.join(', ')}.`;
 
 function buildRevert(
   viewed: DRPlanExecution,
@@ -140,6 +120,7 @@ function listResumptions(revert: DRPlanExecution, targetRunMode: string | undefi
     params,
     force,
     allAttempts: revert.spec.allAttempts,
+    accept: revert.spec.accept,
     undoUnknown,
     skipActions,
     overwriteActions,

@@ -24,7 +24,8 @@ export const EXIT = {
 
 export const EXIT_CODE_HELP = `Exit codes:
   0    success; with --watch: the run Succeeded
-  1    with --watch: the run Failed; validate, preflight, import: errors were found;
+  1    with --watch: the run Failed, or a revert left something that you did not skip;
+       validate, preflight, import: errors were found;
        upgrade --check: not safe now; ready: the plan is not ready
   2    with --watch: the run was Cancelled
   3    the command failed (not found, rejected or unreachable)

@@ -70,7 +70,7 @@ export async function reportCreatedExecution(
   context: CommandContext,
   cluster: ClusterConnection,
   execution: DRPlanExecution,
-  options: { watch?: boolean; output?: OutputFormat },
+  options: { watch?: boolean; output?: OutputFormat; strict?: boolean },
 ): Promise<number> {
   const { metadata } = execution;
   context.terminal.note(`created execution ${metadata.namespace}/${metadata.name}`);
@@ -88,6 +88,7 @@ export async function reportCreatedExecution(
         ...(metadata.uid !== undefined && { uid: metadata.uid }),
       },
       options.output,
+      { strict: options.strict },
     );
   }
   context.terminal.note(`next: ${context.formatCommand(`watch ${metadata.name}`)}`);

@@ -1,9 +1,11 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
+import { describeUnskippedRemains } from '../../../api/plan/undo/report.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { CliError } from '../core/cli-error.js';
 import type { CommandContext } from '../core/context.js';
-import { exitCodeForPhase } from '../core/exit-codes.js';
+import { EXIT, exitCodeForPhase } from '../core/exit-codes.js';
+import { oneLine } from '../core/render/text.js';
 import { followExecution } from '../../shared/follow.js';
 import { limitWatch } from '../core/watch-limit.js';
 import type { OutputFormat } from '../core/output-format.js';
@@ -14,6 +16,7 @@ import { createWatchView } from './watch-view.js';
  * the run, and prints the command to resume watching.
  *
  * @param options.isEnding the run is already being terminated, so the cancel hint is omitted
+ * @param options.strict a revert fails if it leaves something that the user did not skip
  * @returns the exit code: 0 for Succeeded, 1 for Failed, 2 for Cancelled, 124 after --timeout, 130 if interrupted
  */
 export async function watchExecution(
@@ -21,7 +24,7 @@ export async function watchExecution(
   kube: KubeClient,
   key: { namespace: string; name: string; uid?: string },
   format: OutputFormat | undefined,
-  { isEnding = false }: { isEnding?: boolean } = {},
+  { isEnding = false, strict = true }: { isEnding?: boolean; strict?: boolean | undefined } = {},
 ): Promise<number> {
   const limit = limitWatch(context);
   const view = createWatchView(context, format);
@@ -62,5 +65,13 @@ export async function watchExecution(
     return code;
   }
   await view.end(last);
-  return exitCodeForPhase(last.status?.phase);
+  const remains = strict ? describeUnskippedRemains(last) : undefined;
+  if (remains === undefined) return exitCodeForPhase(last.status?.phase);
+  context.terminal.note(
+    `execution "${last.spec.revertExecutionRef}" is not fully reverted: ${oneLine(remains)}`,
+  );
+  context.terminal.note(
+    `to see how to undo each remaining step: ${context.formatCommand(`describe ${key.name}`)}; "drover revert --no-strict" accepts such a result`,
+  );
+  return EXIT.runFailed;
 }

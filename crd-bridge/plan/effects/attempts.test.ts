@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { listAttemptsBefore, warnBeforeRevert, warnBeforeRun } from '../../../api/plan/effects/attempts.js';
+import { listAttemptsBefore, warnBeforeRun } from '../../../api/plan/effects/attempts.js';
 import { createHistory, writeDeployment, type SampleStep } from '../testing/histories.js';
-import { listAttemptsLeftBy, listUnrevertedAttempts, withAttempts } from './attempts.js';
+import { listAttemptsBeneath, listUnrevertedAttempts, withAttempts } from './attempts.js';
 
 const scale = (replicas: number) => writeDeployment('web', { spec: { replicas } });
 const wait = (phase: string): SampleStep => ({
@@ -63,11 +63,11 @@ it.each([
   ['FX', ['F0']],
   ['FDS', []],
   ['FBS', []],
-])('names the attempts that the revert of the last run of %s leaves [S5.63]', async (letters, expected) => {
+])('names the attempts that the revert of the last run of %s takes [S5.63]', async (letters, expected) => {
   const { deps, last } = play(letters);
-  const run = { namespace: 'dr', plan: { name: 'p' }, target: last.metadata };
+  const beneath = await listAttemptsBeneath(deps, last, false);
   const unrevertedAttempts = await listUnrevertedAttempts(deps, PLAN);
-  expect(await listAttemptsLeftBy(deps, run)).toEqual(expected);
+  expect(beneath.map(({ metadata }) => metadata.name)).toEqual(expected);
   expect(listAttemptsBefore({ unrevertedAttempts }, last)).toEqual(expected);
 });
 
@@ -97,17 +97,6 @@ it('goes on naming a successful run when the run that repeated it is reverted [S
   expect(await listUnrevertedAttempts(play('Ss').deps, { ...PLAN, status })).toEqual([
     { name: 'S0', uid: 'uid-S0', startTime: expect.any(String) },
   ]);
-});
-
-it('advises no real revert to a user who skips all actions [S5.64]', async () => {
-  const { deps, last } = play('FS');
-  const unrevertedAttempts = await listUnrevertedAttempts(deps, PLAN);
-  expect(warnBeforeRevert({ unrevertedAttempts }, last, true)).toEqual([
-    expect.stringMatching(/"F0".*to end them too, add --all-attempts$/),
-  ]);
-  expect(warnBeforeRevert({ unrevertedAttempts }, last)[0]).toContain(
-    `--all-attempts -n ${last.metadata.namespace}`,
-  );
 });
 
 it('reads nothing for a plan whose last two runs have succeeded on different objects', async () => {

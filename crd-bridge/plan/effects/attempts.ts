@@ -5,6 +5,7 @@ import {
   ATTEMPTS_CONDITION,
   adviseOnAttempts,
   listOpenAttempts,
+  takesAllAttempts,
   toAdmissionWarning,
   warnBeforeRevert,
   warnBeforeRun,
@@ -15,16 +16,16 @@ import {
   summarizeWrites,
   type WriteRoute,
 } from '../../../api/plan/effects/recorded.js';
-import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import type { Write } from '../../../api/plan/effects/writes.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
-import { listPartLinks, parentLinkOf, startedAt } from '../../../api/plan/runs/links.js';
+import { listPartLinks, nestingOf, parentLinkOf, startedAt } from '../../../api/plan/runs/links.js';
 import { listFamily } from '../../../api/plan/runs/relations.js';
 import { MAX_ATTEMPTS, type UnrevertedAttempt } from '../../../api/plan/schema/attempts.js';
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
 import { KubeError } from '../../../kube/error.js';
-import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import { setCondition } from '../../core/status/conditions.js';
+import { isFencedDrill } from '../drill/result.js';
+import { readLiveExecution } from '../executions.js';
 import type { CachedExecution } from '../types.js';
 import type { EffectDeps } from './load.js';
 import { readWritesInEffect } from './query.js';
@@ -58,18 +59,44 @@ export async function listUnrevertedAttempts(
   ].slice(0, MAX_ATTEMPTS);
 }
 
-/** The names of the attempts that a revert leaves in effect, newest first. */
-export async function listAttemptsLeftBy(
+/**
+ * The attempts that are in effect beneath a run, newest first.
+ *
+ * @param isNested an outer run undoes it, and reverts the other rounds of its action and its own earlier attempts itself
+ */
+export function listAttemptsBeneath(
   deps: EffectDeps,
-  { namespace, target, fence, nesting }: RunIdentity,
-): Promise<string[]> {
-  const reverted = target && fence === undefined ? deps.caches.graph.find(namespace, target) : undefined;
-  if (reverted === undefined) return [];
-  // The outer run reverts the other rounds of its action, and names its own earlier attempts.
-  const attempts = listRepeatedRuns(deps, reverted).filter(
-    (run) => nesting === undefined || parentLinkOf(run) === undefined,
+  run: CachedExecution,
+  isNested: boolean,
+): Promise<CachedExecution[]> {
+  const repeated = isFencedDrill(run.status) ? [] : listRepeatedRuns(deps, run);
+  const end = isNested ? repeated.findIndex((one) => parentLinkOf(one) !== undefined) : -1;
+  return keepInEffect(deps, end < 0 ? repeated : repeated.slice(0, end));
+}
+
+/** The attempts that a revert undoes after its target, newest first and with their whole status. */
+export async function readAttemptsToRevert(
+  deps: EffectDeps,
+  revert: DRPlanExecution,
+  target: DRPlanExecution | undefined,
+): Promise<DRPlanExecution[]> {
+  if (target === undefined || !takesAllAttempts(revert)) return [];
+  const attempts = await listAttemptsBeneath(deps, target, nestingOf(revert) !== undefined);
+  return readExecutions(
+    deps,
+    target.metadata.namespace,
+    attempts.map(({ metadata }) => metadata.name),
   );
-  return (await keepInEffect(deps, attempts)).map(({ metadata }) => metadata.name);
+}
+
+/** Leaves out those that have been deleted. */
+export async function readExecutions(
+  { kube }: Pick<EffectDeps, 'kube'>,
+  namespace: string | undefined,
+  names: readonly string[],
+): Promise<DRPlanExecution[]> {
+  const found = await Promise.all(names.map((name) => readLiveExecution(kube, namespace, name)));
+  return found.filter((run) => run !== undefined);
 }
 
 /**
@@ -99,15 +126,6 @@ export function listRepeatedRuns(
   return repeated;
 }
 
-const INCIDENT_MS = 7 * 24 * 3_600_000;
-
-/**
- * Whether a failed run is too old to be an attempt of the same incident. A team has then usually repaired it by hand, which
- * Drover does not notice, and its prior state is out of date.
- */
-export const isOfEarlierIncident = (attempt: DRPlanExecution, laterStart: number): boolean =>
-  !hasRecovered(attempt) && laterStart - startedAt(attempt) > INCIDENT_MS;
-
 export const runsWholePlan = ({ spec: { mode = 'Install' } }: DRPlanExecution): boolean => mode === 'Install';
 
 const isNamedIn = (plan: DRPlanStatus | undefined, { metadata }: DRPlanExecution): boolean =>
@@ -132,10 +150,7 @@ export const listObjectKeys = (caches: EffectDeps['caches'], run: CachedExecutio
   listWriteKeys(caches, run).filter(isObjectKey);
 
 /** Reverts go newest first, so every attempt after the oldest one in effect counts too. */
-export async function keepInEffect(
-  deps: EffectDeps,
-  newestFirst: CachedExecution[],
-): Promise<CachedExecution[]> {
+async function keepInEffect(deps: EffectDeps, newestFirst: CachedExecution[]): Promise<CachedExecution[]> {
   for (const [index, attempt] of [...newestFirst.entries()].reverse())
     if (await isInEffect(deps, attempt)) return newestFirst.slice(0, index + 1);
   return [];
@@ -179,9 +194,8 @@ export function warnAboutAttempts(
   target?: DRPlanExecution,
 ): string[] {
   const { runMode, continueExecutionRef } = spec;
-  if (spec.allAttempts === true && target !== undefined) return [];
   if (target !== undefined)
-    return warnBeforeRevert(plan.status, target, isSkipAllRevert(spec)).map(toAdmissionWarning);
+    return spec.allAttempts === false ? warnBeforeRevert(plan.status, target).map(toAdmissionWarning) : [];
   const isNewRealRun =
     continueExecutionRef === undefined &&
     runMode !== 'Preview' &&

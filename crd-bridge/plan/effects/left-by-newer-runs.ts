@@ -9,7 +9,7 @@ import { LEFT_TO_ATTEMPT, positionOf } from '../../../api/plan/undo/undo.js';
 import { toRunChain } from '../continuation/chain.js';
 import { readLiveExecution } from '../executions.js';
 import { expandStages } from '../status/size-guard.js';
-import { isOfEarlierIncident } from './attempts.js';
+import { readExecutions } from './attempts.js';
 import type { EffectDeps } from './load.js';
 
 export interface LeftAction {
@@ -30,21 +30,30 @@ export async function listActionsLeftTo(
   const { metadata, spec } = target;
   const newer = caches.graph
     .ofPlan(metadata.namespace, spec.planRef)
-    .filter((run) => run.status?.revertedBy !== undefined && startedAt(run) > startedAt(target))
-    .filter((run) => !isOfEarlierIncident(target, startedAt(run)))
+    .filter(
+      (run) =>
+        (run.status?.revertedBy ?? run.stub?.isTouched) !== undefined && startedAt(run) > startedAt(target),
+    )
     .sort(byNewestStart)
     .slice(-MAX_ATTEMPTS);
-  const read = (name = ''): Promise<DRPlanExecution | undefined> =>
-    readLiveExecution(kube, metadata.namespace, name);
   const actions: LeftAction[] = [];
   for (const cached of newer) {
-    const revert = await read(cached.status?.revertedBy?.name);
+    // A revert that resumes another one shows the action as already undone.
+    const links = [
+      ...caches.graph.followersOf(metadata.namespace, cached.metadata.name).map((one) => one.metadata),
+      cached.status?.revertedBy,
+    ];
+    const reverts = await readExecutions({ kube }, metadata.namespace, [
+      ...new Set(links.flatMap((link) => link?.name ?? [])),
+    ]);
     const left = new Set(
-      listPlacedActions(revert?.status?.stageStatuses ?? [])
+      reverts
+        .flatMap(({ status }) => listPlacedActions(status?.stageStatuses ?? []))
         .filter(({ status }) => status.reason === LEFT_TO_ATTEMPT)
         .map(({ position }) => position),
     );
-    const run = left.size === 0 ? undefined : await read(cached.metadata.name);
+    const run =
+      left.size === 0 ? undefined : await readLiveExecution(kube, metadata.namespace, cached.metadata.name);
     if (run === undefined) continue;
     for (const { position, status } of listPlacedActions(expandStages(run)))
       if (left.has(position)) actions.push({ run, position, status });

@@ -4,10 +4,11 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { rollbackOf } from '../../../api/plan/actions/action-defaults.js';
+import { takesAllAttempts } from '../../../api/plan/effects/attempts.js';
 import { listPlannedActions } from '../../../api/plan/effects/planned-actions.js';
 import { isControllerKey, isObjectKey, planKeyOf } from '../../../api/plan/effects/recorded.js';
 import { listWrites } from '../../../api/plan/effects/writes.js';
-import { isOpenRun, startedAt } from '../../../api/plan/runs/links.js';
+import { isOpenRun } from '../../../api/plan/runs/links.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
 import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
@@ -18,12 +19,10 @@ import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { isFencedDrill } from '../drill/result.js';
 import { readLiveExecution } from '../executions.js';
 import {
-  keepInEffect,
+  listAttemptsBeneath,
   listObjectKeys,
   listWriteKeys,
   isInEffect,
-  isOfEarlierIncident,
-  listRepeatedRuns,
   listUnrevertedFamily,
   runsWholePlan,
 } from './attempts.js';
@@ -31,7 +30,7 @@ import { readSnapshot, toComparedRun, type EffectDeps } from './load.js';
 import { isUnobserved } from '../../../api/plan/undo/action-effect.js';
 
 /**
- * Finds the actions that a revert with `allAttempts` leaves to the revert of an earlier attempt.
+ * Finds the actions that a revert leaves to the revert of an earlier attempt.
  *
  * @returns the name of that attempt, by position
  * @throws KubeError
@@ -42,15 +41,27 @@ export async function findActionsOfAttempts(
   target: DRPlanExecution,
   snapshot: Snapshot,
 ): Promise<Map<string, string>> {
+  const { graph } = deps.caches;
+  const request = findRoot<DRPlanExecution>(graph, revert);
+  const isNested = request !== revert;
+  const own = takesAllAttempts(revert) ? await listAttemptsBeneath(deps, target, isNested) : [];
+  const root = findRoot<DRPlanExecution>(graph, target);
+  const takesOuter =
+    isNested && !isOpenRun(root) && [revert, request].some(({ spec }) => spec.allAttempts === true);
+  const outer = takesOuter ? await listAttemptsBeneath(deps, root, false) : [];
+  return findSharedActions(deps, [...own, ...outer], target, snapshot);
+}
+
+/** @param attempts newest first */
+export async function findSharedActions(
+  deps: EffectDeps,
+  attempts: readonly DRPlanExecution[],
+  target: DRPlanExecution,
+  snapshot: Snapshot,
+): Promise<Map<string, string>> {
   const { caches, kube } = deps;
   const left = new Map<string, string>();
-  const request = findRoot<DRPlanExecution>(caches.graph, revert);
-  if (request.spec.allAttempts !== true) return left;
-  const root = request === revert ? target : findRoot<DRPlanExecution>(caches.graph, target);
-  if (isOpenRun(root) || isFencedDrill(target.status)) return left;
-  const repeated = listRepeatedRuns(deps, root);
-  const firstOld = repeated.findIndex((attempt) => isOfEarlierIncident(attempt, startedAt(root)));
-  const attempts = await keepInEffect(deps, firstOld < 0 ? repeated : repeated.slice(0, firstOld));
+  if (isFencedDrill(target.status)) return left;
   if (attempts.every((attempt) => listObjectKeys(caches, attempt).length === 0)) return left;
   const own = describeUndos(target, snapshot, true);
   for (const { metadata, spec } of attempts.flatMap((attempt) => listUnrevertedFamily(caches, attempt))) {
@@ -107,7 +118,7 @@ export async function findRunBeneath(
 ): Promise<string | undefined> {
   const own = [run, predecessor].map((one) => one?.metadata.uid);
   for (const earlier of deps.caches.writes.walk(planKeyOf(run.metadata.namespace, run.spec.planRef))) {
-    if (own.includes(earlier.metadata.uid) || isOfEarlierIncident(earlier, startedAt(run))) continue;
+    if (own.includes(earlier.metadata.uid)) continue;
     const hasState = listWriteKeys(deps.caches, earlier).some(
       (key) => isObjectKey(key) || isControllerKey(key),
     );

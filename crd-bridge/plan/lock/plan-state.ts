@@ -25,6 +25,8 @@ export interface ExecutionIdentity {
   runMode?: string;
   /** The execution that a Revert undoes. The UID is set once the target has been looked up. */
   target?: { name: string; uid?: string };
+  /** The UID of the execution that has created this Revert. */
+  follows?: string;
   /** Set when a fenced drill, or the revert of one, acquires its lock. From then on, the plan's status shows it. */
   isFenced?: true;
   /** For the history entry of a fenced drill. */
@@ -54,9 +56,30 @@ export function findBlockingHolder(
   execution: ExecutionIdentity,
 ): ObjectReference | undefined {
   if (holdsPlanLock(status, execution)) return undefined;
+  const { follows } = execution;
+  if (follows !== undefined && follows === status?.currentExecution?.uid && hasOfferedLock(status, follows))
+    return undefined;
   // Like a drill's own clean-up, the revert of one can run beside a real run.
   if (execution.isFenced === true && execution.operation === 'Revert') return status?.currentDrill;
   return status?.currentExecution ?? (execution.isFenced === true ? status?.currentDrill : undefined);
+}
+
+const hasOfferedLock = ({ executionHistory }: DRPlanStatus, uid: string): boolean =>
+  findHistoryEntry(executionHistory, uid)?.phase === 'Succeeded';
+
+/**
+ * Records that a revert has undone its target. It keeps the lock until the revert of the next attempt takes it, so that no
+ * other run starts between the two.
+ */
+export function offerPlanLock(
+  status: DRPlanStatus | undefined,
+  revert: ExecutionIdentity,
+  completionTime: string,
+): DRPlanStatus | undefined {
+  if (status === undefined || !isPlanLockHeldBy(status.currentExecution, revert)) return undefined;
+  if (hasOfferedLock(status, revert.uid)) return undefined;
+  const { currentExecution } = status;
+  return { ...recordEndOnPlan(status, revert, { phase: 'Succeeded', completionTime }), currentExecution };
 }
 
 /**

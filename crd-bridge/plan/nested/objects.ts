@@ -33,6 +33,7 @@ import { checkPreempted } from '../start/checks.js';
 import { adaptToDrill, type NestedSpec } from './drill.js';
 import { listHealthChecks } from '../../../api/plan/objectives/health-checks.js';
 import { findSkippedCheck, hasSkips } from '../../../api/plan/objectives/recovery.js';
+import { listAttemptsBeneath } from '../effects/attempts.js';
 import { readSnapshot } from '../effects/load.js';
 
 export type NestedDeps = Pick<
@@ -48,6 +49,9 @@ export interface NestedRequest extends NestedSpec {
   key: string;
 }
 
+/** The action that creates an execution. The revert of an earlier attempt belongs to no action, and is not nested. */
+type Creator = Pick<ActionTask, 'run' | 'name'> & Partial<Pick<ActionTask, 'at'>>;
+
 export type StopOptions = Record<keyof Pick<NestedTask, 'stop' | 'force' | 'abandon'>, boolean>;
 
 export const readStopOptions = ({ stop, force, abandon }: NestedTask): StopOptions => ({
@@ -62,7 +66,7 @@ export const readStopOptions = ({ stop, force, abandon }: NestedTask): StopOptio
 export interface NestedObjects {
   find(run: Pick<RunIdentity, 'namespace'>, name: string): Promise<CachedExecution | undefined>;
   /** Creates the execution, owned by the parent execution, or returns the reason why it cannot be created. */
-  create(task: ActionTask, request: NestedRequest): Promise<CachedExecution | Refusal>;
+  create(task: Creator, request: NestedRequest): Promise<CachedExecution | Refusal>;
   adaptToDrill(request: Parameters<typeof adaptToDrill>[1]): Promise<NestedSpec>;
   /** Requests cancellation. Idempotent. With `force`, a rollback in progress is aborted too. */
   cancel(run: RunIdentity, execution: CachedExecution, options: StopOptions): Promise<void>;
@@ -71,6 +75,8 @@ export interface NestedObjects {
   /** Whether a run that the parent has preempted, or replaces as an Emergency, made the plan Executed. */
   wasExecutedBySuperseded(parent: DRPlanExecution, plan: string): boolean;
   listUnobserved(parent: DRPlanExecution): string[];
+  /** Whether the revert of a nested execution has earlier attempts to undo. */
+  hasAttempts(nested: DRPlanExecution): Promise<boolean>;
   /** Names a health check that a user skipped in a successful execution. */
   findSkippedCheck(execution: DRPlanExecution): Promise<string | undefined>;
   /** Whether the run's nested plans may go on writing to Drover's own cluster after a takeover (S10.10). */
@@ -115,7 +121,7 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
           type: 'Normal',
           reason: 'NestedExecutionCreated',
           action: 'Execute',
-          message: `action "${task.name}" created execution "${request.name}": ${request.spec.operationType} of plan "${request.spec.planRef}"`,
+          message: `${task.at === undefined ? 'the revert' : `action "${task.name}"`} created execution "${request.name}": ${request.spec.operationType} of plan "${request.spec.planRef}"`,
           key: request.key,
         });
         return created;
@@ -173,6 +179,7 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
         caches.plans.get(parent.metadata.namespace, plan)?.status?.executedBy?.uid ?? '',
       ),
     listUnobserved: (parent) => listUnobservedNestedRuns(parent, caches.graph),
+    hasAttempts: async (nested) => (await listAttemptsBeneath(deps, nested, true)).length > 0,
     listEarlierReverts: ({ namespace, uid, target }) =>
       caches.graph
         .followersOf(namespace, target?.name ?? '')
@@ -239,12 +246,11 @@ export function buildNesting({ run, at }: Pick<ActionTask, 'run' | 'at'>): Nesti
 }
 
 function buildNestedExecution(
-  task: ActionTask,
+  { run, at }: Creator,
   { name, key, spec, nesting }: NestedRequest,
   { stamps }: NestedPermission,
   traceContext: TraceContext | undefined,
 ): KubeObject {
-  const { run, at } = task;
   return {
     apiVersion: API_VERSION,
     kind: 'DRPlanExecution',
@@ -254,11 +260,11 @@ function buildNestedExecution(
       labels: {
         [LABELS.plan]: labelValue(spec.planRef),
         [LABELS.execution]: labelValue(run.uid),
-        [LABELS.action]: positionLabel(at),
+        ...(at && { [LABELS.action]: positionLabel(at) }),
       },
       annotations: {
         [ANNOTATIONS.key]: key,
-        [ANNOTATIONS.nestedIn]: JSON.stringify({ ...buildNesting(task), ...nesting }),
+        ...(at && { [ANNOTATIONS.nestedIn]: JSON.stringify({ ...buildNesting({ run, at }), ...nesting }) }),
         ...stamps,
         ...(traceContext !== undefined && { [ANNOTATIONS.traceparent]: traceContext.traceparent }),
         // Nested executions inherit the parent's requester.

@@ -1,4 +1,5 @@
 import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
+import { ONLY_SKIPPED } from '../../../api/plan/undo/report.js';
 import type { Reason } from '../../../api/plan/reasons.js';
 import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import {
@@ -38,6 +39,8 @@ type UndoResult =
   | { kind: 'already'; message: string }
   | { kind: 'undone'; message: string; revert: DRPlanExecution }
   | { kind: 'partly'; message: string }
+  /** All is undone but what the user has skipped. */
+  | { kind: 'skipped'; message: string }
   /** All is undone but the work of Jobs without a rollback. */
   | { kind: 'work'; message: string }
   /** A drill has undone all but its requests without a rollback. */
@@ -115,7 +118,10 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
   }
   const own = await findRevert(objects, request, round);
   if (own.revert === undefined) {
-    const settled = refuseBlindRollback(objects, nested, request) ?? findEarlierUndo(nested, request);
+    const hasAttempts = run.target?.attempts !== undefined && (await objects.hasAttempts(nested));
+    const settled =
+      refuseBlindRollback(objects, nested, request) ??
+      (hasAttempts ? undefined : findEarlierUndo(nested, request));
     if (settled !== undefined) return settled;
     if (stop) {
       return {
@@ -150,7 +156,10 @@ function findEarlierUndo(nested: DRPlanExecution, { task }: NestedTask): UndoRes
   if (status?.revertedBy !== undefined) {
     const full = findCondition(status.conditions, 'FullyReverted');
     return full?.status === 'False'
-      ? { kind: 'partly', message: `${subject} was partially reverted: ${full.message}` }
+      ? {
+          kind: full.reason === ONLY_SKIPPED ? 'skipped' : 'partly',
+          message: `${subject} was partially reverted: ${full.message}`,
+        }
       : { kind: 'already', message: `${subject} was reverted by "${status.revertedBy.name}"` };
   }
   // A revert that was lost after its last step has left the plan Executed.
@@ -228,6 +237,8 @@ function buildRevertSpec(nested: DRPlanExecution, { task }: NestedTask): DRPlanE
         ? nested.spec.runMode
         : (task.run.runMode as DRPlanExecutionSpec['runMode']),
     undoUnknown: task.run.target?.undoUnknown,
+    // A rollback returns to the state before its own run, so it keeps what was there.
+    ...(task.run.target?.attempts !== undefined && { allAttempts: true }),
     ...(skipsAll(task.run.target?.skip) && {
       skipActions: [SKIP_ALL],
       reason: `part of execution "${task.run.name}", which leaves all changes in place`,
@@ -252,7 +263,9 @@ function evaluateRevert(nested: DRPlanExecution, revert: DRPlanExecution): UndoR
           kind:
             isFencedDrill(nested.status) && hasLeftOnlyRequests(revert.status?.stageStatuses)
               ? 'irreversible'
-              : 'partly',
+              : full.reason === ONLY_SKIPPED
+                ? 'skipped'
+                : 'partly',
           message: `${formatNestedExecution(nested)} was partially reverted: ${full.message}`,
         }
       : {
@@ -288,6 +301,9 @@ function combineUndoResults(results: readonly Exclude<UndoResult, { kind: 'state
   const irreversible = messages('irreversible');
   if (irreversible.length > 0) return skipped('NoRollback', irreversible.join('; '));
   const work = messages('work');
+  const left = [...messages('skipped'), ...work];
+  if (left.length > work.length)
+    return skipped(work.length > 0 ? 'NotFullyReverted' : ONLY_SKIPPED, left.join('; '));
   if (work.length > 0)
     return {
       kind: 'ended',

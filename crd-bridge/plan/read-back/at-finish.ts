@@ -6,6 +6,7 @@ import { writesObjects } from '../../../api/plan/read-back/writing-actions.js';
 import { flatMapActions, listActionStatuses } from '../../../api/plan/status-actions.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
+import { readExecutions } from '../effects/attempts.js';
 import { readLiveExecution } from '../executions.js';
 import { applyFinish } from '../status/projection.js';
 import { readBack } from './request.js';
@@ -74,7 +75,7 @@ async function readAtFinish(
     return phase === 'Succeeded' ? readRevert(deps, execution, update, options) : undefined;
   if (rolledBack !== undefined)
     return rolledBack.complete || rolledBack.leavesOnlyWork === true
-      ? readUndone(deps, execution, options)
+      ? readUndone(deps, [execution], options)
       : undefined;
   const hasRecovered =
     phase === 'Succeeded' ||
@@ -84,7 +85,7 @@ async function readAtFinish(
 
 type Options = Pick<ReadBackRequest, 'occasion' | 'limitMs' | 'silent'>;
 
-const listSilent = ({ status }: DRPlanExecution): Options['silent'] =>
+export const listSilent = ({ status }: DRPlanExecution): Options['silent'] =>
   listActionStatuses(status?.stageStatuses).flatMap(({ unreachable }) =>
     unreachable === undefined ? [] : { kind: unreachable.kind, name: unreachable.name },
   );
@@ -120,13 +121,21 @@ async function readRevert(
     reason === LEFT_TO_ATTEMPT ? at : [],
   );
   const own = undone.filter((position) => !left.includes(position));
-  return readUndone(deps, { ...target, status: { ...target.status, undone: own } }, options);
+  // The attempts' undos came later, and their prior values are the ones that count.
+  const attempts = await readExecutions(deps, run.namespace, run.target.attempts ?? []);
+  return readUndone(deps, [{ ...target, status: { ...target.status, undone: own } }, ...attempts], options);
 }
 
 /** The revert of a nested execution reads its own objects. */
 const readUndone = async (
   deps: ReadBackDeps,
-  execution: DRPlanExecution,
+  executions: readonly DRPlanExecution[],
   options: Options,
 ): Promise<ReadBackVerdict | undefined> =>
-  decideUndoHolds(await readBack(deps, { ...options, subjects: [{ execution }], expects: 'prior' }));
+  decideUndoHolds(
+    await readBack(deps, {
+      ...options,
+      subjects: executions.map((execution) => ({ execution })),
+      expects: 'prior',
+    }),
+  );

@@ -16,6 +16,9 @@ import { locateEffects } from '../status/locate-effects.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { readBack, type ReadBackDeps } from './request.js';
 import { listWithNested } from './subjects.js';
+import { listAttemptsBeneath, readExecutions } from '../effects/attempts.js';
+import { findSharedActions } from '../effects/left-to-attempts.js';
+import { recordRepairedAttempts } from './repaired-attempts.js';
 import { mapRecordedContents } from '../effects/contents.js';
 
 type Deps = ReadBackDeps & Pick<DrDeps, 'writer'>;
@@ -45,8 +48,19 @@ export function createRevertPreviewController({ gate }: Pick<Services, 'gate'>, 
 }
 
 async function answerCheck(deps: Deps, execution: DRPlanExecution, request: string): Promise<void> {
+  const readAttempts = async (): Promise<DRPlanExecution[]> => {
+    const names = (await listAttemptsBeneath(deps, execution, false)).map(({ metadata }) => metadata.name);
+    return readExecutions(deps, execution.metadata.namespace, names);
+  };
+  await recordRepairedAttempts(deps, execution, await readAttempts(), request);
+  const runs = [execution, ...(await readAttempts())];
+  const families = await Promise.all(
+    runs.map(async (run, index) =>
+      (await listWithNested(deps, run)).map((subject) => ({ ...subject, beneath: runs.slice(index + 1) })),
+    ),
+  );
   const subjects = await Promise.all(
-    (await listWithNested(deps, execution)).map(async (subject) => ({
+    families.flat().map(async (subject) => ({
       ...subject,
       contents: await mapRecordedContents(deps, subject.execution),
     })),
@@ -59,7 +73,7 @@ async function answerCheck(deps: Deps, execution: DRPlanExecution, request: stri
       isPreview: true,
       limitMs: LIMIT_MS,
     }),
-    ...subjects.map((subject) => planUnreadSteps(deps, subject.execution)),
+    ...subjects.map((subject) => planUnreadSteps(deps, subject.execution, subject.beneath)),
   ]);
   const revertPreview = {
     request,
@@ -76,6 +90,7 @@ async function answerCheck(deps: Deps, execution: DRPlanExecution, request: stri
 async function planUnreadSteps(
   deps: Deps,
   execution: DRPlanExecution,
+  attempts: readonly DRPlanExecution[],
 ): Promise<ReturnType<typeof listUnreadSteps>> {
   const {
     metadata: { name, namespace = 'default' },
@@ -98,6 +113,7 @@ async function planUnreadSteps(
         undone,
         undoneElsewhere,
         unfinishedHooks,
+        leftTo: await findSharedActions(deps, attempts, execution, snapshot),
         isLost: hasUnknownEnd(reason),
       }),
     );

@@ -11,7 +11,7 @@ import type { Problem } from '../../../api/core/problem.js';
 import { takeSnapshot, valuePlanOf } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateNewExecutionSpec } from '../../../api/plan/validate/index.js';
-import { warnAboutAttempts } from '../effects/attempts.js';
+import { readAttemptsToRevert, warnAboutAttempts } from '../effects/attempts.js';
 import { compileContinuation } from '../continuation/work.js';
 import { checkSiteRole } from '../journal/standby.js';
 import { executionStamps } from '../start/admission-stamp.js';
@@ -176,7 +176,7 @@ async function reviewStart(
   if (refusal !== undefined) return forbiddenResponse(refusal, warnings);
   if (execution.spec.operationType === 'Revert') {
     const target = await findTarget(deps.dr, execution);
-    const refused = checkRevert(deps, execution, plan, target);
+    const refused = await checkRevert(deps, execution, plan, target);
     return refused === undefined
       ? {
           ...checked,
@@ -316,22 +316,25 @@ async function checkBusy(
   }
 }
 
-function checkRevert(
+async function checkRevert(
   deps: ExecutionReviewDeps,
   revert: DRPlanExecution,
   plan: DRPlan,
   target: CachedExecution | undefined,
-): Refusal | undefined {
-  const refusal = checkRevertTarget(revert, target);
+): Promise<Refusal | undefined> {
+  const attempts = await readAttemptsToRevert(deps.dr, revert, target);
+  const refusal = checkRevertTarget(revert, target, attempts.length > 0);
   if (refusal !== undefined || target === undefined) return refusal;
   const terminating = checkTargetNotTerminating(target);
   if (terminating !== undefined) return terminating;
   const newer = checkTargetIsNewest(revert, target, deps.dr.caches.graph, plan.status?.executionHistory);
   if (newer !== undefined) return newer;
   const { phase, stageStatuses } = target.status ?? {};
-  const { problems } = resolveRevertChoices(revert.spec, stageStatuses ?? []);
+  const { problems } = resolveRevertChoices(revert.spec, stageStatuses ?? [], attempts);
   if (problems.length > 0) return problemsToRefusal(problems);
-  return isWorthReverting(target) ? undefined : nothingToUndo(target.metadata.name, phase);
+  return isWorthReverting(target) || attempts.length > 0
+    ? undefined
+    : nothingToUndo(target.metadata.name, phase);
 }
 
 async function checkContinuation(

@@ -1,3 +1,4 @@
+import { findParentReference } from '../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { TemporalIdentity } from '../../core/temporal-identity.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
@@ -6,6 +7,7 @@ import type { ExecutionIdentity } from '../lock/plan-state.js';
 export function executionIdentityOf(execution: DRPlanExecution): ExecutionIdentity {
   const { name, namespace = 'default', uid = '' } = execution.metadata;
   const { operationType: operation, revertExecutionRef: target, mode, runMode } = execution.spec;
+  const follows = operation === 'Revert' ? findParentReference(execution)?.uid : undefined;
   return {
     name,
     namespace,
@@ -14,6 +16,7 @@ export function executionIdentityOf(execution: DRPlanExecution): ExecutionIdenti
     ...(operation === 'Execute' && mode !== undefined && { mode }),
     ...(operation === 'Execute' && runMode !== undefined && { runMode }),
     ...(operation === 'Revert' && target !== undefined && { target: { name: target } }),
+    ...(follows !== undefined && { follows }),
   };
 }
 

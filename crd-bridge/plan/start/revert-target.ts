@@ -15,10 +15,15 @@ import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/pla
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { findsOwnEffect } from '../../../api/plan/undo/undo.js';
 
-/** Checks the rules that need only the two objects. The caller must determine what is left to undo. */
+/**
+ * Checks the rules that need only the two objects. The caller must determine what is left to undo.
+ *
+ * @param hasAttempts earlier attempts remain, at which a revert of the target may have stopped
+ */
 export function checkRevertTarget(
   revert: DRPlanExecution,
   target: DRPlanExecution | undefined,
+  hasAttempts = false,
 ): PlanRefusal | undefined {
   const name = revert.spec.revertExecutionRef;
   if (name === undefined || name === '') {
@@ -59,7 +64,7 @@ export function checkRevertTarget(
     };
   }
   const hasDoubts = revert.spec.undoUnknown === true && mayHaveUnobserved(status);
-  if (status?.revertedBy !== undefined && !hasDoubts) {
+  if (status?.revertedBy !== undefined && !hasDoubts && !hasAttempts) {
     return {
       reason: 'AlreadyReverted',
       message: `execution "${name}" was already reverted by "${status.revertedBy.name}"`,
@@ -142,8 +147,8 @@ export function checkTargetIsNewest(
 ): PlanRefusal | undefined {
   const { namespace } = target.metadata;
   const { continuedBy: successor, revertedBy, reversedBy } = target.status ?? {};
-  // Only a revert with undoUnknown gets this far, and it would undo every skipped action.
-  const earlier = revertedBy && graph.find(namespace, revertedBy);
+  // A revert that gets this far, with undoUnknown or for the earlier attempts, would undo every skipped action.
+  const earlier = isSkipAllRevert(revert.spec) ? undefined : revertedBy && graph.find(namespace, revertedBy);
   if (earlier !== undefined && earlier.metadata.uid !== revert.metadata.uid && isSkipAllRevert(earlier.spec))
     return {
       reason: 'AlreadyReverted',

@@ -51,6 +51,11 @@ import { avoidRealRuns, awaitOuterRealRun } from '../drill/real-runs.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
 import { findActionsOfAttempts, findRunBeneath } from '../effects/left-to-attempts.js';
 import { groupRepeats, listActionsLeftTo, withPodsOf } from '../effects/left-by-newer-runs.js';
+import { takesAllAttempts } from '../../../api/plan/effects/attempts.js';
+import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
+import { readAttemptsToRevert, readExecutions } from '../effects/attempts.js';
+import { findRepairedRuns, recordRepairedAttempts } from '../read-back/repaired-attempts.js';
+import type { ReadBackDeps } from '../read-back/request.js';
 import { checkOppositeRuns, listOppositeRuns } from '../reversal/opposite-runs.js';
 
 /** Takes a new execution from its creation to the start of its run. */
@@ -81,14 +86,14 @@ interface ResolvedCandidate extends Candidate, WorkSource {
 }
 
 interface StartContext {
-  deps: DrDeps;
+  deps: DrDeps & ReadBackDeps;
   plans: PlanLock;
   planWait: PlanWait;
   preemptions: PreemptionStopper;
 }
 
 /** Prepares starts in this order: checks, plan, validation, metadata, lock, snapshot (S5.2). */
-export function createExecutionStarts(deps: DrDeps): ExecutionStarts {
+export function createExecutionStarts(deps: StartContext['deps']): ExecutionStarts {
   const context: StartContext = {
     deps,
     plans: createPlanLock(deps),
@@ -160,6 +165,10 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
     (await awaitApproval(deps, execution, found)) ?? (await awaitHolderStart(deps, execution, plan));
   if (held !== undefined) return held;
   if (!isHolder) throwIfRejected(checkOppositeRuns(deps.caches, execution, plan));
+  if (source.target !== undefined && !isSkipAllRevert(execution.spec)) {
+    await recordRepairedAttempts(deps, source.target, source.attempts ?? [], identity.uid);
+    source.attempts = await readAttemptsToRevert(deps, execution, source.target);
+  }
   const snapshot = await resolveParameterValues(
     found,
     buildAccountContext(deps.kube, found, { account, executionName: identity.name }),
@@ -219,7 +228,7 @@ async function resumeStart(
  */
 async function lockAndPrepare(
   { deps, plans }: StartContext,
-  { execution, plan, identity, snapshot, target, predecessor, account }: ResolvedCandidate,
+  { execution, plan, identity, snapshot, target, attempts, predecessor, account }: ResolvedCandidate,
   mayBeOutdated: boolean,
   existingMemo?: RunMemo,
 ): Promise<StartDecision | { kind: 'locked'; toStart: RunToStart }> {
@@ -230,6 +239,7 @@ async function lockAndPrepare(
     predecessor === undefined
       ? compileWork(snapshot, target && withPodsOf(left, target), execution.spec, {
           repeats: groupRepeats(left),
+          attempts: takesAllAttempts(execution) ? attempts : undefined,
           // Without a journal, a restored cluster replaces the old one.
           cluster: deps.journal && deps.cluster,
           leftTo: target && (await findActionsOfAttempts(deps, execution, target, snapshot)),
@@ -246,7 +256,8 @@ async function lockAndPrepare(
   const rollsBack =
     target === undefined && compiled.fence === undefined && compiled.input.onFailure === 'Rollback';
   const repeats = rollsBack ? await findRunBeneath(deps, execution, predecessor) : undefined;
-  if (repeats !== undefined) compiled.input.repeats = repeats;
+  if (repeats !== undefined && !(await isRepaired(deps, execution, repeats)))
+    compiled.input.repeats = repeats;
   const own = {
     name: (target ?? execution).metadata.name,
     snapshot,
@@ -314,6 +325,13 @@ async function lockAndPrepare(
       sealKey: existingMemo === undefined ? deps.sealer.keyId() : existingMemo.sealKey,
     },
   };
+}
+
+/** An Emergency run does not wait for a target that may be dead, and takes the earlier run to be in effect. */
+async function isRepaired(deps: ReadBackDeps, run: DRPlanExecution, earlier: string): Promise<boolean> {
+  if (run.spec.runMode === 'Emergency' || isPreview(run)) return false;
+  const attempts = await readExecutions(deps, run.metadata.namespace, [earlier]);
+  return (await findRepairedRuns(deps, attempts, { newer: [], occasion: run.metadata.uid ?? '' })).length > 0;
 }
 
 /** Uses the API server's clock, which also sets an execution's creation time. */

@@ -9,6 +9,7 @@ import type { SnapshotRef } from '../../../workflows/plan/contract.js';
 import { checkPredecessor, checkUnseenRollback } from '../continuation/predecessor.js';
 import { checkLaterWriters } from '../continuation/later-writers.js';
 import { checkUnseenOuterUndo, type OuterRunReader } from '../continuation/outer-undo.js';
+import { readAttemptsToRevert } from '../effects/attempts.js';
 import { readLiveExecution } from '../executions.js';
 import { rejectStart, StartRejectedError, throwIfRejected } from './start-rejected.js';
 import { checkTargetIsNewest, checkTargetNotTerminating, checkRevertTarget } from './revert-target.js';
@@ -18,6 +19,8 @@ import type { CachedExecution, DrDeps } from '../types.js';
 export interface WorkSource {
   snapshot: Snapshot;
   target?: DRPlanExecution;
+  /** The target's earlier attempts that are reverted after it, newest first. */
+  attempts?: DRPlanExecution[];
   predecessor?: DRPlanExecution;
 }
 
@@ -83,7 +86,8 @@ async function findRevertWork(
   recorded: SnapshotRef | undefined,
 ): Promise<WorkSource> {
   const target = await findTarget(deps, execution);
-  throwIfRejected(checkRevertTarget(execution, target));
+  const attempts = await readAttemptsToRevert(deps, execution, target);
+  throwIfRejected(checkRevertTarget(execution, target, attempts.length > 0));
   if (target?.status?.snapshotRef === undefined) throw new Error('unreachable: the target was checked');
   if (recorded === undefined) throwIfRejected(checkTargetNotTerminating(target));
   throwIfRejected(checkTargetIsNewest(execution, target, deps.caches.graph, plan.status?.executionHistory));
@@ -100,6 +104,7 @@ async function findRevertWork(
         ? snapshot
         : { ...snapshot, params: [...snapshot.params.filter(({ name }) => !own.has(name)), ...params] },
     target,
+    attempts,
   };
 }
 

@@ -58,6 +58,7 @@ export interface RunWork {
  *
  * @param request the spec of the revert
  * @param context.cluster where the revert runs, if that may differ from its target
+ * @param context.attempts set if the revert takes all attempts
  * @throws StartRejectedError
  */
 export function compileWork(
@@ -71,7 +72,11 @@ export function compileWork(
     cluster,
     leftTo,
     repeats,
-  }: { cluster?: string | undefined } & Pick<UndoRequest, 'leftTo' | 'repeats'> = {},
+    attempts,
+  }: { cluster?: string | undefined; attempts?: readonly DRPlanExecution[] | undefined } & Pick<
+    UndoRequest,
+    'leftTo' | 'repeats'
+  > = {},
 ): RunWork {
   const compiled = compileRun({ snapshot });
   if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));
@@ -96,7 +101,7 @@ export function compileWork(
   const sealKey = temporal?.sealKey;
   const origin = findOriginalExecutionUid(target);
   const stageStatuses = withoutOverridesOf(request.params ?? [], locateEffects(target, snapshot, cluster));
-  const { choices, problems } = resolveRevertChoices(request, stageStatuses);
+  const { choices, problems } = resolveRevertChoices(request, stageStatuses, attempts);
   if (problems.length > 0) throw new StartRejectedError(problemsToRefusal(problems));
   const { undoUnknown } = request;
   const undo = planUndo({
@@ -112,7 +117,7 @@ export function compileWork(
     hasFixedOrder: continues !== undefined || reason === 'JournalGap',
     isLost: hasUnknownEnd(reason) || continues !== undefined,
   }).map((stage) => withSteps(stage, withLostOutputs));
-  if (!isWorthReverting(target)) {
+  if (!isWorthReverting(target) && (attempts ?? []).length === 0) {
     throw new StartRejectedError(nothingToUndo(target.metadata.name, phase));
   }
   const steps = new Map(undo.map((stage) => [stage.index, stage.status]));
@@ -158,6 +163,7 @@ export function compileWork(
       ...(continues !== undefined && { chain: toRunChain(continues) }),
       ...(snapshot.mode !== undefined && { mode: snapshot.mode }),
       ...(sealKey !== undefined && { sealKey }),
+      ...(attempts !== undefined && { attempts: attempts.map(({ metadata }) => metadata.name) }),
     },
   };
 }

@@ -7,6 +7,7 @@ import type { ConditionUpdate } from '../../core/status/conditions.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { withParentCleanUp } from '../drill/result.js';
 import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
+import { ONLY_SKIPPED } from '../../../api/plan/undo/report.js';
 import { awaitsOtherCluster } from '../../../api/plan/undo/other-cluster.js';
 
 /**
@@ -26,6 +27,7 @@ export function buildFullyRevertedCondition(
   const notUndone = left.length > 0 ? `not undone (stage/workflow/action): ${left.join(', ')}` : undefined;
   const leavesOnlyWork =
     update.phase === 'Succeeded' && update.leavesOnlyWork === true && update.readBack?.status !== 'False';
+  const leavesOnlySkipped = update.leavesOnlySkipped === true && update.readBack?.status !== 'False';
   const message = complete
     ? `everything that the execution did was undone${formatUnconfirmedSuffix(unconfirmed)}`
     : [update.stillInEffect, notUndone, update.undoneElsewhere && update.message]
@@ -35,7 +37,13 @@ export function buildFullyRevertedCondition(
   return {
     type: 'FullyReverted',
     status: result.complete ? 'True' : 'False',
-    reason: result.complete ? 'FullyReverted' : leavesOnlyWork ? WORK_NOT_UNDONE : 'NotFullyReverted',
+    reason: result.complete
+      ? 'FullyReverted'
+      : leavesOnlyWork
+        ? WORK_NOT_UNDONE
+        : leavesOnlySkipped
+          ? ONLY_SKIPPED
+          : 'NotFullyReverted',
     message: result.message,
   };
 }
@@ -83,7 +91,9 @@ export interface RevertEnd extends Pick<
 > {
   run: Pick<RunIdentity, 'name' | 'namespace' | 'uid'>;
   /** What stays in effect although no step shows it, such as an earlier attempt. The bridge adds it. */
-  stillInEffect?: string;
+  stillInEffect?: string | undefined;
+  /** Nothing remains but what the user has skipped. The bridge adds it. */
+  leavesOnlySkipped?: boolean;
 }
 
 /** Whether a Wait hook has failed the revert before any other step started. */

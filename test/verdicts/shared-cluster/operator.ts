@@ -106,7 +106,7 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
       const spec = {
         operationType: 'Revert',
         revertExecutionRef: metadata.name,
-        ...(allAttempts && { allAttempts }),
+        allAttempts,
         ...Object.fromEntries(made),
       };
       const ended = await start(plan, 'revert', made.length > 0 ? { ...spec, reason: 'checked' } : spec);

@@ -1,6 +1,7 @@
 /** The bridge's activities for plan runs. Part of the plan contract. */
 import type { ActionOutputs, Unreachable } from '../../../api/plan/types.js';
 import type { RecordedContents } from '../../../api/plan/undo/contents.js';
+import type { RevertReport } from '../../../api/plan/undo/report.js';
 import type { MirrorEnvelope, SharedBridgeActivities } from '../../core/contract.js';
 import type { RunIdentity } from '../contract.js';
 import type { ActionOutcome, ActionTask } from './tasks.js';
@@ -38,6 +39,18 @@ export type NestedState =
 export type NestedOutcome = WithoutCounts<ActionOutcome>;
 type WithoutCounts<T> = T extends unknown ? Omit<T, 'round' | 'retryCount'> : never;
 
+/** The input for one reconcile of the revert of the next earlier attempt. */
+export interface AttemptTask extends Pick<NestedTask, 'stop' | 'force'> {
+  run: RunIdentity;
+  /** What the run has undone itself. It is sent until the attempt's revert exists, which is not created twice. */
+  own?: RevertReport | undefined;
+}
+
+export interface AttemptState {
+  phase: 'Running' | FinishUpdate['phase'];
+  message: string;
+}
+
 /** The work that an externally terminated stage started and did not finish. */
 export interface UnfinishedWork {
   /** Tasks of activities that have no outcome. */
@@ -61,6 +74,8 @@ export interface BridgeActivities extends SharedBridgeActivities<
    * It is level-triggered and idempotent.
    */
   nestedPlan: (request: NestedTask) => Promise<NestedState>;
+  /** Reconciles the execution that reverts the next earlier attempt. It is level-triggered and idempotent. */
+  revertAttempt: (request: AttemptTask) => Promise<AttemptState>;
   /** Reads what other runs have in the Namespaces and CRDs that an undo would delete. Undefined if that is unknown. */
   findContents: (task: ActionTask) => Promise<RecordedContents | undefined>;
 }

@@ -14,8 +14,11 @@ export interface ReadBackInput {
   workflowId: string;
   /** RFC 3339. After this time, the bridge no longer waits for the result. */
   notAfter: string;
-  /** What the objects should have: the values that the actions wrote, or those from before. */
-  expects: 'written' | 'prior';
+  /**
+   * What the objects should have: the values that the actions wrote, or those from before. `found` compares the writes of
+   * each run with what the next run found, or else with the object.
+   */
+  expects: 'written' | 'prior' | 'found';
   /** Also finds out what a revert would leave in place, which takes lists. */
   isPreview?: true | undefined;
   /** They have no seals of their own, so no action accepts them. An account in their snapshot replaces theirs. */

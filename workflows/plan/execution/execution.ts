@@ -16,6 +16,7 @@ import { checkRunOrigin } from './origin.js';
 import type { RunContext, RunConclusion } from './run-context.js';
 import { concludeStages, runStages, stopsPlan } from './stage-scheduler.js';
 import { revert, rollBack } from '../rollback/undoing.js';
+import { revertEarlierAttempts } from './earlier-attempts.js';
 import { runDrill } from './drill.js';
 import { findRollbackDoubt } from './rollback-doubt.js';
 import { runPreview } from './preview.js';
@@ -57,7 +58,7 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
       message: `the run would have started at ${startTime}, after its deadline ${input.startDeadline}, so nothing was done; ${advice}`,
     };
   }
-  if (input.run.operation === 'Revert') return revert(context);
+  if (input.run.operation === 'Revert') return revertEarlierAttempts(context, await revert(context));
   if (input.run.runMode === 'Preview') return runPreview(context);
   if (input.drill !== undefined) return runDrill(context, input.drill);
   await runStages(context);

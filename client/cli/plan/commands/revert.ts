@@ -11,9 +11,14 @@ export function addRevert(program: Command, perform: CommandRunner): void {
       'Undo a finished run by creating a DRPlanExecution with operationType Revert. Stages are undone in reverse order. The revert stops at the first failure and can be run again.',
     )
     .argument('<execution>', 'name of the execution to undo')
-    .option('--all-attempts', 'also revert the failed attempts that the run repeated, newest first')
+    .option(
+      '--all-attempts',
+      'also revert the earlier attempts that the run repeated, newest first (default)',
+    )
+    .option('--no-all-attempts', 'leave the earlier attempts in effect')
     .option('--dry-run', 'list what would be restored, deleted or left, and every conflict; change nothing')
-    .option('--strict', 'with --watch: exit with code 1 on warnings that something was not undone')
+    .option('--strict', 'with --watch: exit with code 1 if anything remains that you did not skip (default)')
+    .option('--no-strict', 'with --watch: exit with code 0 whenever the revert has Succeeded')
     .option('--force', 'revert the run even if a newer run has not been reverted')
     .option(
       '--skip <action>',
@@ -39,10 +44,7 @@ export function addRevert(program: Command, perform: CommandRunner): void {
   addNewExecutionOptions(command);
   addExamples(command, [
     ['revert shop-switchover-x7k2p --dry-run', 'see what a revert would do'],
-    [
-      'revert shop-switchover-x7k2p --all-attempts --watch',
-      'revert a run and its failed attempts, and watch',
-    ],
+    ['revert shop-switchover-x7k2p --watch', 'revert a run and its failed attempts, and watch'],
     [
       "revert shop-switchover-x7k2p --overwrite grow --reason 'the HPA changed replicas'",
       'finish a revert that stopped at a conflict',

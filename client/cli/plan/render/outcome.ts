@@ -1,5 +1,6 @@
 import { checkContinuable } from '../../../../api/plan/continuation.js';
 import { isCatchUp, listOwedSteps } from '../../../../api/plan/runs/owed-steps.js';
+import { listActionStatuses } from '../../../../api/plan/status-actions.js';
 import { hasEffects } from '../../../../api/plan/undo/effects.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { listRunItemEdges } from '../transitions.js';
@@ -64,6 +65,14 @@ export function outcomeLines(
     next.push(`to resume the revert after fixing the cause: ${formatRepeatedRevert(spec, formatCommand)}`);
   } else if (awaitsOtherCluster(status?.stageStatuses)) {
     next.push(`to undo the rest after moving back: ${formatRepeatedRevert(spec, formatCommand)}`);
+  } else if (
+    spec.operationType === 'Revert' &&
+    spec.undoUnknown !== true &&
+    listActionStatuses(status?.stageStatuses).some(({ reason }) => reason === 'MayHaveRun')
+  ) {
+    next.push(
+      `to undo the steps that may have run: ${formatRepeatedRevert({ ...spec, undoUnknown: true }, formatCommand)}`,
+    );
   }
   return [...lines, ...next.map((line) => style.dim(`  ${line}`))];
 }

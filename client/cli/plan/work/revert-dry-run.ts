@@ -5,7 +5,7 @@ import { countOf } from '../../../../api/core/text.js';
 import { CHECK_REVERT_ANNOTATION, findOpenRevertCheck } from '../../../../api/plan/read-back/names.js';
 import type { RevertPreview } from '../../../../api/plan/schema/read-back.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../../api/plan/types.js';
-import { resolveRevertChoices } from '../../../../api/plan/undo/revert-choices.js';
+import { passChoicesOn, resolveRevertChoices } from '../../../../api/plan/undo/revert-choices.js';
 import type { RevertChoices } from '../../../../api/plan/undo/undo.js';
 import { toRevertPreviewTable } from '../../../../api/plan/view/revert-preview.js';
 import { followExecution } from '../../../shared/follow.js';
@@ -18,26 +18,35 @@ import type { OutputFormat } from '../../core/output-format.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { keyFor } from '../resources.js';
-import { warnBeforeRevert } from '../../../../api/plan/effects/attempts.js';
-import { readPlanOf } from './revert-attempts.js';
 import { warnAboutGivenUpTargets } from '../../../../api/plan/runs/given-up-targets.js';
 
 const MAX_WAIT_MS = 60_000;
 
-/** Exits with 1 if a revert with these choices would stop at a conflict. */
+/**
+ * Exits with 1 if a revert with these choices would stop at a conflict.
+ *
+ * @param options.runs the execution to revert and its earlier attempts, newest first
+ */
 export async function showRevertDryRun(
   context: CommandContext,
   cluster: ClusterConnection,
   {
-    target,
+    runs,
     spec,
     output,
-  }: { target: DRPlanExecution; spec: DRPlanExecutionSpec; output: OutputFormat | undefined },
+  }: {
+    runs: [DRPlanExecution, ...DRPlanExecution[]];
+    spec: DRPlanExecutionSpec;
+    output: OutputFormat | undefined;
+  },
 ): Promise<number> {
   const { terminal } = context;
-  const { choices } = resolveRevertChoices(spec, target.status?.stageStatuses ?? []);
+  const [target] = runs;
   terminal.note(`reading the targets of execution ${cluster.namespace}/${target.metadata.name}`);
-  const preview = withChoices(await requestPreview(context, cluster, target.metadata.name), choices);
+  const preview = withChoices(
+    await requestPreview(context, cluster, target.metadata.name),
+    mapChoices(spec, runs),
+  );
   const conflicts = preview.steps.filter(({ undo }) => undo === 'Conflict');
   if (output === undefined) {
     const { columns, rows } = toRevertPreviewTable(preview);
@@ -53,16 +62,31 @@ export async function showRevertDryRun(
     terminal.note(
       `a revert would stop at ${countOf(conflicts.length, 'conflict')}; pass --overwrite ACTION or --skip ACTION`,
     );
-  const plan = await readPlanOf(cluster.kube, target);
-  for (const warning of [...warnAboutGivenUpTargets(target), ...warnBeforeRevert(plan?.status, target)])
+  for (const warning of runs.flatMap((run) => warnAboutGivenUpTargets(run)))
     terminal.note(`warning: ${warning}`);
   terminal.note('nothing was changed');
   return conflicts.length === 0 ? EXIT.ok : EXIT.invalid;
 }
 
-function withChoices(preview: RevertPreview, { skip = [], overwrite = [] }: RevertChoices): RevertPreview {
+/** By the `execution` of a step, which is absent for the first run. */
+function mapChoices(
+  spec: DRPlanExecutionSpec,
+  runs: readonly DRPlanExecution[],
+): Map<string | undefined, RevertChoices> {
+  let request: Parameters<typeof passChoicesOn>[0] = spec;
+  return new Map(
+    runs.map((run, index) => {
+      const { choices } = resolveRevertChoices(request, run.status?.stageStatuses ?? []);
+      request = passChoicesOn(request, run, runs.slice(index + 1));
+      return [index === 0 ? undefined : run.metadata.name, choices];
+    }),
+  );
+}
+
+function withChoices(preview: RevertPreview, choices: ReturnType<typeof mapChoices>): RevertPreview {
   const steps = preview.steps.map((step) => {
-    if (step.execution !== undefined || step.undo === 'Nothing') return step;
+    if (step.undo === 'Nothing') return step;
+    const { skip = [], overwrite = [] } = choices.get(step.execution) ?? {};
     if (skip.includes(step.at)) return { ...step, undo: 'Leave', message: 'skipped on request' };
     return step.canOverwrite === true && overwrite.includes(step.at)
       ? { ...step, undo: 'Restore', message: `although ${step.message}` }

@@ -3,6 +3,7 @@ import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../../api/plan/
 import {
   buildRevertSpec,
   findRevertObstacle,
+  readPlanStatus,
   type RevertObstacle,
   type RevertRequest,
 } from '../../../shared/executions.js';
@@ -13,18 +14,16 @@ import { inspectRestoredExecution } from '../backup/restored-from.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
 import { age } from '../../core/render/time.js';
 import type { NewExecutionOptions } from '../commands/shared.js';
-import { getObject } from '../resources.js';
+import { getObject, keyFor } from '../resources.js';
 import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
 import { parseExecutionArgument } from '../name-argument.js';
 import { describeProblems } from '../../../../api/core/problem.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { resolveRevertChoices } from '../../../../api/plan/undo/revert-choices.js';
-import { warnBeforeRevert } from '../../../../api/plan/effects/attempts.js';
+import { listAttemptsBefore, warnBeforeRevert } from '../../../../api/plan/effects/attempts.js';
 import { skipsAll } from '../../../../api/plan/effects/skip-all.js';
-import { listRunsToRevert, readPlanOf, revertInTurn } from './revert-attempts.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { showRevertDryRun } from './revert-dry-run.js';
-import { requireFullRevert } from './revert-strict.js';
 import { describeDeletions } from './revert-deletions.js';
 import { warnAboutGivenUpTargets } from '../../../../api/plan/runs/given-up-targets.js';
 
@@ -37,29 +36,32 @@ export async function runRevertCommand(
   text: string,
   options: RevertOptions,
 ): Promise<number> {
-  const givenName = parseExecutionArgument(text);
+  const targetName = parseExecutionArgument(text);
   assertSkipAllOptions(options);
   if (options.strict === true && options.watch !== true)
     throw usageError('--strict needs the result of the revert', 'add --watch');
-  if (options.dryRun === true && (options.skipAll ?? options.allAttempts ?? options.undoUnknown) === true)
+  const takesAttempts = options.allAttempts !== false;
+  if (options.dryRun === true && (!takesAttempts || (options.skipAll ?? options.undoUnknown) === true))
     throw usageError(
-      '--dry-run checks the plain revert of one run',
-      'remove --skip-all, --all-attempts and --undo-unknown',
+      '--dry-run checks the plain revert of a run and its earlier attempts',
+      'remove --skip-all, --no-all-attempts and --undo-unknown',
     );
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const given = await getObject(kube, 'DRPlanExecution', namespace, givenName, context.formatCommand);
-  const [target = given, ...attempts] =
-    options.allAttempts === true ? await listRunsToRevert(context, cluster, given) : [];
-  const targetName = target.metadata.name;
-  assertRevertible(target, options, context);
+  const target = await getObject(kube, 'DRPlanExecution', namespace, targetName, context.formatCommand);
+  const plan = await readPlanStatus(kube, target);
+  const names = takesAttempts ? listAttemptsBefore(plan, target) : [];
+  assertRevertible(findRevertObstacle(target, options, names), target, context);
+  const attempts = (
+    await Promise.all(
+      names.map((one) => kube.get<DRPlanExecution>(keyFor('DRPlanExecution', namespace, one))),
+    )
+  ).filter((attempt) => attempt !== undefined);
 
-  const spec = buildRevertSpec(target, { ...options, allAttempts: attempts.length > 0 });
-  const choices = describeChoices(spec, target);
-  // No revert starts unless the choices fit all of them.
-  for (const attempt of attempts) describeChoices(spec, attempt);
+  const spec = buildRevertSpec(target, options);
+  const choices = describeChoices(spec, target, attempts);
   if (options.dryRun === true)
-    return showRevertDryRun(context, cluster, { target, spec, output: options.output });
+    return showRevertDryRun(context, cluster, { runs: [target, ...attempts], spec, output: options.output });
   const { planRef } = target.spec;
   const name = options.name ?? generateExecutionName(planRef, 'Revert');
   const describeRun = ({ metadata, status }: DRPlanExecution): string =>
@@ -85,9 +87,7 @@ export async function runRevertCommand(
         : [target, ...attempts].flatMap((run) =>
             [...warnAboutGivenUpTargets(run), describeLostCommands(run.status) ?? []].flat(),
           )),
-      ...(options.allAttempts === true
-        ? []
-        : warnBeforeRevert((await readPlanOf(kube, target))?.status, target, skipsAll(spec.skipActions))),
+      ...(takesAttempts ? [] : warnBeforeRevert(plan, target)),
       ...(restored?.missing === undefined ? [] : [restored.missing]),
     ],
   };
@@ -96,12 +96,7 @@ export async function runRevertCommand(
     prompt,
     yes: options.yes === true,
   });
-  const code = await revertInTurn(context, cluster, { first: execution, attempts, options }, (last) =>
-    reportCreatedExecution(context, cluster, last, options),
-  );
-  return code === EXIT.ok && options.strict === true
-    ? requireFullRevert(context, cluster, [target, ...attempts])
-    : code;
+  return reportCreatedExecution(context, cluster, execution, options);
 }
 
 function assertSkipAllOptions({
@@ -118,9 +113,13 @@ function assertSkipAllOptions({
 }
 
 /** @throws CliError if an action to skip or overwrite is unknown or ambiguous */
-function describeChoices(spec: DRPlanExecutionSpec, target: DRPlanExecution): (readonly [string, string])[] {
+function describeChoices(
+  spec: DRPlanExecutionSpec,
+  target: DRPlanExecution,
+  attempts: readonly DRPlanExecution[],
+): (readonly [string, string])[] {
   const stages = target.status?.stageStatuses ?? [];
-  const { choices, problems } = resolveRevertChoices(spec, stages);
+  const { choices, problems } = resolveRevertChoices(spec, stages, attempts);
   if (problems.length > 0) {
     const flagged = problems.map((one) => ({
       ...one,
@@ -137,11 +136,10 @@ function describeChoices(spec: DRPlanExecutionSpec, target: DRPlanExecution): (r
 }
 
 function assertRevertible(
+  obstacle: RevertObstacle | undefined,
   target: DRPlanExecution,
-  request: RevertRequest,
   { formatCommand }: CommandContext,
 ): void {
-  const obstacle = findRevertObstacle(target, request);
   if (obstacle !== undefined)
     throw new CliError(obstacle.message, { hints: listHints(obstacle, target, formatCommand) });
 }

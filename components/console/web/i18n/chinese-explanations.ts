@@ -88,10 +88,8 @@ export const CHINESE_EXPLANATIONS: Readonly<Record<string, string>> = {
     '即使更新的执行尚未回滚，或此执行已被回切，仍然回滚。',
   'Also undo the actions that a restored or lost run may have taken.':
     '同时撤销已恢复或已丢失的执行可能做过的动作。',
-  'To restore the original state, run "drover revert {} --all-attempts", or go on from this revert\'s page: it undoes only what this run alone has done, and {}.':
-    '要恢复最初的状态，请运行 "drover revert {} --all-attempts"，或在此次回滚的页面上继续：它只撤销此执行独自完成的部分（{}）。',
-  'A new execution undoes "{}", which holds the state from before it.':
-    '新的执行撤销“{}”，它保存着更早的状态。',
+  'A new execution undoes the actions of this run, and then its earlier attempts: {}.':
+    '新的执行先撤销此执行的动作，再撤销其先前的尝试：{}。',
   'A new execution undoes what is left of "{}", with the same choices as this one.':
     '新的执行以与本次相同的选择，撤销“{}”的剩余部分。',
   'Everything that the nested run did stays as it is.': '嵌套执行所做的一切保持不变。',

@@ -226,7 +226,6 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   'Terminate the run': '终止执行',
   'End the run without Temporal': '在没有 Temporal 时结束执行',
   'Revert again': '再次回滚',
-  'Revert the earlier attempt': '撤销先前的尝试',
   'Undo unknown actions': '撤销结果未知的动作',
   Overwrite: '覆盖',
   'Skip the undo': '跳过撤销',
