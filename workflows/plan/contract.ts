@@ -117,11 +117,11 @@ export interface RunIdentity {
     /** It was restored from a journal without gaps. */
     hasAllRecords?: true;
     chain?: RunChain;
+    /** The earlier attempts that are reverted next, newest first. Absent unless the revert takes all attempts. */
+    attempts?: string[];
   } & RevertChoices;
   /** The revision of the release that started the run (S8.21). Up to 0.4.0, it is lower or absent in most runs. */
   revision?: number;
-  /** Emergency only: it leaves out a step that would delete data. A run that 0.4.0 or earlier started lacks it. */
-  keepsData?: true;
   /** The parent run's action that started this run. */
   nesting?: Nesting;
   /** The UIDs of the preempted runs that this run replaces. A Create accepts their objects. */

@@ -45,6 +45,7 @@ import type { CloudIdentity } from '../cloud/identity.js';
 import { checkCloudIdentity } from './cloud-identity.js';
 import type { SilenceCheck } from './silent-clusters.js';
 import type { WorkspaceInspector } from './preflight-workspace.js';
+import { RELEASE_REVISION } from '../../../api/core/release.js';
 
 export type { PreflightFinding } from '../../core/finding.js';
 export { listOwnEndpoints } from '../../core/own-endpoints.js';
@@ -168,6 +169,7 @@ async function checkStep(step: PlannedStep, pass: Pass): Promise<ActionPreflight
 const buildPreflightRun = ({ snapshot, namespace, accept }: PreflightOptions): RunIdentity => ({
   ...(accept !== undefined && { accept }),
   cluster: 'preflight',
+  revision: RELEASE_REVISION,
   namespace,
   name: `${snapshot.plan.name}-preflight`.slice(-63),
   uid: randomUUID(),

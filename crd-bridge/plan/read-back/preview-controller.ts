@@ -16,6 +16,9 @@ import { locateEffects } from '../status/locate-effects.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { readBack, type ReadBackDeps } from './request.js';
 import { listWithNested } from './subjects.js';
+import { listAttemptsBeneath, readExecutions } from '../effects/attempts.js';
+import { findSharedActions } from '../effects/left-to-attempts.js';
+import { recordRepairedAttempts } from './repaired-attempts.js';
 import { mapRecordedContents } from '../effects/contents.js';
 import { nestingOf } from '../../../api/plan/runs/links.js';
 
@@ -56,12 +59,23 @@ async function answerCheck(deps: Deps, execution: DRPlanExecution, request: stri
 }
 
 export async function previewRevert(
-  deps: ReadBackDeps,
+  deps: Deps,
   execution: DRPlanExecution,
   request: string,
 ): Promise<ReturnType<typeof buildRevertPreview>> {
+  const readAttempts = async (): Promise<DRPlanExecution[]> => {
+    const names = (await listAttemptsBeneath(deps, execution, false)).map(({ metadata }) => metadata.name);
+    return readExecutions(deps, execution.metadata.namespace, names);
+  };
+  await recordRepairedAttempts(deps, execution, await readAttempts(), request);
+  const runs = [execution, ...(await readAttempts())];
+  const families = await Promise.all(
+    runs.map(async (run, index) =>
+      (await listWithNested(deps, run)).map((subject) => ({ ...subject, beneath: runs.slice(index + 1) })),
+    ),
+  );
   const subjects = await Promise.all(
-    (await listWithNested(deps, execution)).map(async (subject) => ({
+    families.flat().map(async (subject) => ({
       ...subject,
       contents: await mapRecordedContents(deps, subject.execution),
     })),
@@ -74,7 +88,7 @@ export async function previewRevert(
       isPreview: true,
       limitMs: LIMIT_MS,
     }),
-    ...subjects.map((subject) => planUnreadSteps(deps, subject.execution)),
+    ...subjects.map((subject) => planUnreadSteps(deps, subject.execution, subject.beneath)),
   ]);
   return buildRevertPreview(execution.metadata.name, readings, unread.flat());
 }
@@ -82,6 +96,7 @@ export async function previewRevert(
 async function planUnreadSteps(
   deps: ReadBackDeps,
   execution: DRPlanExecution,
+  attempts: readonly DRPlanExecution[],
 ): Promise<ReturnType<typeof listUnreadSteps>> {
   const {
     metadata: { name, namespace = 'default' },
@@ -103,6 +118,7 @@ async function planUnreadSteps(
         undone,
         undoneElsewhere,
         unfinishedHooks,
+        leftTo: await findSharedActions(deps, attempts, execution, snapshot),
         isLost: hasUnknownEnd(reason),
         isFollowed: nestingOf(execution) !== undefined,
       }),

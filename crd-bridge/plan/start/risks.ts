@@ -16,6 +16,18 @@ import type { ReadBackDeps } from '../read-back/request.js';
 import { isWorthReverting } from './revert-target.js';
 import { compileWork } from './work.js';
 import { readSnapshot, type WorkSource } from './work-source.js';
+import type { UndoStep } from '../../../api/plan/snapshot/run.js';
+import { passChoicesOn } from '../../../api/plan/undo/revert-choices.js';
+import type { DrDeps } from '../types.js';
+
+type Deps = ReadBackDeps & Pick<DrDeps, 'writer'>;
+
+/** A run to revert, with the earlier attempts that are reverted after it. */
+interface Undone {
+  target: DRPlanExecution;
+  snapshot: Snapshot;
+  attempts?: readonly DRPlanExecution[];
+}
 
 /**
  * A nested execution is checked with its parent. A new run makes this check in its workflow.
@@ -23,12 +35,12 @@ import { readSnapshot, type WorkSource } from './work-source.js';
  * @throws StartRejectedError if a revert cannot be compiled
  */
 export async function checkStartRisks(
-  deps: ReadBackDeps,
+  deps: Deps,
   execution: DRPlanExecution,
-  { target, predecessor, snapshot }: WorkSource,
+  { target, attempts = [], predecessor, snapshot }: WorkSource,
 ): Promise<ConsentRefusal | undefined> {
   if (nestingOf(execution) !== undefined || isSkipAllRevert(execution.spec)) return undefined;
-  if (target !== undefined) return checkRevertRisks(deps, execution, { target, snapshot });
+  if (target !== undefined) return checkRevertRisks(deps, execution, { target, attempts, snapshot });
   const { unaccepted = [], phase } = predecessor?.status ?? {};
   const asked = [...unaccepted, ...(predecessor?.spec.accept ?? [])].map((entry) => ({ entry }));
   // A run that has failed for another cause may not have reached the step that an entry is meant for.
@@ -37,16 +49,17 @@ export async function checkStartRisks(
 }
 
 async function checkRevertRisks(
-  deps: ReadBackDeps,
+  deps: Deps,
   revert: DRPlanExecution,
-  { target, snapshot }: { target: DRPlanExecution; snapshot: Snapshot },
+  undone: Undone,
 ): Promise<ConsentRefusal | undefined> {
   const { spec, metadata } = revert;
+  const { target, snapshot, attempts = [] } = undone;
   const { accept = [] } = spec;
   const occasion = `start ${metadata.uid}`;
   const [missing, silent, preview] = await Promise.all([
-    listMissingUndos(deps, { target, snapshot, isFollowed: isUndoFollowed(revert, target) }, spec),
-    listSilentTargets(deps, target, occasion),
+    listMissingUndos(deps, undone, isUndoFollowed(revert, target), spec),
+    Promise.all([target, ...attempts].map((run) => listSilentTargets(deps, run, occasion))),
     accept.every(isUndoRisk) ? undefined : previewRevert(deps, target, occasion),
   ]);
   const kept = (preview?.steps ?? []).flatMap(({ unaccepted = [] }) =>
@@ -60,7 +73,7 @@ async function checkRevertRisks(
   );
   const isChecked = (entry: string): boolean =>
     isUndoRisk(entry) || !(hasUnread || (hasTerraform && parseRisk(entry).reason === 'DestroysResource'));
-  return checkConsent(accept, [...missing, ...silent, ...kept], isChecked);
+  return checkConsent(accept, [...missing, ...silent.flat(), ...kept], isChecked);
 }
 
 /** If a user reverts a nested run alone, the revert of its parent will pass it later. */
@@ -70,15 +83,14 @@ export function isUndoFollowed(revert: DRPlanExecution, target: DRPlanExecution)
 }
 
 async function listMissingUndos(
-  deps: ReadBackDeps,
-  { target, snapshot, isFollowed }: { target: DRPlanExecution; snapshot: Snapshot; isFollowed: boolean },
-  request: Pick<DRPlanExecutionSpec, 'skipActions' | 'undoUnknown'>,
+  deps: Deps,
+  { target, snapshot, attempts = [] }: Undone,
+  isFollowed: boolean,
+  { skipActions, undoUnknown }: Pick<DRPlanExecutionSpec, 'skipActions' | 'undoUnknown'>,
 ): Promise<Risk[]> {
-  const { skipActions, undoUnknown } = request;
-  const plan = (followed: boolean) =>
-    compileWork(snapshot, target, { skipActions, undoUnknown }, { isFollowed: followed }).input.undo.flatMap(
-      ({ steps }) => steps,
-    );
+  const request = { skipActions, undoUnknown };
+  const plan = (followed: boolean): UndoStep[] =>
+    compileWork(snapshot, target, request, { isFollowed: followed, attempts }).input.undo.flatMap(({ steps }) => steps);
   const steps = plan(isFollowed);
   const stops = new Set(steps.filter(isMissingUndo).map(({ at }) => positionOf(at)));
   // A user may also accept a missing undo that stops nothing, so that the revert exits with 0.
@@ -91,16 +103,19 @@ async function listMissingUndos(
       entry: formatRisk('NoRollback', `${target.spec.planRef}/${path}`),
       refusal: stops.has(position) ? describeMissingUndo(name, type) : undefined,
     }));
-  const nested: Risk[] = [];
+  const listOf = async (run: DRPlanExecution, followed: boolean, older: readonly DRPlanExecution[], choices: object): Promise<Risk[]> => {
+    const { status: { snapshotRef } = {}, metadata: { namespace = 'default' } } = run;
+    if (snapshotRef === undefined || (!isWorthReverting(run) && older.length === 0)) return [];
+    const inner = { target: run, attempts: older, snapshot: await readSnapshot(deps, { ...snapshotRef, namespace }) };
+    return listMissingUndos(deps, inner, followed, { ...choices, undoUnknown });
+  };
+  const further: Risk[] = [];
   for (const step of steps.filter(({ input }) => input.type === 'Plan' && input.rollback === undefined))
-    for (const run of await readNestedRuns(deps, target, positionOf(step.at))) {
-      const { status: { snapshotRef } = {}, metadata } = run;
-      if (snapshotRef === undefined) continue;
-      const recorded = await readSnapshot(deps, { ...snapshotRef, namespace: metadata.namespace ?? '' });
-      const inner = { target: run, snapshot: recorded, isFollowed: step.isFollowed === true };
-      nested.push(...(await listMissingUndos(deps, inner, { undoUnknown })));
-    }
-  return [...own, ...nested];
+    for (const run of await readNestedRuns(deps, target, positionOf(step.at)))
+      further.push(...(await listOf(run, step.isFollowed === true, [], {})));
+  const [next, ...older] = attempts;
+  if (next !== undefined) further.push(...(await listOf(next, isFollowed, older, passChoicesOn(request, target, attempts))));
+  return [...own, ...further];
 }
 
 const describeMissingUndo = (name: string, type: string | undefined): string =>
@@ -110,7 +125,7 @@ const describeMissingUndo = (name: string, type: string | undefined): string =>
 
 /** The last part of each run that a Plan action has started, if a revert would undo it. */
 async function readNestedRuns(
-  { caches: { graph }, kube }: ReadBackDeps,
+  { caches: { graph }, kube }: Deps,
   parent: DRPlanExecution,
   position: string,
 ): Promise<DRPlanExecution[]> {
@@ -122,5 +137,5 @@ async function readNestedRuns(
   const runs = await Promise.all([...new Set(names)].map((name) => readLiveExecution(kube, namespace, name)));
   return runs
     .filter((run) => run !== undefined)
-    .filter((run) => !isOpenRun(run) && run.status?.revertedBy === undefined && isWorthReverting(run));
+    .filter((run) => !isOpenRun(run) && run.status?.revertedBy === undefined);
 }

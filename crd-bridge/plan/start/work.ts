@@ -59,6 +59,7 @@ export interface RunWork {
  *
  * @param request the spec of the revert
  * @param context.cluster where the revert runs, if that may differ from its target
+ * @param context.attempts set if the revert takes all attempts
  * @throws StartRejectedError
  */
 export function compileWork(
@@ -73,7 +74,8 @@ export function compileWork(
     leftTo,
     repeats,
     isFollowed,
-  }: { cluster?: string | undefined } & Pick<UndoRequest, 'leftTo' | 'repeats' | 'isFollowed'> = {},
+    attempts,
+  }: { cluster?: string | undefined; attempts?: readonly DRPlanExecution[] | undefined } & Pick<UndoRequest, 'leftTo' | 'repeats' | 'isFollowed'> = {},
 ): RunWork {
   const compiled = compileRun({ snapshot });
   if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));
@@ -102,7 +104,7 @@ export function compileWork(
   const sealKey = temporal?.sealKey;
   const origin = findOriginalExecutionUid(target);
   const stageStatuses = withoutOverridesOf(request.params ?? [], locateEffects(target, snapshot, cluster));
-  const { choices, problems } = resolveRevertChoices(request, stageStatuses);
+  const { choices, problems } = resolveRevertChoices(request, stageStatuses, attempts);
   if (problems.length > 0) throw new StartRejectedError(problemsToRefusal(problems));
   const { undoUnknown } = request;
   const undo = planUndo({
@@ -118,13 +120,13 @@ export function compileWork(
         request.accept?.includes(formatRisk('NoRollback', `${target.spec.planRef}/${path}`)),
       )
       .map(({ position }) => position),
-    isFollowed,
+    isFollowed: isFollowed === true || (attempts ?? []).length > 0,
     leftTo,
     repeats,
     hasFixedOrder: continues !== undefined || reason === 'JournalGap',
     isLost: hasUnknownEnd(reason) || continues !== undefined,
   }).map((stage) => withSteps(stage, withLostOutputs));
-  if (!isWorthReverting(target)) {
+  if (!isWorthReverting(target) && (attempts ?? []).length === 0) {
     throw new StartRejectedError(nothingToUndo(target.metadata.name, phase));
   }
   const steps = new Map(undo.map((stage) => [stage.index, stage.status]));
@@ -165,6 +167,7 @@ export function compileWork(
       ...(continues !== undefined && { chain: toRunChain(continues) }),
       ...(snapshot.mode !== undefined && { mode: snapshot.mode }),
       ...(sealKey !== undefined && { sealKey }),
+      ...(attempts !== undefined && { attempts: attempts.map(({ metadata }) => metadata.name) }),
     },
   };
 }

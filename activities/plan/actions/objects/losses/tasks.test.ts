@@ -10,7 +10,7 @@ it.each([
   [
     'postgresql.cnpg.io/v1',
     'Cluster',
-    { runMode: 'Emergency', keepsData: true },
+    { runMode: 'Emergency', revision: 5 },
     ['DeletesObject:Cluster/shop/db'],
   ],
   ['postgresql.cnpg.io/v1', 'Cluster', { runMode: 'Emergency' }, undefined],

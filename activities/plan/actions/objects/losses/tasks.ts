@@ -23,6 +23,7 @@ import {
 import type { Clearance, Loss, LossCheck } from './check.js';
 import { isClaim, ownsNoClaims } from './claims.js';
 import { isStatefulSet, readPolicy, readReplicas } from './stateful-set.js';
+import { SHARED_REVISION } from '../../../../../api/core/release.js';
 
 export function buildLossCheck(attempt: Attempt): LossCheck {
   const { kube, signal, action, undoneAction, task } = attempt;
@@ -53,11 +54,11 @@ export function buildUndoCheck(attempt: Attempt, { overwrites = false } = {}): L
   };
 }
 
-/** An Emergency run without `keepsData` began under a release that deleted claims, and finishes as it began. */
+/** An Emergency run of release 0.4.0 or earlier finishes as it began, although that release deleted claims. */
 export const isExemptRun = ({ task: { run, direction }, action }: Attempt): boolean =>
   direction === 'forward' &&
   run.runMode === 'Emergency' &&
-  run.keepsData !== true &&
+  (run.revision ?? 0) <= SHARED_REVISION &&
   action.resource?.keepClaims !== true;
 
 /** A Delete consents to the claims and volumes that its manifest names. */
