@@ -1,4 +1,5 @@
 import type { PlacementActivities } from '../workflows/placement/contract/activities.js';
+import { createKeepRecordsActivities } from './plan/objects/keep-records.js';
 import type { WorkerActivities } from '../workflows/plan/contract/tasks.js';
 import { createActionActivities } from './plan/actions/activities.js';
 import { createNotificationActivities } from './plan/notifications/activities.js';
@@ -33,6 +34,7 @@ export const createActivities = (
   ...createActionActivities(deps),
   ...createPreflightActivities(deps, systems.terraform && createWorkspaceInspector(systems.terraform, deps)),
   ...createReadBackActivities(deps),
+  ...createKeepRecordsActivities(deps),
   ...createNotificationActivities(deps),
   ...(systems.migration !== undefined && createMigrationActivities(systems.migration)),
   ...(systems.placement !== undefined && createPlacementActivities(systems.placement)),

@@ -33,8 +33,8 @@ export const resolveRestoreStamp = (execution: DRPlanExecution): string =>
   findOriginalExecutionUid(execution) ?? execution.metadata.uid ?? '';
 
 /**
- * Returns the object's references to owning executions, with their new UIDs, or undefined if one of them is not
- * restored yet. Other owners are dropped: they are not restored, so the garbage collector would delete the object as an
+ * Returns the object's references to owning executions, with their new UIDs, or undefined if none of them is
+ * restored yet. A deleted execution is an owner beside its copy for a moment. Other owners are dropped: they are not restored, so the garbage collector would delete the object as an
  * orphan.
  */
 export function remapOwnerReferences(
@@ -46,7 +46,7 @@ export function remapOwnerReferences(
     const uid = uids.get(owner.uid);
     return uid === undefined ? [] : [{ ...owner, uid }];
   });
-  return owners.length === executionOwners.length ? owners : undefined;
+  return owners.length > 0 || executionOwners.length === 0 ? owners : undefined;
 }
 
 /**

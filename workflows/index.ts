@@ -1,5 +1,6 @@
 /** The workflow types that a worker registers. */
 export { drPlanExecution } from './plan/execution/execution.js';
+export { drKeepRecords } from './plan/keep-records.js';
 export { drNotification } from './plan/notification.js';
 export { drReadBack } from './plan/read-back.js';
 export { drReadiness } from './plan/readiness.js';

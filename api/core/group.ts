@@ -63,7 +63,7 @@ export const ANNOTATIONS = {
    * original. It is set when an execution ends, or when it starts if there is no admission webhook.
    */
   stamp: `${GROUP}/execution-uid`,
-  /** Removes the finalizer of an execution whose Temporal service is unreachable. */
+  /** Lets an execution be deleted without waiting for Temporal, and without keeping a copy for its revert. */
   forceDelete: `${GROUP}/force-delete`,
   /** On objects that an action created: the full idempotency key. */
   key: `${GROUP}/key`,
@@ -102,6 +102,8 @@ export const ANNOTATIONS = {
   allowedHosts: `${GROUP}/allowed-hosts`,
   /** Set on executions by the bridge: the UID of the revert for which the finalizer was restored. */
   heldFor: `${GROUP}/held-for`,
+  /** Set by the bridge on the copy of a deleted execution: the executions that it stands for, as JSON (S5.68). */
+  keptFor: `${GROUP}/kept-for`,
   /** Set on executions by the bridge: the parent execution's action that started this one, as JSON. */
   nestedIn: `${GROUP}/nested-in`,
   /**
@@ -109,7 +111,7 @@ export const ANNOTATIONS = {
    * enabled, admission replaces it with its own span.
    */
   traceparent: `${GROUP}/traceparent`,
-  /** Set on snapshot revisions by the bridge: when a run last started from the snapshot (RFC 3339). */
+  /** Set by the bridge: when a run last started from a snapshot, or a deletion last needed a copy (RFC 3339). */
   used: `${GROUP}/used`,
 } as const;
 

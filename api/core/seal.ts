@@ -66,6 +66,7 @@ export const SEAL_PURPOSES = [
   'adoption',
   'readiness',
   'read-back',
+  'keep-records',
   'notification',
   'vcs',
   'step',

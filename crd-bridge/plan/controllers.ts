@@ -1,5 +1,8 @@
 /** The bridge's controllers for the DR plan kinds. */
 import { activityInfo } from '@temporalio/activity';
+import { findCopyWait } from './deleted/copies.js';
+import { createCopySweeps } from './deleted/sweep.js';
+import { createRunKeeper } from './deleted/keep.js';
 import { parseCancelAnnotation } from '../../api/core/cancel.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
@@ -79,8 +82,10 @@ const LOCK_CHECK_DELAY_MS = 1000;
 export function createPlanControllers(services: Services, actionRuns: ActionRuns, site?: Site): Controller[] {
   const policies = services.cache<DRPolicy>({ apiVersion: API_VERSION, kind: 'DRPolicy' });
   const metrics = createPlanMetrics(services.metrics.registry);
+  const base = buildDependencies(services, policies, metrics, site);
   const deps: DrDeps = {
-    ...buildDependencies(services, policies, metrics, site),
+    ...base,
+    keepRun: createRunKeeper({ ...base, workflows: services.workflows, actionRuns }),
     describeKeptVariables: (namespace, isOf) => actionRuns.describeKept(namespace, isOf),
   };
   const { caches } = deps;
@@ -134,8 +139,9 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
         ...createSweeps(services, deps, metrics),
         ...createJournalSweeps(services, deps, { drpolicies: policies, drtriggers: triggers.cache }),
       ],
-      around:
-        site && ((execution, reconcile) => reconcileForRole({ ...deps, actionRuns }, execution, reconcile)),
+      around: async (execution, reconcile) =>
+        findCopyWait(execution, deps.kube.now()) ??
+        reconcileForRole({ ...deps, actionRuns }, execution, reconcile),
       review,
     }),
     { cache: policies, review },
@@ -260,6 +266,7 @@ function createSweeps({ config, gate }: Services, deps: DrDeps, metrics: PlanMet
       paceMs: RETENTION_PACE_MS,
       mayAct,
     }),
+    ...createCopySweeps(deps, { intervalMs: config['retention-interval'], mayAct }),
     createAdoptionSweep(deps, { mayAct }),
     createFinalizerSweep(deps, { intervalMs: FINALIZER_INTERVAL_MS, paceMs: FINALIZER_PACE_MS, mayAct }),
   ];

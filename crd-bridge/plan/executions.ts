@@ -1,5 +1,7 @@
 /** The two ways to read executions: from the cache with its indexes, and from the API server. */
 import { API_VERSION } from '../../api/core/group.js';
+import { awaitsDeletion } from './deleted/copies.js';
+import { nameCopyOf } from '../../api/plan/runs/copy-name.js';
 import { createWriteIndex } from '../../api/plan/effects/write-index.js';
 import { createRunGraph } from '../../api/plan/runs/graph.js';
 import type { Informer } from '../../kube/informer.js';
@@ -11,10 +13,17 @@ export function withRunGraph(
 ): Pick<DrDeps['caches'], 'executions' | 'graph' | 'writes'> {
   const graph = createRunGraph<CachedExecution>();
   const writes = createWriteIndex<CachedExecution>();
-  executions.onChange(({ kind, object }) => {
+  const update = (run: CachedExecution, isGone = false): void => {
     for (const index of [graph, writes])
-      if (kind === 'gone') index.delete(object);
-      else index.set(object);
+      if (isGone || awaitsDeletion(executions, run)) index.delete(run);
+      else index.set(run);
+  };
+  executions.onChange((change) => {
+    update(change.object, change.kind === 'gone');
+    for (const source of [change.object, change.kind === 'set' ? change.previous : undefined]) {
+      const copy = source && executions.get(source.metadata.namespace, nameCopyOf(source.metadata));
+      if (copy !== undefined) update(copy);
+    }
   });
   return { executions, graph, writes };
 }

@@ -50,7 +50,7 @@ export interface ExecutionStub {
   hasLeftWork?: true;
   /** Whether it has actions that may have run after its last known status, and no successor. */
   hasUnobserved?: true;
-  /** For a restored drill: the UID that marks its objects. */
+  /** For a restored drill, and for the copy of a deleted run: the UID that marks its objects. */
   origin?: string;
   /** If set, the reason why retention never deletes it. */
   kept?: RetentionReason;
@@ -89,6 +89,14 @@ export interface DrSettings {
   taskWaitMs: number;
 }
 
+/**
+ * Copies a run before its deletion (S5.68). Call it with the whole object.
+ * It rejects if the run is in effect and could not be copied.
+ *
+ * @returns what the user should know
+ */
+export type RunKeeper = (run: DRPlanExecution, options?: { isDryRun?: boolean }) => Promise<string[]>;
+
 /** Dependencies of the DR plan controllers. */
 export interface DrDeps {
   kube: KubeClient;
@@ -102,6 +110,7 @@ export interface DrDeps {
   /** Seals and verifies the payloads that pass through Temporal. */
   sealer: Sealer;
   snapshots: SnapshotStore;
+  keepRun?: RunKeeper;
   describeKeptVariables?: ActionRuns['describeKept'];
   caches: {
     workflows: Informer<DRWorkflow>;

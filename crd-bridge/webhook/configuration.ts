@@ -1,6 +1,6 @@
 /** The webhook configurations (docs/plans/admission.md#admission-webhooks). */
 import { groupBy } from '../../api/core/group-by.js';
-import { LABELS } from '../../api/core/group.js';
+import { GROUP, LABELS } from '../../api/core/group.js';
 import type { AdmissionGuard, KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeObject } from '../../kube/object.js';
 
@@ -235,7 +235,8 @@ export function buildWebhook(
       matchExpressions: [{ key: LABELS.admission, operator: 'NotIn', values: ['disabled'] }],
     },
     matchPolicy: 'Equivalent',
-    sideEffects: 'None',
+    // The deletion of an execution can create a copy of it.
+    sideEffects: entry.name === `protect.${GROUP}` ? 'NoneOnDryRun' : 'None',
     admissionReviewVersions: ['v1'],
   };
 }

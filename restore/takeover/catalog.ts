@@ -3,6 +3,7 @@ import { forEachWithLimit } from '../../runtime/concurrency.js';
 import { UnreadableRecordError } from '../../runtime/journal/envelope.js';
 import {
   parseRecordName,
+  readDeleted,
   RECORD_CATEGORIES,
   type RecordCategory,
   type RecordName,
@@ -87,3 +88,10 @@ export function createCatalog(
     },
   };
 }
+
+/** The records of deleted objects, with the category and the tags that they had. Oldest first for each name. */
+export const listDeletedRecords = (catalog: Catalog, category: RecordCategory): RecordName[] =>
+  catalog
+    .all('deleted')
+    .map((one) => readDeleted(one).record)
+    .filter((record) => record.category === category);

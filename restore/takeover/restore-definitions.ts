@@ -115,7 +115,7 @@ export async function resetTriggers(
 /** @param options.hasRunHere whether a plan keeps its state, so that only the UIDs in its history are updated */
 export async function restorePlanStates(
   restorer: Restorer,
-  { plans }: Survey,
+  { plans }: Pick<Survey, 'plans'>,
   { hasRunHere, now }: { hasRunHere: (status: DRPlan['status']) => boolean; now: string },
 ): Promise<void> {
   const { kube, uids } = restorer;

@@ -24,7 +24,7 @@ export const executionKey = ({ metadata: { namespace, name } }: DRPlanExecution)
 /** @param inUse the UIDs of executions that an earlier attempt has restored, and that may have changed since */
 export async function restoreRuns(
   restorer: Restorer,
-  survey: Survey,
+  survey: Pick<Survey, 'catalog' | 'urgent'>,
   set: RunRecordSet,
   inUse: readonly string[],
 ): Promise<void> {
@@ -98,7 +98,7 @@ export const describeCollision = (name: string): string =>
   `DRPlanExecution ${name}: another execution has this name here, for example one that ran during a gap in the journal; save and delete that one, then run the takeover again`;
 
 /** Records under an older claim refer to an execution by the UID that it had at that site. */
-function addEarlierUids({ uids }: Restorer, { catalog }: Survey): void {
+function addEarlierUids({ uids }: Restorer, { catalog }: Pick<Survey, 'catalog'>): void {
   for (const record of catalog.all('drplanexecutions')) {
     const earlier = readExecutionTags(record);
     const latest = readExecutionTags(catalog.current('drplanexecutions').get(record.id) ?? record);

@@ -10,7 +10,7 @@ import type { JournalHeartbeat } from '../../runtime/journal/heartbeat.js';
 import { readExecutionTags, type RecordCategory, type RecordName } from '../../runtime/journal/names.js';
 import type { EncodedKeyringKeys } from '../../shared/records/seal-secret.js';
 import type { RunRecord } from '../../workflows/plan/contract/journal.js';
-import type { Catalog } from './catalog.js';
+import { listDeletedRecords, type Catalog } from './catalog.js';
 import {
   concludeUrgentRuns,
   isUnstartedContinuation,
@@ -76,8 +76,13 @@ export async function surveyJournal(catalog: Catalog, now: string): Promise<Surv
   const runs = listRestorableUids(catalog, urgent);
   // The records of a run outlast its deletion by a few minutes.
   const ended = heartbeat?.mode === 'Required' ? listEndedUids(plans) : new Set();
+  const deleted = new Set(
+    listDeletedRecords(catalog, 'drplanexecutions')
+      .map(readExecutionTags)
+      .flatMap(({ uid, isOpen }) => (isOpen ? [] : uid)),
+  );
   const strays = await catalog.readAll<RunRecord>(
-    catalog.all('attempts').filter(({ id }) => !runs.has(id) && !ended.has(id)),
+    catalog.all('attempts').filter(({ id }) => !runs.has(id) && !ended.has(id) && !deleted.has(id)),
   );
   // Their predecessors take the doubt, and can be continued again.
   const unstarted = new Set(

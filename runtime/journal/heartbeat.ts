@@ -63,8 +63,8 @@ async function readBeat(store: JournalStore, claim: string): Promise<Beat | unde
   return next ?? own;
 }
 
-/** The bridge replaces a damaged heartbeat only after it has compared the counts. */
-const ignoreDamage = (error: unknown): undefined => {
+/** Treats a damaged record as absent. The bridge replaces a damaged heartbeat only after it has compared the counts. */
+export const ignoreDamage = (error: unknown): undefined => {
   if (error instanceof UnreadableRecordError) return undefined;
   throw error;
 };

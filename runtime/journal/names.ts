@@ -3,6 +3,7 @@ import { createHash, randomUUID } from 'node:crypto';
 
 export const RECORD_CATEGORIES = [
   'attempts',
+  'deleted',
   'drplanexecutions',
   'drplans',
   'drpolicies',
@@ -92,3 +93,28 @@ export const readExecutionTags = ({
 /** No record of a run replaces another. */
 export const nameRunRecord = (claim: string, uid: string): string =>
   formatRecordName(claim, { category: 'attempts', id: uid, version: randomUUID(), tags: [] });
+
+/** How long the journal keeps the record of a deleted object (S10.14). */
+export const DELETED_RECORD_MS = 7 * 24 * 3_600_000;
+
+const HOUR_MS = 3_600_000;
+
+/** The time is rounded up to the hour, so that bridge replicas write the same name. */
+export const addressDeleted = (
+  { category, id, version, tags }: RecordAddress,
+  now: number,
+): RecordAddress => ({
+  category: 'deleted',
+  id,
+  version,
+  tags: [category, String(Math.ceil(now / HOUR_MS)), ...tags],
+});
+
+/** @returns the record with the category and the tags that it had, and its present name */
+export function readDeleted({ tags: [folder, hour, ...tags], ...record }: RecordName): {
+  record: RecordName;
+  expiresAt: number;
+} {
+  const category = RECORD_CATEGORIES.find((one) => one === folder) ?? 'deleted';
+  return { record: { ...record, category, tags }, expiresAt: Number(hour) * HOUR_MS + DELETED_RECORD_MS };
+}

@@ -4,6 +4,7 @@
  * `contract/updates.ts` (status updates) and `contract/bridge.ts` (bridge activities).
  */
 import type { Nesting } from '../../api/plan/order/nesting.js';
+import { originalNameOf } from '../../api/plan/runs/copy-name.js';
 import type { EndReason } from '../../api/plan/reasons/properties.js';
 import type { StageInput, UndoStageInput } from '../../api/plan/snapshot/run.js';
 import type { DrillFence, Intervention, StageStatus } from '../../api/plan/types.js';
@@ -114,7 +115,7 @@ export interface RunIdentity {
     sealKey?: string;
     undoUnknown?: true;
     force?: true;
-    /** It was restored from a journal without gaps. */
+    /** It was restored from a journal without gaps, or copied when it was deleted. */
     hasAllRecords?: true;
     chain?: RunChain;
   } & RevertChoices;
@@ -159,7 +160,10 @@ export const undoesRestoredRun = ({ chain, target }: Pick<RunIdentity, 'chain' |
 export type ChainMember = Pick<RunIdentity, 'name' | 'uid' | 'chain'>;
 
 /** The execution after which effects are named: the first of the chain. */
-export const effectOwnerOf = (member: ChainMember): { name: string; uid: string } => member.chain ?? member;
+export function effectOwnerOf(member: ChainMember): { name: string; uid: string } {
+  const { name, uid } = member.chain ?? member;
+  return { name: originalNameOf(name), uid };
+}
 
 export const listChainUids = ({ uid, chain }: Omit<ChainMember, 'name'>): string[] => [
   uid,

@@ -1,5 +1,6 @@
 /** An index of executions by their links, so that a question about one does not read all. `relations.ts` has the questions. */
 import type { DRPlanExecution } from '../types.js';
+import { originalNameOf } from './copy-name.js';
 import { isOpenRun, nestingOf, parentLinkOf, type RunLink } from './links.js';
 import { isRevertedOrReversed } from './reversal.js';
 
@@ -20,6 +21,8 @@ export interface RunGraph<Run> extends RunFinder<Run> {
   laterPartsOf(namespace: string | undefined, part: RunLink): Run[];
   /** The executions that ask to revert or continue the one of this name, including refused ones. */
   followersOf(namespace: string | undefined, name: string): Run[];
+  /** The copies of the deleted executions that had this name. */
+  copiesOf(namespace: string | undefined, name: string): Run[];
 }
 
 export interface WritableRunGraph<Run> extends RunGraph<Run> {
@@ -49,6 +52,9 @@ export function createRunGraph<Run extends DRPlanExecution>(
     outerPlan: createIndex<Run>((run) => nestingOf(run)?.plans ?? []),
     parent: createIndex<Run>((run) => [parentLinkOf(run)?.[identity]]),
     part: createIndex<Run>(({ status }) => status?.continues?.parts.map((part) => part[identity]) ?? []),
+    copy: createIndex<Run>(({ metadata: { name } }) =>
+      originalNameOf(name) === name ? [] : [originalNameOf(name)],
+    ),
     earlier: createIndex<Run>(({ spec }) => [spec?.revertExecutionRef, spec?.continueExecutionRef]),
   };
   const graph: WritableRunGraph<Run> = {
@@ -61,6 +67,7 @@ export function createRunGraph<Run extends DRPlanExecution>(
     nestedIn: (namespace, link) => indexes.parent.list(namespace, link[identity]),
     laterPartsOf: (namespace, link) => indexes.part.list(namespace, link[identity]),
     followersOf: indexes.earlier.list,
+    copiesOf: indexes.copy.list,
     set(run) {
       graph.delete(run);
       named.set(keyOf(run.metadata.namespace, run.metadata.name), run);

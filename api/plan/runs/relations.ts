@@ -144,6 +144,15 @@ export const findSuccessor = <Run extends DRPlanExecution>(
     .filter((run) => run.spec.continueExecutionRef === name && isPresent(run))
     .find((run) => isOpenRun(run) || run.status?.continues?.parts.at(-1)?.uid === uid);
 
+/** Once the successor has finished, the deletion of its predecessor keeps a copy (S5.68). */
+export function findOpenSuccessor<Run extends DRPlanExecution>(
+  graph: RunGraph<Run>,
+  run: DRPlanExecution,
+): Run | undefined {
+  const successor = findSuccessor(graph, run);
+  return successor !== undefined && isOpenRun(successor) ? successor : undefined;
+}
+
 export const isOpenRevert = (run: DRPlanExecution): boolean =>
   run.spec.operationType === 'Revert' && isOpenRun(run) && isPresent(run);
 

@@ -35,6 +35,7 @@ export interface ReviewRequest {
   namespace: string;
   /** The client's own claim, so it may decide only about warnings. */
   fieldManager?: string;
+  isDryRun?: true;
   object?: ReviewedObject;
   oldObject?: ReviewedObject;
 }
@@ -82,7 +83,7 @@ const MAX_WARNINGS = 15;
  */
 export function parseAdmissionReview(value: unknown): ReviewRequest | string {
   if (!isObject(value) || !isObject(value.request)) return 'not an AdmissionReview: it has no request';
-  const { uid, kind, operation, userInfo, namespace, object, oldObject, options } = value.request;
+  const { uid, kind, operation, userInfo, namespace, object, oldObject, options, dryRun } = value.request;
   if (typeof uid !== 'string') return 'request.uid is not a string';
   if (!isObject(kind) || typeof kind.kind !== 'string') return 'request.kind.kind is not a string';
   if (typeof operation !== 'string') return 'request.operation is not a string';
@@ -108,6 +109,7 @@ export function parseAdmissionReview(value: unknown): ReviewRequest | string {
     namespace: typeof namespace === 'string' ? namespace : '',
     ...(isObject(options) &&
       typeof options.fieldManager === 'string' && { fieldManager: options.fieldManager }),
+    ...(dryRun === true && { isDryRun: true as const }),
     ...(typeof readObjects.object === 'object' && { object: readObjects.object }),
     ...(typeof readObjects.oldObject === 'object' && { oldObject: readObjects.oldObject }),
   };
@@ -181,6 +183,12 @@ export function forbiddenResponse(refusal: Refusal, warnings: string[] = []): Re
   };
 }
 
+const TOO_MANY_REQUESTS = 429;
+
+/** Turns a rejection into one that kubectl, Helm and controllers retry by themselves, up to ten times. */
+export const withRetry = (response: ReviewResponse): ReviewResponse =>
+  response.allowed ? response : { ...response, code: TOO_MANY_REQUESTS, reason: 'TooManyRequests' };
+
 export const allowedResponse = (warnings: string[] = []): ReviewResponse => ({ allowed: true, warnings });
 
 /** Builds the patch that sets these annotations. An undefined value removes an annotation. */
@@ -240,6 +248,7 @@ export function buildAdmissionReview(
                 kind,
                 name: (object ?? oldObject)?.metadata.name,
                 causes: response.causes,
+                ...(response.code === TOO_MANY_REQUESTS && { retryAfterSeconds: 1 }),
               },
             },
           }),

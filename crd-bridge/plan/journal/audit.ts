@@ -3,7 +3,12 @@ import { LABELS } from '../../../api/core/group.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
-import { addressObject, readExecutionTags, type RecordName } from '../../../runtime/journal/names.js';
+import {
+  addressObject,
+  readDeleted,
+  readExecutionTags,
+  type RecordName,
+} from '../../../runtime/journal/names.js';
 import type { Backlog } from './backlog.js';
 import { COPIED_TYPES, type CopiedCategory, type CopyDeps } from './copy.js';
 
@@ -26,7 +31,7 @@ export async function auditCategory(
       if (!index.has(address) || index.versionsOf(address).length > 1)
         backlog.add({ category, namespace: metadata.namespace, name: metadata.name, isUrgent: false });
     }
-  index.retire(known.filter(({ id }) => !present.has(id)));
+  await index.retireDeleted(known.filter(({ id }) => !present.has(id)));
 }
 
 /** Finds the records that belong to no object of their own, and that nothing seems to need. */
@@ -45,6 +50,7 @@ export function findUnneededRecords(
   );
   return records.filter((record) => {
     const { category, id, tags } = record;
+    if (category === 'deleted') return readDeleted(record).expiresAt < Date.now();
     if (category === 'attempts') return ended.has(id) || !existing.has(id);
     if (category === 'prior-state') return newest.get(category + id) !== record || !existing.has(tags[0]);
     return category === 'seal-ring' && !sealKeys.includes(id);

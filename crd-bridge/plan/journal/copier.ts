@@ -1,6 +1,7 @@
 /** Keeps the copy under one claim current (S10.1). Every bridge replica does so, and all write the same names. */
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { baseRecordName, completeRecordName, type ClaimBase } from '../../../runtime/journal/claims.js';
+import type { RecordName } from '../../../runtime/journal/names.js';
 import { auditCategory, findUnneededRecords } from './audit.js';
 import type { Backlog, PendingCopy } from './backlog.js';
 import { COPIED_TYPES, copyReportKeys, copySealKeys, type CopiedCategory, type CopyDeps } from './copy.js';
@@ -54,7 +55,11 @@ export function createCopier({ site, backlog, listExecutions, mayCopy }: CopierD
       await auditCategory(deps, category, backlog);
     // A list is no snapshot, so two audits have to agree.
     const found = findUnneededRecords(index.all(), { executions: listExecutions(), sealKeys });
-    index.retire(found.filter(({ name }) => unneeded.has(name)));
+    const confirmed = found.filter(({ name }) => unneeded.has(name));
+    const isReplaced = (record: RecordName): boolean =>
+      index.versionsOf(record).some(({ name }) => name > record.name);
+    await index.retireDeleted(confirmed.filter((record) => !isReplaced(record)));
+    index.retire(confirmed);
     unneeded = new Set(found.map(({ name }) => name));
     incompleteUntil =
       mayCopy !== undefined || names.includes(completeRecordName(claim)) ? undefined : Date.now();

@@ -9,6 +9,7 @@ import {
   parentNameOf,
   priorStateOwnerOf,
   earlierExecutionOf,
+  UID_PATTERN,
 } from '../../../api/plan/runs/links.js';
 import { REPORT_KEY_SECRET, REPORT_KEYS_CONFIG_MAP } from '../../../api/plan/report/names.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -22,6 +23,7 @@ import {
   formatExecutionTags,
   objectRecordId,
   type RecordCategory,
+  type RecordName,
 } from '../../../runtime/journal/names.js';
 import { REVISION_TYPE } from '../start/revisions.js';
 import type { RecordIndex } from './record-index.js';
@@ -63,19 +65,25 @@ async function copyLive<T extends { metadata: ObjectMeta } = KubeObject>(
   const replaced = index.versionsOf({ category, id: objectRecordId(key) });
   const object = await kube.get<T>(key);
   if (object === undefined) {
-    index.retire(replaced);
+    await index.retireDeleted(replaced);
     return undefined;
   }
   const { managedFields: _, ...metadata } = object.metadata;
   const digest = digestLastingContent(category, { ...object, metadata });
   const tags = [...((await prepare?.(object)) ?? []), ...(digest === undefined ? [] : [digest])];
   const address = addressObject(category, metadata, tags);
+  // An object can be deleted and created again between two reads.
+  await index.retireDeleted(replaced.filter((old) => isOfOtherObject(old, metadata)));
   const [only, ...others] = replaced;
   if (digest !== undefined && only?.tags.includes(digest) === true && others.length === 0)
     index.extend(only, address.version);
   else await index.put(address, { ...object, metadata }, replaced);
   return object;
 }
+
+/** The first tag of an execution's or a plan's record is its UID. Release 0.4.0 and earlier gave a plan's only a digest. */
+const isOfOtherObject = ({ category, tags: [first = ''] }: RecordName, { uid }: ObjectMeta): boolean =>
+  (category === 'drplans' || category === 'drplanexecutions') && UID_PATTERN.test(first) && first !== uid;
 
 /** Each readiness check writes to a plan and its snapshot. Copying that would leave two deleted keys every time. */
 function digestLastingContent(
@@ -98,6 +106,8 @@ export async function copyObject(
   { namespace, name }: ObjectName,
 ): Promise<void> {
   const key = { ...COPIED_TYPES[category], namespace, name };
+  if (category === 'drplans')
+    return void (await copyLive(deps, category, key, ({ metadata }) => [metadata.uid ?? '']));
   if (category !== 'drplanexecutions') return void (await copyLive(deps, category, key));
   await copyLive<DRPlanExecution>(deps, category, key, async (execution) => {
     const { uid = '', resourceVersion: version = '' } = execution.metadata;

@@ -1,11 +1,14 @@
 /** The records that exist under this installation's claim, and those that are out of date. */
 import { forEachWithLimit } from '../../../runtime/concurrency.js';
+import { ignoreDamage } from '../../../runtime/journal/heartbeat.js';
 import { listClaimRecords } from '../../../runtime/journal/claims.js';
 import type { Journal } from '../../../runtime/journal/journal.js';
 import {
+  addressDeleted,
   formatRecordName,
   parseRecordName,
   type RecordAddress,
+  type RecordCategory,
   type RecordName,
 } from '../../../runtime/journal/names.js';
 
@@ -27,12 +30,22 @@ export interface RecordIndex {
   /** Lets an existing record stand for a version that differs from it in nothing that a takeover restores. */
   extend(record: RecordName, version: string): void;
   retire(records: readonly RecordName[]): void;
+  /** Retires the records of deleted objects, after it has stored those that a takeover can restore (S10.14). */
+  retireDeleted(records: readonly RecordName[]): Promise<void>;
   /** Deletes some of the retired records. */
   prune(): Promise<void>;
 }
 
 export const COPY_CONCURRENCY = 4;
 const PRUNE_BATCH = 500;
+/** A key or a policy that was removed on purpose must not come back, and neither must a trigger. */
+const KEPT_AFTER_DELETION: ReadonlySet<RecordCategory> = new Set([
+  'drplans',
+  'drworkflows',
+  'drplanexecutions',
+  'snapshots',
+  'prior-state',
+]);
 const keyOf = ({ category, id }: RecordKey): string => `${category}/${id}`;
 
 export function createRecordIndex(journal: Journal, claim: string): RecordIndex {
@@ -59,6 +72,17 @@ export function createRecordIndex(journal: Journal, claim: string): RecordIndex 
     }
   }
 
+  async function keepDeleted(record: RecordName): Promise<void> {
+    if (!KEPT_AFTER_DELETION.has(record.category)) return;
+    // If the record is gone, another replica has moved it.
+    const value = await store.read(record.name).catch(ignoreDamage);
+    if (value === undefined) return;
+    const address = addressDeleted(record, Date.now());
+    const name = formatRecordName(claim, address);
+    await store.write(name, value);
+    add({ ...address, name });
+  }
+
   return {
     claim,
     versionsOf,
@@ -82,6 +106,11 @@ export function createRecordIndex(journal: Journal, claim: string): RecordIndex 
       add({ ...address, name });
       retire(replaced.filter((old) => old.name !== name));
     },
+    retireDeleted: (deleted) =>
+      forEachWithLimit(deleted, COPY_CONCURRENCY, async (record) => {
+        await keepDeleted(record);
+        retire([record]);
+      }),
     async prune() {
       const names = [...retired].slice(0, PRUNE_BATCH);
       // Their replacements are stored already. So either this check finds a takeover, or the takeover finds them.

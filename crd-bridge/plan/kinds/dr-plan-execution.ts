@@ -1,4 +1,5 @@
 import { ANNOTATIONS, API_VERSION, FINALIZERS } from '../../../api/core/group.js';
+import { readLiveExecution } from '../executions.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { WORKFLOW_TYPES } from '../../../workflows/plan/contract.js';
@@ -58,7 +59,12 @@ export function createExecutionKind(deps: DrDeps, starts: ExecutionStarts): RunK
         key: fullMessage,
       });
     },
-    beforeRelease: (execution, cause) => closeHistoryEntry(deps, execution, cause),
+    async beforeRelease(execution, cause) {
+      await closeHistoryEntry(deps, execution, cause);
+      const { namespace, name, uid } = execution.metadata;
+      const live = await readLiveExecution(deps.kube, namespace, name);
+      if (live !== undefined && live.metadata.uid === uid) await deps.keepRun?.(live);
+    },
     disown: (execution) => removeFinalizers(deps, execution, [FINALIZERS.legacyExecution]),
     release: (execution) =>
       removeFinalizers(deps, execution, [FINALIZERS.execution, FINALIZERS.legacyExecution]),

@@ -1,4 +1,5 @@
 import { ANNOTATIONS, LABELS } from '../../../api/core/group.js';
+import { withRunInEffect } from '../deleted/recall.js';
 import { errorsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
 import { labelValue } from '../../../api/plan/naming.js';
@@ -65,7 +66,11 @@ export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind 
       const attempts = await listUnrevertedAttempts(deps, plan);
       await writer.status(caches.plans, refOf(plan), (current) => {
         const now = new Date().toISOString();
-        return withAttempts(buildPlanStatus(current, check(current), now), attempts, now);
+        return withAttempts(
+          buildPlanStatus(withRunInEffect(current, caches.graph), check(current), now),
+          attempts,
+          now,
+        );
       });
       await labelWithWorkflow(deps, plan);
       warnAboutTriggerAnnotation(plan);

@@ -4,7 +4,7 @@ import { parseCancelAnnotation, CANCEL_VALUES } from '../../../api/core/cancel.j
 import { ANNOTATIONS, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
-import { findSuccessor, listOpenReverts } from '../../../api/plan/runs/relations.js';
+import { findOpenSuccessor, listOpenReverts } from '../../../api/plan/runs/relations.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { sealedAnswer } from '../../../workflows/plan/seals/sealed.js';
 import type { RunState, RunView } from '../../core/kind.js';
@@ -138,12 +138,12 @@ function findDeletionBlocker(
 ): Pick<RunView, 'needed'> {
   const { metadata, status } = execution;
   if (metadata.deletionTimestamp === undefined || !isTerminalExecution(status?.phase)) return {};
-  const successor = findSuccessor(caches.graph, execution)?.metadata.name;
+  const successor = findOpenSuccessor(caches.graph, execution)?.metadata.name;
   if (successor !== undefined)
     return {
       needed: {
         reason: 'ExecutionInUse',
-        message: `execution "${successor}" continues it and needs its saved data; delete that execution too`,
+        message: `execution "${successor}" continues it and needs its saved data; deletion continues when that execution has finished`,
       },
     };
   const [revert] = listOpenReverts(caches.graph, execution);

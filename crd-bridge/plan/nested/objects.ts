@@ -3,6 +3,7 @@
  * same ones.
  */
 import { parseCancelAnnotation, CANCEL_VALUES } from '../../../api/core/cancel.js';
+import { originalNameOf } from '../../../api/plan/runs/copy-name.js';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { labelValue, positionLabel, runWorkflowId } from '../../../api/plan/naming.js';
@@ -61,6 +62,8 @@ export const readStopOptions = ({ stop, force, abandon }: NestedTask): StopOptio
  */
 export interface NestedObjects {
   find(run: Pick<RunIdentity, 'namespace'>, name: string): Promise<CachedExecution | undefined>;
+  /** Finds a nested execution or, if it has been deleted, its copy. */
+  findKept: NestedObjects['find'];
   /** Creates the execution, owned by the parent execution, or returns the reason why it cannot be created. */
   create(task: ActionTask, request: NestedRequest): Promise<CachedExecution | Refusal>;
   adaptToDrill(request: Parameters<typeof adaptToDrill>[1]): Promise<NestedSpec>;
@@ -95,6 +98,11 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
 
   return {
     find,
+    async findKept(run, name) {
+      const found = await find(run, name);
+      const [copy] = caches.graph.copiesOf(run.namespace, name);
+      return found ?? (copy && find(run, copy.metadata.name));
+    },
     adaptToDrill: (request) => adaptToDrill(deps, request),
     async create(task, request) {
       const { run } = task;
@@ -174,8 +182,8 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
       ),
     listUnobserved: (parent) => listUnobservedNestedRuns(parent, caches.graph),
     listEarlierReverts: ({ namespace, uid, target }) =>
-      caches.graph
-        .followersOf(namespace, target?.name ?? '')
+      [...new Set([target?.name ?? '', originalNameOf(target?.name ?? '')])]
+        .flatMap((name) => caches.graph.followersOf(namespace, name))
         .filter(({ spec }) => spec.operationType === 'Revert')
         .filter(({ metadata, status }) => metadata.uid !== uid && status?.startTime !== undefined)
         .sort(byNewestStart)

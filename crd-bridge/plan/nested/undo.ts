@@ -1,4 +1,5 @@
 import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
+import { originalNameOf } from '../../../api/plan/runs/copy-name.js';
 import type { Reason } from '../../../api/plan/reasons.js';
 import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import {
@@ -84,7 +85,7 @@ async function findRound(
   const undone = run.target ?? run;
   const key = idempotencyKey({ uid: undoneUid(run), at, direction: 'forward', round });
   const name = nestedExecutionName({ executionName: effectOwnerOf(undone).name, actionName: task.name, key });
-  const found = await objects.find(run, name);
+  const found = await objects.findKept(run, name);
   return { name, found: found !== undefined && isNestedExecutionOf(found, undone, key) ? found : undefined };
 }
 
@@ -97,7 +98,7 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
   const { name, found } = await findRound(objects, request, round);
   if (found === undefined) {
     // Earlier rounds that failed may never have created an execution.
-    const recorded = forward?.outputs?.planExecutionRef?.name === name;
+    const recorded = originalNameOf(forward?.outputs?.planExecutionRef?.name ?? '') === name;
     const lost = round === lastRound(request) && forward?.effect === 'Done' && forward.outputs === undefined;
     if (!recorded && !lost && !mayBeLostWithSite(task, round)) return { kind: 'nothing' };
     const message = `execution "${name}" no longer exists, so its changes cannot be undone automatically`;

@@ -7,8 +7,8 @@ import type { CachedExecution, DrDeps } from '../types.js';
 import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
 import { executionLogFields } from '../log-fields.js';
 import type { RetentionMetrics } from '../metrics/plan-metrics.js';
-import { planKeyOf, findRemovableExecutions } from './retention.js';
-import type { RetentionDefaults, RetentionView } from './retention.js';
+import { createRetentionView, planKeyOf, findRemovableExecutions } from './retention.js';
+import type { RetentionDefaults } from './retention.js';
 
 export interface RetentionOptions {
   defaults: RetentionDefaults;
@@ -39,13 +39,7 @@ export function createRetentionSweep(
   const { kube, caches, log } = deps;
   const now = options.now ?? Date.now;
 
-  const view: RetentionView = {
-    graph: caches.graph,
-    plan: (plan) => {
-      const [namespace, name = ''] = plan.split('/');
-      return caches.plans.get(namespace, name);
-    },
-  };
+  const view = createRetentionView(caches);
 
   /** @returns false if the plan is locked or its executions have changed */
   async function remove(execution: CachedExecution): Promise<boolean> {

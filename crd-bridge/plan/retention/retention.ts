@@ -14,7 +14,7 @@ import {
 import type { DRPlan } from '../../../api/plan/types.js';
 import { findHistoryEntry } from '../lock/history.js';
 import { findExecutionInEffect } from '../lock/plan-state.js';
-import type { CachedExecution } from '../types.js';
+import type { CachedExecution, DrDeps } from '../types.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 import { isFencedDrill } from '../drill/result.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
@@ -35,6 +35,14 @@ export interface RetentionView {
   /** By `namespace/name`. */
   plan(plan: string): DRPlan | undefined;
 }
+
+export const createRetentionView = ({ graph, plans }: DrDeps['caches']): RetentionView => ({
+  graph,
+  plan(key) {
+    const [namespace, name = ''] = key.split('/');
+    return plans.get(namespace, name);
+  },
+});
 
 /** Returns the `namespace/name` of an execution's plan. */
 export const planKeyOf = ({ metadata, spec }: CachedExecution): string =>
@@ -183,7 +191,7 @@ function isNeededBySuccessor(execution: CachedExecution, view: RetentionView): b
 }
 
 /** Whether a revert of the execution stopped partway and can be run again. */
-const isPartlyUndone = (run: CachedExecution): boolean =>
+export const isPartlyUndone = (run: CachedExecution): boolean =>
   run.stub?.isTouched === true && run.stub.hasEffects && !isRevertedOrReversed(run);
 
 /**
@@ -191,7 +199,7 @@ const isPartlyUndone = (run: CachedExecution): boolean =>
  * reverted and the earlier runs it builds on, back to the last successful run of the whole plan. Before that run, only
  * the attempts that it repeated count, because they hold the original state. Of successful ones, the oldest does.
  */
-function findExecutionsInEffect(view: RetentionView, planKey: string): Set<string> {
+export function findExecutionsInEffect(view: RetentionView, planKey: string): Set<string> {
   const found = new Set<string>();
   const runs = listRunsOfPlan(view, planKey)
     .filter((run) => run.spec.operationType === 'Execute' && !isRevertedOrReversed(run))

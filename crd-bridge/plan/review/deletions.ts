@@ -1,6 +1,9 @@
 /** Admission reviews for deletions: objects that are still in use cannot be deleted (S5.37). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isOpenRun } from '../../../api/plan/runs/links.js';
+import { errorMessage } from '../../../api/core/errors.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
-import { findSuccessor, isOpenRevert, listOpenReverts } from '../../../api/plan/runs/relations.js';
+import { findOpenSuccessor, isOpenRevert, listOpenReverts } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { inspectLockHolder } from '../lock/lock-holder.js';
@@ -8,12 +11,15 @@ import type { DrDeps } from '../types.js';
 import { listWorkflowRefs } from '../kinds/plan-references.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import type { ReviewLookups } from './lookups.js';
-import { allowedResponse, forbiddenResponse } from '../../core/admission/review.js';
+import { allowedResponse, forbiddenResponse, withRetry } from '../../core/admission/review.js';
 import type { ReviewedObject, ReviewResponse } from '../../core/admission/review.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 
 export interface DeletionDeps {
-  dr: Pick<DrDeps, 'kube' | 'caches' | 'runs' | 'cluster' | 'temporal' | 'sealer' | 'settings' | 'log'>;
+  dr: Pick<
+    DrDeps,
+    'kube' | 'caches' | 'runs' | 'cluster' | 'temporal' | 'sealer' | 'settings' | 'log' | 'keepRun'
+  >;
   lookups: ReviewLookups;
 }
 
@@ -67,22 +73,23 @@ export async function reviewPlanDeletion(
 }
 
 /**
- * Rejects deleting an execution that is continued or being reverted, unless its namespace is terminating. The data that the revert
- * restores from would be garbage-collected with it.
+ * Rejects deleting an execution that is being continued or reverted, unless its namespace is terminating. The data that the revert
+ * restores from would be garbage-collected with it. Any other run that is in effect is copied first.
  */
 export async function reviewExecutionDeletion(
   deps: DeletionDeps,
   object: ReviewedObject,
+  isDryRun = false,
 ): Promise<ReviewResponse> {
   const { name, namespace = '', annotations, deletionTimestamp } = object.metadata;
   if (deletionTimestamp !== undefined || annotations?.[ANNOTATIONS.forceDelete] === 'true')
     return allowedResponse();
-  const cached = findSuccessor(deps.dr.caches.graph, object as unknown as DRPlanExecution);
+  const cached = findOpenSuccessor(deps.dr.caches.graph, object as unknown as DRPlanExecution);
   const successor = cached && (await deps.lookups.liveExecution(namespace, cached.metadata.name));
-  if (successor !== undefined && !(await deps.lookups.isTerminating(namespace)))
+  if (successor !== undefined && isOpenRun(successor) && !(await deps.lookups.isTerminating(namespace)))
     return forbiddenResponse({
       reason: 'ExecutionInUse',
-      message: `DRPlanExecution "${namespace}/${name}" is continued by execution "${successor.metadata.name}", which needs its saved data; delete that execution first`,
+      message: `DRPlanExecution "${namespace}/${name}" is continued by execution "${successor.metadata.name}", which needs its saved data; cancel that execution or wait for it to finish, then delete this one`,
     });
   const candidates = listOpenReverts(deps.dr.caches.graph, object as unknown as DRPlanExecution);
   for (const { metadata } of candidates) {
@@ -94,7 +101,29 @@ export async function reviewExecutionDeletion(
       message: `DRPlanExecution "${namespace}/${name}" is being reverted by execution "${revert.metadata.name}", which needs its saved data; cancel the revert or wait for it to finish, then delete this execution`,
     });
   }
-  return allowedResponse();
+  return keepBeforeDeletion(deps, object as unknown as DRPlanExecution, isDryRun);
+}
+
+/** Below the webhook's timeout, after which the API server would delete the execution without an answer. */
+const KEEP_WAIT_MS = 1_500;
+
+/** A finished run has no finalizer (S5.39), so this is the last moment at which its Secrets can be kept. */
+async function keepBeforeDeletion(
+  { dr }: DeletionDeps,
+  run: DRPlanExecution,
+  isDryRun: boolean,
+): Promise<ReviewResponse> {
+  if (dr.keepRun === undefined || isOpenRun(run)) return allowedResponse();
+  const { namespace, name } = run.metadata;
+  const refuse = (cause: string): ReviewResponse =>
+    forbiddenResponse({
+      reason: 'ExecutionInUse',
+      message: `DRPlanExecution "${namespace}/${name}" is in effect, and what its revert needs is not copied yet: ${cause}; check "drover doctor" and delete it again, or give up its revert with the annotation ${ANNOTATIONS.forceDelete}: "true"`,
+    });
+  return Promise.race([
+    dr.keepRun(run, { isDryRun }).then(allowedResponse, (error: unknown) => refuse(errorMessage(error))),
+    sleep(KEEP_WAIT_MS, withRetry(refuse('no worker has finished the copy')), { ref: false }),
+  ]);
 }
 
 /** Rejects the deletion while other plans nest this one. Plans that are being deleted themselves do not count. */

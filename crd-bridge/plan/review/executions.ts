@@ -276,7 +276,8 @@ async function awaitStatus(deps: ExecutionReviewDeps, first: DRPlan): Promise<DR
 }
 
 function checkPlan(deps: ExecutionReviewDeps, execution: DRPlanExecution, plan: DRPlan): Refusal | undefined {
-  if (isObserved(plan)) return checkPlanPhase(execution, plan, executionIdentityOf(execution));
+  if (isObserved(plan))
+    return checkPlanPhase(execution, plan, executionIdentityOf(execution), deps.dr.caches.graph);
   if (usesRecordedSnapshot(execution)) return undefined;
   const [error] = errorsOf(deps.plans.problems(plan));
   return error && planInvalid(plan.metadata.name, error.reason, `${error.path}: ${error.message}`);
@@ -322,7 +323,7 @@ function checkRevert(
   plan: DRPlan,
   target: CachedExecution | undefined,
 ): Refusal | undefined {
-  const refusal = checkRevertTarget(revert, target);
+  const refusal = checkRevertTarget(revert, target, deps.dr.caches.graph);
   if (refusal !== undefined || target === undefined) return refusal;
   const terminating = checkTargetNotTerminating(target);
   if (terminating !== undefined) return terminating;

@@ -32,7 +32,8 @@ export function createPlanAdmissionRules(
       if (oldObject === undefined) return allowedResponse();
       if (kind === 'DRWorkflow') return reviewWorkflowDeletion({ dr, lookups }, oldObject);
       if (kind === 'DRPlan') return reviewPlanDeletion({ dr, lookups, plans: kinds.plans }, oldObject);
-      if (kind === 'DRPlanExecution') return reviewExecutionDeletion({ dr, lookups }, oldObject);
+      if (kind === 'DRPlanExecution')
+        return reviewExecutionDeletion({ dr, lookups }, oldObject, request.isDryRun);
       return allowedResponse();
     }
     if (object === undefined) return allowedResponse();

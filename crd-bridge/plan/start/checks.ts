@@ -3,6 +3,7 @@
  * use only the object and its plan's history.
  */
 import { ANNOTATIONS, COPY_STAMP } from '../../../api/core/group.js';
+import { originalNameOf } from '../../../api/plan/runs/copy-name.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import type { DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
@@ -160,7 +161,7 @@ export function checkNameReused(
   const tracked = findGitOpsTrackingKey(metadata);
   if (tracked === undefined) return undefined;
   const earlier = [...(plan?.executionHistory ?? []), ...(plan?.drillHistory ?? [])].find(
-    (entry) => entry.name === metadata.name && entry.uid !== metadata.uid,
+    (entry) => originalNameOf(entry.name) === metadata.name && entry.uid !== metadata.uid,
   );
   if (earlier === undefined) return undefined;
   return {

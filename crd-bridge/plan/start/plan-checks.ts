@@ -1,5 +1,7 @@
 /** Checks whether a plan allows an execution to start. The admission webhook and the start share these messages. */
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
+import { nameCopyOf } from '../../../api/plan/runs/copy-name.js';
+import type { RunGraph } from '../../../api/plan/runs/graph.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { findExecutionInEffect, holdsPlanLock } from '../lock/plan-state.js';
@@ -15,6 +17,7 @@ export function checkPlanPhase(
   execution: DRPlanExecution,
   plan: DRPlan,
   identity: ExecutionIdentity,
+  graph?: RunGraph<DRPlanExecution>,
 ): PlanRefusal | undefined {
   // If this execution already holds the lock, the phase may be out of date and the lock decides.
   if (usesRecordedSnapshot(execution) || holdsPlanLock(plan.status, identity)) return undefined;
@@ -32,9 +35,19 @@ export function checkPlanPhase(
     execution.spec.rerun !== 'Allowed' &&
     !actsOnExecutedPlan(execution)
   ) {
+    const { namespace } = plan.metadata;
+    const inEffect = findExecutionInEffect(plan.status);
+    // The plan names the copy only a moment after the deletion.
+    const run =
+      inEffect &&
+      (graph?.find(namespace, inEffect) ?? graph?.find(namespace, { name: nameCopyOf(inEffect) }));
+    const advice =
+      graph !== undefined && inEffect !== undefined && run === undefined
+        ? ', which was deleted with what its revert needs; check its targets, and'
+        : ' and has not been reverted; revert that execution first,';
     return {
       reason: 'PlanExecuted',
-      message: `plan "${name}" was executed by "${findExecutionInEffect(plan.status)?.name ?? plan.status?.lastExecutionRef ?? 'another execution'}" and has not been reverted; revert that execution first, set spec.mode: Upgrade or Delete, or set spec.rerun: Allowed to execute it again`,
+      message: `plan "${name}" was executed by "${run?.metadata.name ?? inEffect?.name ?? plan.status?.lastExecutionRef ?? 'another execution'}"${advice} set spec.mode: Upgrade or Delete, or set spec.rerun: Allowed to execute it again`,
     };
   }
   return undefined;

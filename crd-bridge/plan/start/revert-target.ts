@@ -1,5 +1,6 @@
 /** Rules for which execution a Revert may target (S5.45). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { originalNameOf } from '../../../api/plan/runs/copy-name.js';
 import { traitsOf } from '../../../api/plan/actions/traits.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
@@ -9,7 +10,13 @@ import { findSiblings, listFamily, listNestingLevels } from '../../../api/plan/r
 import type { ActionStatus, DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
-import { findParentReference, listPartLinks, nestingOf, startedAt } from '../../../api/plan/runs/links.js';
+import {
+  byNewestStart,
+  findParentReference,
+  listPartLinks,
+  nestingOf,
+  startedAt,
+} from '../../../api/plan/runs/links.js';
 import { listUnobservedPositions, mayHaveUnobserved, hasEffects } from '../../../api/plan/undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
@@ -19,6 +26,7 @@ import { findsOwnEffect } from '../../../api/plan/undo/undo.js';
 export function checkRevertTarget(
   revert: DRPlanExecution,
   target: DRPlanExecution | undefined,
+  graph?: RunGraph<DRPlanExecution>,
 ): PlanRefusal | undefined {
   const name = revert.spec.revertExecutionRef;
   if (name === undefined || name === '') {
@@ -28,9 +36,14 @@ export function checkRevertTarget(
     };
   }
   if (target === undefined) {
+    const [copy] = graph?.copiesOf(revert.metadata.namespace, originalNameOf(name)).sort(byNewestStart) ?? [];
+    const advice =
+      copy === undefined
+        ? 'specify one that exists'
+        : `specify the copy that was kept when it was deleted: "${copy.metadata.name}"`;
     return {
       reason: 'TargetNotFound',
-      message: `there is no DRPlanExecution "${name}" in namespace "${revert.metadata.namespace}"; a revert needs the execution that it undoes, so specify one that exists`,
+      message: `there is no DRPlanExecution "${name}" in namespace "${revert.metadata.namespace}"; a revert needs the execution that it undoes, so ${advice}`,
     };
   }
   const { spec, status } = target;

@@ -144,7 +144,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const wait = (await awaitAdmission(deps, execution)) ?? (await planWait.check(execution, plan));
   if (wait !== undefined) return wait;
   if (isPreview(execution)) await relayReadinessRequest(deps.kube, execution, plan);
-  throwIfRejected(checkPlanPhase(execution, plan, identity));
+  throwIfRejected(checkPlanPhase(execution, plan, identity, deps.caches.graph));
   throwIfRejected(await checkRunMode(deps, execution, plan));
   const source = await findWorkSource(deps, execution, plan, undefined);
   const { snapshot: found, predecessor } = source;

@@ -83,7 +83,7 @@ async function findRevertWork(
   recorded: SnapshotRef | undefined,
 ): Promise<WorkSource> {
   const target = await findTarget(deps, execution);
-  throwIfRejected(checkRevertTarget(execution, target));
+  throwIfRejected(checkRevertTarget(execution, target, deps.caches.graph));
   if (target?.status?.snapshotRef === undefined) throw new Error('unreachable: the target was checked');
   if (recorded === undefined) throwIfRejected(checkTargetNotTerminating(target));
   throwIfRejected(checkTargetIsNewest(execution, target, deps.caches.graph, plan.status?.executionHistory));

@@ -1,5 +1,6 @@
 /** Compiles the work of an execution from its snapshot. It reads nothing. */
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
+import { listSources } from '../deleted/copies.js';
 import { hasUnknownEnd } from '../../../api/plan/reasons/properties.js';
 import { expandSkips, skipsAll } from '../../../api/plan/effects/skip-all.js';
 import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
@@ -154,7 +155,9 @@ export function compileWork(
       name: target.metadata.name,
       uid: target.metadata.uid ?? '',
       ...(origin !== undefined && { origin }),
-      ...(reason === 'SiteLost' && { hasAllRecords: true }),
+      ...((reason === 'SiteLost' || listSources(target).some(({ uid }) => uid === origin)) && {
+        hasAllRecords: true,
+      }),
       ...(continues !== undefined && { chain: toRunChain(continues) }),
       ...(snapshot.mode !== undefined && { mode: snapshot.mode }),
       ...(sealKey !== undefined && { sealKey }),

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { originalNameOf } from '../../../api/plan/runs/copy-name.js';
 import { isObject } from '../../../api/core/json.js';
 import type { ActionDescriptor } from '../../../api/plan/actions/descriptor.js';
 import { ACTIONS, findDescriptor } from '../../../api/plan/actions/table.js';
@@ -86,7 +87,7 @@ export function smallestStatus(status: DRPlanExecutionStatus): DRPlanExecutionSt
  */
 export function expandStages(execution: DRPlanExecution): StageStatus[] {
   const { metadata, status } = execution;
-  const { name: executionName } = status?.continues?.parts[0] ?? metadata;
+  const executionName = originalNameOf((status?.continues?.parts[0] ?? metadata).name);
   const uid = status?.continues?.origin ?? findOriginalExecutionUid(execution) ?? metadata.uid ?? '';
   return mapActions(status?.stageStatuses ?? [], (action, at) => {
     if (action.outputs === undefined) return action;

@@ -27,6 +27,8 @@ const KEPT_ANNOTATIONS: ReadonlySet<string> = new Set([
   ANNOTATIONS.nestedIn,
   ANNOTATIONS.forceDelete,
   ANNOTATIONS.heldFor,
+  ANNOTATIONS.keptFor,
+  ANNOTATIONS.used,
 ]);
 /** One array shared by thousands of cached executions. */
 const OWN_FINALIZER = [FINALIZERS.execution];
@@ -48,7 +50,8 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
   const { apiVersion, kind, spec, status } = execution;
   if (status === undefined || !isTerminalExecution(status.phase)) return { ...execution, metadata };
   const kept = findRetentionReason(execution, status);
-  const origin = isFencedDrill(status) ? findOriginalExecutionUid(execution) : undefined;
+  const needsOrigin = isFencedDrill(status) || metadata.annotations?.[ANNOTATIONS.keptFor] !== undefined;
+  const origin = needsOrigin ? findOriginalExecutionUid(execution) : undefined;
   // What a fenced drill leaves behind is no part of the plan's state.
   const isInEffect = !isFencedDrill(status) && hasEffects(status);
   const writes = isInEffect || spec?.mode === 'Delete' ? summarizeWrites(execution) : undefined;

@@ -18,7 +18,7 @@ const MAX_NAMED = 3;
 /**
  * Checks whether an execution is a restored copy, and whether the prior state of its actions was restored with it.
  *
- * @returns undefined if the execution ran in this cluster
+ * @returns undefined if the execution ran in this cluster, or is the complete copy of a deleted run
  */
 export async function inspectRestoredExecution(
   kube: KubeClient,
@@ -27,10 +27,11 @@ export async function inspectRestoredExecution(
   const stamp = metadata.annotations?.[ANNOTATIONS.stamp];
   const [, cluster] = /^dr\/([^/]+)\//.exec(status?.temporal?.workflowId ?? '') ?? [];
   if (cluster === undefined || stamp === undefined || stamp === metadata.uid) return undefined;
+  const isKept = metadata.annotations?.[ANNOTATIONS.keptFor]?.includes(stamp) === true;
   const referenced = new Set(listPriorStateSecretRefs(status));
   const existing = await listExecutionSecrets(kube, metadata.namespace, status?.continues?.origin ?? stamp);
   const missing = existing === undefined ? [] : [...referenced].filter((name) => !existing.has(name));
-  if (missing.length === 0) return { cluster };
+  if (missing.length === 0) return isKept ? undefined : { cluster };
   const named = formatTruncatedList(missing, MAX_NAMED);
   return {
     cluster,

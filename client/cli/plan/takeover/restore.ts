@@ -7,6 +7,7 @@
  * | `Restoring` | is active, but refuses to revert or continue the runs that come later | keeps the claim, and restores those |
  */
 import { randomUUID } from 'node:crypto';
+import { restoreDeleted } from '../../../../restore/takeover/restore-deleted.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { countOf, printable } from '../../../../api/core/text.js';
 import type { KubeObject } from '../../../../kube/object.js';
@@ -115,6 +116,7 @@ export async function restoreJournal(
   await reportTriggers(session);
 
   await restoreFinishedRuns(session, restorer, survey);
+  await restoreAndReportDeleted(session, site, restorer, survey);
   await restorePlanStates(restorer, survey, { hasRunHere, now });
   const problems = listProblems(restorer, survey);
   // Without the journal, this site could not know which names were taken.
@@ -193,6 +195,34 @@ async function restoreFinishedRuns(
     const report = await catalog.read<KubeObject>(record);
     if (report !== undefined) await restorer.create(stripServerFields(report));
   });
+}
+
+/** What cannot be restored of these never stops a takeover. */
+async function restoreAndReportDeleted(
+  session: TakeoverSession,
+  site: ClaimedSite,
+  { uids }: Restorer,
+  survey: Survey,
+): Promise<void> {
+  const { terminal } = session.context;
+  const restorer = {
+    ...createRestorer(session.cluster.kube, session.onProgress, createOwnerCheck(session, site)),
+    uids,
+  };
+  const { restored, problems } = await restoreDeleted(
+    session,
+    restorer,
+    survey,
+    new Date(session.context.now()).toISOString(),
+  );
+  for (const name of restored)
+    terminal.out(
+      `${printable(name)} had been deleted at the old site, and is restored; delete it again if that was intended`,
+    );
+  for (const problem of problems)
+    terminal.note(
+      terminal.noteStyle.warn(`deleted at the old site, and not restored: ${printable(problem)}`),
+    );
 }
 
 export async function reportTriggers({ context: { terminal }, cluster }: SiteSession): Promise<void> {

@@ -13,7 +13,7 @@ import { inspectRestoredExecution } from '../backup/restored-from.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
 import { age } from '../../core/render/time.js';
 import type { NewExecutionOptions } from '../commands/shared.js';
-import { getObject } from '../resources.js';
+import { getRunOrCopy } from '../deleted-run.js';
 import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
 import { parseExecutionArgument } from '../name-argument.js';
 import { describeProblems } from '../../../../api/core/problem.js';
@@ -48,7 +48,7 @@ export async function runRevertCommand(
     );
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const given = await getObject(kube, 'DRPlanExecution', namespace, givenName, context.formatCommand);
+  const given = await getRunOrCopy(context, cluster, givenName);
   const [target = given, ...attempts] =
     options.allAttempts === true ? await listRunsToRevert(context, cluster, given) : [];
   const targetName = target.metadata.name;

@@ -3,6 +3,7 @@
  * a value which someone has set between the attempts is a conflict, as it would be without the newer runs.
  */
 import { idempotencyKey } from '../../../../../api/plan/naming.js';
+import { effectOwnerOf } from '../../../../../workflows/plan/contract.js';
 import { describeKey } from '../../../../../kube/object.js';
 import type { ObjectKey } from '../../../../../kube/object.js';
 import { isSameKey } from '../../../objects/objects.js';
@@ -31,9 +32,13 @@ export async function listRepeatedWrites(
   const writes: RepeatedWrite[] = [];
   for (const { execution, round = 0, priorRef } of repeats) {
     const by = execution.name;
-    const found = await priors.find({ namespace: run.namespace, execution, at }, priorRef, {
-      byDigest: true,
-    });
+    const found = await priors.find(
+      { namespace: run.namespace, execution: effectOwnerOf(execution), at },
+      priorRef,
+      {
+        byDigest: true,
+      },
+    );
     if (!found.ok) {
       writes.push(...(own?.documents ?? []).map(({ key }) => asUnknown({ key, by }, found.message, context)));
       continue;
