@@ -67,6 +67,7 @@ export const SEAL_PURPOSES = [
   'adoption',
   'readiness',
   'read-back',
+  'keep-records',
   'notification',
   'vcs',
   'step',

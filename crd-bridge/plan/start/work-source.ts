@@ -87,7 +87,7 @@ async function findRevertWork(
 ): Promise<WorkSource> {
   const target = await findTarget(deps, execution);
   const attempts = await readAttemptsToRevert(deps, execution, target);
-  throwIfRejected(checkRevertTarget(execution, target, attempts.length > 0));
+  throwIfRejected(checkRevertTarget(execution, target, deps.caches.graph, attempts.length > 0));
   if (target?.status?.snapshotRef === undefined) throw new Error('unreachable: the target was checked');
   if (recorded === undefined) throwIfRejected(checkTargetNotTerminating(target));
   throwIfRejected(checkTargetIsNewest(execution, target, deps.caches.graph, plan.status?.executionHistory));
