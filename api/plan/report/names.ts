@@ -29,6 +29,8 @@ export const REPORT_KEYS_CONFIG_MAP = 'drover-report-keys';
 
 /** On reports: the execution's name as a label value, which finds the report after the execution is deleted. */
 export const EXECUTION_NAME_LABEL = `${GROUP}/execution-name`;
+/** On the report of a drill's revert, whose own mode does not show that. */
+export const REVERTS_DRILL_LABEL = `${GROUP}/reverts-drill`;
 /** On reports: when the run ended. Unlike the creation time, it survives a restore. */
 export const COMPLETED_ANNOTATION = `${GROUP}/completed`;
 

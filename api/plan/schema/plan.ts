@@ -132,7 +132,7 @@ export const planSpecSchema = z
       .min(0)
       .optional()
       .describe(
-        "Number of finished executions to keep. Older ones are deleted unless still needed (default: the bridge's setting, which keeps all).",
+        "Number of finished executions to keep, and as many drills. Older ones are deleted unless still needed (default: the bridge's setting, which keeps all).",
       ),
     ttlSecondsAfterFinished: z
       .int()

@@ -10,7 +10,9 @@ export const reportSettingsSchema = z
       .min(1)
       .max(1000)
       .optional()
-      .describe(`Number of DRReports to keep for the plan (default ${DEFAULT_REPORTS_KEPT}).`),
+      .describe(
+        `Number of DRReports to keep of the plan's real runs, and as many of its drills (default ${DEFAULT_REPORTS_KEPT}).`,
+      ),
   })
   .describe('If set, even to {}, each run other than a Preview leaves a signed DRReport.');
 

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { reportNameOf, unpackReport } from '../../../api/plan/report/stored.js';
 import { createRunGraph } from '../../../api/plan/runs/graph.js';
@@ -198,6 +198,27 @@ describe('delivering a report', () => {
     isDown = false;
     await bridge.deliver('stuck');
     expect(kept()).toEqual(['c', 'd']);
+  });
+
+  it('keeps the report of a real run, however many drills and reverts of drills follow [O7.1]', async () => {
+    const bridge = setUp();
+    const run = recoveredRun();
+    const drillSnapshot = { runMode: 'Drill', plan: bridge.world.plan(), workflows: {}, stages: [] };
+    vi.spyOn(bridge.replica.deps.snapshots, 'read').mockResolvedValue(drillSnapshot);
+    const modes = [
+      { runMode: 'Emergency' },
+      { runMode: 'Drill' },
+      { operationType: 'Revert', runMode: 'Planned' },
+      { runMode: 'Drill' },
+      { operationType: 'Revert', runMode: 'Planned' },
+    ];
+    for (const [index, mode] of modes.entries()) {
+      const status = { ...run.status, snapshotRef: { name: 'snapshot', digest: 'd' } };
+      const from = { ...run, spec: { ...run.spec, ...mode }, status };
+      bridge.end(`run-${index}`, { agoMs: (9 - index) * 1000, from });
+      await bridge.deliver(`run-${index}`);
+    }
+    expect(bridge.reports().map(({ spec }) => spec.executionName)).toEqual(['run-0', 'run-3', 'run-4']);
   });
 
   it('signs with a new key after the Secret is deleted, and keeps the old key published [O7.3]', async () => {

@@ -2,7 +2,7 @@
 import { errorMessage } from '../../../api/core/errors.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { buildRunReport, type ReportSource } from '../../../api/plan/report/build.js';
-import { REPORT_TYPE } from '../../../api/plan/report/names.js';
+import { REPORT_TYPE, REVERTS_DRILL_LABEL } from '../../../api/plan/report/names.js';
 import { packReport, reportNameOf, unpackReport } from '../../../api/plan/report/stored.js';
 import type { SignedReportFiles } from '../../../api/plan/report/stored.js';
 import { verifyReportFiles } from '../../../api/plan/report/verify.js';
@@ -81,7 +81,12 @@ async function buildReport(
   };
   const pack = (withMessages: boolean): Promise<DRReport | undefined> =>
     packReport(execution, renderReportFiles(buildRunReport(source, { withMessages })), signer);
-  return (await pack(true)) ?? pack(false);
+  const report = (await pack(true)) ?? (await pack(false));
+  // A revert has the snapshot of the run that it reverts.
+  const isOfDrill = !('missing' in source.snapshot) && source.snapshot.runMode === 'Drill';
+  if (report !== undefined && isOfDrill && execution.spec.operationType === 'Revert')
+    report.metadata.labels = { ...report.metadata.labels, [REVERTS_DRILL_LABEL]: 'true' };
+  return report;
 }
 
 /** A snapshot that is gone or was modified never comes back, so the report states that instead of waiting for it. */

@@ -81,6 +81,20 @@ describe('retention', () => {
     expect(removableNames(four, undefined)).toEqual([]);
   });
 
+  it('counts drills and their reverts apart from real runs [S5.29]', () => {
+    const drill = { spec: { runMode: 'Drill' } };
+    const revertOf = (name) => ({ spec: { operationType: 'Revert', revertExecutionRef: name } });
+    const runs = [
+      ended('failover', 1),
+      ended('failback', 2, revertOf('failover')),
+      ended('r0', 3, revertOf('deleted-drill')),
+      ended('d1', 4, drill),
+      ended('d2', 5, drill),
+      ended('r2', 6, revertOf('d2')),
+    ];
+    expect(removableNames(runs, { spec: { historyLimit: 2 } })).toEqual(['r0', 'd1']);
+  });
+
   it('removes executions over the limit, oldest first', () => {
     expect(removableNames(four, { spec: { historyLimit: 2 } })).toEqual(['a', 'b']);
     expect(removableNames(four, { spec: { historyLimit: 0 } })).toEqual(['a', 'b', 'c', 'd']);

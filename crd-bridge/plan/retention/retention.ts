@@ -94,19 +94,36 @@ function findExpired(
     defaults.ttlMs !== undefined ||
     executions.some(({ spec }) => spec.ttlSecondsAfterFinished !== undefined);
   if (!hasLimit) return [];
+  const isOfDrill = createIsOfDrill(executions);
+  const counts = { drills: 0, real: 0 };
   return (
     executions
       // A nested execution is garbage-collected with its parent.
       .filter((execution) => isFinished(execution) && !hasOwner(execution))
       .sort((a, b) => completedAt(b) - completedAt(a))
-      .filter((execution, index) => {
-        if (limit !== undefined && index >= limit) return true;
+      .filter((execution) => {
+        const kind = isOfDrill(execution) ? 'drills' : 'real';
+        counts[kind] += 1;
+        if (limit !== undefined && counts[kind] > limit) return true;
         const seconds = execution.spec.ttlSecondsAfterFinished ?? planTtl;
         const ttl = seconds === undefined ? defaults.ttlMs : seconds * 1000;
         return ttl !== undefined && completedAt(execution) + ttl <= now;
       })
       .reverse()
   );
+}
+
+/**
+ * Drills and their reverts are counted apart, so that they displace no real run. A revert outlives its drill, so in a
+ * plan that is drilled it counts as real only while its real run exists.
+ */
+function createIsOfDrill(executions: readonly CachedExecution[]): (execution: CachedExecution) => boolean {
+  const real = executions.filter(({ spec }) => spec.runMode !== 'Drill');
+  if (real.length === executions.length) return () => false;
+  const names = new Set(real.map(({ metadata }) => metadata.name));
+  return ({ spec }) =>
+    spec.runMode === 'Drill' ||
+    (spec.revertExecutionRef !== undefined && !names.has(spec.revertExecutionRef));
 }
 
 /** Whether the execution is terminal, has a completion time and is not already being deleted. */
