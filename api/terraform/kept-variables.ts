@@ -3,11 +3,17 @@
  * state and updates them before a run releases the slot, so the next run always starts from what was applied last. Pure.
  */
 import { canonicalJson } from '../core/json.js';
+import type { DestroyConsent } from './plans/destroy-guard.js';
 import type { VariableSpec } from './schema/common.js';
 import type { KeptVariableUse } from './schema/kept-variables.js';
 
 /** The part that a run plays in a DR plan. */
-export type Recovery = { plan: string; execution: { name: string; uid: string } } &
+export type Recovery = {
+  plan: string;
+  execution: { name: string; uid: string };
+  /** Absent if the action itself asks for a destroy, and in the runs of release 0.4.0 or earlier (T14.10). */
+  destroys?: DestroyConsent | undefined;
+} &
   /**
    * `reverses`: the plans that this one fails back, and the IDs of the variables that it sets itself.
    * `nestedWith`: the other plans of its outermost execution.
@@ -133,6 +139,39 @@ export const listOwnVariables = ({
   (run.variables ?? []).filter(
     (variable) => !kept.some((one) => one.use === 'Used' && variableIdOf(one) === variableIdOf(variable)),
   );
+
+type WithVariables = Record<'workspace' | 'run', { variables?: VariableSpec[] | undefined }>;
+
+/**
+ * Lists the other values that some variables had before a run: in the last apply, in the workspace now, and before the
+ * run's plan first set them, since an earlier attempt may have applied its values in part (T14.10).
+ */
+export function listEarlierValues(
+  ids: readonly string[],
+  of: {
+    specs: WithVariables;
+    lastApply: WithVariables | undefined;
+    kept: readonly KeptVariable[];
+    plan: string;
+  },
+): VariableSpec[][] {
+  const select = ({ workspace, run }: WithVariables): VariableSpec[] => {
+    const all = [...(workspace.variables ?? []), ...(run.variables ?? [])];
+    return ids.flatMap((id) => all.findLast((variable) => variableIdOf(variable) === id) ?? []);
+  };
+  const withKept = (kept: readonly KeptVariable[]): WithVariables => ({
+    workspace: of.specs.workspace,
+    run: { variables: kept.map(({ variable }) => variable) },
+  });
+  const keyOf = (set: VariableSpec[]): string =>
+    canonicalJson(set.map((one) => [variableIdOf(one), valueOf(one)]));
+  const sets = [of.lastApply, withKept(of.kept), withKept(of.kept.filter(({ plan }) => plan !== of.plan))]
+    .filter((one) => one !== undefined)
+    .map(select);
+  const distinct = new Map(sets.map((set) => [keyOf(set), set]));
+  distinct.delete(keyOf(select(of.specs)));
+  return [...distinct.values()];
+}
 
 /** Leaves out the value, which may be sensitive. */
 export const summarizeKeptVariable = ({

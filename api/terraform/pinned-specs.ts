@@ -2,6 +2,7 @@
  * The object specs in a pin. The bridge reads them once, after the slot is granted, and they are never read again
  * (T5.1).
  */
+import type { VariableSpec } from './schema/common.js';
 import type { TerraformRunSpec } from './schema/run.js';
 import type { WorkspaceSpec } from './schema/workspace.js';
 import type { Recovery } from './kept-variables.js';
@@ -37,6 +38,8 @@ export interface PinnedSpecs {
   kept?: KeptVariableUse[];
   recovery?: Recovery | undefined;
   isEmergency?: boolean;
+  /** Sets of values that the variables of an action had before it (T14.10). */
+  earlierValues?: VariableSpec[][];
   /** One entry for each `remoteData` entry of the workspace. */
   remoteData: PinnedRemoteData[];
   /**

@@ -1,4 +1,4 @@
-# A plan that builds a recovery site with Terraform and switches to it. A revert destroys the site.
+# A plan that builds a recovery site with Terraform and switches to it. A revert destroys what the plan has built.
 apiVersion: iac.drover.dev/v1alpha1
 kind: Workspace
 metadata:
@@ -35,8 +35,6 @@ spec:
           value = length(terraform_data.server)
         }
   autoApply: true
-  # A plan that destroys more waits for a user.
-  maxAutoDestroy: 5
 ---
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow

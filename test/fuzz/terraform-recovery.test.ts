@@ -1,5 +1,5 @@
 /**
- * Generated months of one workspace: commits, pushes, failovers and failbacks (T14.5, T14.9). The product's rules decide,
+ * Generated months of one workspace: commits, pushes, failovers and failbacks (T14.5, T14.9, T14.10). The product's rules decide,
  * and a stand-in for the engine applies. test/terraform/plans-variables.test.ts has such cases with the real engine.
  */
 import fc from 'fast-check';
@@ -11,16 +11,19 @@ import {
 import { IAC_ANNOTATIONS } from '../../api/terraform/annotations.js';
 import {
   keepAfterRun,
+  listEarlierValues,
   resolveKeptVariables,
   withoutEnded,
   type KeptVariable,
 } from '../../api/terraform/kept-variables.js';
+import { listAlsoPending, listUnnamedDestroys } from '../../api/terraform/plans/destroy-guard.js';
 import { listUndeclared } from '../../api/terraform/variables.js';
 import { terraformRunOutcome } from '../../crd-bridge/plan/nested/run-outcome.js';
 import { listKeptVariableAcks } from '../../crd-bridge/terraform/kept/acks.js';
 
 const EVENTS = [
   'commit',
+  'destructiveCommit',
   'rename',
   'push',
   'correctPlans',
@@ -37,12 +40,42 @@ const createWorld = () => ({
   variable: 'active',
   nameInPlans: 'active',
   hasPending: false,
+  hasPendingDestroy: false,
   hasStandby: false,
+  lastVariables: [] as { key: string; value: string }[],
   kept: [] as KeptVariable[],
   lastApply: { declared: ['active'] },
   appliedNames: new Set(['active']),
 });
 type World = ReturnType<typeof createWorld>;
+
+const wantsStandby = (world: World, variables) =>
+  variables.find(({ key }) => key === world.variable)?.value === 'true';
+
+const planDestroys = (world: World, variables) => ({
+  resources: [
+    ...(world.hasPendingDestroy ? ['old'] : []),
+    ...(world.hasStandby && !wantsStandby(world, variables) ? ['standby'] : []),
+  ].map((address) => ({ address, shown: address, action: 'delete' })),
+});
+
+/** The destroys that an action leaves pending, as in an Emergency run. */
+function listUnrelated(world: World, { specs, own }) {
+  const { variables } = specs.run;
+  const ids = [...own, ...specs.kept.filter(({ use }) => use === 'Undone')].map(({ key }) => key);
+  const others = variables.filter(({ key }) => !ids.includes(key));
+  return listEarlierValues(ids, {
+    specs: { ...specs, workspace: {} },
+    lastApply: { workspace: {}, run: { variables: world.lastVariables } },
+    kept: withoutEnded(world.kept),
+    plan: specs.recovery.plan,
+  })
+    .reduce(
+      (left, earlier) => listAlsoPending(left, planDestroys(world, [...others, ...earlier])),
+      listUnnamedDestroys(planDestroys(world, variables), { accepted: [] }, []),
+    )
+    .map(({ address }) => address);
+}
 
 /** Nobody acknowledges anything, so a plan that waits is discarded. */
 function run(world: World, name: string, own: { key: string; value: string }[], recovery?) {
@@ -58,11 +91,22 @@ function run(world: World, name: string, own: { key: string; value: string }[], 
   } catch {
     return 'refused';
   }
-  const wanted = variables.find(({ key }) => key === world.variable)?.value === 'true';
-  const isApplied = world.hasPending || wanted !== world.hasStandby;
-  const facts = { change: 0, destroy: Number(world.hasStandby && !wanted) };
+  const left = recovery === undefined ? [] : listUnrelated(world, { specs, own });
+  // After a rename, the standby's destroy is pending whatever the action sets.
+  if (left.includes('standby')) return 'refused';
+  const wanted = wantsStandby(world, variables);
+  const destroysOld = world.hasPendingDestroy && !left.includes('old');
+  const isApplied = world.hasPending || destroysOld || wanted !== world.hasStandby;
+  const facts = { change: 0, destroy: Number(world.hasStandby && !wanted) + Number(destroysOld) };
   if (isApplied && listKeptVariableAcks({ specs } as never, facts, notes).length > 0) return 'waits';
-  if (isApplied) Object.assign(world, { hasPending: false, hasStandby: wanted, lastApply: notes });
+  if (isApplied)
+    Object.assign(world, {
+      hasPending: false,
+      hasStandby: wanted,
+      lastApply: notes,
+      lastVariables: variables,
+    });
+  if (destroysOld) world.hasPendingDestroy = false;
   if (isApplied) world.appliedNames.add(world.variable);
   world.kept = keepAfterRun(world.kept, {
     name,
@@ -106,7 +150,9 @@ function runAction(world: World, event: (typeof EVENTS)[number], name: string) {
   };
   const isCorrect = event === 'linkedFailback' || (key === variable && !/misspelt|unlinked/.test(event));
   const hasWork = world.hasStandby !== isFailover;
+  const { hasPendingDestroy } = world;
   const result = run(world, name, own ?? [], recovery);
+  expect(world.hasPendingDestroy, `${name} leaves an unrelated destroy`).toBe(hasPendingDestroy);
   // A name that no apply has had cannot be told from a surplus variable, which only causes a warning.
   const looksSurplus = own?.[0].key === key && key !== variable && !world.appliedNames.has(key);
   if (result === 'Succeeded' && !looksSurplus)
@@ -115,13 +161,14 @@ function runAction(world: World, event: (typeof EVENTS)[number], name: string) {
     expect(result, `${name} is correct`).toBe('Succeeded');
 }
 
-it('no action succeeds without its effect, no correct one is stopped, and no push ends a recovery', () => {
+it('no action succeeds without its effect or destroys for others, no correct one is stopped, and no push ends a recovery', () => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom(...EVENTS), { maxLength: 14, size: 'max' }), (events) => {
       const world = createWorld();
       for (const [index, event] of events.entries()) {
         const { hasStandby } = world;
         if (event === 'commit') world.hasPending = true;
+        else if (event === 'destructiveCommit') world.hasPendingDestroy = true;
         else if (event === 'rename') world.variable = `standby${index}_on`;
         else if (event === 'correctPlans') world.nameInPlans = world.variable;
         else if (event === 'push') {

@@ -32,6 +32,7 @@ import type { SourceEntry } from './source.js';
 import { assertTargetsDeclared } from './targets.js';
 import {
   listMaskedEntries,
+  resolveEarlierValues,
   resolveRunVariables,
   serializeVariables,
   withOverriddenSecrets,
@@ -151,6 +152,7 @@ async function fetchAll(server: IacServer, context: SourceContext): Promise<Fetc
   ];
   const variables = serializeVariables([
     ...own,
+    ...(await resolveEarlierValues(specs, reader)),
     ...listMaskedEntries(
       own,
       remote.outputs,

@@ -34,6 +34,30 @@ export async function resolveRunVariables(
   return variables;
 }
 
+/** A value whose Secret or ConfigMap is gone is left out, so the plan that it is for uses the default (T14.10). */
+export async function resolveEarlierValues(
+  { earlierValues = [] }: PinnedSpecs,
+  reader: AccountReader,
+): Promise<Variable[]> {
+  const variables: Variable[] = [];
+  for (const [set, specs] of earlierValues.entries())
+    for (const { variableType, ...rest } of await resolveAvailable(specs, reader))
+      variables.push({ ...rest, variableType: 'earlier', earlier: { set, variableType } });
+  return variables;
+}
+
+async function resolveAvailable(specs: readonly VariableSpec[], reader: AccountReader): Promise<Variable[]> {
+  const variables: Variable[] = [];
+  for (const spec of specs) {
+    try {
+      variables.push(await resolveVariable(spec, reader));
+    } catch (error) {
+      if (!(error instanceof OperationRefused)) throw error;
+    }
+  }
+  return variables;
+}
+
 /** The state may contain a secret of the workspace that this run overrides. Its Secret need not exist any more. */
 export async function withOverriddenSecrets(
   earlier: Partial<EarlierRuns> | undefined,
@@ -41,14 +65,10 @@ export async function withOverriddenSecrets(
   reader: AccountReader,
 ): Promise<Partial<EarlierRuns>> {
   const own = new Set(run.variables?.map(nameOf));
-  const overridden: Variable[] = [];
-  for (const spec of (workspace.variables ?? []).filter((one) => own.has(nameOf(one)))) {
-    try {
-      overridden.push(await resolveVariable(spec, reader));
-    } catch (error) {
-      if (!(error instanceof OperationRefused)) throw error;
-    }
-  }
+  const overridden = await resolveAvailable(
+    (workspace.variables ?? []).filter((one) => own.has(nameOf(one))),
+    reader,
+  );
   const secrets = collectSecretValues(overridden);
   const parts = collectMaskedTexts(overridden).filter((text) => !secrets.includes(text));
   return {

@@ -48,7 +48,7 @@ const terraformActionSchema = z
       .enum(['None', 'Destroy'])
       .optional()
       .describe(
-        "How the action is undone. None (default): do nothing. Destroy: destroy everything in the workspace's state, or only the targets.",
+        'How the action is undone. None (default): do nothing. Destroy: destroy the resources that the action created.',
       ),
   })
   .describe('Starts a run of a Terraform workspace and waits for it.');

@@ -235,6 +235,10 @@ export const SYSTEM_ACTIONS = {
   reasons: {
     ApplyUnknown: ['It is unknown what the Terraform apply changed.', TERRAFORM],
     ApprovalTimeout: ['The Terraform plan was not approved in time.', 'Run the action again.'],
+    DestroysResource: [
+      'The Terraform plan destroys a resource that the action neither created nor names. An Emergency run leaves that destroy pending.',
+      'Apply or withdraw the change in the workspace, or accept the entries in `outputs.unaccepted`.',
+    ],
     LastAppliedConfiguration: [
       'The git host was silent, so an Emergency run used the configuration of the last apply.',
       'Run the workspace when the host is back.',

@@ -40,6 +40,7 @@ function toStep(item: Item, place: Pick<ViewStep, 'id' | 'parent' | 'level' | 'n
         'ShellMissing',
         'UndeclaredVariable',
         'KeptVariable',
+        'DestroysResource',
         'LastAppliedConfiguration',
         'WithoutData',
       ].includes(reason ?? '')

@@ -1,6 +1,7 @@
 /** The settings of a workspace and a run that change how the engine is invoked (T19). */
 import type { EngineLogLevel } from './log-levels.js';
 import type { PinnedSpecs } from '../pinned-specs.js';
+import type { DestroyGuard } from '../plans/destroy-guard.js';
 
 /** A setting that has its default value is absent. */
 export interface EngineOptions {
@@ -16,6 +17,8 @@ export interface EngineOptions {
   refreshOnly?: true;
   /** Only for a drift check. */
   driftIgnore?: PinnedSpecs['workspace']['driftIgnore'];
+  /** Only for the run of a Terraform action or of its undo (T14.10). */
+  destroyGuard?: DestroyGuard;
 }
 
 /** Returns undefined if all settings have their defaults, so that earlier releases can execute the run. */
@@ -52,6 +55,7 @@ export const ENGINE_OPTION_NAMES = Object.keys({
   logLevel: true,
   refreshOnly: true,
   driftIgnore: true,
+  destroyGuard: true,
 } satisfies Record<keyof EngineOptions, true>);
 
 /**

@@ -80,7 +80,9 @@ export interface Variable {
    * The engine receives only the first two as variables. `git` marks the credentials for modules (T23.3), `remote` a
    * sensitive output of another workspace, and `former` an earlier secret that the state contains (T5.5).
    */
-  variableType: 'terraform' | 'environment' | 'git' | 'remote' | 'former';
+  variableType: 'terraform' | 'environment' | 'git' | 'remote' | 'former' | 'earlier';
+  /** For the type `earlier`: the value that a variable of an action had before it, in one of several sets (T14.10). */
+  earlier?: { set: number; variableType: Variable['variableType'] };
   /** `hcl` is an HCL expression, and `auto` depends on the declared type. Both are only for `terraform` variables. */
   valueFormat: 'string' | 'hcl' | 'auto';
   sensitive: boolean;

@@ -91,7 +91,7 @@ function createGroups<Row extends { action: string }>(order: readonly Row['actio
 }
 
 /** Returns undefined for actions that change no real infrastructure: no-op, read and forget. */
-function actionOf(actions: readonly string[]): ResourceAction | undefined {
+export function actionOf(actions: readonly string[]): ResourceAction | undefined {
   const isCreated = actions.includes('create');
   const isDeleted = actions.includes('delete');
   if (isCreated && isDeleted) return 'replace';

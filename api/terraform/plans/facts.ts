@@ -32,6 +32,17 @@ export interface WithheldOutput {
   reason: 'Sensitive' | 'ContainsSecret' | 'TooLarge';
 }
 
+/** The destroys without consent, and what the runner has done about them (T14.10). */
+export interface UnacceptedDestroys {
+  /** `Refused` and `Reported`: the stored plan contains them. */
+  result: 'Refused' | 'LeftOut' | 'Reported';
+  /** The first 200. */
+  addresses: string[];
+  count: number;
+  /** Further causes and consequences, as clauses. */
+  notes: string[];
+}
+
 /** Counts and addresses of a plan's changes. A replacement counts as one add and one destroy. */
 export interface PlanFacts {
   /** Determined by the engine's exit code, so output changes count too. For a drift check, whether there is drift. */
@@ -57,6 +68,10 @@ export interface PlanFacts {
   driftedCount: number;
   /** For a drift check, a keyed digest of the drifted values. The server adds it. */
   driftDigest?: string;
+  /** Only for the run of a Terraform action or of its undo. */
+  unaccepted?: UnacceptedDestroys | undefined;
+  /** The undo of an action has limited its destroy to a part of the state. */
+  isPartialDestroy?: boolean;
 }
 
 /** The change counts under their names in a run's status. */

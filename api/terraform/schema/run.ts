@@ -273,6 +273,11 @@ export const runStatusSchema = z
       .min(0)
       .optional()
       .describe('Number of changes that are not listed in resources.'),
+    unacceptedDestroys: z
+      .array(z.string().max(4096))
+      .max(200)
+      .optional()
+      .describe('For the run of a DR plan: resources that it has no consent to destroy, at most 200.'),
     taskResults: z.array(taskResultSchema).max(50).optional().describe('Results of run tasks, at most 50.'),
     triggers: z
       .array(triggerSchema)
@@ -297,7 +302,9 @@ export const runStatusSchema = z
     warnings: z
       .array(
         z.object({
-          reason: z.enum(['UndeclaredVariable', 'LastAppliedConfiguration']).describe('Kind of the warning.'),
+          reason: z
+            .enum(['UndeclaredVariable', 'LastAppliedConfiguration', 'DestroysResource'])
+            .describe('Kind of the warning.'),
           message: z.string().max(1000).describe('What happened, and what to do.'),
           variables: z
             .array(z.string().max(253))
@@ -308,7 +315,7 @@ export const runStatusSchema = z
       )
       .max(10)
       .optional()
-      .describe("Warnings about the run's inputs."),
+      .describe("Warnings about the run's inputs and its plan."),
     lastKill: z
       .object({
         request: z.string().max(253).describe('ID of the request.'),

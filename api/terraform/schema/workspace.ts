@@ -150,7 +150,7 @@ const modeFields = {
     .min(0)
     .optional()
     .describe(
-      'A plan that destroys or replaces more resources waits for the acknowledgment DestroyLimit (default: no limit).',
+      'A plan that destroys or replaces more resources waits for the acknowledgment DestroyLimit (default: no limit). Within it, a DR plan needs no other consent.',
     ),
   planOnly: z
     .boolean()

@@ -7,13 +7,14 @@ import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_PLAN_BYTES } from '../../../api/terraform/bounds.js';
 import { findDrift, type FoundDrift, type RefreshedResource } from '../../../api/terraform/plans/drift.js';
 import type { EngineEnd, OperationResult } from '../../../api/terraform/operation/result.js';
-import type { ArtifactName, Digest } from '../../../api/terraform/operation/terms.js';
+import type { ArtifactName, Digest, Variable } from '../../../api/terraform/operation/terms.js';
 import { isDriftCheck, type PlanOptions } from '../../../api/terraform/operation/operation.js';
 import type { PlanFacts } from '../../../api/terraform/plans/facts.js';
 import { createPlanReader } from '../../../api/terraform/plans/json.js';
 import { fileDigest } from '../../../runtime/terraform/engines.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { createCommandRunner, parallelismArguments } from './engine-setup.js';
+import { findUndoScope, guardDestroys, toTargetArguments } from './guard-destroys.js';
 import { packPlanDirectory } from './plan-directory.js';
 import { storePlanText } from './plan-text.js';
 import { exists, PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
@@ -36,37 +37,41 @@ const CHANGES = 2;
 /**
  * Runs `plan` and stores its artifacts.
  *
- * @param varArgs the arguments that pass the variables
+ * @param inputs.varArgs the arguments that pass the variables
  * @throws OperationRefused `UnknownPlanFormat`, `PlanNotSaved`
  */
 export async function runPlanStep(
   context: OperationContext,
   engine: ReadyEngine,
-  varArgs: readonly string[],
+  { variables, varArgs }: { variables: readonly Variable[]; varArgs: readonly string[] },
 ): Promise<PlanStepResult> {
   const { order, paths, interruption } = context;
   const run = createCommandRunner(context, engine);
   context.heartbeat.step = 'planning';
-  const end = await run(
+  const { plan: options, options: { destroyGuard: guard } = {} } = order.operation;
+  const undo = guard && options.mode === 'destroy' ? await findUndoScope(context, engine, guard) : undefined;
+  const startedAt = performance.now();
+  const first = await run(
     [
       ...['plan', '-json', '-input=false', '-detailed-exitcode', `-out=${paths.plan}`],
-      ...modeArguments(order.operation.plan),
+      ...modeArguments({ ...options, targets: undo?.targets ?? options.targets }),
       ...parallelismArguments(order.operation),
       ...varArgs,
     ],
     { timeoutMs: order.operation.timeoutMs },
   );
-  const hasEnded = end.kind === 'exited' && (end.code === NO_CHANGES || end.code === CHANGES);
+  const hasEnded = first.kind === 'exited' && (first.code === NO_CHANGES || first.code === CHANGES);
   if (!hasEnded || interruption.cause() !== undefined) {
     // An interrupted plan also leaves a file, which contains only some of the changes.
     await rm(paths.plan, { force: true });
-    return { end };
+    return { end: first };
   }
   context.heartbeat.step = 'saving_plan';
-  // Each `show` of a large plan takes seconds, so the two run side by side.
+  const planMs = performance.now() - startedAt;
+  // Each `show` of a large plan takes seconds, so the two run side by side, unless the guard may replace the plan.
   const [shown] = await Promise.all([
     run(['show', '-json', paths.plan], { out: paths.planJson }),
-    end.code === CHANGES ? storePlanText(context, run) : undefined,
+    first.code === CHANGES && guard?.onUnaccepted !== 'LeaveOut' ? storePlanText(context, run) : undefined,
   ]);
   if (shown.kind !== 'exited' || shown.code !== 0) {
     throw new OperationRefused({
@@ -74,7 +79,15 @@ export async function runPlanStep(
       message: 'the engine could not show its own plan',
     });
   }
-  const { plan, refreshed } = throwIfRefusal(await readPlan(context));
+  let reading = throwIfRefusal(await readPlan(context));
+  const { unaccepted, exitCode } =
+    guard && (undo !== undefined || reading.plan.destroy > 0)
+      ? await guardDestroys({ context, engine, guard, variables, planMs, undo })
+      : {};
+  if (exitCode !== undefined) reading = throwIfRefusal(await readPlan(context));
+  const end = { ...first, code: exitCode ?? first.code };
+  if (end.code === CHANGES && guard?.onUnaccepted === 'LeaveOut') await storePlanText(context, run);
+  const { plan, refreshed } = reading;
   const { fingerprint, ...drift } = await readDrift(context, refreshed);
   const written = await storePlan(context, engine.folder);
   if (isDriftCheck(order.operation)) {
@@ -82,7 +95,13 @@ export async function runPlanStep(
     // The exit code also counts outputs and values that merely became empty (T13.3).
     return { end, facts: { ...plan, ...drift, hasChanges: drift.driftedCount > 0 }, written };
   }
-  const facts = { ...plan, ...drift, hasChanges: end.code === CHANGES };
+  const facts = {
+    ...plan,
+    ...drift,
+    hasChanges: end.code === CHANGES,
+    ...(unaccepted && { unaccepted }),
+    ...(undo?.targets && { isPartialDestroy: true }),
+  };
   if (!facts.hasChanges || order.operation.mayBeApplied !== true) return { end, facts, written };
   const { planDirectory, contentDigest } = await storeDirectory(context, engine.folder);
   return { end, facts, written: { ...written, planDirectory }, contentDigest };
@@ -127,11 +146,7 @@ async function storeDirectory(
 
 function modeArguments({ mode, targets, replace }: PlanOptions): string[] {
   const flags = { normal: [], destroy: ['-destroy'], refreshOnly: ['-refresh-only'] }[mode];
-  return [
-    ...flags,
-    ...targets.map((address) => `-target=${address}`),
-    ...replace.map((address) => `-replace=${address}`),
-  ];
+  return [...flags, ...toTargetArguments(targets), ...replace.map((address) => `-replace=${address}`)];
 }
 
 async function readPlan({

@@ -135,7 +135,7 @@ async function runSteps(context: OperationContext, found: PartialResult, temp: s
     found.apply = await runApplyStep(context, engine, { before, leader: found.leader, varArgs });
     return found.apply.end;
   }
-  found.plan = await runPlanStep(context, engine, varArgs);
+  found.plan = await runPlanStep(context, engine, { variables, varArgs });
   const { written, contentDigest } = found.plan;
   if (found.plan.facts !== undefined)
     await recordWorkFolderInputs(context, { ...written, contentDigest, engineDigest: identity.digest });

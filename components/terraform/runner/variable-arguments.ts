@@ -12,12 +12,14 @@ import { readConfigFiles } from './work-folder.js';
  * Returns the arguments for the workspace's var-files, followed by those for the variables, which it writes to files.
  *
  * @param folder the engine's working directory
+ * @param prefix starts the names of those files
  * @throws OperationRefused `InvalidVarFile`
  */
 export async function prepareVariableArguments(
   context: OperationContext,
   folder: string,
   given: readonly Variable[],
+  prefix = 'variables',
 ): Promise<string[]> {
   const { varFiles = [] } = context.order.operation.options ?? {};
   for (const [index, file] of varFiles.entries()) {
@@ -31,7 +33,7 @@ export async function prepareVariableArguments(
     : given;
   const written = await Promise.all(
     renderVariableFiles(variables).map(async (text, index) => {
-      const file = join(context.paths.root, `variables-${index + 1}.tfvars`);
+      const file = join(context.paths.root, `${prefix}-${index + 1}.tfvars`);
       await writeFile(file, text, { mode: PRIVATE_FILE });
       return file;
     }),

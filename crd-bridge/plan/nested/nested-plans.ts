@@ -49,7 +49,7 @@ export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nes
       const isTerraform = action.type === 'Terraform';
       if (task.direction === 'undo' && !custom)
         return await (isTerraform
-          ? pollTerraformActionUndo(runs, request, action)
+          ? pollTerraformActionUndo(runs, request, resolved)
           : pollNestedUndo(objects, request));
       // Once the nested plan is running, the condition is not evaluated again.
       const unmet =

@@ -17,6 +17,7 @@ import {
 import type { NestedRunObjects } from './run-objects.js';
 import type { ActionInScope } from '../../../api/plan/actions/action-scope.js';
 import { findForwardRuns } from './forward-runs.js';
+import { collectDestroyConsent } from './run-consent.js';
 import { withLeftovers } from './run-leftovers.js';
 import type { RunPurpose } from './run-origin.js';
 import { isRollbackHook } from '../../../api/plan/order/hooks.js';
@@ -29,8 +30,9 @@ import { findCondition } from '../../core/status/conditions.js';
 export async function pollTerraformAction(
   objects: NestedRunObjects,
   request: NestedTask,
-  { action, scope, undoneAction }: ActionInScope,
+  resolved: ActionInScope,
 ): Promise<NestedState> {
+  const { action, scope, undoneAction } = resolved;
   const { task, knownRun, stop = false } = request;
   const { run } = task;
   const { name, key } = identifyNestedRun(task);
@@ -55,12 +57,17 @@ export async function pollTerraformAction(
   const spec = buildRunSpec(action, scope, run, run.runMode === 'Drill' || undoesPlan);
   const refusal = checkWorkspaceName(run, spec);
   if (refusal !== undefined) return terraformFailedState(refusal);
+  const forward = undoneAction === undefined ? undefined : await listForward();
   // The definition stands in for a run that has been deleted.
   const purpose: RunPurpose =
     undoneAction === undefined
       ? { kind: 'action', action }
-      : { kind: 'undo', undone: (await listForward())[0]?.spec ?? undoneAction.terraform ?? {} };
-  const created = await objects.create(task, { name, key, spec, purpose });
+      : { kind: 'undo', undone: forward?.[0]?.spec ?? undoneAction.terraform ?? {} };
+  const destroys =
+    spec.isDestroy === true
+      ? undefined
+      : collectDestroyConsent(spec.workspaceRef.name, run, resolved, forward);
+  const created = await objects.create(task, { name, key, spec, purpose, destroys });
   return 'reason' in created
     ? terraformFailedState(created)
     : followTerraformRun(objects, run, created, false);

@@ -1,10 +1,13 @@
 /** Finds what a successful undo of a Terraform action has left: resources outside its targets, and triggered runs (T14.6). */
 import { formatVariableNames } from '../../../api/terraform/kept-variable-texts.js';
+import { formatAddresses } from '../../../api/terraform/plans/destroy-guard.js';
 import { isSuccessfulRunPhase, isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { NestedOutcome, NestedState } from '../../../workflows/plan/contract/bridge.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { findCondition } from '../../core/status/conditions.js';
+import { readRunOrigin } from '../../terraform/activities/create-run.js';
+import { listCreated } from './run-consent.js';
 import type { NestedRunObjects } from './run-objects.js';
 import { formatTerraformRun, mayHaveChangedResources, nestedRunRef } from './run-outcome.js';
 import { canonicalJson } from '../../../api/core/json.js';
@@ -25,11 +28,6 @@ interface Undo {
   /** The step must end now. */
   stop: boolean;
 }
-
-const MAX_NAMED = 3;
-
-export const formatAddresses = (addresses: readonly string[]): string =>
-  `${addresses.slice(0, MAX_NAMED).join(', ')}${addresses.length > MAX_NAMED ? ` and ${addresses.length - MAX_NAMED} more` : ''}`;
 
 export async function withLeftovers(
   objects: NestedRunObjects,
@@ -52,24 +50,50 @@ export async function withLeftovers(
     ...(await Promise.all(triggered.map((one) => describeTriggered(objects, one, again)))).flat(),
     ...describeStaleReaders(objects, of, again),
     ...describeIdleUndo(of),
+    ...(await describeOlderResources(objects, of)),
   ];
   if (left.length === 0) return { kind: 'ended', outcome };
   const message = `${outcome.message ?? ''}; not undone: ${left.join('; ')}`;
-  return { kind: 'ended', outcome: { phase: 'Skipped', reason: 'NotFullyReverted', message } };
+  const { outputs } = outcome;
+  return {
+    kind: 'ended',
+    outcome: {
+      phase: 'Skipped',
+      reason: 'NotFullyReverted',
+      message,
+      ...(outputs?.unaccepted && { outputs }),
+    },
+  };
 }
 
 const isProgressing = ({ status }: TerraformRun): boolean =>
   !isTerminalRunPhase(status?.phase) && findCondition(status?.conditions, 'Progressing')?.status !== 'False';
 
-/** Leaves out the workspaces that an action of the same execution has changed as a whole, because its undo covers them. */
+/** For the run of `undo: Destroy`, what its action has created. Undefined for any other run. */
+function findDestroyScope(undo: TerraformRun): string[] | undefined {
+  const origin = readRunOrigin(undo);
+  return origin?.kind === 'action' && undo.spec.isDestroy === true
+    ? origin.recovery?.destroys?.created
+    : undefined;
+}
+
+/**
+ * Leaves out the workspaces that an action of the same execution has changed as a whole, because its undo covers them,
+ * unless that undo has only destroyed what the action created.
+ */
 async function listOthersTriggered(
   objects: NestedRunObjects,
   { task, forward }: Undo,
 ): Promise<TriggeredRun[]> {
   const triggered = await listTriggered(objects, forward);
   if (triggered.length === 0) return [];
+  const limited = objects
+    .listUndos(task)
+    .filter((one) => findDestroyScope(one) !== undefined)
+    .map(({ spec }) => spec.workspaceRef.name);
   const undone = objects
     .listUndone(task)
+    .filter(({ spec }) => !limited.includes(spec.workspaceRef.name))
     .filter(({ spec, status }) => status?.phase === 'applied' && spec.targets === undefined);
   return triggered.filter(
     ({ namespace, workspace }) =>
@@ -93,11 +117,6 @@ async function listTriggered(
   }
   return found;
 }
-
-const listCreated = ({ status }: TerraformRun): string[] =>
-  (status?.resources ?? [])
-    .filter(({ action }) => action === 'create')
-    .map(({ resourceAddress }) => resourceAddress);
 
 async function describeTriggered(
   objects: NestedRunObjects,
@@ -187,6 +206,39 @@ function describeIdleUndo({ undo, forward }: Undo): string[] {
         `what run "${applied.metadata.name}" applied, because the rollback found nothing to change; run the workspace with the earlier values of its variables`,
       ]
     : [];
+}
+
+/** `undo: Destroy` leaves the resources that its action did not create, and with them its changes to those (T14.10). */
+async function describeOlderResources(objects: NestedRunObjects, { undo, forward }: Undo): Promise<string[]> {
+  const created = findDestroyScope(undo);
+  if (created === undefined) return [];
+  const rows = forward
+    .filter(mayHaveChangedResources)
+    .flatMap(({ status }) => status?.resources ?? [])
+    .filter(
+      ({ resourceAddress, applyStatus }) => applyStatus !== 'pending' && !created.includes(resourceAddress),
+    );
+  const list = (isDeleted: boolean): string[] => [
+    ...new Set(
+      rows.filter(({ action }) => (action === 'delete') === isDeleted).map((row) => row.resourceAddress),
+    ),
+  ];
+  const workspace =
+    list(false).length === 0
+      ? undefined
+      : await objects.workspace(undo.metadata.namespace ?? '', undo.spec.workspaceRef.name);
+  const changed = [
+    ...list(true),
+    ...(workspace === undefined ? [] : await objects.findInState(workspace, list(false))),
+  ];
+  return [
+    ...(changed.length === 0
+      ? []
+      : [
+          `the action's change of ${formatAddresses(changed)}, which it did not create; run the workspace to change that back`,
+        ]),
+    ...(undo.status?.unacceptedDestroys === undefined ? [] : ['the resources that were left pending']),
+  ];
 }
 
 /** A targeted apply also creates the dependencies of its targets, but a targeted destroy leaves them. */

@@ -5,6 +5,7 @@
 import { API_VERSION, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { positionLabel } from '../../../api/plan/naming.js';
+import type { DestroyConsent } from '../../../api/terraform/plans/destroy-guard.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { listChainUids, type ChainMember } from '../../../workflows/plan/contract.js';
@@ -25,6 +26,8 @@ export interface NestedRunRequest {
   key: string;
   spec: TerraformRunSpec;
   purpose: RunPurpose;
+  /** Undefined if the plan asks for a destroy with `isDestroy`. */
+  destroys: DestroyConsent | undefined;
 }
 
 /** Access to the current state of TerraformRuns. */

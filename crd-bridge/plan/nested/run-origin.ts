@@ -6,6 +6,7 @@ import { findRoot, listFamily, listNestingLevels } from '../../../api/plan/runs/
 import type { Action, DRPlanExecution } from '../../../api/plan/types.js';
 import type { ActionOrigin } from '../../../api/terraform/annotations.js';
 import { variableIdOf, type Recovery } from '../../../api/terraform/kept-variables.js';
+import type { DestroyConsent } from '../../../api/terraform/plans/destroy-guard.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import { listChainUids, rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
@@ -21,7 +22,12 @@ export type RunPurpose =
 export async function buildActionOrigin(
   deps: NestedDeps,
   { task, parent }: { task: ActionTask; parent: DRPlanExecution },
-  { key, spec, purpose }: { key: string; spec: TerraformRunSpec; purpose: RunPurpose },
+  {
+    key,
+    spec,
+    purpose,
+    destroys,
+  }: { key: string; spec: TerraformRunSpec; purpose: RunPurpose; destroys: DestroyConsent | undefined },
 ): Promise<ActionOrigin> {
   const { run, at } = task;
   const { namespace, name, uid } = run;
@@ -43,7 +49,7 @@ export async function buildActionOrigin(
     execution: name,
     // Rollbacks and their hooks run in a different workflow than the stage.
     tells: [stageWorkflowId(runId, at.stage), rollbackWorkflowId(runId, at.stage)],
-    recovery: describeRecovery(task, spec, purpose, plans),
+    recovery: { ...describeRecovery(task, spec, purpose, plans), destroys },
     urgency: run.runMode !== 'Emergency' ? undefined : preempts(deps, parent) ? 'preempt' : 'emergency',
     ...(purpose.kind === 'action' && {
       hasUndo: purpose.action.rollback !== undefined || purpose.action.terraform?.undo === 'Destroy',

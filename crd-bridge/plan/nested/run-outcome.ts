@@ -6,6 +6,7 @@ import { RUN_STAGES } from '../../../api/terraform/run-stages.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
+import { formatRisk } from '../../../api/plan/consent.js';
 import { parseJson } from '../../../api/core/json.js';
 import type { NestedOutcome, NestedRun, NestedState } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/status/conditions.js';
@@ -157,7 +158,8 @@ function reasonOf({ status }: TerraformRun): string {
   const own = status?.reason ?? 'RunFailed';
   // A run that never started passes on its own reason, such as WorkspaceDeleted. A user's decision is not an engine
   // failure.
-  if (status?.temporal === undefined || own === 'Rejected' || own === 'ApprovalTimeout') return own;
+  if (status?.temporal === undefined || ['Rejected', 'ApprovalTimeout', 'DestroysResource'].includes(own))
+    return own;
   if (status.phase === 'apply_unknown') return 'ApplyUnknown';
   return status.phase === 'cancelled' ? 'RunCancelled' : 'RunFailed';
 }
@@ -181,9 +183,13 @@ export function mayHaveChangedResources(run: TerraformRun): boolean {
 function buildOutputs(run: TerraformRun): ActionOutputs {
   const { status } = run;
   const { planDigest, changesAdd, changesChange, changesDestroy } = status ?? {};
+  const unaccepted = status?.unacceptedDestroys?.map((address) =>
+    formatRisk('DestroysResource', `${run.spec.workspaceRef.name}/${address}`),
+  );
   const tf = Object.entries(status?.outputs ?? {}).map(([name, json]) => [name, unquoteJsonString(json)]);
   return {
     run: nestedRunRef(run),
+    ...(unaccepted !== undefined && { unaccepted }),
     ...(planDigest !== undefined && { planDigest }),
     ...(changesAdd !== undefined && {
       counts: { add: changesAdd, change: changesChange ?? 0, destroy: changesDestroy ?? 0 },

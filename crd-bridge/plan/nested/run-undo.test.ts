@@ -2,7 +2,6 @@ import { expect, it } from 'vitest';
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { pollTerraformActionUndo } from './run-undo.js';
 import type { NestedRun, NestedTask } from '../../../workflows/plan/contract/bridge.js';
-import type { Action } from '../../../api/plan/types.js';
 import type { NestedRunObjects, NestedRunRequest } from './run-objects.js';
 
 const at = { stage: 0, workflow: 0, action: 0 };
@@ -27,7 +26,7 @@ async function pollTwice(phase: string | undefined, undo = 'None') {
     isOpen: () => Promise.resolve(false),
   } as unknown as NestedRunObjects;
   const poll = (knownRun?: NestedRun) =>
-    pollTerraformActionUndo(objects, { task, knownRun } as NestedTask, { terraform: { undo } } as Action);
+    pollTerraformActionUndo(objects, { task, knownRun } as NestedTask, { action: { terraform: { undo } } });
   const first = await poll();
   expect(first).toMatchObject({ kind: 'waiting', run: { name } });
   forward = phase === undefined ? undefined : { ...forward, status: { phase } };
@@ -66,7 +65,11 @@ it.each([
   const chain = { name: run.name, uid: run.uid, restored };
   const repeated = { ...task, run: { ...run, chain }, forward: { round: 1, phase: 'Succeeded' } };
   expect(
-    await pollTerraformActionUndo(objects, { task: repeated }, { terraform: { undo: 'Destroy' } }),
+    await pollTerraformActionUndo(
+      objects,
+      { task: repeated },
+      { action: { terraform: { undo: 'Destroy' } } },
+    ),
   ).toMatchObject({ outcome });
 });
 
@@ -78,7 +81,7 @@ it('leaves the undo of a run at the old site open, because its state is there [S
     forward: { round: 0, phase: 'Succeeded', ranIn: 'c0ffee00' },
   };
   expect(
-    await pollTerraformActionUndo(objects, { task: moved }, { terraform: { undo: 'Destroy' } }),
+    await pollTerraformActionUndo(objects, { task: moved }, { action: { terraform: { undo: 'Destroy' } } }),
   ).toMatchObject({
     outcome: { phase: 'Skipped', reason: 'InOtherCluster', message: expect.stringContaining('c0ffee00') },
   });

@@ -1,12 +1,14 @@
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import type { Reason } from '../../../api/plan/reasons.js';
-import type { Action } from '../../../api/plan/types.js';
+import type { ActionInScope } from '../../../api/plan/actions/action-scope.js';
+import { formatAddresses } from '../../../api/terraform/plans/destroy-guard.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import { deriveRunSpec } from '../../../api/terraform/derive-run.js';
 import type { NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import { findForwardRuns } from './forward-runs.js';
-import { formatAddresses, withLeftovers } from './run-leftovers.js';
+import { collectDestroyConsent } from './run-consent.js';
+import { withLeftovers } from './run-leftovers.js';
 import { followTerraformRun, handleDeletedTerraformRun } from './run-execute.js';
 import {
   mayHaveChangedResources,
@@ -28,7 +30,7 @@ import { IN_OTHER_CLUSTER } from '../../../api/plan/undo/other-cluster.js';
 export async function pollTerraformActionUndo(
   objects: NestedRunObjects,
   request: NestedTask,
-  { terraform }: Action,
+  resolved: ActionInScope,
 ): Promise<NestedState> {
   const { task, stop = false } = request;
   const { run } = task;
@@ -64,7 +66,7 @@ export async function pollTerraformActionUndo(
       ? skipped('NothingToUndo', 'the workspace run made no changes')
       : skipped('RunGone', `run "${forwardRuns.gone}" no longer exists, so its changes are not undone`);
   }
-  if (terraform?.undo !== 'Destroy') {
+  if (resolved.action.terraform?.undo !== 'Destroy') {
     const message = `${formatTerraformRun(newest)} is not undone because the action's terraform.undo is None; to destroy its resources, run the workspace with isDestroy`;
     return skipped('UndoNone', message);
   }
@@ -77,6 +79,7 @@ export async function pollTerraformActionUndo(
     key,
     spec,
     purpose: { kind: 'undo', undone: newest.spec },
+    destroys: collectDestroyConsent(spec.workspaceRef.name, run, resolved, changed),
   });
   return 'reason' in created
     ? terraformFailedState(created, 'Unknown')
@@ -100,6 +103,7 @@ async function evaluateDestroy(
 ): Promise<NestedState> {
   const outcome = terraformRunOutcome(run);
   if (outcome.phase === 'Failed') {
+    if (outcome.reason === 'DestroysResource') return { kind: 'ended', outcome };
     return terraformFailedState(
       { reason: 'UndoFailed', message: outcome.message },
       'Unknown',

@@ -68,9 +68,9 @@ export async function pinRun(
   if (workspaceRefusal !== undefined) return toRefusedResult(workspaceRefusal);
   const pin = await buildPin(deps, run, workspace);
   if ('reason' in pin) return toRefusedResult(pin);
-  const specs = pin.specs && { ...pin.specs, ...(await pinVariables(deps, server, run, workspace)) };
+  const complete = await pinVariables(deps, server, { pin, run, workspace });
   try {
-    return await acceptStoredPin(deps, await server.pin({ ...pin, specs }));
+    return await acceptStoredPin(deps, await server.pin(complete));
   } catch (error) {
     // The server would reject the same pin again, for example because it has too many tasks.
     if (error instanceof ServerRefused && PERMANENT_PIN_REFUSALS.has(error.reason))

@@ -97,7 +97,7 @@ export function workspaceStatusAfterRun(
   facts: EndFacts,
 ): WorkspaceStatus | undefined {
   const type = normalizeRunType(run.spec);
-  const hasTargets = (run.spec.targets ?? []).length > 0;
+  const hasTargets = (run.spec.targets ?? run.status?.unacceptedDestroys ?? []).length > 0;
   // A check of some resources can find drift, but says nothing about the others.
   const addsNothing = facts.plan?.plan.hasChanges !== true || status?.drift?.hasDrift === true;
   if (type === 'drift_check') return hasTargets && addsNothing ? undefined : withDrift(status, run, facts);

@@ -62,7 +62,7 @@ export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void
   if (outcome.phase === 'Failed' && outcome.unreachable !== undefined)
     status.unreachable = outcome.unreachable;
   else if (!isCancelled) delete status.unreachable;
-  if (outcome.phase !== 'Skipped' && outcome.outputs !== undefined)
+  if (outcome.outputs !== undefined)
     status.outputs = withEarlierPods(outcome.outputs, status.outputs?.execPods);
 }
 

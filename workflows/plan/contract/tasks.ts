@@ -188,7 +188,14 @@ export type ActionOutcome = { spent?: Spent } & (
       round: number;
       retryCount: number;
     }
-  | { phase: 'Skipped'; reason: string; message: string; round: number; retryCount: number }
+  | {
+      phase: 'Skipped';
+      reason: string;
+      message: string;
+      outputs?: ActionOutputs;
+      round: number;
+      retryCount: number;
+    }
   | {
       phase: 'Failed';
       reason: string;

@@ -32,6 +32,7 @@ export interface TfRunUpdate {
     stateChanges?: StateChange[];
     planDigest: string;
     approveBy?: string;
+    unacceptedDestroys?: string[];
   };
   answers?: { user: string; at: string; answer: 'approve' | 'reject'; comment?: string }[];
   resources?: {
@@ -83,7 +84,7 @@ export interface TfRunUpdate {
     use: 'Used' | 'Omitted' | 'Replaced' | 'Undone';
   }[];
   warnings?: {
-    reason: 'UndeclaredVariable' | 'LastAppliedConfiguration';
+    reason: 'UndeclaredVariable' | 'LastAppliedConfiguration' | 'DestroysResource';
     message: string;
     variables?: string[];
   }[];

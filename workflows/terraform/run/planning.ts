@@ -1,4 +1,5 @@
 import { ActivityFailure, isCancellation } from '@temporalio/workflow';
+import { describeUnacceptedDestroys } from '../../../api/terraform/plans/destroy-guard.js';
 import { digestOfDrift, findInDoubtCreations } from '../../../api/terraform/plans/facts.js';
 import type { PlanFacts } from '../../../api/terraform/plans/facts.js';
 import { rootCauseMessage } from '../../core/failure.js';
@@ -91,9 +92,19 @@ function evaluatePlanEnd(
       publishPlan(run, plan);
       if (end.outputs !== undefined) run.status.set('outputs', end.outputs);
       if (end.withheldOutputs !== undefined) run.status.set('withheldOutputs', end.withheldOutputs);
-      return undefined;
+      return reportUnacceptedDestroys(run, plan.facts);
     }
   }
+}
+
+/** Ends a run whose plan must not be applied (T14.10). */
+function reportUnacceptedDestroys({ status }: TfRunContext, { unaccepted }: PlanFacts): RunEnd | undefined {
+  if (unaccepted === undefined) return undefined;
+  const warning = { reason: 'DestroysResource', message: describeUnacceptedDestroys(unaccepted) } as const;
+  if (unaccepted.result === 'Refused') return failedEnd(warning);
+  status.set('warnings', [warning, ...(status.get('warnings') ?? [])]);
+  status.note({ key: warning.reason, type: 'Warning', ...warning });
+  return undefined;
 }
 
 function publishPlan(run: TfRunContext, { digest, facts }: { digest: string; facts: PlanFacts }): void {

@@ -10,8 +10,13 @@ type Row = RunResourceRows['rows'][number];
 
 /** Returns the status section that summarizes a plan (T30.4). */
 export function summarizePlan(planDigest: string, facts: PlanFacts): NonNullable<TfRunUpdate['plan']> {
-  const { stateChanges } = facts;
-  return { ...countPlanChanges(facts), planDigest, ...(stateChanges !== undefined && { stateChanges }) };
+  const { stateChanges, unaccepted } = facts;
+  return {
+    ...countPlanChanges(facts),
+    planDigest,
+    ...(stateChanges !== undefined && { stateChanges }),
+    ...(unaccepted !== undefined && { unacceptedDestroys: unaccepted.addresses }),
+  };
 }
 
 /** Returns the rows for a plan that has not been applied yet. */

@@ -20,7 +20,7 @@ import { requirePurpose } from '../auth/callers.js';
 import type { ServerContext } from '../context.js';
 import { readJsonBody } from '../http/bodies.js';
 import { jsonResponse, type Route } from '../http/route.js';
-import { readPinnedRun, readRunSnapshot } from '../runs/plans.js';
+import { findStoredPlan, readPinnedRun, readRunSnapshot } from '../runs/plans.js';
 import { planHasNoChanges } from '../runs/slot-end.js';
 import { createWorkspaceRouter } from './workspace-route.js';
 
@@ -121,7 +121,9 @@ async function describeAppliedRun(
     at: operations.map(({ record: { at } }) => at).reduce((one, other) => (one > other ? one : other)),
     outcome,
     isDestroy,
-    hasTargets: targets.length > 0,
+    hasTargets:
+      targets.length > 0 ||
+      (isDestroy && (await findStoredPlan(store, run))?.facts.isPartialDestroy === true),
     variables: listOwnVariables(specs).filter(({ key }) => !undeclared.includes(key)),
     workspaceVariables: specs.workspace.variables ?? [],
   };
