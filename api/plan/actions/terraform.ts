@@ -48,7 +48,7 @@ const terraformActionSchema = z
       .enum(['None', 'Destroy'])
       .optional()
       .describe(
-        "How the action is undone. None: it needs no undo. If omitted, an undo stops here. Destroy: destroy everything in the workspace's state, or only the targets.",
+        'How the action is undone. Destroy: destroy the resources that the action created. None: it needs no undo. If omitted, an undo stops here.',
       ),
   })
   .describe('Starts a run of a Terraform workspace and waits for it.');

@@ -195,7 +195,7 @@ export type ActionOutcome = { spent?: Spent } & (
       phase: 'Skipped';
       reason: string;
       message: string;
-      /** For an undo that has kept an object. */
+      /** For an undo that has kept an object or a resource. */
       outputs?: ActionOutputs;
       round: number;
       retryCount: number;
