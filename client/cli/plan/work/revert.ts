@@ -36,7 +36,7 @@ export async function runRevertCommand(
   text: string,
   options: RevertOptions,
 ): Promise<number> {
-  const targetName = parseExecutionArgument(text);
+  const givenName = parseExecutionArgument(text);
   assertSkipAllOptions(options);
   if (options.strict === true && options.watch !== true)
     throw usageError('--strict needs the result of the revert', 'add --watch');
