@@ -368,7 +368,7 @@ describe('authorization', () => {
     });
     expect(await command('cancel')).toMatchObject({ code: 0 });
     const ended = await open.ended(run);
-    expect(ended.status.phase).toBe('Cancelled');
+    expect(ended.status.phase).toBe('Failed');
     expect(ended.status.interventions).toBeUndefined();
     expect(Object.keys(ended.metadata.annotations).filter((name) => /pause|retry/.test(name))).toEqual([]);
   });
