@@ -155,7 +155,7 @@ const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|refusal|schema|sha256|text|trace-context|wait)',
   'placement/(awaited-claims|control|names|peer-copy|recorded-copy|recorded-plan|requests|situation|steps|token)',
   'migration/(hub-link|messages|names|schema|signed-token|stages|warnings)',
-  'plan/(continuation|outage|progress|reasons|status-actions|types)',
+  'plan/(consent|continuation|outage|progress|reasons|status-actions|types)',
   'plan/actions/(approval-answers|approval-inputs|default-retry|exec-limits|step-input|traits)',
   'plan/drill/placed-inputs',
   'plan/order/(hooks|nesting)',

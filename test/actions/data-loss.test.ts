@@ -5,25 +5,33 @@ import { buildContinuationSpec } from '../../api/plan/continuation.js';
 import { CHECK_REVERT_ANNOTATION } from '../../api/plan/read-back/names.js';
 import { listOwedSteps } from '../../api/plan/runs/owed-steps.js';
 import { listActionStatuses } from '../../api/plan/status-actions.js';
+import type { Action, DRPlanExecution, DRPlanExecutionSpec, DRPlanSpec } from '../../api/plan/types.js';
+import type { Workload } from '../../api/plan/workloads.js';
 import { keyOf } from '../../kube/client.js';
+import type { KubeObject } from '../../kube/object.js';
 import { resourceAction } from '../support/resource-actions.js';
-import { condition, openStack, poll, unique } from '../support/stack.js';
+import { condition, openStack, poll, unique, type Stack } from '../support/stack.js';
 
-let stack;
+type Live = KubeObject & {
+  spec: Workload['spec'] & { persistentVolumeClaimRetentionPolicy: { whenScaled: string } };
+  status: { replicas: number };
+};
+
+let stack: Stack;
 beforeAll(async () => {
   stack = await openStack('loss');
 });
 afterAll(() => stack.close());
 
 const CLAIM = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
-const build = (kind, fields = {}, metadata = {}) => ({
+const build = (kind: string, fields = {}, metadata = {}): Live => ({
   apiVersion: ['StatefulSet', 'Deployment'].includes(kind) ? 'apps/v1' : 'v1',
   kind,
   metadata: { name: unique('o'), namespace: kind === 'Namespace' ? undefined : stack.namespace, ...metadata },
   ...fields,
 });
-const buildClaim = (metadata) => build('PersistentVolumeClaim', { spec: CLAIM }, metadata);
-function buildWorkload(kind, spec, metadata) {
+const buildClaim = (metadata?: object) => build('PersistentVolumeClaim', { spec: CLAIM }, metadata);
+function buildWorkload(kind: string, spec?: object, metadata?: object) {
   const labels = { app: unique('app') };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'app', image: 'shop:1' }] } };
   return build(
@@ -32,7 +40,7 @@ function buildWorkload(kind, spec, metadata) {
     metadata,
   );
 }
-const buildSet = (policy, spec, metadata) =>
+const buildSet = (policy?: object, spec?: object, metadata?: object) =>
   buildWorkload(
     'StatefulSet',
     {
@@ -43,39 +51,39 @@ const buildSet = (policy, spec, metadata) =>
     },
     metadata,
   );
-const claimOf = ({ metadata: { name, namespace } }, ordinal) =>
+const claimOf = ({ metadata: { name, namespace } }: KubeObject, ordinal: number) =>
   buildClaim({ namespace, name: `data-${name}-${ordinal}` });
-const only = ({ apiVersion, kind, metadata: { name, namespace } }, fields) => ({
+const only = ({ apiVersion, kind, metadata: { name, namespace } }: KubeObject, fields?: object) => ({
   apiVersion,
   kind,
   metadata: { name, namespace },
   ...fields,
 });
-const write = (operation, manifest, more) => ({
+const write = (operation: string, manifest: object, more?: object): Action => ({
   name: unique('a'),
   ...resourceAction({ operation, manifest, ...more }),
 });
-const scale = (set, replicas, more) =>
+const scale = (set: Live, replicas: number, more?: object) =>
   write('Patch', only(set, { spec: { replicas } }), { subresource: 'scale', ...more });
-const dataOf = ({ metadata }) => `DeletesData:${metadata.namespace}/${metadata.name}`;
-const objectOf = ({ kind, metadata }) =>
+const dataOf = ({ metadata }: KubeObject) => `DeletesData:${metadata.namespace}/${metadata.name}`;
+const objectOf = ({ kind, metadata }: KubeObject) =>
   `DeletesObject:${[kind, metadata.namespace, metadata.name].filter(Boolean).join('/')}`;
 
-const read = (object) => stack.kube.get(keyOf(object));
-const edit = (object, patch) =>
+const read = (object: KubeObject) => stack.kube.get<Live>(keyOf(object));
+const edit = (object: KubeObject, patch: object) =>
   stack.kube.patch(keyOf(object), patch, { kind: 'merge', fieldManager: 'kubectl-edit' });
-const isKept = async (object) => {
+const isKept = async (object: KubeObject) => {
   const found = await read(object);
   return found !== undefined && found.metadata.deletionTimestamp === undefined;
 };
-const areKept = (...objects) => Promise.all(objects.map(isKept));
-async function bind(claim) {
+const areKept = (...objects: KubeObject[]) => Promise.all(objects.map(isKept));
+async function bind(claim: KubeObject) {
   await poll(() => read(claim), Boolean);
-  const options = { kind: 'merge', subresource: 'status' };
+  const options = { kind: 'merge', subresource: 'status' } as const;
   return stack.kube.patch(keyOf(claim), { status: { phase: 'Bound' } }, options);
 }
-const createBound = async (metadata) => bind(await stack.kube.create(buildClaim(metadata)));
-const bindClaims = (set) => Promise.all([0, 1].map((ordinal) => bind(claimOf(set, ordinal))));
+const createBound = async (metadata?: object) => bind(await stack.kube.create(buildClaim(metadata)));
+const bindClaims = (set: Live) => Promise.all([0, 1].map((ordinal) => bind(claimOf(set, ordinal))));
 /** The garbage collector has gone through everything that was deleted before. */
 async function collectGarbage() {
   const owner = await stack.kube.create(build('ConfigMap'));
@@ -83,15 +91,15 @@ async function collectGarbage() {
   await stack.kube.delete(keyOf(owner));
   await poll(async () => (await read(dependent)) === undefined);
 }
-const ownedBy = ({ apiVersion, kind, metadata: { name, uid } }) => ({
+const ownedBy = ({ apiVersion, kind, metadata: { name, uid } }: KubeObject) => ({
   ownerReferences: [{ apiVersion, kind, name, uid }],
 });
-async function waitForPods(set, count) {
+async function waitForPods(set: Live, count: number) {
   await poll(async () => (await read(set)).status.replicas === count);
   await collectGarbage();
 }
 
-async function finish(execution) {
+async function finish(execution: Promise<DRPlanExecution>) {
   const ended = await stack.ended(await execution, 90_000);
   const steps = listActionStatuses(ended.status.stageStatuses);
   return {
@@ -102,20 +110,23 @@ async function finish(execution) {
     unaccepted: steps.flatMap(({ outputs }) => outputs?.unaccepted ?? []).sort(),
   };
 }
-async function run(actions, { plan, ...spec } = {}) {
+async function run(
+  actions: Action[],
+  { plan, ...spec }: Partial<DRPlanExecutionSpec> & { plan?: Partial<DRPlanSpec> } = {},
+) {
   const name = unique('plan');
   await stack.simplePlan(name, actions, { plan });
   return finish(stack.execute(name, spec));
 }
-const revert = ({ ended }, spec) => finish(stack.revert(ended, spec));
-async function foresee({ ended }) {
+const revert = ({ ended }: { ended: DRPlanExecution }, spec?: object) => finish(stack.revert(ended, spec));
+async function foresee({ ended }: { ended: DRPlanExecution }) {
   await edit(ended, { metadata: { annotations: { [CHECK_REVERT_ANNOTATION]: 'now' } } });
-  return (await poll(async () => (await read(ended)).status.revertPreview)).steps;
+  return (await poll(async () => (await stack.get(ended)).status.revertPreview)).steps;
 }
 
-async function createAccount(rules) {
+async function createAccount(rules: Record<string, string[]>) {
   const { name, namespace } = (await stack.create(build('ServiceAccount'))).metadata;
-  const rbac = (kind, fields) =>
+  const rbac = (kind: string, fields: object) =>
     stack.kube.create({ apiVersion: 'rbac.authorization.k8s.io/v1', kind, metadata: { name }, ...fields });
   await rbac('ClusterRole', {
     rules: Object.entries(rules).map(([one, verbs]) => ({ apiGroups: ['*'], resources: [one], verbs })),
@@ -186,7 +197,7 @@ describe.concurrent('an undo [S16.1] [S16.3] [S16.5]', { timeout: 120_000 }, () 
   it('lets a custom rollback delete only the claims that it names', async ({ expect }) => {
     const labels = { tier: unique('t') };
     const [named, matched] = await Promise.all([createBound(), createBound({ labels })]);
-    const withRollback = ({ type, resource }) => ({
+    const withRollback = ({ type, resource }: Action) => ({
       ...write('Create', build('ConfigMap')),
       rollback: { type, resource },
     });
@@ -201,12 +212,12 @@ describe.concurrent('an undo [S16.1] [S16.3] [S16.5]', { timeout: 120_000 }, () 
 });
 
 describe.concurrent('a StatefulSet whose policy deletes claims [S16.2]', { timeout: 120_000 }, () => {
-  const stopped = (set) => ({ ...set, spec: { ...set.spec, replicas: 0 } });
-  it.for([
-    ['its scale', (set) => scale(set, 0)],
-    ['a Patch', (set) => write('Patch', only(set, { spec: { replicas: 0 } }), { onConflict: 'Fail' })],
-    ['an Apply that has the policy', (set) => write('Apply', stopped(set))],
-    ['a Replace', (set) => write('Replace', stopped(set))],
+  const stopped = (set: Live) => ({ ...set, spec: { ...set.spec, replicas: 0 } });
+  it.for<[string, (set: Live) => Action]>([
+    ['its scale', (set: Live) => scale(set, 0)],
+    ['a Patch', (set: Live) => write('Patch', only(set, { spec: { replicas: 0 } }), { onConflict: 'Fail' })],
+    ['an Apply that has the policy', (set: Live) => write('Apply', stopped(set))],
+    ['a Replace', (set: Live) => write('Replace', stopped(set))],
   ])('is stopped through %s, and keeps them', async ([, stop], { expect }) => {
     const set = buildSet({ whenScaled: 'Delete' });
     await stack.kube.create(set);
@@ -222,10 +233,10 @@ describe.concurrent('a StatefulSet whose policy deletes claims [S16.2]', { timeo
     expect(await areKept(...claims)).toEqual([true, true]);
   });
 
-  it.for([
-    ['scale', (set) => scale(set, 2)],
-    ['Apply', (set) => write('Apply', only(set, { spec: { replicas: 2 } }))],
-    ['creation', (set) => write('Apply', set), true],
+  it.for<[string, (set: Live) => Action, boolean?]>([
+    ['scale', (set: Live) => scale(set, 2)],
+    ['Apply', (set: Live) => write('Apply', only(set, { spec: { replicas: 2 } }))],
+    ['creation', (set: Live) => write('Apply', set), true],
   ])('keeps them in the undo of its %s', async ([, start, isNew], { expect }) => {
     const set = buildSet({ whenScaled: 'Delete', whenDeleted: 'Delete' });
     if (!isNew) await stack.kube.create(stopped(set));

@@ -341,7 +341,9 @@ describe.concurrent('generated plans', () => {
     expect((await stack.ended(await stack.revert(moved))).status.phase).toBe('Succeeded');
     expect(await readStates()).toEqual([RUNNING, STOPPED]);
     for (const kube of [sites.a, sites.b])
-      expect((await kube.get(db)).spec.persistentVolumeClaimRetentionPolicy.whenScaled).toBe('Retain');
+      expect(await kube.get(db)).toMatchObject({
+        spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } },
+      });
   });
 
   it('are not written again while a run has suspended a part of the site [O12.15]', async ({ expect }) => {
