@@ -8,8 +8,9 @@ declare const process: { argv: string[]; exitCode?: number };
 const [kubeconfig = '.drover/kubeconfig', namespace] = process.argv.slice(2);
 const timeoutMs = 5 * 60_000;
 
-function requireSuccess({ name, phase, message = '' }: Execution): void {
+function requireSuccess({ name, phase, message = '', notReverted }: Execution): void {
   if (phase !== 'Succeeded') throw new Error(`${name} ended as ${phase}: ${message}`);
+  if (notReverted !== undefined) throw new Error(`${name} is incomplete: ${notReverted}`);
   console.log(`${name} Succeeded`);
 }
 

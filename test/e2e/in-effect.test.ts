@@ -7,6 +7,7 @@ import { grant, type RbacRule } from '../support/accounts.js';
 import { drover } from '../support/drover.js';
 import { actionAt, condition, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
+import { kill, repairStack, restartDeadComponents } from '../support/stack-processes.js';
 import { createDrillNamespace, untilWaiting } from '../support/steering.js';
 
 let stack: Stack;
@@ -380,6 +381,29 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     const { text } = await cli('run', plan);
     expect(text.split(`attempt "${first.metadata.name}" is not reverted`)).toHaveLength(2);
   });
+});
+
+it('finishes the revert of three attempts after a crash of the bridge and the worker [S5.63]', async ({
+  expect,
+  onTestFinished,
+}) => {
+  onTestFinished(repairStack);
+  const recorder = await startRecorder();
+  onTestFinished(() => recorder.close());
+  const call = (path: string) => ({ type: 'HTTP', http: { method: 'POST', url: `${recorder.url}${path}` } });
+  const [old, standby] = [await createDeployment(3), await createDeployment(0)];
+  const swap = { name: 'swap', ...call('/swap'), rollback: call('/swap-back') };
+  const plan = await createPlan([scale(old, 0), swap, scale(standby, 2), awaitConfigMap(unique('missing'))]);
+  await run(plan);
+  await run(plan);
+  const last = await run(plan);
+  const revert = await stack.revert(last);
+  await poll(async () => (await stack.get(last)).status.revertedBy !== undefined);
+  await kill('bridge', 'worker');
+  await restartDeadComponents();
+  const ended = await stack.ended(revert);
+  expect(condition(ended, 'FullyReverted').status, ended.status.message).toBe('True');
+  expect([await replicasOf(old, standby), recorder.of('/swap-back').length]).toEqual([[3, 0], 1]);
 });
 
 describe.concurrent('revert --skip-all [S5.64]', () => {

@@ -22,6 +22,7 @@ import { refOf } from '../../core/object-ref.js';
 import { readExecutions } from '../effects/attempts.js';
 import { offerPlanLock } from '../lock/plan-state.js';
 import { executionIdentityOf } from '../start/identity.js';
+import { NotRecordedError } from '../status/mirror-deps.js';
 import { applyRevertToTarget } from '../status/revert-end.js';
 import type { DrDeps } from '../types.js';
 import { createNestedObjects, executionNameTaken, isNestedExecutionOf } from './objects.js';
@@ -85,6 +86,9 @@ async function startAttemptRevert(
   // After an outage of the bridge, the run may not have received its cancel yet.
   if (stop === true || revert?.metadata.uid !== run.uid || parseCancelAnnotation(revert.metadata.annotations))
     return notReverted(run, 'Cancelled', 'the revert was cancelled');
+  // A start that is not recorded yet is recognized by its lock.
+  if (revert.status?.temporal === undefined && !isTerminalExecution(revert.status?.phase))
+    throw new NotRecordedError(`the start of run ${run.namespace}/${run.name} is not recorded yet`);
   const names = run.target?.attempts ?? [];
   const attempts = await readExecutions(deps, run.namespace, names);
   if (target === undefined || attempts[0]?.metadata.name !== names[0])
