@@ -1,5 +1,6 @@
 /** Generates `docs/reference/limits.md`. The figures are imported from the code that enforces them. */
 import { STOP_WAIT_MS } from '../../activities/plan/actions/job/job-pods.js';
+import { MAX_RECENT_COPIES } from '../../crd-bridge/plan/deleted/rules.js';
 import { MAX_BODY_BYTES } from '../../activities/core/http-body.js';
 import { MAX_REDIRECTS } from '../../activities/plan/actions/http/http-send.js';
 import { MAX_EXCERPT_CHARACTERS } from '../../api/plan/snapshot/body-excerpt.js';
@@ -103,6 +104,11 @@ const RUN: readonly Row[] = [
     'responses are dropped first, then messages are truncated, then dropped; phases and effects are always kept',
   ],
   ['nesting depth of plans', number(MAX_NESTING), 'the plan is Invalid with `NestingTooDeep`'],
+  [
+    'deleted runs of a plan that are kept for a revert',
+    `the oldest, and the ${number(MAX_RECENT_COPIES)} newest`,
+    'the others can no longer be reverted',
+  ],
   ["entries in a plan's `executionHistory`", number(MAX_HISTORY), 'the oldest entry is removed'],
   [
     'start deadline',

@@ -128,7 +128,7 @@ describe.concurrent('a run that is deleted while it is in effect [S5.68]', () =>
     async (order, { expect }) => {
       const inner = await setUp('nest');
       const outer = `${inner}-outer`;
-      await stack.simplePlan(outer, [{ name: 'inner', type: 'Plan', plan: { planRef: { name: inner } } }]);
+      await stack.simplePlan(outer, [{ name: 'inner', type: 'Plan', plan: { name: inner } }]);
       await run(outer, {}, outer);
       const child = (await runsOf(inner)).find(({ spec }) => spec.planRef === inner);
       await remove(...order.split(', ').map((one) => (one === 'parent' ? outer : child.metadata.name)));

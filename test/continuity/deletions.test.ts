@@ -28,14 +28,24 @@ it('restores deleted plans and their runs in effect after the CRDs were deleted,
     ],
   ]);
   for (const plan of ['kept', 'undone']) await a.plan(plan, [[post(recorder.url, plan)]]);
-  await a.create('DRTrigger', 'nightly', { planRef: 'undone', schedule: { cron: '0 3 1 1 *' } });
+  await a.create('DRTrigger', 'nightly', {
+    planRef: 'undone',
+    runMode: 'Emergency',
+    alarm: { matchLabels: { alertname: 'SiteDown' } },
+    approval: { approvers: { users: ['ana'] } },
+  });
   for (const plan of ['moved', 'kept', 'undone']) await a.ended(await a.start(plan, {}, `${plan}-1`));
   for (const run of ['kept-1', 'undone-1'])
     expect((await a.cli('kubectl', 'delete', 'drpx', run)).code).toBe(0);
   expect((await a.cli('revert', 'undone-1', '--yes', '--watch')).code).toBe(0);
   // The copy of the trigger shows that the journal has all earlier changes.
   await poll(async () => (await count('drtriggers')) > 0);
-  await a.create('DRTrigger', 'last', { planRef: 'undone', schedule: { cron: '0 3 1 1 *' } });
+  await a.create('DRTrigger', 'last', {
+    planRef: 'undone',
+    runMode: 'Emergency',
+    alarm: { matchLabels: { alertname: 'SiteDown' } },
+    approval: { approvers: { users: ['ana'] } },
+  });
   await poll(async () => (await count('drtriggers')) > 1 && (await a.state()).report.lagSeconds === 0);
 
   const crds = ['drtriggers', 'drplanexecutions', 'drplans', 'drworkflows'].map(

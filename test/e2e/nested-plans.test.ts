@@ -291,15 +291,14 @@ describe('a running nested plan', () => {
     expect((await stack.ended(outer)).status?.phase).toBe('Cancelled');
   });
 
-  it('is deleted with its parent, and leaves no lock behind [S3.58]', async () => {
+  it('is cancelled by the deletion of its parent, and leaves no lock behind [S3.58]', async () => {
     const { execution, child, inner, outer } = await running();
     await stack.kube.delete(keyOf(execution.metadata.name), { propagationPolicy: 'Background' });
-    for (const { metadata } of [execution, child]) {
-      await poll(
-        () => stack.kube.get(keyOf(metadata.name)),
-        (found) => found === undefined,
-      );
-    }
+    await poll(
+      () => stack.kube.get(keyOf(execution.metadata.name)),
+      (found) => found === undefined,
+    );
+    expect((await stack.get(child)).status?.phase).toBe('Cancelled');
     for (const name of [inner, outer]) {
       const plan = await stack.getPlan(name);
       expect(plan.status?.currentExecution).toBeUndefined();
@@ -307,18 +306,18 @@ describe('a running nested plan', () => {
     }
   });
 
-  it('that a user deletes fails the action once its run has finished, and the rest can be reverted', async () => {
-    const { execution, child } = await running();
+  it('that a user deletes fails the action once its run has finished, and is reverted with its parent [S5.68]', async () => {
+    const { execution, child, path } = await running();
     await stack.kube.delete(keyOf(child.metadata.name));
     const ended = await stack.ended(execution);
     const action = actionAt(ended, 0, 0, 0);
     expect(action?.phase).toBe('Failed');
     // The last poll may have happened before or after the execution was deleted.
     expect(['ExecutionDeleted', 'PlanCancelled']).toContain(action?.reason);
+    await poll(async () => (await stack.kube.get(keyOf(child.metadata.name))) === undefined);
     const revert = await stack.ended(await stack.revert(ended));
     expect(revert.status?.phase).toBe('Succeeded');
-    expect(actionAt(revert, 0, 0, 0)).toMatchObject({ phase: 'Skipped', reason: 'ExecutionGone' });
-    expect(condition(revert, 'FullyReverted')).toMatchObject({ status: 'False' });
+    expect(recorder.of(`/${path}-first-undo`)).toHaveLength(1);
   });
 
   it('that was reverted manually is not undone again', async () => {

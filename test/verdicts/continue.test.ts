@@ -145,7 +145,6 @@ describe.concurrent('a continuation', () => {
     await expect(next(first)).rejects.toThrow('was already continued');
     await expect(next(second)).rejects.toThrow('has succeeded');
     await expect(stack.revert(first, { force: true })).rejects.toThrow('was continued by "a-second"');
-    await expect(stack.kube.delete(named(name))).rejects.toThrow('delete that execution first');
     expect([
       await isFull(second),
       await writerOf('a-freeze'),

@@ -9,7 +9,11 @@
  * | the deletion | links to the deleted execution | the sweep |
  */
 import { ANNOTATIONS, FIELD_MANAGER } from '../../../api/core/group.js';
-import { hasStarted, originOf, priorStateOwnerOf } from '../../../api/plan/runs/links.js';
+import { hasEffects } from '../../../api/plan/undo/effects.js';
+import { isPassive } from '../../../api/plan/undo/action-effect.js';
+import { listActionStatuses } from '../../../api/plan/status-actions.js';
+import { hasUndoBegun } from '../../../api/plan/continuation.js';
+import { hasStarted, isOpenRun, originOf, priorStateOwnerOf } from '../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import { keyOf } from '../../../kube/client.js';
@@ -46,6 +50,8 @@ export function createRunKeeper(deps: KeepDeps): RunKeeper {
   return async (run, { isDryRun = false } = {}) => {
     const { name, namespace = '', uid, resourceVersion, annotations } = run.metadata;
     if (!hasStarted(run) || annotations?.[ANNOTATIONS.forceDelete] === 'true') return [];
+    // A run that no worker has begun must not wait for one.
+    if (isOpenRun(run) && !hasEffects(run.status)) return [];
     caches.executions.learn(run);
     const cached = caches.graph.find(namespace, { name, uid });
     const decision = cached === undefined ? 'ended' : decideKeep(view, cached);
@@ -67,7 +73,7 @@ async function copyRun(deps: KeepDeps, run: DRPlanExecution): Promise<string[]> 
   const { name, namespace, uid = '' } = run.metadata;
   const copy = await createCopy(deps, run);
   if (copy === undefined) return [];
-  await keepSecrets(deps, run, copy);
+  if (mayHaveSecrets(run)) await keepSecrets(deps, run, copy);
   for (const { metadata } of caches.graph.nestedIn(namespace, run.metadata))
     await addOwner(deps, { ...EXECUTION, namespace, name: metadata.name }, copy);
   for (const { metadata } of deps.actionRuns.listOwnedBy(uid))
@@ -130,6 +136,17 @@ async function addOwner(
   const ownerReferences = [...owners, { ...EXECUTION, ...copy }];
   await kube.patch(key, { metadata: { resourceVersion, ownerReferences } }, { kind: 'merge' });
 }
+
+const WITHOUT_SECRETS = new Set(['HTTP', 'Job', 'Plan', 'Terraform']);
+
+/** Other runs can be deleted while Temporal or the workers are down. */
+const mayHaveSecrets = (run: DRPlanExecution): boolean =>
+  hasUndoBegun(run) ||
+  listActionStatuses(run.status?.stageStatuses).some(
+    (action) =>
+      action.outputs?.secretOutputsIn !== undefined ||
+      !(isPassive(action) || WITHOUT_SECRETS.has(action.type ?? '')),
+  );
 
 async function keepSecrets(
   { cluster, kube, sealer, workflows }: KeepDeps,

@@ -94,6 +94,27 @@ it('stores a finished run after what it needs, and prunes its records with it [S
   expect(await settle()).toEqual([0, 0, 0, 1, 1, 1]);
 });
 
+it('keeps the records of deleted objects for seven days, but no trigger [S10.14]', async () => {
+  const { objects, put, count, audit } = await openBridge();
+  const uid = (digit: string) => `${digit.repeat(8)}-0000-0000-0000-000000000000`;
+  put('DRPlan', 'p', { metadata: { name: 'p', uid: uid('1') } });
+  put('DRTrigger', 't');
+  put('ControllerRevision', 's');
+  put('Secret', 'prior', { metadata: { name: 'prior', labels: { [LABELS.execution]: 'e' } } });
+  put('DRPlanExecution', 'e', run('Succeeded'));
+  const settle = async (days: number) => {
+    vi.setSystemTime(Date.now() + days * 24 * 3_600_000);
+    for (let round = 0; round < 3; round += 1) await audit();
+    return ['drplans', 'drtriggers', 'drplanexecutions', 'prior-state', 'deleted'].map(count);
+  };
+  expect(await settle(0)).toEqual([1, 1, 1, 1, 0]);
+  for (const key of ['DRTrigger/t', 'ControllerRevision/s', 'DRPlanExecution/e']) objects.delete(key);
+  put('DRPlan', 'p', { metadata: { name: 'p', uid: uid('2') } });
+  expect(await settle(0)).toEqual([1, 0, 0, 0, 4]);
+  expect(await settle(6.9)).toEqual([1, 0, 0, 0, 4]);
+  expect(await settle(0.2)).toEqual([1, 0, 0, 0, 0]);
+});
+
 it('deletes nothing after a takeover, and stays a standby without the bucket [S10.4] [S10.5]', async () => {
   const { store, objects, site, put, count, audit } = await openBridge();
   put('DRPlan', 'p');

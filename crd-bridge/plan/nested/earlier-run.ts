@@ -23,7 +23,7 @@ export async function findEarlierRun(objects: NestedObjects, task: ActionTask): 
   if (resume === undefined || resume.repeats) return { kind: 'none' };
   for (let earlier = round - 1; earlier >= 0; earlier -= 1) {
     const { name, key } = identifyNestedRun({ ...task, direction: 'forward', round: earlier });
-    const found = await objects.findKept(run, name);
+    const found = await objects.find(run, name, { orCopy: true });
     if (found === undefined || !isNestedExecutionOf(found, run, key) || wasRefused(found)) continue;
     const execution = await findLastPart(objects, run, found);
     if (execution === undefined) return { kind: 'lost' };
@@ -50,7 +50,7 @@ async function findLostRollback(
       chain: name === target.name ? target.chain : undefined,
     };
     const wanted = identifyNestedRun({ ...task, run: { ...run, ...owner, uid: originOf(parent) } });
-    const found = await objects.findKept(run, wanted.name);
+    const found = await objects.find(run, wanted.name, { orCopy: true });
     if (found === undefined || !isNestedExecutionOf(found, owner, wanted.key) || wasRefused(found)) continue;
     // If its successor has been deleted, the continuation is refused with that name.
     const execution = (await findLastPart(objects, run, found)) ?? found;

@@ -61,9 +61,12 @@ export const readStopOptions = ({ stop, force, abandon }: NestedTask): StopOptio
  * Access to nested executions. Reads bypass the cache, which may not yet contain an execution that was just created.
  */
 export interface NestedObjects {
-  find(run: Pick<RunIdentity, 'namespace'>, name: string): Promise<CachedExecution | undefined>;
-  /** Finds a nested execution or, if it has been deleted, its copy. */
-  findKept: NestedObjects['find'];
+  /** @param options.orCopy also finds the copy of a deleted execution (S5.68) */
+  find(
+    run: Pick<RunIdentity, 'namespace'>,
+    name: string,
+    options?: { orCopy: true },
+  ): Promise<CachedExecution | undefined>;
   /** Creates the execution, owned by the parent execution, or returns the reason why it cannot be created. */
   create(task: ActionTask, request: NestedRequest): Promise<CachedExecution | Refusal>;
   adaptToDrill(request: Parameters<typeof adaptToDrill>[1]): Promise<NestedSpec>;
@@ -94,15 +97,15 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
   const { kube, caches, runs } = deps;
   const workflowIdOf = ({ namespace }: RunIdentity, { name, uid = '' }: { name: string; uid?: string }) =>
     runWorkflowId({ cluster: deps.cluster, namespace, name, uid });
-  const find: NestedObjects['find'] = ({ namespace }, name) => readLiveExecution(kube, namespace, name);
+  const find: NestedObjects['find'] = async ({ namespace }, name, options) => {
+    const found = await readLiveExecution(kube, namespace, name);
+    if (found !== undefined || options === undefined) return found;
+    const [copy] = caches.graph.copiesOf(namespace, name);
+    return copy && readLiveExecution(kube, namespace, copy.metadata.name);
+  };
 
   return {
     find,
-    async findKept(run, name) {
-      const found = await find(run, name);
-      const [copy] = caches.graph.copiesOf(run.namespace, name);
-      return found ?? (copy && find(run, copy.metadata.name));
-    },
     adaptToDrill: (request) => adaptToDrill(deps, request),
     async create(task, request) {
       const { run } = task;

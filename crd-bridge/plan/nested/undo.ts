@@ -85,7 +85,7 @@ async function findRound(
   const undone = run.target ?? run;
   const key = idempotencyKey({ uid: undoneUid(run), at, direction: 'forward', round });
   const name = nestedExecutionName({ executionName: effectOwnerOf(undone).name, actionName: task.name, key });
-  const found = await objects.findKept(run, name);
+  const found = await objects.find(run, name, { orCopy: true });
   return { name, found: found !== undefined && isNestedExecutionOf(found, undone, key) ? found : undefined };
 }
 

@@ -1,4 +1,5 @@
 import { errorMessage } from '../../../../api/core/errors.js';
+import { JOURNAL_CONFIG_MAP, updateJournalState } from '../../../../shared/records/journal-state.js';
 import { countOf } from '../../../../api/core/text.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import type { ObjectKey } from '../../../../kube/object.js';
@@ -64,6 +65,7 @@ export async function runUninstallCommand(
   const now = await findInstallation(kube);
   if (options.keepKinds !== true) {
     const kinds = found.kinds.filter((shown) => now.kinds.some((kind) => kind.name === shown.name));
+    await leaveJournal(context, kube);
     await remove(context, kube, kinds, 'CRDs and their objects');
     const snapshots = await removeSnapshots(kube);
     if (snapshots > 0) terminal.note(`snapshots: removed ${snapshots}`);
@@ -86,6 +88,26 @@ export async function runUninstallCommand(
     `  kubectl delete --ignore-not-found -f ${shippedArgument('deploy/programs')} -f ${shippedArgument('deploy/webhook')} -f ${shippedArgument('deploy/rbac')}`,
   );
   return EXIT.ok;
+}
+
+/** An installation that came back as the active one would copy the empty cluster over its journal (S10.14). */
+async function leaveJournal({ terminal }: CommandContext, kube: KubeClient): Promise<void> {
+  const { items } = await kube.list(
+    { apiVersion: 'v1', kind: 'ConfigMap' },
+    { fieldSelector: `metadata.name=${JOURNAL_CONFIG_MAP}`, metadataOnly: true },
+  );
+  for (const { metadata } of items) {
+    const { site } = await updateJournalState(
+      kube,
+      metadata.namespace ?? '',
+      ({ site: own }) => (own.claim === undefined ? {} : { site: { ...own, phase: 'Standby' } }),
+      { mayCreate: false },
+    );
+    if (site.claim !== undefined)
+      terminal.note(
+        'journal: kept; after a reinstall, this site is a standby until "drover takeover" restores it',
+      );
+  }
 }
 
 /** A bridge outside the cluster would keep running without its CRDs and register its webhooks again. */
