@@ -49,10 +49,12 @@ const createWorld = () => ({
 });
 type World = ReturnType<typeof createWorld>;
 
-const wantsStandby = (world: World, variables) =>
+type Variables = World['lastVariables'];
+
+const wantsStandby = (world: World, variables: Variables) =>
   variables.find(({ key }) => key === world.variable)?.value === 'true';
 
-const planDestroys = (world: World, variables) => ({
+const planDestroys = (world: World, variables: Variables) => ({
   resources: [
     ...(world.hasPendingDestroy ? ['old'] : []),
     ...(world.hasStandby && !wantsStandby(world, variables) ? ['standby'] : []),
@@ -60,7 +62,11 @@ const planDestroys = (world: World, variables) => ({
 });
 
 /** The destroys that an action leaves pending, as in an Emergency run. */
-function listUnrelated(world: World, { specs, own }) {
+function listUnrelated(
+  world: World,
+  own: Variables,
+  specs: { run: { variables: Variables }; kept: { key: string; use: string }[]; recovery: { plan: string } },
+) {
   const { variables } = specs.run;
   const ids = [...own, ...specs.kept.filter(({ use }) => use === 'Undone')].map(({ key }) => key);
   const others = variables.filter(({ key }) => !ids.includes(key));
@@ -91,7 +97,7 @@ function run(world: World, name: string, own: { key: string; value: string }[], 
   } catch {
     return 'refused';
   }
-  const left = recovery === undefined ? [] : listUnrelated(world, { specs, own });
+  const left = recovery === undefined ? [] : listUnrelated(world, own, specs);
   // After a rename, the standby's destroy is pending whatever the action sets.
   if (left.includes('standby')) return 'refused';
   const wanted = wantsStandby(world, variables);

@@ -1,5 +1,6 @@
 /** A Terraform action and its undo destroy only what the action created or names, with the real engine (T14.10). */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { DRPlanExecution } from '../../api/plan/types.js';
 import { actionAt, condition, openStack, type Stack } from '../support/stack.js';
 import { active, createRecoveryHelpers, failover, STANDBY, terraform } from './support/recoveries.js';
 import { createWorkspaceHelpers, type WorkspaceHelpers } from './support/workspaces.js';
@@ -17,7 +18,7 @@ const EMERGENCY = { runMode: 'Emergency', reason: 'the site is down' };
 const resource = (name: string, body = '') => `resource "terraform_data" "${name}" {\n${body}\n}\n`;
 const DNS = resource('dns', 'triggers_replace = var.active');
 const risk = (site: string, name: string) => `DestroysResource:${site}/terraform_data.${name}`;
-const first = (execution) => actionAt(execution, 0, 0, 0);
+const first = (execution: DRPlanExecution) => actionAt(execution, 0, 0, 0);
 const apply = async (site: string, spec = {}) => tf.ended(await tf.start(site, spec));
 const configure = (site: string, text: string) =>
   tf.change('Workspace', site, { configuration: { files: { 'main.tf': text } } });
@@ -163,9 +164,10 @@ describe.concurrent('undo: Destroy [T14.10]', { timeout: 360_000 }, () => {
     const [whole, part] = await Promise.all([dr.run([build(own)]), dr.run([build(shared)])]);
     expect(condition(await dr.revert(whole), 'FullyReverted')?.status).toBe('True');
     expect(await dr.listResources(own)).toEqual([]);
-    const { reason, outputs } = first(await dr.revert(part));
-    expect([reason, outputs.unaccepted.length]).toEqual(['NotFullyReverted', 2]);
-    await dr.revert(part, { accept: outputs.unaccepted.filter((entry) => entry.includes('node')) });
+    const undo = first(await dr.revert(part));
+    const unaccepted = undo?.outputs?.unaccepted ?? [];
+    expect([undo?.reason, unaccepted.length]).toEqual(['NotFullyReverted', 2]);
+    await dr.revert(part, { accept: unaccepted.filter((entry) => entry.includes('node')) });
     expect(await dr.listResources(shared)).toEqual(['backups']);
   });
 });

@@ -8,7 +8,7 @@ const change = (address: string, action = 'delete', more = {}) => ({
   action,
   ...more,
 });
-const addressesOf = (changes) => changes.map(({ address }) => address);
+const addressesOf = (changes: { address: string }[]) => changes.map(({ address }) => address);
 
 it.each([
   ['a.db', 'a.db', true],

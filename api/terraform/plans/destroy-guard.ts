@@ -1,6 +1,5 @@
 /** Decides which destroys in the plan of a Terraform action, or of its undo, have no consent (T14.10). Pure. */
-import { countOf, cutText } from '../../core/text.js';
-import type { ResourceAction, UnacceptedDestroys } from './facts.js';
+import type { ResourceAction } from './facts.js';
 
 /** What a DR plan knows about a run's destroys. The addresses are in the form that status shows. */
 export interface DestroyConsent {
@@ -124,21 +123,3 @@ export const listLostOutputs = (
     .filter(([name, digest]) => earlier.some(({ outputs }) => outputs.get(name) !== digest))
     .map(([name]) => name)
     .filter((name) => !part.outputs.has(name));
-
-const MAX_NAMED = 3;
-
-export const formatAddresses = (addresses: readonly string[], count = addresses.length): string =>
-  `${addresses.slice(0, MAX_NAMED).join(', ')}${count > MAX_NAMED ? ` and ${count - MAX_NAMED} more` : ''}`;
-
-export function describeUnacceptedDestroys({ result, addresses, count, notes }: UnacceptedDestroys): string {
-  const what = `${countOf(count, 'resource')} that the action neither created nor names (${formatAddresses(addresses, count)})`;
-  const [fact, fix] = {
-    Refused: [
-      `nothing was applied, because the plan destroys ${what}`,
-      'apply or withdraw that change first',
-    ],
-    LeftOut: [`the destroy of ${what} was left pending`, 'review it in a run of the workspace'],
-    Reported: [`the plan destroys ${what}`, 'apply or withdraw that change before a real run'],
-  }[result];
-  return cutText([fact, ...notes, `${fix}, or accept it`].join('; '), 999, '…');
-}

@@ -151,3 +151,24 @@ export function findInDoubtCreations(facts: PlanFacts, inDoubt: readonly string[
   const isComplete = resourceCount <= resources.length;
   return inDoubt.filter((address) => creates.has(address) || (!isComplete && !planned.has(address)));
 }
+
+const MAX_NAMED = 3;
+/** The length of a warning in a run's status. */
+const MAX_WARNING = 1000;
+
+export const formatAddresses = (addresses: readonly string[], count = addresses.length): string =>
+  `${addresses.slice(0, MAX_NAMED).join(', ')}${count > MAX_NAMED ? ` and ${count - MAX_NAMED} more` : ''}`;
+
+export function describeUnacceptedDestroys({ result, addresses, count, notes }: UnacceptedDestroys): string {
+  const what = `${count === 1 ? '1 resource' : `${count} resources`} that the action neither created nor names (${formatAddresses(addresses, count)})`;
+  const [fact, fix] = {
+    Refused: [
+      `nothing was applied, because the plan destroys ${what}`,
+      'apply or withdraw that change first',
+    ],
+    LeftOut: [`the destroy of ${what} was left pending`, 'review it in a run of the workspace'],
+    Reported: [`the plan destroys ${what}`, 'apply or withdraw that change before a real run'],
+  }[result];
+  const text = [fact, ...notes, `${fix}, or accept it`].join('; ');
+  return text.length > MAX_WARNING ? `${text.slice(0, MAX_WARNING - 1)}…` : text;
+}

@@ -5,8 +5,6 @@ import { MAX_RESOURCE_ROWS } from '../../../api/terraform/bounds.js';
 import { variableIdOf } from '../../../api/terraform/kept-variables.js';
 import type { Variable } from '../../../api/terraform/operation/terms.js';
 import {
-  describeUnacceptedDestroys,
-  formatAddresses,
   isCreatedOrAccepted,
   isDestroyed,
   isUnderTarget,
@@ -19,7 +17,12 @@ import {
   type PlannedChange,
   type PlannedChanges,
 } from '../../../api/terraform/plans/destroy-guard.js';
-import { redactAddress, type UnacceptedDestroys } from '../../../api/terraform/plans/facts.js';
+import {
+  describeUnacceptedDestroys,
+  formatAddresses,
+  redactAddress,
+  type UnacceptedDestroys,
+} from '../../../api/terraform/plans/facts.js';
 import { readStateResources } from '../../../api/terraform/state/resources.js';
 import { exists, PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 import { statePaths } from '../../../shared/terraform/operation/local-backend.js';
@@ -92,9 +95,12 @@ interface GuardResult {
 export async function guardDestroys(check: Check): Promise<GuardResult> {
   const { context, guard, undo } = check;
   const plan = await readPlannedChanges(context.paths.planJson, context.secrets.redact);
-  const result = await (
-    undo === undefined ? checkApply(check, plan) : Promise.resolve(checkUndo(plan, guard, undo))
-  ).finally(() => removeTrialPlan(context));
+  let result: GuardResult;
+  try {
+    result = undo === undefined ? await checkApply(check, plan) : checkUndo(plan, guard, undo);
+  } finally {
+    await removeTrialPlan(context);
+  }
   if (result.unaccepted !== undefined) {
     const line = `Warning: ${describeUnacceptedDestroys(result.unaccepted)}\n`;
     await appendFile(context.paths.err, line, { mode: PRIVATE_FILE });

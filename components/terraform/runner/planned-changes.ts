@@ -1,7 +1,7 @@
 /** Reads every resource instance of a plan's JSON. Unlike the facts of a plan, the result never leaves the runner. */
+import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { Redactor } from '../../../api/core/redact.js';
-import { sha256 } from '../../../api/core/sha256.js';
 import { readJsonValues } from '../../../api/terraform/json/values.js';
 import { actionOf } from '../../../api/terraform/plans/changes.js';
 import type { PlannedChange, PlannedChanges } from '../../../api/terraform/plans/destroy-guard.js';
@@ -33,7 +33,7 @@ export async function readPlannedChanges(file: string, redact: Redactor): Promis
   await readJsonValues(createReadStream(file), PATHS, ({ name, json }) => {
     if (name === 'outputs') {
       for (const [output, change] of Object.entries(JSON.parse(json) as Record<string, Entry['change']>))
-        if (change.actions[0] !== 'no-op') plan.outputs.set(output, sha256(JSON.stringify(change)));
+        if (change.actions[0] !== 'no-op') plan.outputs.set(output, digestOf(change));
       return;
     }
     const entry = JSON.parse(json) as Entry;
@@ -54,9 +54,11 @@ function toPlannedChange(entry: Entry, redact: Redactor): PlannedChange {
     action,
     reason: entry.action_reason,
     isRepeatedCommand: action === 'replace' && hasUnknownPart(unknownTrigger),
-    digest: sha256(JSON.stringify([address, change])),
+    digest: digestOf([address, change]),
   };
 }
+
+const digestOf = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex');
 
 const hasUnknownPart = (marks: unknown): boolean =>
   marks === true ||

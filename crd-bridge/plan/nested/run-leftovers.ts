@@ -1,6 +1,6 @@
 /** Finds what a successful undo of a Terraform action has left: resources outside its targets, and triggered runs (T14.6). */
 import { formatVariableNames } from '../../../api/terraform/kept-variable-texts.js';
-import { formatAddresses } from '../../../api/terraform/plans/destroy-guard.js';
+import { formatAddresses } from '../../../api/terraform/plans/facts.js';
 import { isSuccessfulRunPhase, isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { NestedOutcome, NestedState } from '../../../workflows/plan/contract/bridge.js';

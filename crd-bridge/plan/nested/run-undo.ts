@@ -1,7 +1,7 @@
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import type { Reason } from '../../../api/plan/reasons.js';
 import type { ActionInScope } from '../../../api/plan/actions/action-scope.js';
-import { formatAddresses } from '../../../api/terraform/plans/destroy-guard.js';
+import { formatAddresses } from '../../../api/terraform/plans/facts.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import { deriveRunSpec } from '../../../api/terraform/derive-run.js';

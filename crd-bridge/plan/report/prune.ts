@@ -13,6 +13,8 @@ import type { KubeMeta } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
 
+type Report = Pick<DRReport, 'spec'> & { metadata: KubeMeta };
+
 /**
  * Deletes a plan's reports beyond the newest `spec.report.keep` (O7.1). Drills and real runs are counted apart, so
  * neither displaces the other. A plan without `spec.report` keeps all of them.
@@ -31,7 +33,7 @@ export async function pruneReports(
   };
   const drills: KubeMeta[] = [];
   const real: KubeMeta[] = [];
-  for await (const { items } of listPages<DRReport>(kube, REPORT_TYPE, selection))
+  for await (const { items } of listPages<Report>(kube, REPORT_TYPE, selection))
     for (const item of items) (isOfDrill(item) ? drills : real).push(item.metadata);
   for (const reports of [drills, real]) {
     reports.sort((a, b) => completedAt(b) - completedAt(a) || a.name.localeCompare(b.name));
@@ -40,7 +42,7 @@ export async function pruneReports(
   }
 }
 
-const isOfDrill = ({ metadata, spec }: DRReport): boolean =>
+const isOfDrill = ({ metadata, spec }: Report): boolean =>
   spec.runMode === 'Drill' || metadata.labels?.[REVERTS_DRILL_LABEL] === 'true';
 
 const completedAt = ({ annotations, creationTimestamp }: KubeMeta): number =>

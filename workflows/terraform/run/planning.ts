@@ -1,6 +1,9 @@
 import { ActivityFailure, isCancellation } from '@temporalio/workflow';
-import { describeUnacceptedDestroys } from '../../../api/terraform/plans/destroy-guard.js';
-import { digestOfDrift, findInDoubtCreations } from '../../../api/terraform/plans/facts.js';
+import {
+  describeUnacceptedDestroys,
+  digestOfDrift,
+  findInDoubtCreations,
+} from '../../../api/terraform/plans/facts.js';
 import type { PlanFacts } from '../../../api/terraform/plans/facts.js';
 import { rootCauseMessage } from '../../core/failure.js';
 import { fetchActivities } from '../activities.js';
