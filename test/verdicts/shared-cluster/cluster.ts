@@ -20,7 +20,6 @@ import { startWebhook, WEBHOOK_LABEL } from './webhook.js';
 const VOLUME_CONTROLLERS = [
   'persistentvolume-binder-controller',
   'persistentvolume-protection-controller',
-  'persistentvolumeclaim-protection-controller',
 ];
 const PUBLISHED = [
   ...['DRPlanExecution', 'DRPlan', 'DRReport'].map((kind) => ({ apiVersion: API_VERSION, kind })),
