@@ -163,7 +163,7 @@ const SANDBOX_API = [
   'plan/steering/(attempts|request|targets)',
   'plan/read-back/types',
   'plan/reasons/properties',
-  'plan/runs/unanswered-steps',
+  'plan/runs/(copy-name|unanswered-steps)',
   'plan/undo/(action-effect|contents|effects|job-work|lean-outputs|other-cluster|report|shared-views|trace|undo)',
   'terraform/(engine/engine|operation/(operation|result|terms|verdict)|plans/facts|run-ends|run-stages|task-digest)',
 ];

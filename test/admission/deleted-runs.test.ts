@@ -15,7 +15,7 @@ const EXECUTION = { apiVersion: API_VERSION, kind: 'DRPlanExecution' };
 const named = (name: string, type = EXECUTION) => ({ ...type, namespace: stack.namespace, name });
 const MAP = { apiVersion: 'v1', kind: 'ConfigMap' };
 const cli = (...args: string[]) => drover(...args, '-n', stack.namespace);
-const hostOf = async (name: string) => (await stack.kube.get(named(name, MAP))).data.host;
+const hostOf = async (name: string) => String((await stack.kube.get(named(name, MAP))).data.host);
 const point = (name: string, host: string) => ({
   name: `to-${host}`,
   type: 'KubernetesResource',

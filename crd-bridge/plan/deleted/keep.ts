@@ -9,6 +9,7 @@
  * | the deletion | links to the deleted execution | the sweep |
  */
 import { ANNOTATIONS, FIELD_MANAGER } from '../../../api/core/group.js';
+import { isStandby } from '../journal/standby.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { isPassive } from '../../../api/plan/undo/action-effect.js';
 import { listActionStatuses } from '../../../api/plan/status-actions.js';
@@ -34,7 +35,10 @@ import type { DrDeps, RunKeeper } from '../types.js';
 import { buildCopy, EXECUTION, type UidLink } from './copies.js';
 import { decideKeep, describeOverLimit } from './rules.js';
 
-export interface KeepDeps extends Pick<DrDeps, 'caches' | 'cluster' | 'kube' | 'mutex' | 'sealer'> {
+export interface KeepDeps extends Pick<
+  DrDeps,
+  'caches' | 'cluster' | 'journal' | 'kube' | 'mutex' | 'sealer'
+> {
   workflows: Pick<Workflows, 'start' | 'result'>;
   actionRuns: Pick<ActionRuns, 'listOwnedBy'>;
 }
@@ -50,6 +54,7 @@ export function createRunKeeper(deps: KeepDeps): RunKeeper {
   return async (run, { isDryRun = false } = {}) => {
     const { name, namespace = '', uid, resourceVersion, annotations } = run.metadata;
     if (!hasStarted(run) || annotations?.[ANNOTATIONS.forceDelete] === 'true') return [];
+    if (isStandby(deps)) return [];
     // A run that no worker has begun must not wait for one.
     if (isOpenRun(run) && !hasEffects(run.status)) return [];
     caches.executions.learn(run);

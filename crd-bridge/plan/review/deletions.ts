@@ -101,7 +101,7 @@ export async function reviewExecutionDeletion(
       message: `DRPlanExecution "${namespace}/${name}" is being reverted by execution "${revert.metadata.name}", which needs its saved data; cancel the revert or wait for it to finish, then delete this execution`,
     });
   }
-  return keepBeforeDeletion(deps, object as unknown as DRPlanExecution, isDryRun);
+  return keepBeforeDeletion(deps, object, isDryRun);
 }
 
 /** Below the webhook's timeout, after which the API server would delete the execution without an answer. */
@@ -109,19 +109,24 @@ const KEEP_WAIT_MS = 1_500;
 
 /** A finished run has no finalizer (S5.39), so this is the last moment at which its Secrets can be kept. */
 async function keepBeforeDeletion(
-  { dr }: DeletionDeps,
-  run: DRPlanExecution,
+  { dr, lookups }: DeletionDeps,
+  { metadata: { namespace = '', name, uid } }: ReviewedObject,
   isDryRun: boolean,
 ): Promise<ReviewResponse> {
-  if (dr.keepRun === undefined || isOpenRun(run)) return allowedResponse();
-  const { namespace, name } = run.metadata;
+  // Any client that reaches the webhook can make up the object in a review.
+  const keep = async (): Promise<string[] | undefined> => {
+    const run = await lookups.liveExecution(namespace, name);
+    return run === undefined || run.metadata.uid !== uid || isOpenRun(run)
+      ? []
+      : dr.keepRun?.(run, { isDryRun });
+  };
   const refuse = (cause: string): ReviewResponse =>
     forbiddenResponse({
       reason: 'ExecutionInUse',
-      message: `DRPlanExecution "${namespace}/${name}" is in effect, and what its revert needs is not copied yet: ${cause}; check "drover doctor" and delete it again, or give up its revert with the annotation ${ANNOTATIONS.forceDelete}: "true"`,
+      message: `DRPlanExecution "${namespace}/${name}" may be in effect, and what its revert needs is not copied yet: ${cause}; check "drover doctor" and delete it again, or give up its revert with the annotation ${ANNOTATIONS.forceDelete}: "true"`,
     });
   return Promise.race([
-    dr.keepRun(run, { isDryRun }).then(allowedResponse, (error: unknown) => refuse(errorMessage(error))),
+    keep().then(allowedResponse, (error: unknown) => refuse(errorMessage(error))),
     sleep(KEEP_WAIT_MS, withRetry(refuse('no worker has finished the copy')), { ref: false }),
   ]);
 }
