@@ -12,7 +12,7 @@ import { packageVersion } from '../../runtime/package-version.js';
 import { buildRelease } from './upgrade/builds.js';
 import { RELEASES, type Release } from '../compat/releases.js';
 import { openCli, type Cli } from '../compat/systems/cli.js';
-import { MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT } from '../compat/systems/index.js';
+import { MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT, SINGLE_ENVIRONMENTS } from '../compat/systems/index.js';
 import { plan } from '../compat/systems/plan.js';
 import { listWorkflows, type WorkflowSummary } from '../compat/systems/temporal.js';
 
@@ -42,15 +42,17 @@ async function openBuilds(release: Release): Promise<{ released: Cli; current: C
 
 const minorOf = (version: string): number => Number(version.split('.')[1]);
 
-const UPGRADES = RELEASES.filter(({ name }) => name !== FIRST_RELEASE).flatMap((release) =>
-  [MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT].map((environment) => ({
-    release,
-    ...environment,
-    systems: environment.systems.filter(
-      ({ since = '0.1.0' }) => since.localeCompare(release.version, 'en', { numeric: true }) <= 0,
-    ),
-  })),
-);
+const UPGRADES = RELEASES.filter(({ name }) => name !== FIRST_RELEASE)
+  .flatMap((release) =>
+    [MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT, ...Object.values(SINGLE_ENVIRONMENTS)].map((environment) => ({
+      release,
+      ...environment,
+      systems: environment.systems.filter(
+        ({ since = '0.1.0' }) => since.localeCompare(release.version, 'en', { numeric: true }) <= 0,
+      ),
+    })),
+  )
+  .filter(({ systems }) => systems.length > 0);
 
 describe.each(UPGRADES)(
   'an upgrade from release $release.name with $name',

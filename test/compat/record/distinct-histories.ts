@@ -14,12 +14,15 @@ export async function recordDistinctHistories(client: Client): Promise<void> {
   if (!isRecording()) return;
   for await (const { type, workflowId, runId } of client.workflow.list()) {
     const history = await client.workflow.getHandle(workflowId, runId).fetchHistory();
-    // A history without a completed workflow task has nothing to replay.
-    if (!history.events?.some((event) => event.workflowTaskCompletedEventAttributes)) continue;
+    if (!canReplay(history)) continue;
     const name = `${type}.path-${await digestPath(history)}`;
     if (!existsSync(outputPath('histories', `${name}.json`))) await recordHistory(name, history);
   }
 }
+
+/** A history without a completed workflow task has nothing to replay. */
+export const canReplay = ({ events }: FetchedHistory): boolean =>
+  events?.some((event) => event.workflowTaskCompletedEventAttributes) === true;
 
 async function listInputProperties({ events }: FetchedHistory): Promise<string[]> {
   const payloads = events?.[0]?.workflowExecutionStartedEventAttributes?.input?.payloads ?? [];

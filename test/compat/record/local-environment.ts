@@ -11,45 +11,78 @@ import { openCli, type Cli } from '../systems/cli.js';
 import { MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT, type Environment } from '../systems/index.js';
 import { REPORTED_RUN } from '../systems/operations.js';
 import { listWorkflows, withTemporal } from '../systems/temporal.js';
-import { recordDistinctHistories } from './distinct-histories.js';
+import { canReplay, recordDistinctHistories } from './distinct-histories.js';
 import { outputPath, recordHistory, writeJson, writeNewFile } from './output.js';
 
-export async function recordLocalEnvironments(): Promise<void> {
-  await recordEnvironment(MAIN_ENVIRONMENT, async (cli) => {
-    await recordBackup(cli);
-    await recordReport(cli);
-    await pingRunTask(cli);
-    await notifyAboutReadiness(cli);
-    await checkBranch(cli);
-    await deleteLongLivedObjects(cli);
+export const recordMainEnvironment = (): Promise<void> =>
+  recordEnvironment(MAIN_ENVIRONMENT, {
+    async whileWaiting(cli) {
+      await recordLongestOfEachType(cli, 'RUNNING', 'live');
+      await recordHeldFailovers(cli);
+    },
+    async afterRuns(cli) {
+      await recordBackup(cli, 'backup');
+      await recordReport(cli);
+      await pingRunTask(cli);
+      await notifyAboutReadiness(cli);
+      await checkBranch(cli);
+      await deleteLongLivedObjects(cli);
+      await recordLongestOfEachType(cli, 'COMPLETED', 'finished');
+    },
   });
-  await recordEnvironment(MIGRATION_ENVIRONMENT, async (cli) => {
-    await cli.run('migration', 'preflight', 'cluster1', '--from', 'hub-b', '--to', 'hub-a');
+
+export const recordMigrationEnvironment = (): Promise<void> =>
+  recordEnvironment(MIGRATION_ENVIRONMENT, {
+    whileWaiting: (cli) => recordLongestOfEachType(cli, 'RUNNING', 'live'),
+    async afterRuns(cli) {
+      await cli.run('migration', 'preflight', 'cluster1', '--from', 'hub-b', '--to', 'hub-a');
+      await recordLongestOfEachType(cli, 'COMPLETED', 'finished');
+    },
   });
+
+/** A backup has no placements, so only plans get one. It is taken between the halves, and has the open runs. */
+export const recordSingleEnvironment = (name: string, environment: Environment): Promise<void> =>
+  recordEnvironment(environment, {
+    async whileWaiting(cli) {
+      await recordEveryWorkflow(cli, `${name}.before`);
+      if (environment.systems.some(({ waitingWorkflows }) => waitingWorkflows.includes('drPlanExecution')))
+        await recordBackup(cli, `backup-${name}`);
+    },
+    afterRuns: (cli) => recordLongestOfEachType(cli, 'COMPLETED', `${name}.finished`),
+  });
+
+/** What is recorded besides the distinct histories of both halves. */
+interface Recorders {
+  whileWaiting(cli: Cli): Promise<void>;
+  afterRuns(cli: Cli): Promise<void>;
 }
 
-/** @param afterRuns called when the runs have finished, before their histories are saved */
-async function recordEnvironment(
-  { upFlags, systems }: Environment,
-  afterRuns: (cli: Cli) => Promise<void>,
-): Promise<void> {
+async function recordEnvironment({ upFlags, systems }: Environment, recorders: Recorders): Promise<void> {
   const cli = openCli(packageRoot(), await mkdtemp(join(tmpdir(), 'record-')));
   try {
     await cli.run('up', ...upFlags);
     await Promise.all(systems.map((system) => system.start(cli, packageVersion())));
-    await recordLongestOfEachType(cli, 'RUNNING', 'live');
-    await recordHeldFailovers(cli);
+    await recorders.whileWaiting(cli);
     await withTemporal(cli.dataDir, recordDistinctHistories);
     // As in an upgrade, this restarts what a scenario has killed, and ends the simulators' delays.
     await cli.run('down');
     await cli.run('up', ...upFlags);
     await Promise.all(systems.map((system) => system.finish(cli, packageVersion())));
     await withTemporal(cli.dataDir, recordDistinctHistories);
-    await afterRuns(cli);
-    await recordLongestOfEachType(cli, 'COMPLETED', 'finished');
+    await recorders.afterRuns(cli);
   } finally {
     await cli.run('down');
   }
+}
+
+async function recordEveryWorkflow({ dataDir }: Cli, suffix: string): Promise<void> {
+  const workflows = await listWorkflows(dataDir);
+  await withTemporal(dataDir, async (client) => {
+    for (const [index, { type, workflowId, runId }] of workflows.entries()) {
+      const history = await client.workflow.getHandle(workflowId, runId).fetchHistory();
+      if (canReplay(history)) await recordHistory(`${type}.${suffix}-${index}`, history);
+    }
+  });
 }
 
 /** They differ in their state, not in their kinds of events, so `recordDistinctHistories` would keep only one. */
@@ -66,11 +99,11 @@ async function recordHeldFailovers({ dataDir }: Cli): Promise<void> {
   });
 }
 
-async function recordBackup(cli: Cli): Promise<void> {
-  const file = outputPath('backup', 'drover.tar');
-  await mkdir(outputPath('backup'));
+async function recordBackup(cli: Cli, folder: string): Promise<void> {
+  const file = outputPath(folder, 'drover.tar');
+  await mkdir(outputPath(folder));
   await cli.run('backup', file, '--with-secrets');
-  await writeJson(outputPath('backup', 'contents.json'), await readBackup(file));
+  await writeJson(outputPath(folder, 'contents.json'), await readBackup(file));
 }
 
 async function recordReport(cli: Cli): Promise<void> {

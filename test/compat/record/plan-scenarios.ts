@@ -90,6 +90,45 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
       { bad: { phase: 'Failed', effect: 'None' } },
     );
   },
+  /** The rollback deletes a Namespace, so it asks what other runs have there. */
+  async rolledBackNamespace(scripted) {
+    const create = action('create', { type: 'KubernetesResource', readsContents: true });
+    return scripted.run(
+      { onFailure: 'Rollback', stages: stages({ name: 'one', workflows: [workflow([create, 'bad'])] }) },
+      {
+        create: { outputs: { created: [{ apiVersion: 'v1', kind: 'Namespace', name: 'shop', uid: 'u' }] } },
+        bad: { phase: 'Failed', effect: 'None' },
+      },
+    );
+  },
+  /** No rollback, because the run went past a target that did not answer. */
+  async passedSilentTarget(scripted) {
+    const silent = action('silent', { emergency: { ...action('silent'), tolerateFailure: true } });
+    return scripted.run(
+      {
+        run: { runMode: 'Emergency' } as never,
+        onFailure: 'Rollback',
+        stages: stages({ name: 'one', workflows: [workflow([silent, job('a'), 'bad'])] }),
+      },
+      {
+        silent: { phase: 'Failed', reason: 'Unreachable', effect: 'None' },
+        bad: { phase: 'Failed', effect: 'None' },
+      },
+    );
+  },
+  /** No rollback, because it would also undo an earlier run that is in effect. */
+  async repeatedRun(scripted) {
+    const { timeoutMs, retry } = action('a');
+    const undoable = action('a', { rollback: { type: 'HTTP', timeoutMs, retry } });
+    return scripted.run(
+      {
+        repeats: 'earlier',
+        onFailure: 'Rollback',
+        stages: stages({ name: 'one', workflows: [workflow([undoable, 'bad'])] }),
+      },
+      { bad: { phase: 'Failed', effect: 'None' } },
+    );
+  },
   async nested(scripted) {
     const ref = { name: 'child', uid: 'u', plan: 'inner', phase: 'Running' };
     let polls = 0;

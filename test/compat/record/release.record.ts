@@ -5,11 +5,18 @@ import { readHistories } from '../histories.js';
 import { recordJournal } from '../samples/journal.js';
 import { recordKeyrings } from '../samples/keyrings.js';
 import { listPublicSurface } from '../surface/index.js';
-import { recordLocalEnvironments } from './local-environment.js';
+import { SINGLE_ENVIRONMENTS } from '../systems/index.js';
+import {
+  recordMainEnvironment,
+  recordMigrationEnvironment,
+  recordSingleEnvironment,
+} from './local-environment.js';
 import { addMissingLiveHistories } from './live-histories.js';
 import { outputPath, writeNewFile } from './output.js';
 import { recordScriptedRuns } from './scripted-runs.js';
 import { recordFileStore, recordPostgresStore } from './state-stores.js';
+
+const ENVIRONMENT_TIMEOUT_MS = 1_200_000;
 
 it('records the public surface', async () => {
   const items = await listPublicSurface();
@@ -27,9 +34,23 @@ it('records a journal with a half-done run', async () => {
   await expect(recordJournal(outputPath('journal'))).resolves.toBeUndefined();
 });
 
-it('records a backup, and a live and a finished history of every workflow type', async () => {
-  await recordScriptedRuns();
-  await recordLocalEnvironments();
+it(
+  'records scripted runs',
+  async () => {
+    await expect(recordScriptedRuns()).resolves.toBeUndefined();
+  },
+  ENVIRONMENT_TIMEOUT_MS,
+);
+
+it.each(Object.entries(SINGLE_ENVIRONMENTS))(
+  'records the environment %s',
+  recordSingleEnvironment,
+  ENVIRONMENT_TIMEOUT_MS,
+);
+it('records the main environment', recordMainEnvironment, ENVIRONMENT_TIMEOUT_MS);
+it('records the migration environment', recordMigrationEnvironment, ENVIRONMENT_TIMEOUT_MS);
+
+it('has a live and a finished history of every workflow type', async () => {
   await addMissingLiveHistories();
   const recorded = readHistories(outputPath('histories')).map((each) => `${each.state} ${each.workflowType}`);
   const wanted = readWorkflowBundles()
@@ -39,4 +60,4 @@ it('records a backup, and a live and a finished history of every workflow type',
     wanted.filter((each) => !recorded.includes(each)),
     'no scenario produces these histories; see docs/dev/compatibility-tests.md#add-a-workflow-type',
   ).toEqual([]);
-}, 1_200_000);
+});

@@ -6,6 +6,8 @@ import { PATIENCE_MS } from '../../support/poll.js';
 /** The command line of one build, pointed at one data directory. */
 export interface Cli {
   dataDir: string;
+  /** The same command line with more environment variables. */
+  withEnv(variables: Record<string, string>): Cli;
   /** @returns the standard output @throws Error with all output unless the exit code is 0 */
   run(...args: string[]): Promise<string>;
   /** The same for a command that must exit with another code. */
@@ -38,6 +40,7 @@ export function openCli(buildRoot: string, dataDir: string, env = process.env): 
     void (await execute(0, ['kubectl', 'apply', '-f', '-'], text));
   return {
     dataDir,
+    withEnv: (variables) => openCli(buildRoot, dataDir, { ...env, ...variables }),
     run: (...args) => execute(0, args),
     runExpecting: (code, ...args) => execute(code, args),
     apply: (...items) => applyText(JSON.stringify({ apiVersion: 'v1', kind: 'List', items })),

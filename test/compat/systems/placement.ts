@@ -12,7 +12,7 @@ const condition = (type: string): string => `.status.conditions[?(@.type=="${typ
 const CURRENT_STEP = '.status.conditions[?(@.type=="Progressing")].reason';
 
 /** Speeds up the simulated storage so that one minute lasts three seconds, and ends any hold. */
-async function speedUpStorage({ dataDir }: Cli): Promise<void> {
+export async function speedUpStorage({ dataDir }: Cli): Promise<void> {
   for (const name of ['east', 'west'] as const)
     await (
       await openSimCluster(dataDir, name)
@@ -24,14 +24,14 @@ const HOLDS = { F5: { applyDelay: 3_600_000 }, F1: { viewDead: true } };
 const namespaceAt = (step: string): string => `at-${step.toLowerCase()}`;
 const heldAt = (step: string): string[] => ['drplacementcontrol/app', '-n', namespaceAt(step)];
 
-async function protectSample(cli: Cli, step: string): Promise<void> {
-  const namespace = namespaceAt(step);
+export async function protectSample(cli: Cli, namespace: string): Promise<void> {
   await cli.apply(
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
     sampleApplication(namespace),
     ...sampleProtection({ namespace, name: 'app' }),
   );
-  for (const type of ['Protected', 'PeerReady']) await cli.waitFor(condition(type), 'True', ...heldAt(step));
+  for (const type of ['Protected', 'PeerReady'])
+    await cli.waitFor(condition(type), 'True', 'drplacementcontrol/app', '-n', namespace);
 }
 
 async function holdFailovers(cli: Cli): Promise<void> {
@@ -56,7 +56,7 @@ export const placement: SystemScenario = {
       await cli.applyExample(`placement/${file}`);
     for (const name of Object.keys(applications))
       await cli.waitFor(condition('Protected'), 'True', ...control(name));
-    await Promise.all(Object.keys(HOLDS).map((step) => protectSample(cli, step)));
+    await Promise.all(Object.keys(HOLDS).map((step) => protectSample(cli, namespaceAt(step))));
     await (await openSimCluster(cli.dataDir, 'east')).kill();
     for (const name of Object.keys(applications)) {
       await cli.run('placement', 'failover', name, 'west', '-n', 'retail', '--watch', '--yes');

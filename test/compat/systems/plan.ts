@@ -14,7 +14,7 @@ const moveToWest = (name: string): object => ({
   type: 'KubernetesResource',
   resource: { operation: 'Apply', manifest: JSON.stringify(configMap(name, 'west')) },
 });
-const readSites = (cli: Cli): Promise<string> =>
+export const readSites = (cli: Cli): Promise<string> =>
   cli.read('.items[*].data.site', 'configmap', 'database', 'traffic');
 
 /** A DR plan that waits for an approval between two changes, and is reverted after it has finished. */

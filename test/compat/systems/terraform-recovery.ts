@@ -15,7 +15,7 @@ export const terraformRecovery: SystemScenario = {
   upFlags: [],
   waitingWorkflows: [],
 
-  async start(cli) {
+  async start(cli, version) {
     await cli.applyExample('terraform/00-setup.yaml');
     const apply = (apiVersion: string, kind: string, name: string, spec: object) =>
       cli.apply({ apiVersion, kind, metadata: { name, namespace: 'iac' }, spec });
@@ -37,6 +37,18 @@ export const terraformRecovery: SystemScenario = {
     });
     await cli.waitFor('.status.phase', 'Ready', 'drplan/standby', ...NAMESPACE);
     await cli.run('run', 'standby', '--name', 'failover', '--watch', '--yes', ...NAMESPACE);
+    // Later releases keep the value themselves, until it is released.
+    if (version !== '0.3.0') {
+      for (const name of WORKSPACES)
+        await cli.waitFor(
+          '.status.keptVariables[0].execution',
+          'failover',
+          `workspace/${name}`,
+          ...NAMESPACE,
+        );
+      const release = ['--variable', 'active', '--reason', 'replaced', '--yes'];
+      await cli.run('tf', 'release-variables', 'replaced', ...release, ...NAMESPACE);
+    }
     await cli.run('tf', 'run', 'replaced', '--yes', ...NAMESPACE);
   },
 
@@ -48,5 +60,6 @@ export const terraformRecovery: SystemScenario = {
     };
     expect(await readAfterRun('in-effect')).toEqual(['planned_and_finished', 'failover']);
     expect(await readAfterRun('replaced')).toEqual(['planned_and_finished', '']);
+    await cli.waitFor('.status.stateVersion.resourceCount', '1', 'workspace/in-effect', ...NAMESPACE);
   },
 };
