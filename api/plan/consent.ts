@@ -3,6 +3,7 @@
  * in `accept`, as `Reason:subject` (docs/plans/consent.md). Workflow code imports this file.
  */
 import type { Refusal } from '../core/refusal.js';
+import { SHARED_REVISION } from '../core/release.js';
 import { formatTruncatedList } from '../core/text.js';
 
 /** A risk with `isOfUndo` concerns only reverts. On an action, its subject is that action, and is left out. */
@@ -47,6 +48,15 @@ export function isUndoRisk(entry: string): boolean {
   const { reason } = parseRisk(entry);
   return isRiskReason(reason) && 'isOfUndo' in RISKS[reason];
 }
+
+/** An Emergency run of release 0.4.0 or earlier goes on as it began, because no check may stop a recovery halfway. */
+export const isEarlierEmergency = ({
+  runMode,
+  revision = 0,
+}: {
+  runMode: string;
+  revision?: number;
+}): boolean => runMode === 'Emergency' && revision <= SHARED_REVISION;
 
 /** Something that a run would do only with consent. */
 export interface Risk {

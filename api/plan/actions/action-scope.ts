@@ -8,6 +8,7 @@ import { evaluateWhen } from '../when/when.js';
 import { resolvePassedParams } from './passed-params.js';
 import { RenderError } from '../template/render-scope.js';
 import { readsPassedParameter } from '../template/references.js';
+import { renderString } from '../template/render.js';
 
 /** The fields of a task that determine how its action is rendered. */
 export interface ActionView {
@@ -126,4 +127,13 @@ export function evaluateActionWhen(
     return { kind: 'failed', reason: result.reason ?? 'InvalidExpression', message: result.error };
   if (result.value) return undefined;
   return { kind: 'skipped', reason: 'WhenFalse', message: `when is false: ${expression.slice(0, 200)}` };
+}
+
+/** The risks that the execution accepts, and those that the plan accepts for the action. The latter also cover its undo. */
+export function listAcceptedRisks(
+  { accept = [] }: { accept?: readonly string[] },
+  { action, undoneAction, scope }: { action: Action; undoneAction?: Action | undefined; scope: RenderScope },
+): string[] {
+  const planned = [...(action.accept ?? []), ...(undoneAction?.accept ?? [])];
+  return [...accept, ...planned.map((entry) => renderString(entry, scope))];
 }

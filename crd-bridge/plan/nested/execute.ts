@@ -14,6 +14,7 @@ import { isNestedExecutionOf, executionNameTaken, buildNesting, readStopOptions 
 import type { NestedObjects, StopOptions } from './objects.js';
 import { nestedExecuteOutcome, nestedFailedState, nestedWaitingState } from './outcome.js';
 import { isUndoRisk } from '../../../api/plan/consent.js';
+import { listAcceptedRisks } from '../../../api/plan/actions/action-scope.js';
 
 /**
  * Advances the Execute of a nested plan by one step: creates its execution, reports that it is still running, or
@@ -143,8 +144,7 @@ function buildExecutionSpec(
   task: NestedTask['task'],
 ): DRPlanExecutionSpec {
   const { name = '', params = [], runMode } = action.plan ?? {};
-  const planned = (action.accept ?? []).map((entry) => renderString(entry, scope));
-  const accept = [...(task.run.accept ?? []), ...planned].filter((entry) => !isUndoRisk(entry));
+  const accept = listAcceptedRisks(task.run, { action, scope }).filter((entry) => !isUndoRisk(entry));
   return {
     ...(accept.length > 0 && { accept }),
     planRef: renderString(name, scope),

@@ -1,7 +1,6 @@
 /** Collects what the run of a Terraform action, or of its undo, may destroy (T14.10). */
-import type { ActionInScope } from '../../../api/plan/actions/action-scope.js';
+import { listAcceptedRisks, type ActionInScope } from '../../../api/plan/actions/action-scope.js';
 import { formatRisk } from '../../../api/plan/consent.js';
-import { renderString } from '../../../api/plan/template/render.js';
 import type { DestroyConsent } from '../../../api/terraform/plans/destroy-guard.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
@@ -17,12 +16,11 @@ export const listCreated = ({ status }: TerraformRun): string[] =>
 export function collectDestroyConsent(
   workspace: string,
   run: RunIdentity,
-  { action, undoneAction, scope }: ActionInScope,
+  resolved: ActionInScope,
   forward?: readonly TerraformRun[],
 ): DestroyConsent {
   const prefix = formatRisk('DestroysResource', `${workspace}/`);
-  const planned = [...(action.accept ?? []), ...(undoneAction?.accept ?? [])];
-  const accepted = [...(run.accept ?? []), ...planned.map((entry) => renderString(entry, scope))]
+  const accepted = listAcceptedRisks(run, resolved)
     .filter((entry) => entry.startsWith(prefix))
     .map((entry) => entry.slice(prefix.length));
   if (forward === undefined) return { accepted };

@@ -22,6 +22,7 @@ import { withLeftovers } from './run-leftovers.js';
 import type { RunPurpose } from './run-origin.js';
 import { isRollbackHook } from '../../../api/plan/order/hooks.js';
 import { findCondition } from '../../core/status/conditions.js';
+import { isEarlierEmergency } from '../../../api/plan/consent.js';
 
 /**
  * Advances a Terraform action by one step: creates its TerraformRun, reports that it is still running, or reports its
@@ -64,7 +65,7 @@ export async function pollTerraformAction(
       ? { kind: 'action', action }
       : { kind: 'undo', undone: forward?.[0]?.spec ?? undoneAction.terraform ?? {} };
   const destroys =
-    spec.isDestroy === true
+    spec.isDestroy === true || isEarlierEmergency(run)
       ? undefined
       : collectDestroyConsent(spec.workspaceRef.name, run, resolved, forward);
   const created = await objects.create(task, { name, key, spec, purpose, destroys });

@@ -67,7 +67,8 @@ export async function pollTerraformActionUndo(
       ? skipped('NothingToUndo', 'the workspace run made no changes')
       : skipped('RunGone', `run "${forwardRuns.gone}" no longer exists, so its changes are not undone`);
   }
-  if (needsNoUndo(resolved.action)) return skipped('NothingToUndo', 'the plan states that the action needs no undo');
+  if (needsNoUndo(resolved.action))
+    return skipped('NothingToUndo', 'the plan states that the action needs no undo');
   if (resolved.action.terraform?.undo !== 'Destroy') {
     const message = `${formatTerraformRun(newest)} is not undone because the action has no terraform.undo; to destroy its resources, run the workspace with isDestroy`;
     return skipped('UndoNone', message);

@@ -10,7 +10,13 @@ import { findSiblings, listFamily, listNestingLevels } from '../../../api/plan/r
 import type { ActionStatus, DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
-import { byNewestStart, findParentReference, listPartLinks, nestingOf, startedAt } from '../../../api/plan/runs/links.js';
+import {
+  byNewestStart,
+  findParentReference,
+  listPartLinks,
+  nestingOf,
+  startedAt,
+} from '../../../api/plan/runs/links.js';
 import {
   listUnobservedPositions,
   mayDeleteKept,

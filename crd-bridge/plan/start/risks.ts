@@ -90,7 +90,9 @@ async function listMissingUndos(
 ): Promise<Risk[]> {
   const request = { skipActions, undoUnknown };
   const plan = (followed: boolean): UndoStep[] =>
-    compileWork(snapshot, target, request, { isFollowed: followed, attempts }).input.undo.flatMap(({ steps }) => steps);
+    compileWork(snapshot, target, request, { isFollowed: followed, attempts }).input.undo.flatMap(
+      ({ steps }) => steps,
+    );
   const steps = plan(isFollowed);
   const stops = new Set(steps.filter(isMissingUndo).map(({ at }) => positionOf(at)));
   // A user may also accept a missing undo that stops nothing, so that the revert exits with 0.
@@ -103,10 +105,22 @@ async function listMissingUndos(
       entry: formatRisk('NoRollback', `${target.spec.planRef}/${path}`),
       refusal: stops.has(position) ? describeMissingUndo(name, type) : undefined,
     }));
-  const listOf = async (run: DRPlanExecution, followed: boolean, older: readonly DRPlanExecution[], choices: object): Promise<Risk[]> => {
-    const { status: { snapshotRef } = {}, metadata: { namespace = 'default' } } = run;
+  const listOf = async (
+    run: DRPlanExecution,
+    followed: boolean,
+    older: readonly DRPlanExecution[],
+    choices: object,
+  ): Promise<Risk[]> => {
+    const {
+      status: { snapshotRef } = {},
+      metadata: { namespace = 'default' },
+    } = run;
     if (snapshotRef === undefined || (!isWorthReverting(run) && older.length === 0)) return [];
-    const inner = { target: run, attempts: older, snapshot: await readSnapshot(deps, { ...snapshotRef, namespace }) };
+    const inner = {
+      target: run,
+      attempts: older,
+      snapshot: await readSnapshot(deps, { ...snapshotRef, namespace }),
+    };
     return listMissingUndos(deps, inner, followed, { ...choices, undoUnknown });
   };
   const further: Risk[] = [];
@@ -114,7 +128,8 @@ async function listMissingUndos(
     for (const run of await readNestedRuns(deps, target, positionOf(step.at)))
       further.push(...(await listOf(run, step.isFollowed === true, [], {})));
   const [next, ...older] = attempts;
-  if (next !== undefined) further.push(...(await listOf(next, isFollowed, older, passChoicesOn(request, target, attempts))));
+  if (next !== undefined)
+    further.push(...(await listOf(next, isFollowed, older, passChoicesOn(request, target, attempts))));
   return [...own, ...further];
 }
 

@@ -76,7 +76,10 @@ export function compileWork(
     repeats,
     isFollowed,
     attempts,
-  }: { cluster?: string | undefined; attempts?: readonly DRPlanExecution[] | undefined } & Pick<UndoRequest, 'leftTo' | 'repeats' | 'isFollowed'> = {},
+  }: { cluster?: string | undefined; attempts?: readonly DRPlanExecution[] | undefined } & Pick<
+    UndoRequest,
+    'leftTo' | 'repeats' | 'isFollowed'
+  > = {},
 ): RunWork {
   const compiled = compileRun({ snapshot });
   if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));

@@ -17,10 +17,7 @@ import { CLAIM, HISTORY_LABEL, VOLUME } from './site.js';
 import { startWebhook, WEBHOOK_LABEL } from './webhook.js';
 
 /** The local environment already runs the workload, garbage and quota controllers. */
-const VOLUME_CONTROLLERS = [
-  'persistentvolume-binder-controller',
-  'persistentvolume-protection-controller',
-];
+const VOLUME_CONTROLLERS = ['persistentvolume-binder-controller', 'persistentvolume-protection-controller'];
 const PUBLISHED = [
   ...['DRPlanExecution', 'DRPlan', 'DRReport'].map((kind) => ({ apiVersion: API_VERSION, kind })),
   { apiVersion: 'v1', kind: 'Event' },

@@ -1,10 +1,10 @@
 /** Puts the writes of an action, or of a custom rollback, through the check. */
 import { mergePatch } from '../../../../../api/core/documents/json-patch.js';
-import { MAX_ACCEPT_ENTRIES } from '../../../../../api/plan/consent.js';
+import { isEarlierEmergency, MAX_ACCEPT_ENTRIES } from '../../../../../api/plan/consent.js';
 import { keyOf } from '../../../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
 import { undoneUid } from '../../../../../workflows/plan/contract.js';
-import { listAcceptedRisks } from '../../../attempt/accepted.js';
+import { listAcceptedRisks } from '../../../../../api/plan/actions/action-scope.js';
 import type { Attempt } from '../../../attempt/handler.js';
 import { mayCreate, type ObjectTask } from '../../../objects/object-task.js';
 import { getObjectIfServed } from '../../../objects/objects.js';
@@ -23,14 +23,13 @@ import {
 import type { Clearance, Loss, LossCheck } from './check.js';
 import { isClaim, ownsNoClaims } from './claims.js';
 import { isStatefulSet, readPolicy, readReplicas } from './stateful-set.js';
-import { SHARED_REVISION } from '../../../../../api/core/release.js';
 
 export function buildLossCheck(attempt: Attempt): LossCheck {
   const { kube, signal, action, undoneAction, task } = attempt;
   return {
     kube,
     signal,
-    accepted: listAcceptedRisks(attempt),
+    accepted: new Set(listAcceptedRisks(attempt.task.run, attempt)),
     dropsClaims: (action.resource?.keepClaims ?? undoneAction?.resource?.keepClaims) === false,
     isDrills: (object) =>
       task.run.fence === undefined
@@ -54,12 +53,8 @@ export function buildUndoCheck(attempt: Attempt, { overwrites = false } = {}): L
   };
 }
 
-/** An Emergency run of release 0.4.0 or earlier finishes as it began, although that release deleted claims. */
 export const isExemptRun = ({ task: { run, direction }, action }: Attempt): boolean =>
-  direction === 'forward' &&
-  run.runMode === 'Emergency' &&
-  (run.revision ?? 0) <= SHARED_REVISION &&
-  action.resource?.keepClaims !== true;
+  direction === 'forward' && isEarlierEmergency(run) && action.resource?.keepClaims !== true;
 
 /** A Delete consents to the claims and volumes that its manifest names. */
 const isNamedDeletion = ({ operation, selected, object }: ObjectTask): boolean =>
