@@ -350,7 +350,7 @@ spec:
                   description: "Continuation after a takeover or a restore: the remaining actions without a target may write to this cluster."
                   type: boolean
                 allAttempts:
-                  description: "Revert: the earlier attempts are reverted next, so this revert leaves to them what they have done too."
+                  description: "Revert: also undo the earlier attempts that the run has repeated (default true). With false, they stay in effect."
                   type: boolean
                 undoUnknown:
                   description: "Revert: also undo the actions that a restored or lost run may have taken."
@@ -2054,7 +2054,7 @@ spec:
                         type: object
                         properties:
                           execution:
-                            description: The nested execution that has the action.
+                            description: The nested execution or earlier attempt that has the action.
                             type: string
                           at:
                             description: Position of the action, such as 0/1/2.

@@ -1390,13 +1390,13 @@ spec:
                   type: object
                   properties:
                     keep:
-                      description: Number of DRReports to keep for the plan (default 20).
+                      description: Number of DRReports to keep of the plan's real runs, and as many of its drills (default 20).
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 1000
                 historyLimit:
-                  description: "Number of finished executions to keep. Older ones are deleted unless still needed (default: the bridge's setting, which keeps all)."
+                  description: "Number of finished executions to keep, and as many drills. Older ones are deleted unless still needed (default: the bridge's setting, which keeps all)."
                   type: integer
                   format: int64
                   minimum: 0
@@ -1934,7 +1934,7 @@ spec:
                                 description: Its state in the cluster of protects.to, such as "2 replicas", "suspended" or "missing".
                                 type: string
                               result:
-                                description: DependencyMissing, DeletesClaims, TwinMissing, NotStarted, RunsOnBoth, OtherImage, NotChecked, Covered, Idle, Owned or Excluded.
+                                description: DependencyMissing, TwinMissing, NotStarted, RunsOnBoth, OtherImage, NotChecked, Covered, Idle, Owned or Excluded.
                                 type: string
                               message:
                                 description: Human-readable details.

@@ -756,6 +756,13 @@ spec:
                   type: integer
                   format: int64
                   minimum: 0
+                unacceptedDestroys:
+                  description: "For the run of a DR plan: resources that it has no consent to destroy, at most 200."
+                  maxItems: 200
+                  type: array
+                  items:
+                    maxLength: 4096
+                    type: string
                 taskResults:
                   description: Results of run tasks, at most 50.
                   maxItems: 50
@@ -998,7 +1005,7 @@ spec:
                       - run
                       - use
                 warnings:
-                  description: Warnings about the run's inputs.
+                  description: Warnings about the run's inputs and its plan.
                   maxItems: 10
                   type: array
                   items:
@@ -1009,6 +1016,7 @@ spec:
                         enum:
                           - UndeclaredVariable
                           - LastAppliedConfiguration
+                          - DestroysResource
                         type: string
                       message:
                         description: What happened, and what to do.

@@ -620,7 +620,7 @@ spec:
                   description: Whether plans are applied without an approval (default false).
                   type: boolean
                 maxAutoDestroy:
-                  description: "A plan that destroys or replaces more resources waits for the acknowledgment DestroyLimit (default: no limit)."
+                  description: "A plan that destroys or replaces more resources waits for the acknowledgment DestroyLimit (default: no limit). Within it, a DR plan needs no other consent."
                   type: integer
                   format: int64
                   minimum: 0

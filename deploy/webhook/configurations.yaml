@@ -98,7 +98,7 @@ webhooks:
           values:
             - disabled
     matchPolicy: Equivalent
-    sideEffects: None
+    sideEffects: NoneOnDryRun
     admissionReviewVersions:
       - v1
   - name: validate.iac.drover.dev

@@ -1015,7 +1015,7 @@ spec:
                             description: "With subresource scale: a workload that has replicas keeps their number (default false)."
                             type: boolean
                           keepClaims:
-                            description: "With subresource scale: the action and its undo fail rather than scale down a StatefulSet that has whenScaled: Delete (default false)."
+                            description: With false, the action and its undo may delete bound claims, also through an owner, a Namespace or a retention policy (default true).
                             type: boolean
                           onConflict:
                             description: "What the automatic undo does with an object that another client has changed since: Fail (default), Overwrite the change, or Skip the object."
@@ -1438,6 +1438,9 @@ spec:
                               - Reject
                               - Approve
                             type: string
+                          readOnly:
+                            description: "false: the approvers do work by hand, such as moving data, so an undo stops here (default true)."
+                            type: boolean
                         required:
                           - message
                           - approvers
@@ -1593,7 +1596,7 @@ spec:
                             description: Whether to destroy all resources (default false).
                             type: boolean
                           undo:
-                            description: "How the action is undone. None (default): do nothing. Destroy: destroy everything in the workspace's state, or only the targets."
+                            description: "How the action is undone. Destroy: destroy the resources that the action created. None: it needs no undo. If omitted, an undo stops here."
                             enum:
                               - None
                               - Destroy
@@ -2038,7 +2041,7 @@ spec:
                             description: Delete the created objects if the action fails (default false).
                             type: boolean
                       accept:
-                        description: Risks that the action and its undo may take, such as DeletesData:shop/data-db-0. The entry NoRollback states that the action needs no undo.
+                        description: Risks that the action and its undo may take, such as DeletesData:shop/data-db-0. NoRollback states that it needs no undo, and TargetGivenUp that a revert need not wait for its target.
                         maxItems: 256
                         type: array
                         items:
