@@ -48,6 +48,16 @@ export function isUndoRisk(entry: string): boolean {
   return isRiskReason(reason) && 'isOfUndo' in RISKS[reason];
 }
 
+/** What an entry allows, as a sentence. */
+export function describeRisk(entry: string): string {
+  const { reason } = parseRisk(entry);
+  return isRiskReason(reason) ? `Drover may ${RISKS[reason].meaning}.` : '';
+}
+
+export const mergeRisks = (...lists: (readonly string[] | undefined)[]): string[] => [
+  ...new Set(lists.flatMap((list) => list ?? [])),
+];
+
 /** Something that a run would do only with consent. */
 export interface Risk {
   entry: string;

@@ -119,4 +119,5 @@ export const buildContinuationSpec = ({ metadata, spec }: DRPlanExecution): DRPl
   runMode: spec.runMode,
   // Nested plans inherit it.
   rerun: spec.rerun,
+  ...(spec.accept !== undefined && { accept: spec.accept }),
 });

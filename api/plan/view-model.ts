@@ -24,6 +24,7 @@ import { toUntriedTables } from './view/untried.js';
 import { listRunWaits } from './view/waits.js';
 import { progressText } from './view/progress.js';
 import { listRevertPreviewTables } from './view/revert-preview.js';
+import { listUnacceptedTables } from './view/consent-operations.js';
 
 export { buildPlanView } from './view/plan.js';
 export { buildReportView } from './view/report.js';
@@ -64,6 +65,7 @@ export function buildExecutionView(execution: DRPlanExecution, options: RunViewO
     criticalPath: listCriticalSteps(status),
     tables: [
       buildRunParameterTable(execution),
+      ...listUnacceptedTables(execution),
       ...toUntriedTables(status.preflight),
       ...listRevertPreviewTables(status),
     ],

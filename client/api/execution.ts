@@ -21,6 +21,7 @@ export function toExecution(execution: DRPlanExecution): Execution {
     pendingApprovals: finished ? [] : pendingApprovals(stages).map(toApproval),
     continuedBy: status?.continuedBy?.name,
     revertedBy: status.revertedBy?.name,
+    unaccepted: status.unaccepted,
     notReverted: describeUnskippedRemains(execution),
   };
 }

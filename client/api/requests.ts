@@ -53,6 +53,7 @@ export async function createExecution(
     runMode,
     rerun: rerun === true ? 'Allowed' : undefined,
     preempt: options.preempt,
+    accept: options.accept && [...options.accept],
     reason: options.reason,
     startDeadlineSeconds: options.startDeadlineSeconds,
     ttlSecondsAfterFinished: options.ttlSecondsAfterFinished,

@@ -32,6 +32,8 @@ export interface CreateOptions extends CallOptions {
   rerun?: boolean | undefined;
   /** Takes the plan from the run that holds it. Needs run mode `Emergency`, a reason, and the verb `override`. */
   preempt?: boolean | undefined;
+  /** Risks that the run may take, such as `DeletesData:shop/data-db-0`. */
+  accept?: readonly string[] | undefined;
   /** Why the run is requested, for the record. */
   reason?: string | undefined;
   /** The run fails unless it starts within this time. Default: 900. */
@@ -74,7 +76,7 @@ export interface CancelOptions extends CallOptions {
   force?: boolean | undefined;
 }
 
-/** Options of {@link DroverClient.continue}. Any but `name` and `runMode` needs a reason and the verb `override`. */
+/** Options of {@link DroverClient.continue}. Any but `name`, `runMode` and `accept` needs a reason and the verb `override`. */
 export interface ContinueOptions extends CallOptions {
   /** Name of the new execution. */
   name?: string | undefined;
@@ -90,6 +92,8 @@ export interface ContinueOptions extends CallOptions {
   preempt?: boolean | undefined;
   /** Continues although a lost run may have rolled back, or a `finally` stage has run. */
   force?: boolean | undefined;
+  /** Risks that the run may take, in addition to those that the execution has accepted. */
+  accept?: readonly string[] | undefined;
   /** Why the run is continued, for the audit trail. */
   reason?: string | undefined;
 }
@@ -110,6 +114,8 @@ export interface RevertOptions extends CallOptions {
   overwrite?: readonly string[] | undefined;
   /** Also undoes the actions that a restored or lost run may have taken. */
   undoUnknown?: boolean | undefined;
+  /** Risks that the revert may take. With them, it may follow a revert that has kept objects. */
+  accept?: readonly string[] | undefined;
   /** Why the revert is requested, for the record. */
   reason?: string | undefined;
 }
@@ -153,6 +159,8 @@ export interface Execution extends Progress<ExecutionPhase> {
    * `drover revert --watch` exits with 1 in that case.
    */
   readonly notReverted?: string | undefined;
+  /** Set if something was refused, kept or left out for lack of consent: the entries to add to `accept`. */
+  readonly unaccepted?: readonly string[] | undefined;
   /** Name of the execution that has continued this one. */
   readonly continuedBy?: string | undefined;
 }

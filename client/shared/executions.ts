@@ -9,7 +9,8 @@ import { SKIP_ALL } from '../../api/plan/effects/skip-all.js';
 import type { DRPlan, DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import type { CallOptions, KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
-import { mayHaveUnobserved } from '../../api/plan/undo/effects.js';
+import { mayDeleteKept, mayHaveUnobserved } from '../../api/plan/undo/effects.js';
+import { mergeRisks } from '../../api/plan/consent.js';
 
 export const EXECUTION_TYPE = { apiVersion: API_VERSION, kind: 'DRPlanExecution' } as const;
 
@@ -127,7 +128,7 @@ export const readPlanStatus = (
  */
 export function findRevertObstacle(
   { metadata, spec, status }: DRPlanExecution,
-  { undoUnknown = false }: RevertRequest = {},
+  { undoUnknown = false, accept }: RevertRequest = {},
   attempts: readonly string[] = [],
 ): RevertObstacle | undefined {
   const subject = `execution "${metadata.name}"`;
@@ -136,7 +137,9 @@ export function findRevertObstacle(
   if (!isTerminalExecution(status?.phase))
     return { kind: 'notEnded', message: `${subject} has not finished (${status?.phase ?? 'Pending'})` };
   const by = status?.revertedBy?.name;
-  if (by === undefined || attempts.length > 0 || (undoUnknown && mayHaveUnobserved(status))) return undefined;
+  const hasMore =
+    attempts.length > 0 || (undoUnknown && mayHaveUnobserved(status)) || mayDeleteKept(accept, status);
+  if (by === undefined || hasMore) return undefined;
   return { kind: 'reverted', by, message: `${subject} was already reverted by "${by}"` };
 }
 
@@ -148,6 +151,7 @@ export interface RevertRequest {
   skip?: readonly string[] | undefined;
   skipAll?: boolean | undefined;
   overwrite?: readonly string[] | undefined;
+  accept?: readonly string[] | undefined;
   reason?: string | undefined;
 }
 
@@ -161,6 +165,7 @@ export const buildRevertSpec = (
     skip = [],
     skipAll = false,
     overwrite = [],
+    accept = [],
     reason,
   }: RevertRequest = {},
 ): DRPlanExecutionSpec => ({
@@ -172,6 +177,7 @@ export const buildRevertSpec = (
   ...(undoUnknown && { undoUnknown }),
   ...((skipAll || skip.length > 0) && { skipActions: skipAll ? [SKIP_ALL, ...skip] : [...skip] }),
   ...(overwrite.length > 0 && { overwriteActions: [...overwrite] }),
+  ...(accept.length > 0 && { accept: [...accept] }),
   ...(reason !== undefined && { reason }),
 });
 
@@ -183,12 +189,14 @@ export interface ContinueRequest {
   preempt?: boolean | undefined;
   force?: boolean | undefined;
   inThisCluster?: boolean | undefined;
+  /** In addition to the entries of the predecessor. */
+  accept?: readonly string[] | undefined;
   reason?: string | undefined;
 }
 
 export const buildContinueSpec = (
   predecessor: DRPlanExecution,
-  { runMode, repeat, skip, preempt, force, inThisCluster, reason }: ContinueRequest,
+  { runMode, repeat, skip, preempt, force, inThisCluster, accept = [], reason }: ContinueRequest,
   params: DRPlanExecutionSpec['params'] = [],
 ): DRPlanExecutionSpec => ({
   ...buildContinuationSpec(predecessor),
@@ -199,6 +207,7 @@ export const buildContinueSpec = (
   preempt,
   force,
   inThisCluster,
+  ...(accept.length > 0 && { accept: mergeRisks(predecessor.spec.accept, accept) }),
   reason,
 });
 

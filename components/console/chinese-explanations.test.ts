@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { explainInChinese } from './web/i18n/chinese-explanations.js';
+import { describeRisk, RISKS } from '../../api/plan/consent.js';
 
 it('translates each sentence, keeps its values, and leaves an unknown one in English', () => {
   expect(
@@ -10,6 +11,10 @@ it('translates each sentence, keeps its values, and leaves an unknown one in Eng
   ).toBe('计划 0123abcd (1 to create) 获得全部批准后立即应用。It is new. 它将销毁 2 个资源。');
   expect(explainInChinese('Note that site.a costs $& more.')).toBe('注意：site.a costs $& more。');
   expect(explainInChinese('')).toBe('');
+});
+
+it.each(Object.keys(RISKS))('has a translation for the risk %s', (reason) => {
+  expect(explainInChinese(describeRisk(reason))).not.toContain('may');
 });
 
 it('has a translation for the sentences of all operations', () => {

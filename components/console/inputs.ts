@@ -44,8 +44,14 @@ export const isStepChoice = (input: ViewInput, { level, type, phase }: ViewStep)
   input.type === 'step' && level === 'action' && type !== 'Approval' && phase === input.phase;
 
 /** These inputs record that the user agrees, and why. A check or a preview does not need them. */
-export const isConsent = ({ name, type, isRequired }: ViewInput): boolean =>
-  name === 'reason' || type === 'confirmation' || (type === 'acknowledgements' && isRequired);
+export const isConsent = (input: ViewInput): boolean =>
+  input.name === 'reason' ||
+  input.type === 'confirmation' ||
+  (input.type === 'acknowledgements' && input.isRequired && !isPerChoice(input));
+
+/** Each choice is a consent of its own, which changes what is written. */
+export const isPerChoice = (input: ViewInput): boolean =>
+  input.type === 'acknowledgements' && input.isPerChoice === true;
 
 const NOT_EMPTY = 'text that is not empty';
 
@@ -84,7 +90,9 @@ function describeMismatch(input: ViewInput, value: unknown, steps: readonly View
     case 'acknowledgements': {
       const allowed: unknown[] = input.choices.map((choice) => choice.value);
       const given: unknown[] = Array.isArray(value) ? value : [];
-      const isComplete = !input.isRequired || allowed.every((each) => given.includes(each));
+      const isComplete =
+        !input.isRequired ||
+        (isPerChoice(input) ? given.length > 0 : allowed.every((each) => given.includes(each)));
       return Array.isArray(value) && isComplete && given.every((each) => allowed.includes(each))
         ? undefined
         : `a list of ${allowed.join(', ')}`;

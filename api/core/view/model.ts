@@ -145,8 +145,8 @@ export type ViewInput = {
   /** The ID of an action in this phase. One operation then serves any number of steps. */
   | { type: 'step'; phase: string }
   | { type: 'choice'; choices: ViewChoice[] }
-  /** If the input is required, the user must accept every choice. */
-  | { type: 'acknowledgements'; choices: ViewChoice[] }
+  /** If the input is required, the user must accept every choice, or with `isPerChoice` at least one. */
+  | { type: 'acknowledgements'; choices: ViewChoice[]; isPerChoice?: boolean | undefined }
   /** The user must type `expected`. */
   | { type: 'confirmation'; expected: string }
 );

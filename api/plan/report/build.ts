@@ -101,6 +101,7 @@ function describeExecution({ execution, trustsStamps, origin }: ReportSource): R
     mode: spec.mode,
     runMode: spec.runMode ?? 'Planned',
     requester: user === undefined ? undefined : { user, verified: trustsStamps },
+    accepted: spec.accept,
     reason: spec.reason,
     creationTime: metadata.creationTimestamp,
     snapshotDigest: status?.snapshotRef?.digest,

@@ -54,6 +54,8 @@ export interface ReportedExecution {
   mode?: string | undefined;
   runMode: string;
   requester?: { user: string; verified: boolean } | undefined;
+  /** The entries of `spec.accept`, which the requester has accepted. */
+  accepted?: string[] | undefined;
   reason?: string | undefined;
   creationTime?: string | undefined;
   snapshotDigest?: string | undefined;

@@ -37,7 +37,11 @@ export function redactReport(report: RunReport, values: readonly (readonly [stri
   const { execution, result, objectives, drill } = report;
   return {
     ...report,
-    execution: { ...execution, reason: clean(execution.reason) },
+    execution: {
+      ...execution,
+      accepted: execution.accepted?.map((entry) => clean(entry)),
+      reason: clean(execution.reason),
+    },
     result: cleanMessage(result),
     objectives: { ...objectives, rpo: objectives.rpo && cleanMessage(objectives.rpo) },
     drill: drill && { ...drill, cleanUp: drill.cleanUp && cleanMessage(drill.cleanUp) },

@@ -140,10 +140,13 @@ export const listRevertFlags = ({
   undoUnknown,
   force,
   allAttempts,
-}: RevertChoices & Pick<DRPlanExecutionSpec, 'undoUnknown' | 'force' | 'allAttempts'>): string[] => [
+  accept = [],
+}: RevertChoices &
+  Pick<DRPlanExecutionSpec, 'undoUnknown' | 'force' | 'allAttempts' | 'accept'>): string[] => [
   ...overwrite.flatMap((action) => ['--overwrite', action]),
   ...(skipsAll(skip) ? ['--skip-all'] : skip.flatMap((action) => ['--skip', action])),
   ...(undoUnknown === true ? ['--undo-unknown'] : []),
   ...(force === true ? ['--force'] : []),
   ...(allAttempts === false ? ['--no-all-attempts'] : []),
+  ...accept.flatMap((entry) => ['--accept', entry]),
 ];

@@ -8,13 +8,14 @@ import { flatMapActions } from '../status-actions.js';
 import { UNCHANGED_MESSAGES } from '../steering/request.js';
 import { REDACTED_NAME } from '../template/secret-names.js';
 import type { DRPlanExecution, Intervention, StageStatus } from '../types.js';
+import { describeRisk } from '../consent.js';
 
 export function listAuditEntries(execution: DRPlanExecution, options: ViewerOptions = {}): AuditEntry[] {
   const { approval, stageStatuses = [], interventions = [] } = execution.status ?? {};
   return oldestFirst([
     ...listAnswers(approval, undefined),
     ...listActionAnswers(stageStatuses),
-    ...interventions.map(fromIntervention),
+    ...interventions.map(fromIntervention).flatMap((entry) => withAcceptedRisks(entry, execution)),
     ...listCancel(execution, options),
   ]);
 }
@@ -45,6 +46,12 @@ function fromIntervention(intervention: Intervention): AuditEntry {
     message,
   };
 }
+
+/** Status records who has accepted, and the spec, which cannot change, has the entries. */
+const withAcceptedRisks = (entry: AuditEntry, { spec }: DRPlanExecution): AuditEntry[] =>
+  entry.verb === 'accept' && spec.accept !== undefined
+    ? spec.accept.map((risk) => ({ ...entry, message: `${risk} (${describeRisk(risk)})` }))
+    : [entry];
 
 const listAnswers = (
   state: Partial<Pick<ApprovalState, 'answers'>> | undefined,

@@ -8,6 +8,8 @@ import { isInDoubt } from '../undo/action-effect.js';
 import { listPlacedActions, type PlacedAction } from '../undo/placed-actions.js';
 import { describeNewExecution, readParamsInput, readRunAccount } from './new-execution.js';
 import { listChangeableParams } from './steering.js';
+import { listOpenRisks } from '../runs/consented-spec.js';
+import { readAcceptInput, toAcceptInputs } from './consent-operations.js';
 
 /** Further actions can be named in the lists. */
 const MAX_DECISIONS = 20;
@@ -72,6 +74,7 @@ function buildContinuation(
     ...texts,
     inputs: [
       ...doubtful.map(toDecisionInput),
+      ...toAcceptInputs(listOpenRisks(execution)),
       requiredText('reason'),
       ...advanced.map((input) => ({ ...input, isAdvanced: true })),
     ],
@@ -81,6 +84,7 @@ function buildContinuation(
       account: readRunAccount(execution),
       readInputs: (inputs) => ({
         ...readParamsInput(inputs),
+        ...readAcceptInput(inputs, execution.spec),
         ...(chosen(inputs, 'repeat').length > 0 && { repeatActions: chosen(inputs, 'repeat') }),
         ...(hasFlag(inputs, 'force') && { force: true }),
         ...(hasFlag(inputs, 'inThisCluster') && { inThisCluster: true }),

@@ -19,6 +19,7 @@ import {
   listWaitSkips,
 } from './steering.js';
 import type { RunWait } from './waits.js';
+import { listConsentedRuns } from './consent-operations.js';
 
 export interface RunViewOptions extends ViewerOptions {
   /** For a revert, the execution that it undoes, if that was read. */
@@ -38,7 +39,11 @@ export function listRunOperations(
 ): ViewOperation[] {
   const { metadata, spec, status = {} } = execution;
   if (isTerminalExecution(status.phase))
-    return [...listContinueOperations(execution), ...listRevertOperations(execution, reverted, planStatus)];
+    return [
+      ...listConsentedRuns(execution),
+      ...listContinueOperations(execution),
+      ...listRevertOperations(execution, reverted, planStatus),
+    ];
   // The deletion has cancelled the run, and admission accepts no further request.
   if (metadata.deletionTimestamp !== undefined) return [];
   const failures = new Map(listWaitingWorkflows(status.stageStatuses ?? []).map((one) => [one.at, one]));

@@ -6,7 +6,8 @@ import { hideSecretText } from './secret-text.js';
 
 const OPERATIONS = { Planned: 'run', Emergency: 'emergency', Drill: 'drill', Preview: 'preview' };
 
-function isCopied({ name, valueFrom, default: fallback, value = fallback }: Parameter): boolean {
+/** Whether a parameter has a value of its own that is safe to show. */
+export function isCopied({ name, valueFrom, default: fallback, value = fallback }: Parameter): boolean {
   const text = String(value);
   return valueFrom === undefined && !REDACTED_NAME.test(name) && hideSecretText(text) === text;
 }

@@ -1,5 +1,5 @@
 /** The operations that revert a run, and that finish a revert which has stopped (S8.19). */
-import type { ViewInputs, ViewOperation, ViewTable } from '../../core/view/model.js';
+import type { ViewInput, ViewInputs, ViewOperation, ViewTable } from '../../core/view/model.js';
 import {
   findViewedCondition,
   hasFlag,
@@ -15,8 +15,10 @@ import { hasEffects, mayHaveUnobserved } from '../undo/effects.js';
 import { listPlacedActions, type PlacedAction } from '../undo/placed-actions.js';
 import { describeNewExecution, readRunAccount } from './new-execution.js';
 import { isFencedDrill } from './steering.js';
-import { buildRevertCheck, CHECK_REVERT } from './revert-preview.js';
+import { buildRevertCheck, CHECK_REVERT, listPreviewedRisks } from './revert-preview.js';
 import { warnAboutGivenUpTargets } from '../runs/given-up-targets.js';
+import { listOpenRisks } from '../runs/consented-spec.js';
+import { KEPT_WITHOUT_CONSENT, readAcceptInput, toAcceptInputs } from './consent-operations.js';
 
 const FLAGS = {
   force: 'Revert although a newer run has not been reverted, or a failback has reversed this one.',
@@ -33,7 +35,11 @@ export function listRevertOperations(
   if (spec.operationType === 'Revert') {
     const isDone =
       reverted?.status?.revertedBy !== undefined && listAttemptsBefore(plan, reverted).length === 0;
-    return status.phase === 'Succeeded' || isDone ? [] : listResumptions(execution, reverted?.spec.runMode);
+    if (status.phase !== 'Succeeded' && !isDone) return listResumptions(execution, reverted?.spec.runMode);
+    const hasKept =
+      listOpenRisks(execution).length > 0 &&
+      findViewedCondition(reverted?.status, 'FullyReverted')?.status !== 'True';
+    return hasKept ? [buildKeptRevert(execution, reverted?.spec.runMode)] : [];
   }
   // A fenced drill can be reverted only if it has leftovers (O4.8).
   const hasChanges = isFencedDrill(execution)
@@ -42,12 +48,17 @@ export function listRevertOperations(
   const isReverted = status.revertedBy !== undefined;
   if (!hasChanges || (isReverted && !mayHaveUnobserved(status))) return [];
   const attempts = isReverted ? [] : listAttemptsBefore(plan, execution);
-  const revert = buildRevert(execution, spec.runMode, {
-    planRef: spec.planRef,
-    operationType: 'Revert',
-    revertExecutionRef: metadata.name,
-    ...(isReverted && { undoUnknown: true }),
-  });
+  const revert = buildRevert(
+    execution,
+    spec.runMode,
+    {
+      planRef: spec.planRef,
+      operationType: 'Revert',
+      revertExecutionRef: metadata.name,
+      ...(isReverted && { undoUnknown: true }),
+    },
+    toAcceptInputs(isReverted ? [] : listPreviewedRisks(status.revertPreview)),
+  );
   return [
     isReverted
       ? { ...revert, id: 'undo-unknown', label: 'Undo unknown actions', description: FLAGS.undoUnknown }
@@ -72,6 +83,7 @@ function buildRevert(
   viewed: DRPlanExecution,
   targetRunMode: string | undefined,
   spec: DRPlanExecutionSpec,
+  consent: readonly ViewInput[],
 ): ViewOperation {
   const extend = (
     inputs: ViewInputs,
@@ -85,6 +97,7 @@ function buildRevert(
     id: 'revert',
     label: 'Revert',
     inputs: [
+      ...consent,
       optionalText('reason'),
       ...['keptActions', 'overwriteActions'].map((name) => ({ ...optionalText(name), isAdvanced: true })),
       optionalFlags(FLAGS),
@@ -95,6 +108,7 @@ function buildRevert(
       account: readRunAccount(viewed),
       targetRunMode,
       readInputs: (inputs) => ({
+        ...readAcceptInput(inputs, spec),
         ...extend(inputs, 'skipActions', 'keptActions'),
         ...extend(inputs, 'overwriteActions', 'overwriteActions'),
         ...Object.fromEntries(
@@ -105,12 +119,12 @@ function buildRevert(
   };
 }
 
-/** Each repeats the choices of the revert, because the next one would otherwise undo what the user has left out. */
-function listResumptions(revert: DRPlanExecution, targetRunMode: string | undefined): ViewOperation[] {
+/** The next revert would otherwise undo what the user has left out. */
+function repeatChoices(revert: DRPlanExecution): DRPlanExecutionSpec {
   const { planRef, revertExecutionRef, params, force, undoUnknown, skipActions, overwriteActions, runMode } =
     revert.spec;
   const isApproved = findViewedCondition(revert.status ?? {}, 'Approved')?.status === 'True';
-  const spec = {
+  return {
     planRef,
     operationType: 'Revert',
     revertExecutionRef,
@@ -124,7 +138,19 @@ function listResumptions(revert: DRPlanExecution, targetRunMode: string | undefi
     undoUnknown,
     skipActions,
     overwriteActions,
-  } as const;
+  };
+}
+
+const buildKeptRevert = (revert: DRPlanExecution, targetRunMode: string | undefined): ViewOperation => ({
+  ...buildRevert(revert, targetRunMode, repeatChoices(revert), toAcceptInputs(listOpenRisks(revert), true)),
+  id: 'revert-again',
+  label: 'Revert again',
+  description: `A new execution undoes what you accept. ${KEPT_WITHOUT_CONSENT}`,
+});
+
+function listResumptions(revert: DRPlanExecution, targetRunMode: string | undefined): ViewOperation[] {
+  const spec = repeatChoices(revert);
+  const { revertExecutionRef, skipActions, overwriteActions } = spec;
   const choose = (action: PlacedAction, field: 'skipActions' | 'overwriteActions'): ViewOperation => {
     const others = (entries: string[] = []): string[] =>
       entries.filter((entry) => ![action.position, action.name, action.path].includes(entry));
@@ -132,7 +158,7 @@ function listResumptions(revert: DRPlanExecution, targetRunMode: string | undefi
     choices[field].push(action.position);
     const conflict = action.status.outputs?.conflict;
     return {
-      ...buildRevert(revert, targetRunMode, { ...spec, ...choices }),
+      ...buildRevert(revert, targetRunMode, { ...spec, ...choices }, []),
       ...CHOICES[field],
       ...(action.type === 'Plan' && { description: NESTED_SKIP }),
       step: action.position,
@@ -146,7 +172,7 @@ function listResumptions(revert: DRPlanExecution, targetRunMode: string | undefi
   );
   return [
     {
-      ...buildRevert(revert, targetRunMode, spec),
+      ...buildRevert(revert, targetRunMode, spec, toAcceptInputs(listOpenRisks(revert))),
       id: 'revert-again',
       label: 'Revert again',
       description: `A new execution undoes what is left of "${revertExecutionRef}", with the same choices as this one.`,

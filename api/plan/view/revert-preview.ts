@@ -6,6 +6,7 @@ import { CHECK_REVERT_ANNOTATION } from '../read-back/names.js';
 import type { RevertPreview } from '../schema/read-back.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
 import { listRequestPermissions } from './steering.js';
+import { mergeRisks } from '../consent.js';
 
 /** The ID of the operation and of its table. */
 export const CHECK_REVERT = 'check-revert';
@@ -23,6 +24,10 @@ export const buildRevertCheck = (execution: DRPlanExecution): ViewOperation => (
     `after ${execution.status?.revertPreview?.checkedAt ?? 'the run'}`,
   ),
 });
+
+/** The entries of `accept` without which a revert would keep something, or be refused. */
+export const listPreviewedRisks = (preview: RevertPreview | undefined): string[] =>
+  mergeRisks(...(preview?.steps ?? []).map(({ unaccepted }) => unaccepted));
 
 export const toRevertPreviewTable = ({ steps, omitted, checkedAt }: RevertPreview): ViewTable => ({
   id: CHECK_REVERT,

@@ -162,6 +162,7 @@ export const listActionSteps = (
           'In an emergency': describeEmergency(action),
           Outputs: Object.keys({ ...action.outputs, ...action.secretOutputs }).join(', '),
           Undo: isRollbackHook(action) ? undefined : describeUndo(action),
+          'Accepted risks': action.accept?.join(', '),
           'Last duration': duration,
         }),
         ...findings.map(({ level, message }) => ({

@@ -14,7 +14,10 @@ export const PLAN_SUPPORT: Partial<Record<string, KindSupport>> = {
   DRPlanExecution: defineKindSupport<DRPlanExecution>({
     isNewestFirst: true,
     table: PLAN_TABLES.DRPlanExecution,
-    loadDetails,
+    loadDetails: async (subject, view) => ({
+      ...(await loadDetails(subject)),
+      next: (await import('./next-steps.js')).suggestConsent(subject.object, view),
+    }),
     suggest: async ({ cluster, object }, view) =>
       (await import('./next-steps.js')).suggestForExecution(cluster.kube, object, view),
     async watch({ context, cluster, object }, { output }) {

@@ -14,6 +14,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import { findCurrentUser, type CurrentUser } from '../core/current-user.js';
 import type { NextSteps } from '../core/kind-support.js';
 import { formatInputFlags } from '../../../api/plan/actions/approval-inputs.js';
+import { adviseOnConsent } from './consent.js';
 
 /** Matches the number of waits that an explanation shows. */
 const MAX_WAITS = 5;
@@ -42,7 +43,9 @@ export function listNextSteps(
     id === 'revert'
       ? view.phase !== 'Succeeded'
       : ANSWERS.has(id) && (step === undefined || shownSteps.has(step));
-  const commands = checkContinuable(execution) === undefined ? [`continue ${name}`] : [];
+  const consent = suggestConsent(execution, view);
+  const canContinue = consent.commands.length === 0 && checkContinuable(execution) === undefined;
+  const commands = canContinue ? [`continue ${name}`] : consent.commands;
   const notes = new Set<string>();
   for (const operation of view.operations.filter(isSuggested)) {
     const needsReason = operation.inputs.some(({ type, isRequired }) => type === 'text' && isRequired);
@@ -60,7 +63,14 @@ export function listNextSteps(
     commands.unshift(`watch ${name}`);
     if (annotations[ANNOTATIONS.requestedBy] === user?.user) commands.push(`cancel ${name}`);
   }
-  return { commands, notes: [...notes] };
+  return { commands, notes: [...(consent.notes ?? []), ...notes] };
+}
+
+/** The command that accepts what an execution lacks. A revert has no operation once a later one has finished its work. */
+export function suggestConsent(execution: DRPlanExecution, { operations }: ViewModel): NextSteps {
+  const isSettled = execution.spec.operationType === 'Revert' && operations.length === 0;
+  const { command, notes = [] } = (isSettled ? undefined : adviseOnConsent(execution)) ?? {};
+  return { commands: command === undefined ? [] : [command], notes };
 }
 
 function suggestInputs({ status }: DRPlanExecution, { id, step }: ViewOperation): string {

@@ -25,6 +25,7 @@ export interface PreflightRequest {
   mode?: Mode;
   runMode?: 'Planned' | 'Emergency' | 'Drill';
   assumeDown?: string[] | undefined;
+  accept?: string[] | undefined;
   /** ServiceAccount in the plan's namespace, used if the plan does not specify one. */
   serviceAccount?: string;
   /** `HOST:PORT` of Temporal, if known. */
@@ -76,6 +77,7 @@ export async function preflightPlan(
     policy: await createPolicyCache(cluster.kube).forNamespace(namespace),
     ...(await resolveEgressPolicy(cluster, request.temporal)),
     leaveOut: outage?.leaveOut,
+    accept: request.accept,
     signal,
   });
   const count = (level: string): number =>

@@ -64,7 +64,7 @@ export const describePreviewEnd = ({ metadata, status }: DRPlanExecution): strin
 export async function fallBackToPreview(
   context: CommandContext,
   cluster: ClusterConnection,
-  { plan, params, mode, runMode, assumeDown }: PreflightRequest,
+  { plan, params, mode, runMode, assumeDown, accept }: PreflightRequest,
   { error, print }: { error: unknown; print: (line: string) => void },
 ): Promise<PreflightReport> {
   if (!(error instanceof AccountUnavailableError) || runMode === 'Drill') throw error;
@@ -75,6 +75,7 @@ export async function fallBackToPreview(
     mode,
     previewOf: runMode,
     assumeDown,
+    accept,
     reason: 'preflight',
   };
   const preview = await runPreview(context, cluster, { spec });

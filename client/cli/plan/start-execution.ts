@@ -1,7 +1,7 @@
 import { toAdmissionWarning } from '../../../api/plan/effects/attempts.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { isAlreadyExists } from '../../../kube/error.js';
+import { isAlreadyExists, KubeError } from '../../../kube/error.js';
 import { submitExecution } from '../../shared/executions.js';
 import { CliError } from '../core/cli-error.js';
 import type { ClusterConnection } from '../core/cluster.js';
@@ -9,6 +9,8 @@ import type { CommandContext } from '../core/context.js';
 import { EXIT } from '../core/exit-codes.js';
 import { printValue, withoutManagedFields } from '../core/output.js';
 import type { OutputFormat } from '../core/output-format.js';
+import { followExecution } from '../../shared/follow.js';
+import { outcomeLines } from './render/outcome.js';
 import { watchExecution } from './watch-execution.js';
 import { printable } from '../../../api/core/text.js';
 import { confirmAction, type ConfirmationPrompt } from '../core/confirm.js';
@@ -65,6 +67,39 @@ export async function createExecution(
   }
 }
 
+/** Longer than the bridge waits for the targets that it asks before a revert. */
+const MAX_START_WAIT_MS = 20_000;
+
+/**
+ * The bridge checks the consent of a revert or a continuation after admission, so this waits for its first decision.
+ *
+ * @returns the execution, if it has failed without starting
+ */
+async function waitForRefusal(
+  { kube, namespace }: ClusterConnection,
+  { metadata: { name, uid }, spec }: DRPlanExecution,
+): Promise<DRPlanExecution | undefined> {
+  const isChecked =
+    spec.operationType === 'Revert' || (spec.continueExecutionRef && spec.accept) !== undefined;
+  if (!isChecked) return undefined;
+  try {
+    for await (const event of followExecution(
+      kube,
+      { namespace, name, uid },
+      AbortSignal.timeout(MAX_START_WAIT_MS),
+    )) {
+      if (event.kind !== 'state') break;
+      const { phase, temporal } = event.execution.status ?? {};
+      if (phase !== undefined)
+        return phase === 'Failed' && temporal === undefined ? event.execution : undefined;
+    }
+  } catch (error) {
+    // The execution exists, also for a user who may not watch it.
+    if (!(error instanceof KubeError)) throw error;
+  }
+  return undefined;
+}
+
 /** Reports that an execution was created, and watches it if requested. */
 export async function reportCreatedExecution(
   context: CommandContext,
@@ -90,6 +125,15 @@ export async function reportCreatedExecution(
       options.output,
       { strict: options.strict },
     );
+  }
+  const refused = await waitForRefusal(cluster, execution);
+  if (refused !== undefined) {
+    const { terminal, formatCommand, now } = context;
+    for (const line of outcomeLines(refused, { style: terminal.noteStyle, formatCommand, now: now() }))
+      terminal.note(line);
+    if (options.output !== undefined)
+      await printValue(terminal, withoutManagedFields(refused), options.output);
+    return EXIT.runFailed;
   }
   context.terminal.note(`next: ${context.formatCommand(`watch ${metadata.name}`)}`);
   if (options.output !== undefined)

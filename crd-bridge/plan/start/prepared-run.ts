@@ -2,7 +2,7 @@
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
-import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
+import type { DRPlanExecutionStatus, Intervention } from '../../../api/plan/types.js';
 import type { RunDescription, RunMemo } from '../../../temporal/runs.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
@@ -10,6 +10,10 @@ import type { PreparedRun } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
 import type { WriteResult } from '../../core/status/writer.js';
 import { markPredecessor } from '../continuation/work.js';
+import { UNVERIFIED_USER } from '../../../api/core/request-records.js';
+import { formatTruncatedList } from '../../../api/core/text.js';
+import { nestingOf } from '../../../api/plan/runs/links.js';
+import { findRequester } from './run-identity.js';
 import { withJournalState } from '../journal/condition.js';
 import { withReportExpected } from '../report/condition.js';
 import { withInterventions } from '../steering/projection.js';
@@ -24,6 +28,7 @@ import { TARGET_GIVEN_UP, warnAboutGivenUpTargets } from '../../../api/plan/runs
 import { readLiveExecution } from '../executions.js';
 
 const LARGE_RUN_ACTIONS = 1000;
+const MAX_NAMED_RISKS = 5;
 
 /** A run that has passed all checks. */
 export interface RunToStart {
@@ -110,17 +115,40 @@ async function adoptRun(
   return false;
 }
 
+/** Records who has accepted the entries of `spec.accept`. A nested execution only inherits them (S5.82). */
+function listAcceptances(deps: DrDeps, execution: CachedExecution): Intervention[] {
+  const { accept = [], reason, runMode } = execution.spec;
+  if (accept.length === 0 || runMode === 'Preview' || nestingOf(execution) !== undefined) return [];
+  const requester = findRequester(deps, execution);
+  return [
+    {
+      id: 'accept',
+      verb: 'accept',
+      user: requester ?? UNVERIFIED_USER,
+      verified: requester !== undefined,
+      time: execution.metadata.creationTimestamp ?? new Date(deps.kube.now()).toISOString(),
+      reason,
+      result: 'Applied',
+      message: `accepts ${formatTruncatedList(accept, MAX_NAMED_RISKS)}`,
+    },
+  ];
+}
+
 /** The status of an execution whose run has started, or is about to. */
 export function buildStartedStatus(
   deps: DrDeps,
-  { execution: { metadata, spec, status }, run, work, sealKey, journalProblem }: RunToStart,
+  { execution, run, work, sealKey, journalProblem }: RunToStart,
   { runId, objectives }: { runId: string; objectives: ObjectivesStatus | undefined },
 ): DRPlanExecutionStatus {
   const workflowId = runWorkflowId(run);
+  const { metadata, spec, status } = execution;
   const { changeableParams, continuation, leftOut } = work;
   const started = startedStatus(
     {
-      ...withInterventions(status ?? {}, continuation && [continuation.audit]),
+      ...withInterventions(status ?? {}, [
+        ...(continuation ? [continuation.audit] : []),
+        ...listAcceptances(deps, execution),
+      ]),
       ...(continuation && { continues: continuation.chain }),
       ...(objectives && { objectives }),
       ...(changeableParams && { changeableParams }),

@@ -57,7 +57,8 @@ async function checkRevertRisks(
   const { target, snapshot, attempts = [] } = undone;
   const { accept = [] } = spec;
   const occasion = `start ${metadata.uid}`;
-  const [missing, silent, preview] = await Promise.all([
+  const [earlier, missing, silent, preview] = await Promise.all([
+    accept.length === 0 ? [] : listEarlierConsent(deps, target),
     listMissingUndos(deps, undone, isUndoFollowed(revert, target), spec),
     Promise.all([target, ...attempts].map((run) => listSilentTargets(deps, run, occasion))),
     accept.every(isUndoRisk) ? undefined : previewRevert(deps, target, occasion),
@@ -73,7 +74,21 @@ async function checkRevertRisks(
   );
   const isChecked = (entry: string): boolean =>
     isUndoRisk(entry) || !(hasUnread || (hasTerraform && parseRisk(entry).reason === 'DestroysResource'));
-  return checkConsent(accept, [...missing, ...silent.flat(), ...kept], isChecked);
+  return checkConsent(accept, [...missing, ...silent.flat(), ...kept, ...earlier], isChecked);
+}
+
+/** A revert repeats the entries of the one that it resumes, which may have deleted their objects already. */
+async function listEarlierConsent({ caches, kube }: Deps, { metadata }: DRPlanExecution): Promise<Risk[]> {
+  const { namespace, name } = metadata;
+  const reverts = await Promise.all(
+    caches.graph
+      .followersOf(namespace, name)
+      .filter((run) => run.spec.operationType === 'Revert' && !isOpenRun(run))
+      .map((run) => readLiveExecution(kube, namespace, run.metadata.name)),
+  );
+  return reverts
+    .flatMap((revert) => (revert?.status?.temporal === undefined ? [] : (revert.spec.accept ?? [])))
+    .map((entry) => ({ entry }));
 }
 
 /** If a user reverts a nested run alone, the revert of its parent will pass it later. */
@@ -90,7 +105,9 @@ async function listMissingUndos(
 ): Promise<Risk[]> {
   const request = { skipActions, undoUnknown };
   const plan = (followed: boolean): UndoStep[] =>
-    compileWork(snapshot, target, request, { isFollowed: followed, attempts }).input.undo.flatMap(({ steps }) => steps);
+    compileWork(snapshot, target, request, { isFollowed: followed, attempts }).input.undo.flatMap(
+      ({ steps }) => steps,
+    );
   const steps = plan(isFollowed);
   const stops = new Set(steps.filter(isMissingUndo).map(({ at }) => positionOf(at)));
   // A user may also accept a missing undo that stops nothing, so that the revert exits with 0.
@@ -103,10 +120,22 @@ async function listMissingUndos(
       entry: formatRisk('NoRollback', `${target.spec.planRef}/${path}`),
       refusal: stops.has(position) ? describeMissingUndo(name, type) : undefined,
     }));
-  const listOf = async (run: DRPlanExecution, followed: boolean, older: readonly DRPlanExecution[], choices: object): Promise<Risk[]> => {
-    const { status: { snapshotRef } = {}, metadata: { namespace = 'default' } } = run;
+  const listOf = async (
+    run: DRPlanExecution,
+    followed: boolean,
+    older: readonly DRPlanExecution[],
+    choices: object,
+  ): Promise<Risk[]> => {
+    const {
+      status: { snapshotRef } = {},
+      metadata: { namespace = 'default' },
+    } = run;
     if (snapshotRef === undefined || (!isWorthReverting(run) && older.length === 0)) return [];
-    const inner = { target: run, attempts: older, snapshot: await readSnapshot(deps, { ...snapshotRef, namespace }) };
+    const inner = {
+      target: run,
+      attempts: older,
+      snapshot: await readSnapshot(deps, { ...snapshotRef, namespace }),
+    };
     return listMissingUndos(deps, inner, followed, { ...choices, undoUnknown });
   };
   const further: Risk[] = [];
@@ -114,7 +143,8 @@ async function listMissingUndos(
     for (const run of await readNestedRuns(deps, target, positionOf(step.at)))
       further.push(...(await listOf(run, step.isFollowed === true, [], {})));
   const [next, ...older] = attempts;
-  if (next !== undefined) further.push(...(await listOf(next, isFollowed, older, passChoicesOn(request, target, attempts))));
+  if (next !== undefined)
+    further.push(...(await listOf(next, isFollowed, older, passChoicesOn(request, target, attempts))));
   return [...own, ...further];
 }
 

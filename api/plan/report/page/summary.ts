@@ -236,12 +236,13 @@ function renderFacts({ execution, result }: RunReport): Html {
     Continues: execution.continues
       ?.map(({ name, runMode, phase }) => `${name} (${runMode}, ${phase})`)
       .join(', '),
+    'Accepted risks': execution.accepted?.join(', '),
     Reason: reason,
   };
   const shown = Object.entries(facts).flatMap(([label, value]) =>
     value === undefined
       ? []
-      : markup`<div class="${label === 'Reason' && 'wide'}"><dt>${label}</dt><dd>${excerpt(value, 300)}</dd></div>`,
+      : markup`<div class="${['Accepted risks', 'Reason'].includes(label) && 'wide'}"><dt>${label}</dt><dd>${excerpt(value, 300)}</dd></div>`,
   );
   return markup`<dl class="facts">${shown}</dl>`;
 }

@@ -1,10 +1,11 @@
 import { type Command, Option } from 'commander';
-import { outputOption, yesOption } from '../../core/commands/shared.js';
+import { collectRepeatedOption, outputOption, yesOption } from '../../core/commands/shared.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { addWatchOptions } from '../../core/watch-options.js';
 
 /** The options of every command that creates an execution. */
 export interface NewExecutionOptions {
+  accept?: readonly string[] | undefined;
   name?: string;
   yes?: boolean;
   output?: OutputFormat;
@@ -12,6 +13,11 @@ export interface NewExecutionOptions {
 }
 
 export function addNewExecutionOptions(command: Command): void {
+  command.option(
+    '--accept <reason:subject>',
+    'accept one risk, such as DeletesData:shop/data-db-0; --yes accepts none (repeatable)',
+    collectRepeatedOption,
+  );
   command.option('--name <name>', 'name of the new execution (default: the plan name with a random suffix)');
   addWatchOptions(command.addOption(yesOption()).addOption(outputOption()));
 }

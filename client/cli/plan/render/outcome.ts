@@ -12,6 +12,9 @@ import { oneLine } from '../../core/render/text.js';
 import { elapsed } from '../../core/render/time.js';
 import { formatRepeatedRevert } from './repeated-revert.js';
 import { awaitsOtherCluster } from '../../../../api/plan/undo/other-cluster.js';
+import { describeRisk } from '../../../../api/plan/consent.js';
+import { buildConsentedSpec, listOpenRisks } from '../../../../api/plan/runs/consented-spec.js';
+import { adviseOnConsent } from '../consent.js';
 
 /** Renders a run's result, its failed actions and the suggested next commands. */
 export function outcomeLines(
@@ -49,9 +52,18 @@ export function outcomeLines(
   const canBeReverted = spec.operationType === 'Execute' && cleanedUp === undefined && hasEffects(status);
   const next = [`details: ${formatCommand(`describe ${metadata.name}`)}`];
   if (phase !== 'Succeeded') next.push(`timeline: ${formatCommand(`logs ${metadata.name}`)}`);
-  if (checkContinuable(execution) === undefined)
+  const consent = adviseOnConsent(execution);
+  if (consent !== undefined) {
+    for (const entry of listOpenRisks(execution))
+      lines.push(`  ${style.warn(oneLine(`not accepted: ${entry}`))}  ${describeRisk(entry)}`);
+    next.push(...consent.notes.map(oneLine));
+    if (consent.command !== undefined)
+      next.push(`to accept that and go on: ${formatCommand(consent.command)}`);
+  } else if (checkContinuable(execution) === undefined)
     next.push(`to continue after fixing the cause: ${formatCommand(`continue ${metadata.name}`)}`);
-  if (listOwedSteps(execution).length > 0 && phase === 'Succeeded')
+  // The command above does the steps that lacked consent.
+  const repeated = buildConsentedSpec(execution)?.repeatActions ?? [];
+  if (listOwedSteps(execution).length > repeated.length && phase === 'Succeeded')
     next.push(
       `to do the tolerated steps once their target is back: ${formatCommand(`continue ${metadata.name} --owed --reason TEXT`)}`,
     );
@@ -60,7 +72,9 @@ export function outcomeLines(
       `to revert${isCatchUp(status) ? ' the whole recovery' : ''}: ${formatCommand(`revert ${metadata.name}`)}`,
     );
   const mayBeIncomplete =
-    phase !== 'Succeeded' && status?.conditions?.some(({ reason }) => reason === 'NothingToUndo') !== true;
+    consent === undefined &&
+    phase !== 'Succeeded' &&
+    status?.conditions?.some(({ reason }) => reason === 'NothingToUndo') !== true;
   if (spec.operationType === 'Revert' && mayBeIncomplete && spec.revertExecutionRef !== undefined) {
     next.push(`to resume the revert after fixing the cause: ${formatRepeatedRevert(spec, formatCommand)}`);
   } else if (awaitsOtherCluster(status?.stageStatuses)) {

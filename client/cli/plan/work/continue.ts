@@ -14,6 +14,7 @@ import { parseParams } from '../params.js';
 import { getObject } from '../resources.js';
 import { createExecution, reportCreatedExecution } from '../start-execution.js';
 import { listOwedSteps, type OwedStep } from '../../../../api/plan/runs/owed-steps.js';
+import { listAcceptFacts, parseAccept } from '../consent.js';
 
 /** Options of `drover continue`. */
 export interface ContinueOptions extends ContinueRequest, NewExecutionOptions {
@@ -29,12 +30,13 @@ export async function runContinueCommand(
 ): Promise<number> {
   const earlier = parseExecutionArgument(text);
   const params = parseParams(options.param ?? []);
+  const accept = parseAccept(options.accept, 'Execute');
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const predecessor = await getObject(kube, 'DRPlanExecution', namespace, earlier, context.formatCommand);
   const spec = buildContinueSpec(
     predecessor,
-    { ...options, repeat: listRepeated(predecessor, options) },
+    { ...options, accept, repeat: listRepeated(predecessor, options) },
     params,
   );
   const obstacle = checkContinuable(predecessor, spec);
@@ -59,6 +61,7 @@ export async function runContinueCommand(
     ['continues', `${earlier} (${predecessor.status?.phase}) in run mode ${spec.runMode ?? 'Planned'}`],
     ...(options.param ?? []).map((change) => ['changes', change] as const),
     ...outline.facts,
+    ...listAcceptFacts(spec),
     ['execution', wanted.name],
   ];
   await confirmAction(

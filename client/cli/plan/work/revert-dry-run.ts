@@ -3,11 +3,12 @@ import { randomUUID } from 'node:crypto';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { countOf } from '../../../../api/core/text.js';
 import { CHECK_REVERT_ANNOTATION, findOpenRevertCheck } from '../../../../api/plan/read-back/names.js';
-import type { RevertPreview } from '../../../../api/plan/schema/read-back.js';
+import { describeRisk, mergeRisks } from '../../../../api/plan/consent.js';
+import type { RevertPreview, RevertStep } from '../../../../api/plan/schema/read-back.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../../api/plan/types.js';
 import { passChoicesOn, resolveRevertChoices } from '../../../../api/plan/undo/revert-choices.js';
 import type { RevertChoices } from '../../../../api/plan/undo/undo.js';
-import { toRevertPreviewTable } from '../../../../api/plan/view/revert-preview.js';
+import { listPreviewedRisks, toRevertPreviewTable } from '../../../../api/plan/view/revert-preview.js';
 import { followExecution } from '../../../shared/follow.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
@@ -17,6 +18,7 @@ import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
+import { adviseOnSpec } from '../consent.js';
 import { keyFor } from '../resources.js';
 import { warnAboutGivenUpTargets } from '../../../../api/plan/runs/given-up-targets.js';
 
@@ -46,6 +48,7 @@ export async function showRevertDryRun(
   const preview = withChoices(
     await requestPreview(context, cluster, target.metadata.name),
     mapChoices(spec, runs),
+    spec.accept,
   );
   const conflicts = preview.steps.filter(({ undo }) => undo === 'Conflict');
   if (output === undefined) {
@@ -58,14 +61,32 @@ export async function showRevertDryRun(
       terminal.out(line);
   } else await printValue(terminal, preview, output);
   if (preview.omitted !== undefined) terminal.note(`${countOf(preview.omitted, 'further step')} not listed`);
-  if (conflicts.length > 0)
+  const changed = conflicts.filter(({ unaccepted }) => unaccepted === undefined);
+  if (changed.length > 0)
     terminal.note(
-      `a revert would stop at ${countOf(conflicts.length, 'conflict')}; pass --overwrite ACTION or --skip ACTION`,
+      `a revert would stop at ${countOf(changed.length, 'conflict')}; pass --overwrite ACTION or --skip ACTION`,
     );
+  for (const line of describeMissingConsent(preview, spec, context)) terminal.note(oneLine(line));
   for (const warning of runs.flatMap((run) => warnAboutGivenUpTargets(run)))
     terminal.note(`warning: ${warning}`);
   terminal.note('nothing was changed');
   return conflicts.length === 0 ? EXIT.ok : EXIT.invalid;
+}
+
+function describeMissingConsent(
+  preview: RevertPreview,
+  spec: DRPlanExecutionSpec,
+  { formatCommand }: CommandContext,
+): string[] {
+  const entries = listPreviewedRisks(preview);
+  if (entries.length === 0) return [];
+  const stops = preview.steps.some(({ undo, unaccepted }) => undo === 'Conflict' && unaccepted !== undefined);
+  const { command, notes } = adviseOnSpec({ ...spec, accept: mergeRisks(spec.accept, entries) });
+  return [
+    `a revert would ${stops ? 'be refused or stop' : 'keep objects'} without consent:`,
+    ...entries.map((entry) => `${entry}: ${describeRisk(entry)}`),
+    ...(command === undefined ? notes : [`to accept that: ${formatCommand(command)}`]),
+  ];
 }
 
 /** By the `execution` of a step, which is absent for the first run. */
@@ -83,16 +104,31 @@ function mapChoices(
   );
 }
 
-function withChoices(preview: RevertPreview, choices: ReturnType<typeof mapChoices>): RevertPreview {
+function withChoices(
+  preview: RevertPreview,
+  choices: ReturnType<typeof mapChoices>,
+  accept: readonly string[] = [],
+): RevertPreview {
   const steps = preview.steps.map((step) => {
     if (step.undo === 'Nothing') return step;
     const { skip = [], overwrite = [] } = choices.get(step.execution) ?? {};
-    if (skip.includes(step.at)) return { ...step, undo: 'Leave', message: 'skipped on request' };
+    if (skip.includes(step.at))
+      return { ...step, undo: 'Leave', message: 'skipped on request', unaccepted: undefined };
     return step.canOverwrite === true && overwrite.includes(step.at)
-      ? { ...step, undo: 'Restore', message: `although ${step.message}` }
-      : step;
+      ? { ...step, undo: 'Restore', message: `although ${step.message}`, unaccepted: undefined }
+      : withConsent(step, accept);
   });
   return { ...preview, steps };
+}
+
+function withConsent(step: RevertStep, accept: readonly string[]): RevertStep {
+  if (step.unaccepted === undefined) return step;
+  const unaccepted = step.unaccepted.filter((entry) => !accept.includes(entry));
+  if (unaccepted.length > 0) return { ...step, unaccepted };
+  // A step without an object has no undo. One that restores an object only loses its claims as well.
+  const isHeld = step.undo === 'Leave' || step.undo === 'Conflict';
+  const undo = step.object === undefined ? 'Leave' : isHeld ? 'Delete' : step.undo;
+  return { ...step, undo, message: `accepted: ${step.unaccepted.join(', ')}`, unaccepted: undefined };
 }
 
 async function requestPreview(

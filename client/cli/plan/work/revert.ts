@@ -14,6 +14,7 @@ import { inspectRestoredExecution } from '../backup/restored-from.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
 import { age } from '../../core/render/time.js';
 import type { NewExecutionOptions } from '../commands/shared.js';
+import { listAcceptFacts, parseAccept } from '../consent.js';
 import { getRunOrCopy } from '../deleted-run.js';
 import { keyFor } from '../resources.js';
 import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
@@ -34,8 +35,9 @@ export type RevertOptions = RevertRequest & NewExecutionOptions & { dryRun?: boo
 export async function runRevertCommand(
   context: CommandContext,
   text: string,
-  options: RevertOptions,
+  flags: RevertOptions,
 ): Promise<number> {
+  const options = { ...flags, accept: parseAccept(flags.accept, 'Revert') };
   const givenName = parseExecutionArgument(text);
   assertSkipAllOptions(options);
   if (options.strict === true && options.watch !== true)
@@ -79,6 +81,7 @@ export async function runRevertCommand(
       ...attempts.map((attempt) => ['and then', describeRun(attempt)] as const),
       ...(restored === undefined ? [] : [['restored from', `cluster ${restored.cluster}`] as const]),
       ...choices,
+      ...listAcceptFacts(spec),
       ['execution', name],
     ],
     warnings: [
@@ -103,12 +106,13 @@ function assertSkipAllOptions({
   skipAll,
   skip = [],
   overwrite = [],
+  accept = [],
   undoUnknown,
   reason = '',
 }: RevertOptions): void {
   if (skipAll !== true) return;
-  if (skip.length + overwrite.length > 0 || undoUnknown === true)
-    throw usageError('--skip-all undoes nothing', 'remove --skip, --overwrite and --undo-unknown');
+  if (skip.length + overwrite.length + accept.length > 0 || undoUnknown === true)
+    throw usageError('--skip-all undoes nothing', 'remove --skip, --overwrite, --accept and --undo-unknown');
   if (reason.trim() === '') throw usageError('--skip-all needs a reason for the audit trail', 'add --reason');
 }
 

@@ -25,6 +25,7 @@ import { warnBeforeRun } from '../../../../api/plan/effects/attempts.js';
 import { drillSpecOf } from '../../../../api/plan/drill/fenced.js';
 import { listWorkflowReferences } from '../../../../api/plan/workflow-references.js';
 import { needsRerun } from '../../../../api/plan/runs/reversal.js';
+import { listAcceptFacts, parseAccept } from '../consent.js';
 
 /** Options of `drover run`. */
 export interface RunOptions extends ProposalOptions, NewExecutionOptions {
@@ -50,7 +51,7 @@ export async function executePlanCommand(
   text: string,
   flags: RunOptions,
 ): Promise<number> {
-  const options = applyDryRun(flags);
+  const options = { ...applyDryRun(flags), accept: parseAccept(flags.accept, 'Execute') };
   assertPreemptOptions(options);
   const planName = parsePlanArgument(text);
   const params = parseParams(options.param ?? []);
@@ -77,6 +78,7 @@ export async function executePlanCommand(
         ? []
         : [['parameters', params.map((param) => `${param.name}=${param.value}`).join(' ')] as const]),
       ...(drill === undefined ? [] : [['fence', describeFence(drill.fence)] as const]),
+      ...listAcceptFacts(options),
       ['execution', name],
     ],
     warnings: [
@@ -99,6 +101,7 @@ export async function executePlanCommand(
     ...(drill !== undefined && { requireFence: true }),
     ...(options.rerun === true && { rerun: 'Allowed' as const }),
     ...(options.preempt === true && { preempt: true }),
+    ...(options.accept !== undefined && { accept: options.accept }),
   };
   // A preview changes nothing.
   const yes = options.yes === true || options.runMode === 'Preview';
@@ -148,7 +151,14 @@ async function runPreflightCheck(
   options: RunOptions,
 ): Promise<void> {
   const runMode = options.runMode === 'Preview' ? options.previewOf : options.runMode;
-  const request = { plan, params, mode: options.mode, runMode, temporal: temporalAddress(context) };
+  const request = {
+    plan,
+    params,
+    mode: options.mode,
+    runMode,
+    accept: options.accept && [...options.accept],
+    temporal: temporalAddress(context),
+  };
   const { note, noteStyle } = context.terminal;
   const { problems } = await preflightPlan(cluster, request).then(
     (report) => {
@@ -208,6 +218,7 @@ function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandC
       ...(options.runMode === undefined ? [] : [`--run-mode ${options.runMode}`]),
       ...(options.preempt === true ? [`--preempt --reason ${quoteShellWord(options.reason ?? '')}`] : []),
       ...(options.param ?? []).map((param) => `-p ${quoteShellWord(param)}`),
+      ...(options.accept ?? []).map((entry) => `--accept ${quoteShellWord(entry)}`),
     ];
     throw new CliError(
       `plan "${metadata.name}" has already been executed${last === undefined ? '' : ` ("${last}")`}`,

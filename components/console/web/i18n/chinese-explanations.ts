@@ -101,6 +101,22 @@ export const CHINESE_EXPLANATIONS: Readonly<Record<string, string>> = {
     '此动作所做的一切保持不变，回滚继续处理其他动作。',
   'The targets are read to show what a revert would do.': '读取各目标，以显示回滚将做什么。',
 
+  // Accepting risks
+  'A new execution runs the plan with the same settings, and takes the risks that you accept.':
+    '新的执行以相同设置执行预案，并承担你接受的风险。',
+  'A new execution undoes what you accept.': '新的执行撤销你接受的项目。',
+  'If you do nothing, what the revert has kept stays in place, and Drover does not delete it later.':
+    '如果不做处理，回滚保留的内容将保持原样，Drover 之后也不会删除它们。',
+  'Drover may delete a bound claim, and the data in it.': 'Drover 可以删除已绑定的 PVC 及其中的数据。',
+  'Drover may delete an object that others have edited, or that contains objects of others.':
+    'Drover 可以删除他人修改过的对象，或包含他人对象的对象。',
+  'Drover may destroy a Terraform resource that the action has not created.':
+    'Drover 可以销毁并非由该动作创建的 Terraform 资源。',
+  'Drover may undo the earlier steps although this one has no undo and stays in effect.':
+    '即使此步骤无法撤销且仍然生效，Drover 也可以撤销之前的步骤。',
+  'Drover may revert although a target that the run gave up does not answer.':
+    '即使执行已放弃的目标没有响应，Drover 也可以回滚。',
+
   // Terraform
   'Plan {} is applied as soon as it has all approvals.': '计划 {} 获得全部批准后立即应用。',
   'It destroys {} resource.': '它将销毁 {} 个资源。',

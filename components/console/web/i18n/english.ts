@@ -26,6 +26,7 @@ const TERMS: Readonly<Record<string, string>> = {
   comment: 'Comment',
   params: 'Parameters',
   acknowledgements: 'Acknowledge each of these',
+  accept: 'Risks to accept',
   approvers: 'Approvers, separated by commas',
   quorum: 'Approvals needed (default 1)',
   approvalMessage: 'Message to the approvers',

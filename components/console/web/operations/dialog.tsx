@@ -61,7 +61,7 @@ export function OperationDialog({ omitted = [], onSent, onClose, ...open }: Prop
         {operation.check !== undefined && <LiveCheck id={operation.check} />}
         {form.isRestored && <Notice tone="idle">{t.draftRestored}</Notice>}
         {omitted.length > 0 && <Notice tone="warning">{t.notCopied(omitted.join(', '))}</Notice>}
-        <Inputs inputs={operation.inputs} form={form} />
+        <Inputs inputs={form.fields} form={form} />
         {missing.length > 0 && (
           <Consent text={t.startWithout(missing.join(', '))} isGiven={isWaived} onChange={setWaived} />
         )}

@@ -1,7 +1,7 @@
 /** What a user has typed into a dialog. It outlives a change of the object and a new sign-in (O10.8). */
 import type { ViewInput, ViewInputs } from '../../../../api/core/view/model.js';
 import { REDACTED_NAME } from '../../../../api/plan/template/secret-names.js';
-import { isConsent } from '../../inputs.js';
+import { isConsent, isPerChoice } from '../../inputs.js';
 
 export type Pair = readonly [name: string, value: string];
 
@@ -33,7 +33,8 @@ export function toInputs(inputs: readonly ViewInput[], draft: Draft): ViewInputs
   const entries = inputs.map((input): readonly [string, NonNullable<ViewInputs[string]>] => {
     const value = draft[input.name] ?? { text: '' };
     if ('text' in value) return [input.name, value.text.trim()];
-    if ('accepted' in value) return [input.name, value.accepted];
+    // A check may have withdrawn a choice, whose box can then no longer be cleared.
+    if ('accepted' in value) return [input.name, value.accepted.filter((one) => isOffered(input, one))];
     const defaults = new Map(listFields(input).map((field) => [field.name, field.default]));
     const changed = value.fields.filter(
       ([name, text]) => text !== (defaults.get(name) ?? '') || value.pinned?.includes(name) === true,
@@ -45,6 +46,9 @@ export function toInputs(inputs: readonly ViewInput[], draft: Draft): ViewInputs
   });
   return Object.fromEntries(entries.filter(([, value]) => Object.keys(value).length > 0));
 }
+
+const isOffered = (input: ViewInput, choice: string): boolean =>
+  'choices' in input && input.choices.some(({ value }) => value === choice);
 
 const listFields = (input: ViewInput): { name: string; default?: string | undefined }[] =>
   input.type === 'params' ? (input.fields ?? []) : [];
@@ -99,7 +103,7 @@ export function restoreDraft(key: string, inputs: readonly ViewInput[]): KeptDra
   if (kept === undefined) return undefined;
   const values = inputs.flatMap((input): [string, DraftValue][] => {
     const value = kept.values[input.name];
-    if (value === undefined || (isConsent(input) && input.type !== 'text')) return [];
+    if (value === undefined || isPerChoice(input) || (isConsent(input) && input.type !== 'text')) return [];
     return [
       [
         input.name,

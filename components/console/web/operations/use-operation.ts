@@ -1,7 +1,7 @@
 /** The state of a dialog: its inputs, their check, and the one attempt to send them (O10.8). */
 import { useState } from 'react';
 import { sameJson } from '../../../../api/core/documents/json-diff.js';
-import type { ViewInputs } from '../../../../api/core/view/model.js';
+import type { ViewInput, ViewInputs } from '../../../../api/core/view/model.js';
 import { isConsent, listInvalidInputs, toFieldKey, type InvalidInput } from '../../inputs.js';
 import type {
   CheckResult,
@@ -44,6 +44,7 @@ type Attempt =
 const FINAL_REASONS = new Set(['OutcomeUnknown', 'AlreadyCreated', 'InternalError']);
 
 export interface OperationForm {
+  fields: readonly ViewInput[];
   draft: Draft;
   isRestored: boolean;
   edit: (name: string, value: DraftValue) => void;
@@ -70,7 +71,13 @@ export interface OperationForm {
 export function useOperationForm({ operation, uid, preset }: OpenDialog): OperationForm {
   const t = useText();
   const { view, address, isLive } = useObject();
-  const { id, step, write, version, inputs: fields } = operation;
+  const { id, step, write, version } = operation;
+  // The result of its check adds the risks to accept.
+  const checked =
+    operation.check === undefined
+      ? undefined
+      : view.operations.find((each) => each.id === id && each.step === step);
+  const { inputs: fields } = checked ?? operation;
   const key = JSON.stringify(['draft', useSession().user, uid, id, step ?? preset?.action]);
   const [restored] = useState(() => (preset?.params === undefined ? restoreDraft(key, fields) : undefined));
   const [kept, setKept] = useState(
@@ -134,6 +141,7 @@ export function useOperationForm({ operation, uid, preset }: OpenDialog): Operat
   }
 
   return {
+    fields,
     draft: kept.values,
     isRestored: restored !== undefined,
     edit(name, value) {

@@ -1,0 +1,100 @@
+/** The command that the CLI prints for a lack of consent works as printed. */
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import { keyOf } from '../../kube/client.js';
+import { drover } from '../support/drover.js';
+import { startRecorder } from '../support/recorder.js';
+import { resourceAction } from '../support/resource-actions.js';
+import { openStack, poll, unique } from '../support/stack.js';
+
+let stack, recorder;
+beforeAll(async () => {
+  [stack, recorder] = await Promise.all([openStack('accept'), startRecorder()]);
+});
+afterAll(() => Promise.all([recorder.close(), stack.close()]));
+
+const build = (kind, fields = {}, metadata = {}) => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { name: unique('o'), namespace: stack.namespace, ...metadata },
+  ...fields,
+});
+const buildClaim = (metadata) =>
+  build(
+    'PersistentVolumeClaim',
+    { spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } },
+    metadata,
+  );
+const bind = (claim) =>
+  stack.kube.patch(keyOf(claim), { status: { phase: 'Bound' } }, { kind: 'merge', subresource: 'status' });
+const write = (operation, manifest) => ({ name: unique('a'), ...resourceAction({ operation, manifest }) });
+const entryOf = ({ metadata }) => `DeletesData:${metadata.namespace}/${metadata.name}`;
+async function isKept(object) {
+  const found = await stack.kube.get(keyOf(object));
+  return found !== undefined && found.metadata.deletionTimestamp === undefined;
+}
+async function createPlan(actions) {
+  const name = unique('plan');
+  await stack.simplePlan(name, actions);
+  return name;
+}
+const cli = (...words) => drover(...words, '-n', stack.namespace);
+const findCommand = ({ out, err }) => /drover (\w+ .*--accept .*?) -n /.exec(out + err)?.[1];
+const follow = (command) =>
+  cli(
+    ...command.match(/'[^']*'|\S+/g).map((word) => word.replaceAll("'", '')),
+    '--yes',
+    '--watch',
+    '-o',
+    'json',
+  );
+
+describe.concurrent('the printed command [S5.82]', { timeout: 300_000 }, () => {
+  it.for([
+    ['Planned', 1, 'run'],
+    ['Emergency', 0, 'continue'],
+  ])('does what a %s run has not deleted', async ([runMode, code, verb], { expect }) => {
+    const manifest = build('ConfigMap');
+    const { name, uid } = (await stack.kube.create(manifest)).metadata;
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid }];
+    const claim = await bind(await stack.kube.create(buildClaim({ ownerReferences })));
+    const plan = await createPlan([write('Delete', manifest)]);
+    const first = await cli('run', plan, '--run-mode', runMode, '--yes', '--watch');
+    expect([first.code, await isKept(claim)], first.err).toEqual([code, true]);
+    expect(findCommand(first), first.err).toMatch(new RegExp(`^${verb} `));
+    const second = await follow(findCommand(first));
+    expect(second.code, second.err).toBe(0);
+    expect(second.err).toMatch(`${entryOf(claim)}  Drover may delete a bound claim`);
+    expect(JSON.parse(second.out).status.interventions).toContainEqual(
+      expect.objectContaining({ verb: 'accept', verified: true, message: `accepts ${entryOf(claim)}` }),
+    );
+    await poll(async () => !(await isKept(claim)));
+  });
+
+  it('leads from a refused revert, past one that keeps a claim, to the last deletion', async ({ expect }) => {
+    const claims = [buildClaim(), buildClaim()];
+    const promote = {
+      name: 'promote',
+      type: 'HTTP',
+      http: { method: 'POST', url: `${recorder.url}/promote` },
+    };
+    const plan = await createPlan([...claims.map((claim) => write('Create', claim)), promote]);
+    const { name } = (await stack.ended(await stack.execute(plan), 120_000)).metadata;
+    await Promise.all(claims.map(bind));
+    const accept = ['--accept', entryOf(claims[0])];
+
+    const dry = await cli('revert', name, '--dry-run', ...accept);
+    expect([dry.code, findCommand(dry).split('--accept').length - 1], dry.err).toEqual([1, 3]);
+    expect(dry.err).not.toContain('--overwrite');
+    const refused = await cli('revert', name, '--yes', ...accept);
+    expect(refused.code, refused.err).toBe(1);
+
+    const kept = await follow(findCommand(refused));
+    expect(kept.err).toContain('If you do nothing');
+    expect(await Promise.all(claims.map(isKept))).toEqual([false, true]);
+    const keeper = JSON.parse(kept.out).metadata.name;
+    const shown = await Promise.all(['describe', 'explain'].map((verb) => cli(verb, `execution/${keeper}`)));
+    expect(shown.map(findCommand)).toEqual([findCommand(kept), findCommand(kept)]);
+    const last = await follow(findCommand(kept));
+    expect([last.code, await isKept(claims[1])], last.err).toEqual([0, false]);
+  });
+});
