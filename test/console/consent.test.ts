@@ -36,6 +36,6 @@ it.each([
   await page.screenshot({ path: `/tmp/consent-${locale}.png` });
   await confirmButton(page).click();
   await expect
-    .poll(() => site.writes().map(({ body }) => JSON.parse(body).spec.accept))
-    .toEqual([[unaccepted[0]]]);
+    .poll(() => site.writes().map(({ body }) => JSON.parse(body) as object))
+    .toMatchObject([{ spec: { accept: [unaccepted[0]] } }]);
 });

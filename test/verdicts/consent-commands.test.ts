@@ -1,12 +1,16 @@
 /** The command that the CLI prints for a lack of consent works as printed. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { keyOf } from '../../kube/client.js';
+import type { Action, DRPlanExecution } from '../../api/plan/types.js';
+import type { KubeObject } from '../../kube/object.js';
+import type { CliResult } from '../support/drover-in.js';
 import { drover } from '../support/drover.js';
-import { startRecorder } from '../support/recorder.js';
+import { startRecorder, type Recorder } from '../support/recorder.js';
 import { resourceAction } from '../support/resource-actions.js';
-import { openStack, poll, unique } from '../support/stack.js';
+import { openStack, poll, unique, type Stack } from '../support/stack.js';
 
-let stack, recorder;
+let stack: Stack;
+let recorder: Recorder;
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('accept'), startRecorder()]);
 });
@@ -18,28 +22,28 @@ const build = (kind, fields = {}, metadata = {}) => ({
   metadata: { name: unique('o'), namespace: stack.namespace, ...metadata },
   ...fields,
 });
-const buildClaim = (metadata) =>
+const buildClaim = (metadata = {}) =>
   build(
     'PersistentVolumeClaim',
     { spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } },
     metadata,
   );
-const bind = (claim) =>
+const bind = (claim: KubeObject) =>
   stack.kube.patch(keyOf(claim), { status: { phase: 'Bound' } }, { kind: 'merge', subresource: 'status' });
 const write = (operation, manifest) => ({ name: unique('a'), ...resourceAction({ operation, manifest }) });
-const entryOf = ({ metadata }) => `DeletesData:${metadata.namespace}/${metadata.name}`;
-async function isKept(object) {
+const entryOf = ({ metadata }: KubeObject) => `DeletesData:${metadata.namespace}/${metadata.name}`;
+async function isKept(object: KubeObject) {
   const found = await stack.kube.get(keyOf(object));
   return found !== undefined && found.metadata.deletionTimestamp === undefined;
 }
-async function createPlan(actions) {
+async function createPlan(actions: Action[]) {
   const name = unique('plan');
   await stack.simplePlan(name, actions);
   return name;
 }
-const cli = (...words) => drover(...words, '-n', stack.namespace);
-const findCommand = ({ out, err }) => /drover (\w+ .*--accept .*?) -n /.exec(out + err)?.[1];
-const follow = (command) =>
+const cli = (...words: string[]) => drover(...words, '-n', stack.namespace);
+const findCommand = ({ out, err }: CliResult) => /drover (\w+ .*--accept .*?) -n /.exec(out + err)?.[1];
+const follow = (command: string) =>
   cli(
     ...command.match(/'[^']*'|\S+/g).map((word) => word.replaceAll("'", '')),
     '--yes',
@@ -64,7 +68,7 @@ describe.concurrent('the printed command [S5.82]', { timeout: 300_000 }, () => {
     const second = await follow(findCommand(first));
     expect(second.code, second.err).toBe(0);
     expect(second.err).toMatch(`${entryOf(claim)}  Drover may delete a bound claim`);
-    expect(JSON.parse(second.out).status.interventions).toContainEqual(
+    expect((JSON.parse(second.out) as DRPlanExecution).status.interventions).toContainEqual(
       expect.objectContaining({ verb: 'accept', verified: true, message: `accepts ${entryOf(claim)}` }),
     );
     await poll(async () => !(await isKept(claim)));
@@ -91,7 +95,7 @@ describe.concurrent('the printed command [S5.82]', { timeout: 300_000 }, () => {
     const kept = await follow(findCommand(refused));
     expect(kept.err).toContain('If you do nothing');
     expect(await Promise.all(claims.map(isKept))).toEqual([false, true]);
-    const keeper = JSON.parse(kept.out).metadata.name;
+    const keeper = (JSON.parse(kept.out) as DRPlanExecution).metadata.name;
     const shown = await Promise.all(['describe', 'explain'].map((verb) => cli(verb, `execution/${keeper}`)));
     expect(shown.map(findCommand)).toEqual([findCommand(kept), findCommand(kept)]);
     const last = await follow(findCommand(kept));

@@ -13,7 +13,7 @@ import { adviseOnConsent, parseAccept } from './consent.js';
 
 const [OLD, NEW] = ['DeletesData:shop/a', 'DeletesData:shop/b'];
 const unaccepted = [NEW];
-const stagesWith = (...actions) => [
+const stagesWith = (...actions: object[]) => [
   sampleStage(
     'only',
     actions.map((more, index) => sampleAction(`a${index}`, 0, 1, more)),
@@ -74,8 +74,10 @@ describe('the command that accepts what an execution lacks [S5.82]', () => {
     const operation = buildExecutionView(execution).operations.find(({ inputs }) =>
       inputs.some(({ name }) => name === 'accept'),
     );
-    expect(operation.write.object.spec.accept).toEqual([OLD]);
-    expect(operation.addInputs({ accept: [NEW] }).object.spec.accept).toEqual([OLD, NEW]);
+    expect(operation?.write).toMatchObject({ object: { spec: { accept: [OLD] } } });
+    expect(operation?.addInputs?.({ accept: [NEW] })).toMatchObject({
+      object: { spec: { accept: [OLD, NEW] } },
+    });
   });
 
   it('survives a shell', () => {
