@@ -33,7 +33,6 @@ it.each([
   await see(page, meaning, 'dialog');
   expect(await confirmButton(page).isDisabled()).toBe(true);
   await page.getByLabel(unaccepted[0]).check();
-  await page.screenshot({ path: `/tmp/consent-${locale}.png` });
   await confirmButton(page).click();
   await expect
     .poll(() => site.writes().map(({ body }) => JSON.parse(body) as object))
