@@ -155,7 +155,7 @@ const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|refusal|release|schema|sha256|text|trace-context|wait)',
   'placement/(awaited-claims|control|names|peer-copy|recorded-copy|recorded-plan|requests|situation|steps|token)',
   'migration/(hub-link|messages|names|schema|signed-token|stages|warnings)',
-  'plan/(continuation|outage|progress|reasons|status-actions|types)',
+  'plan/(consent|continuation|outage|progress|reasons|status-actions|types)',
   'plan/actions/(approval-answers|approval-inputs|default-retry|exec-limits|step-input|traits)',
   'plan/drill/placed-inputs',
   'plan/order/(hooks|nesting)',
@@ -163,7 +163,7 @@ const SANDBOX_API = [
   'plan/steering/(attempts|request|targets)',
   'plan/read-back/types',
   'plan/reasons/properties',
-  'plan/runs/unanswered-steps',
+  'plan/runs/(copy-name|unanswered-steps)',
   'plan/undo/(action-effect|contents|effects|job-work|lean-outputs|other-cluster|report|shared-views|trace|undo)',
   'terraform/(engine/engine|operation/(operation|result|terms|verdict)|plans/facts|run-ends|run-stages|task-digest)',
 ];

@@ -3,6 +3,7 @@
  * in `accept`, as `Reason:subject` (docs/plans/consent.md). Workflow code imports this file.
  */
 import type { Refusal } from '../core/refusal.js';
+import { SHARED_REVISION } from '../core/release.js';
 import { formatTruncatedList } from '../core/text.js';
 
 /** A risk with `isOfUndo` concerns only reverts. On an action, its subject is that action, and is left out. */
@@ -57,6 +58,15 @@ export function describeRisk(entry: string): string {
 export const mergeRisks = (...lists: (readonly string[] | undefined)[]): string[] => [
   ...new Set(lists.flatMap((list) => list ?? [])),
 ];
+
+/** An Emergency run of release 0.4.0 or earlier goes on as it began, because no check may stop a recovery halfway. */
+export const isEarlierEmergency = ({
+  runMode,
+  revision = 0,
+}: {
+  runMode: string;
+  revision?: number;
+}): boolean => runMode === 'Emergency' && revision <= SHARED_REVISION;
 
 /** Something that a run would do only with consent. */
 export interface Risk {

@@ -15,7 +15,7 @@ const EXECUTION = { apiVersion: API_VERSION, kind: 'DRPlanExecution' };
 const named = (name: string, type = EXECUTION) => ({ ...type, namespace: stack.namespace, name });
 const MAP = { apiVersion: 'v1', kind: 'ConfigMap' };
 const cli = (...args: string[]) => drover(...args, '-n', stack.namespace);
-const hostOf = async (name: string) => (await stack.kube.get(named(name, MAP))).data.host;
+const hostOf = async (name: string) => String((await stack.kube.get(named(name, MAP))).data.host);
 const point = (name: string, host: string) => ({
   name: `to-${host}`,
   type: 'KubernetesResource',
@@ -128,7 +128,7 @@ describe.concurrent('a run that is deleted while it is in effect [S5.68]', () =>
     async (order, { expect }) => {
       const inner = await setUp('nest');
       const outer = `${inner}-outer`;
-      await stack.simplePlan(outer, [{ name: 'inner', type: 'Plan', plan: { planRef: { name: inner } } }]);
+      await stack.simplePlan(outer, [{ name: 'inner', type: 'Plan', plan: { name: inner } }]);
       await run(outer, {}, outer);
       const child = (await runsOf(inner)).find(({ spec }) => spec.planRef === inner);
       await remove(...order.split(', ').map((one) => (one === 'parent' ? outer : child.metadata.name)));

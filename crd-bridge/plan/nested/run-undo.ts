@@ -1,7 +1,7 @@
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import type { Reason } from '../../../api/plan/reasons.js';
 import type { ActionInScope } from '../../../api/plan/actions/action-scope.js';
-import { formatAddresses } from '../../../api/terraform/plans/destroy-guard.js';
+import { formatAddresses } from '../../../api/terraform/plans/facts.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import { deriveRunSpec } from '../../../api/terraform/derive-run.js';
@@ -67,7 +67,8 @@ export async function pollTerraformActionUndo(
       ? skipped('NothingToUndo', 'the workspace run made no changes')
       : skipped('RunGone', `run "${forwardRuns.gone}" no longer exists, so its changes are not undone`);
   }
-  if (needsNoUndo(resolved.action)) return skipped('NothingToUndo', 'the plan states that the action needs no undo');
+  if (needsNoUndo(resolved.action))
+    return skipped('NothingToUndo', 'the plan states that the action needs no undo');
   if (resolved.action.terraform?.undo !== 'Destroy') {
     const message = `${formatTerraformRun(newest)} is not undone because the action has no terraform.undo; to destroy its resources, run the workspace with isDestroy`;
     return skipped('UndoNone', message);
