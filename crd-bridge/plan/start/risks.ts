@@ -57,7 +57,8 @@ async function checkRevertRisks(
   const { target, snapshot, attempts = [] } = undone;
   const { accept = [] } = spec;
   const occasion = `start ${metadata.uid}`;
-  const [missing, silent, preview] = await Promise.all([
+  const [earlier, missing, silent, preview] = await Promise.all([
+    accept.length === 0 ? [] : listEarlierConsent(deps, target),
     listMissingUndos(deps, undone, isUndoFollowed(revert, target), spec),
     Promise.all([target, ...attempts].map((run) => listSilentTargets(deps, run, occasion))),
     accept.every(isUndoRisk) ? undefined : previewRevert(deps, target, occasion),
@@ -73,7 +74,21 @@ async function checkRevertRisks(
   );
   const isChecked = (entry: string): boolean =>
     isUndoRisk(entry) || !(hasUnread || (hasTerraform && parseRisk(entry).reason === 'DestroysResource'));
-  return checkConsent(accept, [...missing, ...silent.flat(), ...kept], isChecked);
+  return checkConsent(accept, [...missing, ...silent.flat(), ...kept, ...earlier], isChecked);
+}
+
+/** A revert repeats the entries of the one that it resumes, which may have deleted their objects already. */
+async function listEarlierConsent({ caches, kube }: Deps, { metadata }: DRPlanExecution): Promise<Risk[]> {
+  const { namespace, name } = metadata;
+  const reverts = await Promise.all(
+    caches.graph
+      .followersOf(namespace, name)
+      .filter((run) => run.spec.operationType === 'Revert' && !isOpenRun(run))
+      .map((run) => readLiveExecution(kube, namespace, run.metadata.name)),
+  );
+  return reverts
+    .flatMap((revert) => (revert?.status?.temporal === undefined ? [] : (revert.spec.accept ?? [])))
+    .map((entry) => ({ entry }));
 }
 
 /** If a user reverts a nested run alone, the revert of its parent will pass it later. */
