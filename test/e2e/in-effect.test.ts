@@ -151,8 +151,24 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     const [web, other, open] = [await createDeployment(0), await createDeployment(0), unique('open')];
     const gate = { type: 'Wait', timeout: '2m', wait: awaitConfigMap(open).wait };
     const held = { ...scale(other, 1), rollback: gate };
-    const plan = await createPlan([scale(web, 1), held, awaitConfigMap(unique('missing'))]);
-    const [first, second] = [await run(plan), await run(plan)];
+    const plan = await createPlan([
+      scale(web, 1),
+      awaitConfigMap(open),
+      held,
+      { ...awaitConfigMap(unique('missing')), name: 'fail' },
+    ]);
+    // Only the first attempt gets as far as the action whose rollback waits.
+    const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: stack.namespace, name: open };
+    const openGate = () =>
+      stack.create({
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { name: open, namespace: stack.namespace },
+      });
+    await openGate();
+    const first = await run(plan);
+    await stack.kube.delete(key);
+    const second = await run(plan);
     const revert = await stack.revert(second);
     const holder = ({ status }: DRPlan) => status.currentExecution?.name ?? '';
     const next = holder(await untilPlan(plan, (now) => holder(now).startsWith(first.metadata.name)));
@@ -161,11 +177,7 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     await cli('cancel', revert.metadata.name);
     expect((await stack.ended(revert)).status.phase).toBe('Cancelled');
     expect([(await stack.get(named(next))).status.phase, await replicasOf(web)]).toEqual(['Cancelled', [1]]);
-    await stack.create({
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      metadata: { name: open, namespace: stack.namespace },
-    });
+    await openGate();
     const again = await stack.ended(await stack.revert(second));
     expect([condition(again, 'FullyReverted').status, await replicasOf(web)]).toEqual(['True', [0]]);
   });
