@@ -23,7 +23,8 @@ const point = (name: string, host: string) => ({
 });
 /** Fails until the ConfigMap exists. */
 const needs = (name: string) => ({ ...point(name, 'gate'), retryPolicy: { limit: 0 } });
-const putMap = (name: string) => stack.create({ ...MAP, metadata: { name }, data: { host: 'a' } });
+const putMap = (name: string) =>
+  stack.create({ ...MAP, metadata: { name, namespace: stack.namespace }, data: { host: 'a' } });
 async function setUp(prefix: string, more = (_name: string) => []) {
   const name = unique(prefix);
   await putMap(name);

@@ -38,6 +38,8 @@ export async function releaseFinishedExecution(
     refOf(execution),
     (current) => {
       if (!isTerminalExecution(current.status?.phase)) return undefined;
+      // The reconcile of a deletion removes it, after it has copied a run that is in effect (S5.68).
+      if (current.metadata.deletionTimestamp !== undefined) return undefined;
       const heldFor = current.metadata.annotations?.[ANNOTATIONS.heldFor];
       if (heldFor !== undefined && heldFor !== after) return undefined;
       return isNeededByFollower(caches, current) ? undefined : buildReleasedMetadata(current, isForeign);
