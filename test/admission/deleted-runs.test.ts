@@ -19,10 +19,16 @@ const hostOf = async (name: string) => String((await stack.kube.get(named(name, 
 const point = (name: string, host: string) => ({
   name: `to-${host}`,
   type: 'KubernetesResource',
-  resource: { operation: 'Patch', manifest: JSON.stringify({ ...MAP, metadata: { name }, data: { host } }) },
+  resource: { operation: 'Apply', manifest: JSON.stringify({ ...MAP, metadata: { name }, data: { host } }) },
 });
 /** Fails until the ConfigMap exists. */
-const needs = (name: string) => ({ ...point(name, 'gate'), retryPolicy: { limit: 0 } });
+const needs = (name: string) => ({
+  name: 'gate',
+  type: 'Wait',
+  timeout: '3s',
+  retryPolicy: { limit: 0 },
+  wait: { for: { ...MAP, name }, ready: true },
+});
 const putMap = (name: string) =>
   stack.create({ ...MAP, metadata: { name, namespace: stack.namespace }, data: { host: 'a' } });
 async function setUp(prefix: string, more = (_name: string) => []) {
@@ -109,7 +115,7 @@ describe.concurrent('a run that is deleted while it is in effect [S5.68]', () =>
   });
 
   it('keeps a failed run, and all parts of a chain', async ({ expect }) => {
-    const name = await setUp('chain', (own) => [needs(`${own}-gate`)]);
+    const name = await setUp('chain', (own) => [needs(`${own}-gate`), point(`${own}-gate`, 'c')]);
     const failed = await run(name, {}, name);
     expect(failed.status.phase).toBe('Failed');
     await remove(name);
