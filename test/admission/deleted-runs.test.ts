@@ -172,8 +172,16 @@ describe.concurrent('a run that is deleted while it is in effect [S5.68]', () =>
     const applyAgain = async () => {
       const { spec } = await stack.getPlan(name);
       await stack.kube.delete(named(name, { ...EXECUTION, kind: 'DRPlan' }));
-      await stack.plan(name, spec);
-      return stack.getPlan(name);
+      await stack.create({
+        ...EXECUTION,
+        kind: 'DRPlan',
+        metadata: { name, namespace: stack.namespace },
+        spec,
+      });
+      return poll(
+        () => stack.getPlan(name),
+        ({ status }) => status?.phase,
+      );
     };
     const plan = await applyAgain();
     expect(plan.status.phase).toBe('Executed');
