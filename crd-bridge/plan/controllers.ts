@@ -32,6 +32,7 @@ import { holdsPlanLock } from './lock/plan-state.js';
 import { withCompletionMetrics } from './metrics/counting-writer.js';
 import { createPlanMetrics } from './metrics/plan-metrics.js';
 import type { PlanMetrics } from './metrics/plan-metrics.js';
+import { createReturnActivity } from './read-back/blocked-returns.js';
 import { createContentsActivity } from './effects/contents.js';
 import { createAttemptActivity } from './nested/earlier-attempt.js';
 import { createNestedPlans } from './nested/nested-plans.js';
@@ -240,6 +241,7 @@ function createActivities(deps: DrDeps, verifier: CallerVerifier, actionRuns: Ac
     ...createUnfinishedActivity({ runs: deps.runs, verifier }),
     ...createUndeliveredActivity(deps),
     ...createContentsActivity({ ...deps, verifier }),
+    ...createReturnActivity({ ...deps, verifier }),
     ...createNestedPlans({ ...deps, verifier, authority, actionRuns }),
     ...createAttemptActivity({ ...deps, verifier, authority, actionRuns }),
   };

@@ -101,6 +101,19 @@ spec:
       type: Wait
       when: runMode != "Emergency"
       wait: { duration: '{{ .outputs.before.values.ttl }}s' }
+    # A revert stops here if the record was edited after the run. To overwrite that edit, revert with --skip not-edited.
+    - name: not-edited
+      type: HTTP
+      hookType: pre-rollback
+      http:
+        url: '{{ .params.api }}/2013-04-01/hostedzone/{{ .params.zone }}/rrset?name={{ .params.record }}&type={{ .params.type }}&maxitems=1'
+        auth: *role
+        failWhen: >-
+          response.status == 200 && (
+          !response.body.contains("<Name>" + params.record.split("*").join("\\052") + "</Name>") ||
+          !response.body.contains("<TTL>" + outputs.before.values.ttl + "</TTL>") ||
+          size(response.body.split("<Value>")) != 2 ||
+          !(response.body.split("<Value>")[1].split("</Value>")[0] in [params.value, outputs.before.values.value]))
 ---
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRPlan

@@ -250,7 +250,7 @@ const TEXT = `The admission webhook applies further [input limits](../dev/contra
 ## Unsupported features
 
 - **Argo Workflows.** \`executor.type: Argo\` is accepted with a warning, and Drover runs the workflow itself.
-- **JSON Patch.** \`Patch\` is a merge patch. Use \`patchType: strategic\` to merge lists of named items.
+- **JSON Patch.** \`Patch\` is a strategic merge patch for built-in kinds, and a merge patch for custom resources.
 - **Secrets as parameters.** \`valueFrom\` rejects Secrets, because parameters are stored in snapshots and workflow histories. Use an
   action's [\`secrets\`](../plans/commands.md#pass-a-secret-between-actions), \`headersFrom\`, or a notification's \`urlFrom\`.
 - **Windows.** \`drover up\` needs Linux or macOS.

@@ -346,7 +346,7 @@ describe.concurrent('a Namespace or CRD that the run created [S16.4]', () => {
   });
 });
 
-describe.concurrent('a plan that waits for workloads [S3.77]', () => {
+describe.concurrent('an undo that stops workloads [S3.77]', () => {
   const scale = (object: KubeObject, replicas: number): Action =>
     write('Patch', withFields(object, { spec: { replicas } }), { subresource: 'scale' });
   const listPods = async ({ metadata: { name, namespace } }: KubeObject): Promise<KubeObject[]> =>
@@ -393,6 +393,46 @@ describe.concurrent('a plan that waits for workloads [S3.77]', () => {
     expect(await read(old)).toMatchObject({ spec: { replicas: 1 } });
   });
 
+  it.for([
+    ['Create', 'Deployment'],
+    ['Apply', 'StatefulSet'],
+    ['Patch', 'Deployment'],
+  ])('waits for the pods of %s %s in a plan without a Wait', async ([operation, kind], { expect }) => {
+    const isScaled = operation === 'Patch';
+    const next = workload(kind, isScaled ? 0 : 1, { stop: '5s' });
+    const old = await stack.create(workload(kind, 1));
+    if (isScaled) await stack.create(next);
+    // Without the permission to list pods, the deletion of a workload still shows when they have ended.
+    const rules = { [`${kind.toLowerCase()}s`]: ['*'], [`${kind.toLowerCase()}s/scale`]: ['*'] };
+    const account = isScaled ? {} : await createAccount(rules);
+    const ran = await run([scale(old, 0), isScaled ? scale(next, 1) : write(operation, next)], account);
+    await poll(
+      async () => (await listPods(old)).length === 0 && (await read(next)).status?.readyReplicas === 1,
+    );
+    const reverting = revert(ran);
+    await poll(async () => (await read(old)).spec.replicas === 1, undefined, 60_000);
+    expect(await listPods(next)).toEqual([]);
+    expect((await reverting).full).toMatchObject({ status: 'True' });
+  });
+
+  it('fails while the pods of a deleted workload run, also in the next revert', async ({ expect }) => {
+    const next = workload('Deployment', 1, { stop: '10m' });
+    next.spec.template.spec.terminationGracePeriodSeconds = 600;
+    const wait = {
+      for: { apiVersion: 'apps/v1', kind: 'Deployment', name: next.metadata.name },
+      ready: true,
+    };
+    const ran = await run([
+      { ...write('Create', next), timeout: '4s' },
+      { name: 'up', type: 'Wait', timeout: '12s', wait },
+    ]);
+    for (let round = 0; round < 2; round += 1)
+      expect((await revert(ran)).steps[0].reason).toBe('StillRunning');
+    for (const { metadata } of await listPods(next))
+      await stack.kube.delete({ apiVersion: 'v1', kind: 'Pod', ...metadata }, { gracePeriodSeconds: 0 });
+    expect((await revert(ran)).full).toMatchObject({ status: 'True' });
+  });
+
   it('reverts without the permission to list pods', async ({ expect }) => {
     const account = await createAccount({ deployments: ['get'], 'deployments/scale': ['get', 'patch'] });
     const { old, next, ran } = await switchOver('Deployment', '4s', '40s', account);
@@ -404,6 +444,34 @@ describe.concurrent('a plan that waits for workloads [S3.77]', () => {
       counts ? undefined : 'True',
     ]);
     expect(await read(old)).toMatchObject({ spec: { replicas: 1 } });
+  });
+});
+
+describe.concurrent('a Patch without patchType and rollback [S3.51]', () => {
+  it('keeps the other containers and variables, and is undone exactly', async ({ expect }) => {
+    const manifest = workload('Deployment', 0);
+    manifest.spec.template.spec.containers.push({ name: 'proxy', image: 'proxy:1' });
+    const web = await stack.create(manifest);
+    const [app, proxy] = web.spec.template.spec.containers;
+    const template = { spec: { containers: [{ name: 'app', image: 'mirror/shop:1' }] } };
+    const ran = await run([write('Patch', withFields(web, { spec: { template } }))]);
+    expect((await read(web)).spec.template.spec.containers).toEqual([
+      { ...app, image: 'mirror/shop:1' },
+      proxy,
+    ]);
+    expect((await revert(ran)).full).toMatchObject({ status: 'True' });
+    expect((await read(web)).spec).toEqual(web.spec);
+  });
+
+  it('merges lists in a custom rollback too', async ({ expect }) => {
+    const web = await stack.create(workload('Deployment', 0));
+    const setImage = (image: string) =>
+      write(
+        'Patch',
+        withFields(web, { spec: { template: { spec: { containers: [{ name: 'app', image }] } } } }),
+      );
+    await revert(await run([{ ...setImage('mirror/shop:1'), rollback: setImage('shop:1') }]));
+    expect((await read(web)).spec).toEqual(web.spec);
   });
 });
 

@@ -610,7 +610,7 @@ describe('Patch', () => {
     expect(await containers()).toMatchObject([{ image: 'web:2', env: web.env }, { name: 'sidecar' }]);
     expect(await strategic.undo()).toMatchObject({ kind: 'succeeded' });
     expect(await containers()).toMatchObject([{ image: 'web:1', env: web.env }, { name: 'sidecar' }]);
-    const merge = resourceAction('Patch', manifest);
+    const merge = resourceAction('Patch', manifest, { patchType: 'merge' });
     await merge.capture();
     expect(await merge.run()).toMatchObject({
       kind: 'succeeded',

@@ -157,12 +157,12 @@ describe('admission', () => {
 
   it('warns about a merge patch that replaces a list of named items [S3.51]', async () => {
     const patch = deployment('d', withContainers({ name: 'web', image: 'web:2' }));
-    const response = await send(act('patch', 'Patch', patch));
+    const response = await send(act('patch', 'Patch', patch, { patchType: 'merge' }));
     expect(response.status).toBe(201);
     expect(response.warnings).toEqual([
       expect.stringContaining('spec.template.spec.containers replaces the whole list'),
     ]);
-    expect((await send(act('patch', 'Patch', patch, { patchType: 'strategic' }))).warnings).toEqual([]);
+    expect((await send(act('patch', 'Patch', patch))).warnings).toEqual([]);
   });
 
   it('finds no errors in the objects that the API server stores', async () => {
@@ -321,8 +321,8 @@ describe('preflight', () => {
     const found = await runPreflight(planOf('listed'), [
       act('typo', 'Create', configMap('new', { dta: {} })),
       act('apply', 'Apply', deployment(name, { replica: 3 })),
-      act('merge', 'Patch', patch),
-      act('strategic', 'Patch', patch, { patchType: 'strategic' }),
+      act('merge', 'Patch', patch, { patchType: 'merge' }),
+      act('strategic', 'Patch', patch),
       act('lenient', 'Create', configMap('new', { dta: {} }), { fieldValidation: 'Warn' }),
     ]);
     expect(found).toEqual({

@@ -83,7 +83,15 @@ describe('a workflow', () => {
     ['a manifest that is not YAML', manifest('kind: {'), /resource\.manifest/],
     [
       'a Patch that has no rollback',
-      manifest('apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}', 'Patch'),
+      {
+        actions: [
+          {
+            name: 'a',
+            type: 'Globalization',
+            globalization: { name: 'g', operation: 'Patch', spec: { priority: 1 } },
+          },
+        ],
+      },
       /rollback/,
     ],
     [

@@ -1,7 +1,5 @@
 /** The Failover and Relocate actions in DR plans (P15). */
-import { readFile } from 'node:fs/promises';
 import { afterEach, beforeAll, expect, it } from 'vitest';
-import { parse } from 'yaml';
 import { API_VERSION } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
 import type { Action, ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
@@ -69,16 +67,21 @@ async function createPlan(apps: TestApplication[], ...stages: Action[][]) {
     (plan) => plan?.status?.phase === 'Ready',
   );
   const cli = (...args: string[]) => droverIn(env.dataDir, ...args, '-n', namespace);
+  const read = (name: string) =>
+    env.hub.get<DRPlanExecution>({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name });
   const ended = async (name: string): Promise<ActionStatus[]> => {
-    const read = () =>
-      env.hub.get<DRPlanExecution>({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name });
-    const found = await poll(read, (execution) => isTerminalExecution(execution?.status?.phase), 300_000);
+    const found = await poll(
+      () => read(name),
+      (execution) => isTerminalExecution(execution?.status?.phase),
+      300_000,
+    );
     return (found?.status?.stageStatuses ?? [])
       .flatMap((stage) => stage.workflowExecutions ?? [])
       .flatMap((workflow) => workflow.actionStatuses ?? []);
   };
   return {
     cli,
+    read,
     ended,
     run: (spec: object = {}) =>
       create('DRPlanExecution', 'run', { planRef: 'plan', operationType: 'Execute', ...spec }),
@@ -178,37 +181,72 @@ it(
   },
 );
 
-it(
-  'undoes no later step while the documented hook finds an old site that is not ready [P28.7]',
+it.for(['an evacuation', 'one application'])(
+  'undoes no step after the failover of %s while the old site is not ready [S14.8]',
   LONG_TIMEOUT,
-  async () => {
+  async (kind) => {
     const app = await new TestApplication(env, 'guarded').deploy();
-    const page = await readFile(new URL('../../docs/placement/evacuation.md', import.meta.url), 'utf8');
-    const [hook] = parse(/^- name: peers-are-ready$[^`]+/m.exec(page)[0]) as Action[];
-    Object.assign(hook.wait.for, { namespace: app.namespace });
     const pause = { type: 'Wait', wait: { duration: '1ms' } };
     const plan = await createPlan(
       [app],
-      [move('Failover', app, { placement: { from: 'east' } })],
-      [{ name: 'dns', ...pause, rollback: pause }, hook],
+      [move('Failover', app, kind === 'an evacuation' ? { placement: { from: 'east' } } : {})],
+      [{ name: 'dns', ...pause, rollback: pause }],
     );
     await allowListing(app.namespace);
     await app.allowLossOfLinesNotOn('west');
     await env.east.updateSettings({ partition: true });
     await plan.run();
     expect((await plan.ended('run'))[0]).toMatchObject({ phase: 'Succeeded' });
-    const listUndone = async (name: string) =>
-      (await plan.revert(name)).filter(({ phase }) => phase === 'Succeeded').map((action) => action.name);
-    expect(await listUndone('early')).toEqual([]);
+    const refusal = { code: 1, out: expect.stringContaining('cannot return yet') };
+    expect(await plan.cli('revert', 'run', '--dry-run')).toMatchObject(refusal);
+    await plan.cli('revert', 'run', '--name', 'early', '--yes');
+    expect(await plan.ended('early')).toEqual([]);
+    expect((await plan.read('early')).status.reason).toBe('TargetGivenUp');
     await env.reset();
     await app.waitUntilIdleOn('west');
-    expect(await listUndone('late')).toEqual(
-      expect.arrayContaining(['peers-are-ready', 'dns', app.namespace]),
-    );
+    expect(await plan.revert('late')).toMatchObject([{ phase: 'Succeeded' }, { phase: 'Succeeded' }]);
     await app.waitUntilIdleOn('east');
     await app.remove();
   },
 );
+
+it('holds an automatic rollback until the old site is ready [S14.8]', LONG_TIMEOUT, async () => {
+  const app = await new TestApplication(env, 'held').deploy();
+  const pause = { type: 'Wait', wait: { duration: '1ms' } };
+  const missing = { apiVersion: 'v1', kind: 'ConfigMap', name: 'missing' };
+  const never = {
+    type: 'Wait',
+    wait: { for: missing, ready: true },
+    timeout: '1s',
+    retryPolicy: { limit: 0 },
+  };
+  const plan = await createPlan(
+    [app],
+    [move('Failover', app)],
+    [{ name: 'dns', ...pause, rollback: pause }],
+    [{ name: 'check', ...never }],
+  );
+  await env.hub.patch(
+    { apiVersion: API_VERSION, kind: 'DRPlan', namespace: app.namespace, name: 'plan' },
+    { spec: { onFailure: 'Rollback' } },
+    { kind: 'merge' },
+  );
+  await app.allowLossOfLinesNotOn('west');
+  await env.east.updateSettings({ partition: true });
+  await plan.run();
+  await poll(
+    () => plan.read('run'),
+    (run) => /^the rollback waits: .*cannot return yet/.test(run?.status?.message ?? ''),
+    120_000,
+  );
+  await env.reset();
+  await plan.ended('run');
+  expect((await plan.read('run')).status.conditions).toContainEqual(
+    expect.objectContaining({ type: 'RolledBack', status: 'True' }),
+  );
+  await app.waitUntilIdleOn('east');
+  await app.remove();
+});
 
 it('fails over without a claim whose loss the plan accepts [P27.4]', LONG_TIMEOUT, async () => {
   const app = await new TestApplication(env, 'cache').deploy();

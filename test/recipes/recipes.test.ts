@@ -113,6 +113,14 @@ const endWithoutUndo = async ({ metadata, spec: { planRef } }: DRPlanExecution) 
     }),
   );
 
+/** The hook of a DNS recipe stops the revert. The run is then ended, so that the plan is free for the next test. */
+async function expectEditToStopRevert(done: DRPlanExecution) {
+  const { planRef } = done.spec;
+  const stopped = await submit({ planRef, operationType: 'Revert', revertExecutionRef: done.metadata.name });
+  expect(await failureOf(stopped)).toMatchObject({ name: 'not-edited', reason: 'ResponseRejected' });
+  await endWithoutUndo(done);
+}
+
 /** Waits for the run to fail, and returns the action that failed. */
 async function failureOf(execution: DRPlanExecution) {
   const { status } = await ended(execution);
@@ -419,6 +427,14 @@ describeRecipe('route53', () => {
     expect(records).toEqual(zone());
   });
 
+  it('does not revert a record that was edited since', async () => {
+    const { url, records } = await startRoute53(zone());
+    const done = await run('route53', { api: url, zone: 'Z1' });
+    records['shop.example.com.'].values = ['198.51.100.7'];
+    await expectEditToStopRevert(done);
+    expect(records['shop.example.com.'].values).toEqual(['198.51.100.7']);
+  });
+
   it('switches a wildcard record', async () => {
     const record = '*.apps.example.com.';
     const { url, records } = await startRoute53({ [record]: { ttl: '45', values: ['192.0.2.10'] } });
@@ -468,6 +484,14 @@ describeRecipe('cloudflare', () => {
     expect(records).toEqual(zone().with(2, { ...record('r3', 'shop.example.com'), content: '203.0.113.20' }));
     await revert(done);
     expect(records).toEqual(zone());
+  });
+
+  it('does not revert a record that was edited since', async () => {
+    const { url, records } = await startCloudflare(zone());
+    const done = await run('cloudflare', { api: url, zone: 'z1' });
+    records[2].content = '198.51.100.7';
+    await expectEditToStopRevert(done);
+    expect(records[2].content).toBe('198.51.100.7');
   });
 
   it.each([

@@ -184,6 +184,7 @@ export async function startScriptedWorker(
   };
   const bridge: BridgeActivities = {
     findContents: () => Promise.resolve(undefined),
+    findBlockedReturn: () => Promise.resolve({}),
     async nestedPlan(request) {
       const { script, recording } = of(request.task.run.uid);
       const label = request.task.direction === 'undo' ? `undo ${request.task.name}` : request.task.name;

@@ -3,6 +3,7 @@
  * must run in Temporal's sandbox, as must its other parts: `contract/tasks.ts` (worker activities),
  * `contract/updates.ts` (status updates) and `contract/bridge.ts` (bridge activities).
  */
+import { SHARED_REVISION } from '../../api/core/release.js';
 import type { Nesting } from '../../api/plan/order/nesting.js';
 import { originalNameOf } from '../../api/plan/runs/copy-name.js';
 import type { EndReason } from '../../api/plan/reasons/properties.js';
@@ -73,6 +74,8 @@ export interface RunChain {
   restored?: boolean;
   /** Whether one of them may have gone on after its last known status. */
   lost?: boolean;
+  /** The revision of the first. */
+  revision?: number | undefined;
 }
 
 /** A run's identity, sent with every activity. */
@@ -113,6 +116,7 @@ export interface RunIdentity {
     mode?: string;
     /** The key that sealed it. Absent if a release without seals started it. */
     sealKey?: string;
+    revision?: number | undefined;
     undoUnknown?: true;
     force?: true;
     /** It was restored from a journal without gaps, or copied when it was deleted. */
@@ -157,6 +161,12 @@ export const undoneUid = ({ uid, chain, target }: Pick<RunIdentity, 'uid' | 'cha
 export const undoesRestoredRun = ({ chain, target }: Pick<RunIdentity, 'chain' | 'target'>): boolean =>
   (target?.origin !== undefined && target.hasAllRecords !== true) ||
   (target?.chain ?? chain)?.restored === true;
+
+/** Whether release 0.4.0 or an earlier one began the work that this run does or undoes. Such work keeps that release's defaults. */
+export function isWorkOfEarlierRelease(run: Pick<RunIdentity, 'revision' | 'chain' | 'target'>): boolean {
+  const work = run.target ?? run;
+  return ((work.chain ?? work).revision ?? 0) <= SHARED_REVISION;
+}
 
 /** A run, or the target of a revert. */
 export type ChainMember = Pick<RunIdentity, 'name' | 'uid' | 'chain'>;

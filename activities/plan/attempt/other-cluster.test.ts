@@ -54,6 +54,11 @@ it.each([
   expect(await undo(found, where)).toEqual(expected);
 });
 
+it('does not create here what the action deleted in another cluster [S10.7]', async () => {
+  const documents = [{ key, operation: 'Delete', object: map('before'), intent: map('before') }];
+  expect(await undo(undefined, { ranIn: 'old' }, { documents, after: [] })).toEqual(['InOtherCluster', 0]);
+});
+
 it('does not scale the Deployment of the same name in this cluster [S10.7]', async () => {
   const [before, after] = [3, 0].map((replicas) => ({ spec: { replicas } }));
   const part = { subresource: 'scale', value: before };
@@ -70,7 +75,10 @@ it.each([
   [{ type: 'Exec' }, {}, ['skipped', 0]],
   [{ type: 'Exec' }, { outputs: { jobRef: {} } }, ['skipped', 0]],
   [{ type: 'HTTP', http: { service: {} } }, {}, ['skipped', 0]],
-  [{ type: 'KubernetesResource' }, {}, ['skipped', 1]],
+  [{ type: 'KubernetesResource' }, {}, ['skipped', 0]],
+  [{ type: 'KubernetesResource', target: {} }, {}, ['succeeded', 1]],
+  [{ type: 'Job' }, {}, ['skipped', 0]],
+  [{ type: 'Job' }, { outputs: { jobRef: {} } }, ['succeeded', 1]],
   [{ type: 'Exec' }, { ranIn: undefined }, ['succeeded', 1]],
   [{ type: 'Exec', target: {} }, {}, ['succeeded', 1]],
   [{ type: 'HTTP', http: { url: 'http://db/' } }, {}, ['succeeded', 1]],

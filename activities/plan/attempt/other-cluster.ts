@@ -13,7 +13,7 @@ export const inOtherCluster = (cluster: string, here: string | undefined): Attem
   message: `not undone in cluster ${cluster}, where it ran; revert again after moving back${here ? `; in this cluster: ${here}` : ''}`,
 });
 
-/** Calls the handler, unless it would send a rollback to this cluster's pod instead of the one that the action changed. */
+/** Calls the handler, unless a rollback would change this cluster's pod or object instead of the one that its action changed. */
 export async function runInThisCluster(
   attempt: Attempt,
   run: (attempt: Attempt) => Promise<AttemptResult>,
@@ -24,8 +24,10 @@ export async function runInThisCluster(
   // Without a journal, a restored cluster replaces the old one.
   if (task.run.journal === undefined)
     return runInThisCluster({ ...attempt, task: { ...task, forward } }, run);
-  const reachesPod = action.type === 'Exec' || action.http?.service !== undefined;
-  return custom === true && reachesPod && writesToOwnCluster(action)
+  // The work of a Job and the applications of a placement do not depend on the cluster that Drover runs in.
+  const isPortable =
+    action.placement !== undefined || (action.type === 'Job' && forward.outputs?.jobRef !== undefined);
+  return custom === true && !isPortable && writesToOwnCluster(action)
     ? inOtherCluster(ranIn, 'its rollback was not run')
     : withOtherClusters(await run(attempt), attempt);
 }

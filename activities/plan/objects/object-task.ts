@@ -24,7 +24,7 @@ export interface ObjectTask {
   object: KubeObject;
   /** Apply only. If false, an ownership conflict is an error. */
   force?: boolean | undefined;
-  /** Patch only. Determines how lists are merged. The default, `merge`, replaces them. */
+  /** Patch only. Determines how lists are merged. Without it, they are replaced, as with `merge`. */
   patchType?: 'merge' | 'strategic' | undefined;
   /** Delete only. Replaces the object's own grace period. */
   gracePeriodSeconds?: number | undefined;

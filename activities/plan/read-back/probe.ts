@@ -8,19 +8,33 @@ import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import { sendHttpRequest } from '../../core/http-exchange.js';
 import { cutAtFirstOutput } from '../actions/http/http-preflight.js';
+import { findReturnObstacle } from '../actions/placement/return-check.js';
+import type { PriorState } from '../objects/prior.js';
 import { NotReadable, type ActionCluster } from './targets.js';
 
 /** A gateway sends these for a backend that is down. */
 const GATEWAY_ERRORS = new Set([502, 503, 504]);
 
-/** @throws NotReadable or KubeError, unless the target answers */
+/** @throws NotReadable or KubeError, unless the target answers, or the applications of a Failover can return */
 export async function probeTarget(
-  { run, source, body }: { run: RunIdentity; source: WritingAction; body: ActionBody },
+  {
+    run,
+    source,
+    body,
+    moves,
+  }: { run: RunIdentity; source: WritingAction; body: ActionBody; moves: PriorState | undefined },
   cluster: ActionCluster,
   { egress, signal }: { egress: EgressPolicy; signal: AbortSignal },
 ): Promise<void> {
   const { http, target, site, accept } = body.action;
   if (accept?.includes('TargetGivenUp') === true) return;
+  if (moves !== undefined) {
+    const obstacle = await cluster.read((kube, bounded) =>
+      findReturnObstacle(moves, { kube, signal: bounded }),
+    );
+    if (obstacle !== undefined) throw new NotReadable(obstacle);
+    return;
+  }
   const view = { run, direction: 'forward', outputs: {}, phases: {}, overrides: source.overrides } as const;
   const { scope } = resolveActionScope(view, { ...body, passed: undefined });
   const url = http?.url && cutAtFirstOutput(http.url, { scope });

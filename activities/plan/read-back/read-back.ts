@@ -119,15 +119,15 @@ async function loadAction(source: WritingAction, context: Context): Promise<Load
       ...given,
       serviceAccountName: snapshot.plan.spec.serviceAccountName ?? given.serviceAccountName,
     };
-    if (source.isProbe === true) {
-      const cluster = await context.open(run, source, body);
-      await probeTarget({ run, source, body }, cluster, context);
-      return { source, site, writes: [], cluster };
-    }
     const { name, uid } = effectOwnerOf(run);
     const owner = { namespace: run.namespace, execution: { name, uid }, at };
     const found = source.priorRef && (await context.priors.find(owner, source.priorRef, { byDigest: true }));
     if (found?.ok === false) throw new NotReadable(`its prior state cannot be read (${found.reason})`);
+    if (source.isProbe === true) {
+      const cluster = await context.open(run, source, body);
+      await probeTarget({ run, source, body, moves: found?.state }, cluster, context);
+      return { source, site, writes: [], cluster };
+    }
     if (context.input.isPreview === true && body.action.accept !== undefined) {
       const view = {
         run,

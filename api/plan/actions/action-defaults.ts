@@ -74,11 +74,8 @@ export function needsCapture(action: Action): boolean {
 }
 
 /** Whether the action needs a custom rollback if its operation is Patch (S3.53). */
-export function needsRollbackForPatch(action: Action): boolean {
-  const block = blockOf(action);
-  const fields = findDescriptor(action.type)?.undoesPatchWith ?? [];
-  return !(isObject(block) && fields.some((field) => block[field] !== undefined));
-}
+export const needsRollbackForPatch = (action: Action): boolean =>
+  findDescriptor(action.type)?.undoesPatch !== true;
 
 /** Whether the action has no side effects, and so nothing to undo. */
 export function changesNothing(action: Action): boolean {

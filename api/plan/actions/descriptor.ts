@@ -80,8 +80,8 @@ export interface ActionDescriptor<Block = unknown> {
    * except Create, and a Patch needs a custom rollback. If absent, the type has no operations and nothing is captured.
    */
   readonly operations?: readonly string[];
-  /** Block fields with which a Patch is undone automatically, and so needs no custom rollback. */
-  readonly undoesPatchWith?: readonly string[];
+  /** A Patch is undone automatically, and so needs no custom rollback. */
+  readonly undoesPatch?: true;
   /** Block fields that hold a CEL condition over the action's result. */
   readonly conditions?: readonly string[];
   /** Prior state is captured even though the type has no operations. */

@@ -33,7 +33,7 @@ const execActionSchema = z
           .boolean()
           .optional()
           .describe(
-            "For a rollback with its action's selector. False: it runs in the pods that the action reached. True: it selects again, and any pod counts as undone. Default: Any and All return to those pods, and Single selects again.",
+            "For a rollback with its action's selector. False: it runs in the pods that the action reached. True: it selects again, and any pod counts as undone. Default: it returns to those pods, and the selector replaces one that is gone for good.",
           ),
       })
       .describe('The pod to run the command in. May contain placeholders.'),

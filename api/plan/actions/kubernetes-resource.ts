@@ -21,6 +21,7 @@ import {
 } from '../validate/sample.js';
 import { checkStringMaps } from '../validate/string-maps.js';
 import type { ActionDescriptor, FieldPolicyResult, WrittenObject } from './descriptor.js';
+import { resolvePatchType } from './patch-type.js';
 import { labelSelectorSchema } from '../schema/actions/label-selector.js';
 import {
   findOperationMismatch,
@@ -84,7 +85,7 @@ const resourceActionSchema = z
       .enum(['merge', 'strategic'])
       .optional()
       .describe(
-        'Patch only. merge (default): lists are replaced whole; strategic: list items are merged by name (built-in Kubernetes kinds only).',
+        'Patch only. strategic: list items are merged as by kubectl patch (only for built-in kinds, and their default); merge: lists are replaced whole (the default for custom resources).',
       ),
     gracePeriodSeconds: z
       .int()
@@ -111,7 +112,7 @@ export const kubernetesResource = {
   title: 'The objects (type KubernetesResource).',
   preflight: 'writes',
   operations: OPERATIONS,
-  undoesPatchWith: ['selector', 'subresource', 'onConflict'],
+  undoesPatch: true,
   resultVariables: () => ['object', 'objects'],
   summary: summarizeResource,
   creates: true,
@@ -156,9 +157,7 @@ function checkResource(resource: KubernetesResourceAction, step: StepFields, pat
     ...checkNames(manifest, objects, where),
     ...warnAboutUnusableParts(objects, operation, where),
     ...(operation === 'Delete' ? [] : checkValues(objects, where)),
-    ...(operation === 'Patch' && resource.patchType !== 'strategic'
-      ? warnAboutReplacedLists(objects, where)
-      : []),
+    ...(operation === 'Patch' ? warnAboutReplacedLists(resource, objects, where) : []),
     ...(hasPlaceholder ? [] : checkOperationFields(resource, operation, path)),
   ];
 }
@@ -262,9 +261,15 @@ function warnAboutUnusableParts(objects: readonly unknown[], operation: string, 
 }
 
 /** A merge patch replaces a list as a whole, so anything that the patch omits from the list is lost. */
-function warnAboutReplacedLists(objects: readonly unknown[], path: string): Problem[] {
+function warnAboutReplacedLists(
+  resource: KubernetesResourceAction,
+  objects: readonly unknown[],
+  path: string,
+): Problem[] {
+  const isMerge = (object: unknown): boolean =>
+    isObject(object) && resolvePatchType(resource, object.apiVersion) === 'merge';
   return objects.flatMap((object, index) =>
-    findNamedLists(object).map((list) => {
+    (isMerge(object) ? findNamedLists(object) : []).map((list) => {
       const names = list.names.map((name) => (isSample(name) ? 'a placeholder' : JSON.stringify(name)));
       const message = `${documentPrefix(objects, index)}${list.path} replaces the whole list: items other than ${names.join(', ')}, and any of their fields omitted here, are lost; ${KEEP_OMITTED_ITEMS_HINT}`;
       return warning(path, 'ReplacesList', message);
@@ -418,16 +423,17 @@ function checkResourcePolicy(
 }
 
 function listWrittenObjects(resource: KubernetesResourceAction, path: string): WrittenObject[] {
-  const { operation, fieldValidation, patchType, subresource } = resource;
+  const { operation, fieldValidation, subresource } = resource;
   // A custom resource can keep its replica count in any field.
   if (operation === 'Delete' || subresource === 'scale') return [];
   const objects = sampleObjects(resource);
+  const mayPatch = operation === 'Patch' || isTemplated(operation ?? '');
   return objects.filter(isObject).map((object, index) => ({
     path: `${path}.manifest`,
     which: documentPrefix(objects, index),
     object,
     isLenient: fieldValidation === 'Warn',
-    isStrategic: patchType === 'strategic',
+    isStrategic: mayPatch && resolvePatchType(resource, object.apiVersion) === 'strategic',
   }));
 }
 

@@ -1,4 +1,5 @@
 /** Derives from an action's definition what it writes. What cannot be rendered matches everything. */
+import { resolvePatchType } from '../actions/patch-type.js';
 import { flattenManifests } from '../../core/documents/manifest.js';
 import { isObject } from '../../core/json.js';
 import { blockOf, changesNothing, operationOf } from '../actions/action-defaults.js';
@@ -87,10 +88,12 @@ function renderManifestWrites(
 ): RenderedWrite[] {
   const common = { via: 'object', isUnmarked: subresource !== undefined } as const;
   const operation = text(operationOf(action));
-  const keepsListItems = operation !== 'Patch' || patchType === 'strategic';
   const documents = tryRender(manifest, scope, renderDocuments);
   return (documents === undefined ? [undefined] : flattenManifests(documents)).map((document) => {
     if (!isObject(document)) return { ...common, ...ALL_FIELDS, target: target(UNKNOWN, UNKNOWN, UNKNOWN) };
+    const keepsListItems =
+      operation !== 'Patch' ||
+      resolvePatchType({ patchType, subresource }, document.apiVersion) === 'strategic';
     const { namespace, name } = isObject(document.metadata) ? document.metadata : {};
     return {
       ...common,

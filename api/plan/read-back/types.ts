@@ -17,7 +17,7 @@ export interface WritingAction extends Pick<ActionOutputs, 'priorRef' | 'created
   /** No undo touches it, because it is in a `finally` stage. */
   staysInEffect?: true | undefined;
   isUndone?: true | undefined;
-  /** Only ask whether its target answers. It has a reading only if the target does not. */
+  /** Only ask whether its target answers or, with `priorRef`, whether its applications can return. It has a reading only if not. */
   isProbe?: true | undefined;
   /** The cluster that Drover was in when the action ran, if it has moved since. */
   ranIn?: string | undefined;

@@ -243,7 +243,7 @@ export const REVERTS = {
       "Restore its ControllerRevision from a backup, or undo the run's changes yourself.",
     ],
     StillRunning: [
-      "The undo scaled a workload to zero, and its pods did not stop within the timeout of the plan's Wait.",
+      'The undo deleted a workload or scaled it to zero, and its pods did not end in time.',
       'Revert again when they have stopped. If you know that they cannot write, revert with `--skip`.',
     ],
     OtherPod: [
@@ -259,7 +259,7 @@ export const REVERTS = {
       'Check the placement, and move it yourself if needed.',
     ],
     TargetGivenUp: [
-      'The run went on without a target that is not known to be back, so its revert can stop the only live site.',
+      "The run went on without a target that is not known to be back, or a Failover's applications cannot return yet. Its revert could leave no site that serves clients.",
       'Revert when the target is back, or with the `--accept` entry that the message lists.',
     ],
     TargetBeingDeleted: ['The execution to revert is being deleted.', 'Undo its changes yourself.'],

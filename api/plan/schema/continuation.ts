@@ -21,6 +21,10 @@ const partSchema = z
 
 const chainSchema = z
   .object({
+    revision: z
+      .int()
+      .optional()
+      .describe('Revision of the release that started the first of them; absent up to 0.4.0.'),
     parts: z.array(partSchema).max(MAX_EARLIER_PARTS).describe('The earlier executions, oldest first.'),
     origin: z.string().describe('The UID in idempotency keys and labels. A restore does not change it.'),
     startTime: z.string().describe('When the recovery began.'),

@@ -159,7 +159,10 @@ describe('capture', () => {
     const { rollback: _, ...bare } = resource('$(params.op)');
     const op = (value: string): Parameter[] => [{ name: 'op', value }];
     expect(reasons({ actions: [bare], params: op('Apply') })).toEqual([]);
-    expect(reasons({ actions: [bare], params: op('Patch') })).toEqual(['MissingRollback']);
+    expect(reasons({ actions: [bare], params: op('Patch') })).toEqual([]);
+    const globalization = { name: 'g', operation: '$(params.op)', spec: { priority: 1 } };
+    const override = { name: 'g', type: 'Globalization', globalization };
+    expect(reasons({ actions: [override], params: op('Patch') })).toEqual(['MissingRollback']);
     expect(reasons({ actions: [bare], params: op('Destroy') })).toEqual(['InvalidField']);
   });
 

@@ -301,7 +301,7 @@ function unknownTypeProblem(action: Action, path: string): Problem {
 }
 
 /**
- * Validates a templated operation once its parameters are known: the type must support it, and Patch needs a rollback.
+ * Validates a templated operation once its parameters are known: the type must support it, and Patch may need a rollback.
  */
 function checkOperation(
   action: Action,

@@ -206,8 +206,10 @@ export interface ActionInput {
   needsNoUndo?: true;
   /** A Job without a rollback that may change something. Its undo deletes it and leaves its work. */
   leavesWork?: true;
-  /** How long the automatic undo waits for a workload that it scales. Absent if the plan waits for none. */
+  /** How long the automatic undo waits for a workload that it scales or deletes. */
   workloadWaitMs?: number;
+  /** The plan waits for no workload, so the undo does not wait for one that it starts. */
+  awaitsOnlyStops?: true;
   /** The automatic undo may delete a Namespace or CRD, and then first asks the bridge who else uses it. */
   readsContents?: true;
   /** The whole response body is stored in status, because an undo reads it. */

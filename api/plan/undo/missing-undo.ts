@@ -33,7 +33,7 @@ export function mayHaveDoneWork({ type, phase, outputs, earlierAttempts }: Actio
 }
 
 /** Deleting a Job that has ended, or running a hook, puts nothing back that an earlier step had taken away. */
-const restoresState = ({ hook, input }: UndoStep): boolean =>
+export const restoresState = ({ hook, input }: UndoStep): boolean =>
   hook !== true &&
   (input.rollback !== undefined ||
     (input.type !== 'Job' && input.lacksUndo !== true && input.needsNoUndo !== true));

@@ -8,27 +8,52 @@ import { findRequestWithoutRollback, leavesJobWork } from './job-work.js';
 import { lacksUndo, needsNoUndo } from './missing-undo.js';
 
 const WORKLOAD_KINDS = new Set(['Pod', 'Deployment', 'StatefulSet', 'ReplicaSet']);
-/** A manifest that names such a kind, or leaves its kind to a placeholder. */
+/** How long an undo waits for pods to end, if the plan has no Wait to take a timeout from. */
+const STOP_WAIT_MS = 300_000;
+/** These match a manifest that names such a kind, or leaves its kind to a placeholder. */
+const MAY_HAVE_PODS =
+  /\b(Deployment|StatefulSet|DaemonSet|ReplicaSet|ReplicationController|Job|CronJob)\b|kind"?: *['"]?(\{\{|\$\()|^\s*\{\{/m;
 const MAY_HAVE_CONTENTS = /\b(Namespace|CustomResourceDefinition)\b|^\s*(kind:.*)?\{\{/m;
 
 export function compileUndoSettings(
   action: Action,
   snapshot: Snapshot,
-): Pick<ActionInput, 'lacksUndo' | 'needsNoUndo' | 'leavesWork' | 'workloadWaitMs' | 'readsContents'> {
+): Pick<
+  ActionInput,
+  'lacksUndo' | 'needsNoUndo' | 'leavesWork' | 'workloadWaitMs' | 'awaitsOnlyStops' | 'readsContents'
+> {
   const isRequest = leavesJobWork(action) || findRequestWithoutRollback(action) !== undefined;
   // What a fenced drill cannot undo is inside its fence, and must not keep it from cleaning up.
   const isReal = drillSpecOf(snapshot) === undefined;
   const leavesWork = isRequest && isReal;
-  const workloadWaitMs = mayScale(action) ? findWorkloadWaitMs(snapshot) : undefined;
   const readsContents =
     rollbackOf(action) === undefined && MAY_HAVE_CONTENTS.test(action.resource?.manifest ?? '');
   return {
     ...(isReal && lacksUndo(action, changesNothing(action)) && { lacksUndo: true }),
     ...(needsNoUndo(action) && { needsNoUndo: true }),
     ...(leavesWork && { leavesWork }),
-    ...(workloadWaitMs !== undefined && { workloadWaitMs }),
+    ...compileWorkloadWait(action, snapshot, isReal),
     ...(readsContents && { readsContents }),
   };
+}
+
+/** A plan that does not wait for its workloads to start needs no such wait on its way back. A drill is no second writer. */
+function compileWorkloadWait(
+  action: Action,
+  snapshot: Snapshot,
+  isReal: boolean,
+): Pick<ActionInput, 'workloadWaitMs' | 'awaitsOnlyStops'> {
+  if (!mayScale(action) && !(isReal && mayCreateWorkload(action))) return {};
+  const workloadWaitMs = findWorkloadWaitMs(snapshot);
+  if (workloadWaitMs !== undefined) return { workloadWaitMs };
+  return isReal ? { workloadWaitMs: STOP_WAIT_MS, awaitsOnlyStops: true } : {};
+}
+
+function mayCreateWorkload(action: Action): boolean {
+  const { resource } = action;
+  if (resource === undefined || rollbackOf(action) !== undefined) return false;
+  const { operation, manifest } = resource;
+  return operation !== 'Patch' && operation !== 'Delete' && MAY_HAVE_PODS.test(manifest);
 }
 
 /** Whether the automatic undo of an action may change a replica count. */
@@ -40,7 +65,7 @@ export function mayScale(action: Action): boolean {
 }
 
 /** The longest timeout of the plan's Waits for workloads or pods. Undefined if it has none. */
-export function findWorkloadWaitMs({ workflows }: Snapshot): number | undefined {
+function findWorkloadWaitMs({ workflows }: Snapshot): number | undefined {
   const timeouts = Object.values(workflows)
     .flatMap(({ spec }) => spec.actions)
     .filter(({ wait }) => WORKLOAD_KINDS.has(wait?.for?.kind ?? ''))

@@ -643,11 +643,15 @@ describe('rules', () => {
       'a merge patch that replaces a list of named items warns, but a strategic merge patch does not',
       [
         resource(
-          { operation: 'Patch', manifest: CONTAINERS },
-          { rollback: { resource: { operation: 'Patch', manifest: CONTAINERS } } },
+          { operation: 'Patch', patchType: 'merge', manifest: CONTAINERS },
+          {
+            rollback: {
+              resource: { operation: 'Patch', manifest: CONTAINERS.replace('apps/', 'example.com/') },
+            },
+          },
         ),
         {
-          ...resource({ operation: 'Patch', patchType: 'strategic', manifest: CONTAINERS }, UNDO),
+          ...resource({ operation: 'Patch', manifest: CONTAINERS }, UNDO),
           name: 'b',
         },
         { ...resource({ operation: 'Apply', manifest: CONTAINERS }), name: 'c' },
@@ -685,11 +689,7 @@ describe('rules', () => {
       [resource({ operation: 'Upsert' })],
       ['error InvalidField spec.actions[0].resource.operation'],
     ],
-    [
-      'Patch needs a rollback',
-      [resource({ operation: 'Patch' })],
-      ['error MissingRollback spec.actions[0].resource.operation'],
-    ],
+    ['Patch needs no rollback', [resource({ operation: 'Patch' })], []],
     [
       'Patch with a rollback is fine',
       [
@@ -704,11 +704,7 @@ describe('rules', () => {
       ],
       [],
     ],
-    [
-      'a templated operation may render to Patch',
-      [resource({ operation: '{{ .planName }}' })],
-      ['warning MissingRollback spec.actions[0].resource.operation'],
-    ],
+    ['a templated operation may render to Patch', [resource({ operation: '{{ .planName }}' })], []],
     // Rollback
     [
       'the type of a rollback is valid',

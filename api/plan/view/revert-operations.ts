@@ -16,7 +16,6 @@ import { listPlacedActions, type PlacedAction } from '../undo/placed-actions.js'
 import { describeNewExecution, readRunAccount } from './new-execution.js';
 import { isFencedDrill } from './steering.js';
 import { buildRevertCheck, CHECK_REVERT } from './revert-preview.js';
-import { warnAboutGivenUpTargets } from '../runs/given-up-targets.js';
 
 const FLAGS = {
   force: 'Revert although a newer run has not been reverted, or a failback has reversed this one.',
@@ -53,10 +52,7 @@ export function listRevertOperations(
       ? { ...revert, id: 'undo-unknown', label: 'Undo unknown actions', description: FLAGS.undoUnknown }
       : {
           ...revert,
-          description: [
-            describeRevert(attempts),
-            ...warnAboutGivenUpTargets(execution).map((text) => `Note that ${text}.`),
-          ].join(' '),
+          description: describeRevert(attempts),
           check: CHECK_REVERT,
         },
     ...(isReverted ? [] : [buildRevertCheck(execution)]),

@@ -12,7 +12,6 @@ import type { OutputFormat } from '../core/output-format.js';
 import { watchExecution } from './watch-execution.js';
 import { printable } from '../../../api/core/text.js';
 import { confirmAction, type ConfirmationPrompt } from '../core/confirm.js';
-import { TARGET_GIVEN_UP } from '../../../api/plan/runs/given-up-targets.js';
 
 type WantedExecution = { namespace: string; name: string; spec: DRPlanExecutionSpec };
 
@@ -50,10 +49,7 @@ export async function createExecution(
   try {
     // The confirmation has these warnings itself, because a cluster may have no admission webhook.
     const onWarning = (text: string): void => {
-      const isShown = [toAdmissionWarning(''), `${TARGET_GIVEN_UP}: `].some((prefix) =>
-        text.startsWith(prefix),
-      );
-      if (!isShown) options.onWarning?.(text);
+      if (!text.startsWith(toAdmissionWarning(''))) options.onWarning?.(text);
     };
     return await submitExecution(kube, wanted, options.onWarning ? { ...options, onWarning } : options);
   } catch (error) {

@@ -17,7 +17,7 @@ export function buildChainStatus(predecessor: DRPlanExecution): ChainStatus {
     origin: original ?? uid,
     startTime: status.objectives?.rto?.startTime ?? status.startTime ?? creationTimestamp,
     cluster: clusterOfRun(predecessor),
-    ...continues,
+    ...(continues ?? { revision: status.temporal?.revision }),
     ...(original !== undefined && { restored: true }),
     parts: [
       ...(continues?.parts ?? []),
@@ -33,10 +33,11 @@ export function buildChainStatus(predecessor: DRPlanExecution): ChainStatus {
   };
 }
 
-export const toRunChain = ({ parts, origin, restored }: ChainStatus): RunChain => ({
+export const toRunChain = ({ parts, origin, restored, revision }: ChainStatus): RunChain => ({
   name: parts[0]?.name ?? '',
   uid: origin,
   restored,
+  revision,
   ...(parts.some(({ reason = '' }) => hasUnknownEnd(reason)) && { lost: true }),
   parts: parts.map(({ uid }) => uid),
 });

@@ -14,6 +14,8 @@ import type { Services } from '../../core/services.js';
 import { readLiveExecution } from '../executions.js';
 import { locateEffects } from '../status/locate-effects.js';
 import type { CachedExecution, DrDeps } from '../types.js';
+import { StartRejectedError } from '../start/start-rejected.js';
+import { listBlockedReturns } from './blocked-returns.js';
 import { readBack, type ReadBackDeps } from './request.js';
 import { listWithNested } from './subjects.js';
 import { listAttemptsBeneath, readExecutions } from '../effects/attempts.js';
@@ -90,7 +92,18 @@ export async function previewRevert(
     }),
     ...subjects.map((subject) => planUnreadSteps(deps, subject.execution, subject.beneath)),
   ]);
-  return buildRevertPreview(execution.metadata.name, readings, unread.flat());
+  const returns = await listBlockedReturns(deps, runs, {}, `preview ${request}`).catch((error: unknown) => {
+    // The steps of a run that cannot be compiled are listed as not checked.
+    if (error instanceof StartRejectedError) return [];
+    throw error;
+  });
+  const steps = unread.flat().map((step): typeof step => {
+    const risk = returns.find((one) => one.execution === step.execution && one.at === step.at);
+    return risk?.refusal === undefined
+      ? step
+      : { ...step, undo: 'Conflict', message: risk.refusal, unaccepted: [risk.entry] };
+  });
+  return buildRevertPreview(execution.metadata.name, readings, steps);
 }
 
 async function planUnreadSteps(

@@ -2,9 +2,9 @@
 import { isFencedDrill } from '../drill/result.js';
 import { hasUnreadableEffect } from '../../../api/plan/read-back/writing-actions.js';
 import type { HoldFacts } from '../../../api/plan/read-back/verdicts.js';
-import { isOpenRun, listPartLinks } from '../../../api/plan/runs/links.js';
+import { isOpenRun, listPartLinks, nestingOf } from '../../../api/plan/runs/links.js';
 import { listOwedSteps } from '../../../api/plan/runs/owed-steps.js';
-import { listFamily } from '../../../api/plan/runs/relations.js';
+import { followChain, listFamily } from '../../../api/plan/runs/relations.js';
 import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
@@ -65,3 +65,20 @@ export const describeSubjects = (subjects: readonly Subject[]): Omit<HoldFacts, 
     listOwedSteps(execution).map((step) => ({ ...step, execution: execution.metadata.name })),
   ),
 });
+
+/** The last part of each run that a Plan action has started, if a revert would undo it. */
+export async function readNestedRuns(
+  { caches: { graph }, kube }: Pick<DrDeps, 'caches' | 'kube'>,
+  parent: DRPlanExecution,
+  position: string,
+): Promise<DRPlanExecution[]> {
+  const { namespace } = parent.metadata;
+  const names = listPartLinks(parent)
+    .flatMap((part) => graph.nestedIn(namespace, part))
+    .filter((run) => run.spec.operationType === 'Execute' && nestingOf(run)?.at === position)
+    .map((run) => followChain(graph, run).last.metadata.name);
+  const runs = await Promise.all([...new Set(names)].map((name) => readLiveExecution(kube, namespace, name)));
+  return runs
+    .filter((run) => run !== undefined)
+    .filter((run) => !isOpenRun(run) && run.status?.revertedBy === undefined);
+}

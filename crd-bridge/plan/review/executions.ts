@@ -63,8 +63,6 @@ import { decidePreemption } from '../preemption/decide.js';
 import { listForEachWarnings } from '../../../api/plan/snapshot/copies.js';
 import { checkRunInputSize } from '../start/work.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
-import { TARGET_GIVEN_UP, warnAboutGivenUpTargets } from '../../../api/plan/runs/given-up-targets.js';
-import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { checkOppositeRuns, warnAboutOppositeRuns } from '../reversal/opposite-runs.js';
 
 export interface ExecutionReviewDeps {
@@ -181,10 +179,6 @@ async function reviewStart(
       ? {
           ...checked,
           warnings: [
-            ...(target === undefined || isSkipAllRevert(execution.spec)
-              ? []
-              : warnAboutGivenUpTargets(target)
-            ).map((text) => `${TARGET_GIVEN_UP}: ${text}`),
             ...warnAboutAttempts(execution, plan, target),
             ...warnAboutUnobserved(execution, target, deps.dr.caches.graph),
             ...warnings,

@@ -19,9 +19,6 @@ import { buildSealedMemo, readVerifiedMemo } from './run-memo.js';
 import { sealRunInput } from './seal-input.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { RunWork } from './work.js';
-import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
-import { TARGET_GIVEN_UP, warnAboutGivenUpTargets } from '../../../api/plan/runs/given-up-targets.js';
-import { readLiveExecution } from '../executions.js';
 
 const LARGE_RUN_ACTIONS = 1000;
 
@@ -135,6 +132,7 @@ export function buildStartedStatus(
         workflowId,
         runId,
         ...(sealKey !== undefined && { sealKey }),
+        ...(run.revision !== undefined && { revision: run.revision }),
         ...(deps.temporal.clusterId !== undefined && { clusterId: deps.temporal.clusterId }),
         namespaceId: deps.temporal.namespaceId,
         namespace: deps.temporal.namespace,
@@ -165,7 +163,6 @@ async function recordRun(deps: DrDeps, toStart: RunToStart, runId: string): Prom
   await cancelIfOrphaned(deps, workflowId, result);
   if (result.kind !== 'written') return;
   recordStartEvent(deps, execution, run);
-  await recordRevertRisks(deps, execution, run);
 }
 
 /**
@@ -210,15 +207,4 @@ function recordStartEvent(
     action: 'Start',
     message: `${subject} as Temporal workflow "${runWorkflowId(run)}"`,
   });
-}
-
-async function recordRevertRisks(
-  { events, kube }: Pick<DrDeps, 'events' | 'kube'>,
-  execution: CachedExecution,
-  { namespace, target }: RunIdentity,
-): Promise<void> {
-  if (target === undefined || isSkipAllRevert(execution.spec)) return;
-  const reverted = await readLiveExecution(kube, namespace, target.name);
-  for (const message of reverted === undefined ? [] : warnAboutGivenUpTargets(reverted))
-    events.record(execution, { type: 'Warning', reason: TARGET_GIVEN_UP, action: 'Start', message });
 }

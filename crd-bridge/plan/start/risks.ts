@@ -2,15 +2,15 @@
 import { checkConsent, formatRisk, isUndoRisk, parseRisk } from '../../../api/plan/consent.js';
 import type { ConsentRefusal, Risk } from '../../../api/plan/consent.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
-import { isOpenRun, listPartLinks, nestingOf } from '../../../api/plan/runs/links.js';
-import { followChain } from '../../../api/plan/runs/relations.js';
+import { nestingOf } from '../../../api/plan/runs/links.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { isMissingUndo, MISSING_UNDO_RISK } from '../../../api/plan/undo/missing-undo.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
-import { readLiveExecution } from '../executions.js';
 import { listSilentTargets } from '../read-back/given-up-targets.js';
+import { listBlockedReturns } from '../read-back/blocked-returns.js';
+import { readNestedRuns } from '../read-back/subjects.js';
 import { previewRevert } from '../read-back/preview-controller.js';
 import type { ReadBackDeps } from '../read-back/request.js';
 import { isWorthReverting } from './revert-target.js';
@@ -57,9 +57,10 @@ async function checkRevertRisks(
   const { target, snapshot, attempts = [] } = undone;
   const { accept = [] } = spec;
   const occasion = `start ${metadata.uid}`;
-  const [missing, silent, preview] = await Promise.all([
+  const [missing, silent, blocked, preview] = await Promise.all([
     listMissingUndos(deps, undone, isUndoFollowed(revert, target), spec),
     Promise.all([target, ...attempts].map((run) => listSilentTargets(deps, run, occasion))),
+    listBlockedReturns(deps, [target, ...attempts], spec, occasion),
     accept.every(isUndoRisk) ? undefined : previewRevert(deps, target, occasion),
   ]);
   const kept = (preview?.steps ?? []).flatMap(({ unaccepted = [] }) =>
@@ -73,7 +74,7 @@ async function checkRevertRisks(
   );
   const isChecked = (entry: string): boolean =>
     isUndoRisk(entry) || !(hasUnread || (hasTerraform && parseRisk(entry).reason === 'DestroysResource'));
-  return checkConsent(accept, [...missing, ...silent.flat(), ...kept], isChecked);
+  return checkConsent(accept, [...missing, ...silent.flat(), ...blocked, ...kept], isChecked);
 }
 
 /** If a user reverts a nested run alone, the revert of its parent will pass it later. */
@@ -122,20 +123,3 @@ const describeMissingUndo = (name: string, type: string | undefined): string =>
   type === 'Approval'
     ? `Approval "${name}" stands for work that a revert cannot undo, so fail back with a plan for the other direction, or undo that work by hand first`
     : `${type ?? ''} action "${name}" has no undo, and ${MISSING_UNDO_RISK}, so undo it by hand first`;
-
-/** The last part of each run that a Plan action has started, if a revert would undo it. */
-async function readNestedRuns(
-  { caches: { graph }, kube }: Deps,
-  parent: DRPlanExecution,
-  position: string,
-): Promise<DRPlanExecution[]> {
-  const { namespace } = parent.metadata;
-  const names = listPartLinks(parent)
-    .flatMap((part) => graph.nestedIn(namespace, part))
-    .filter((run) => run.spec.operationType === 'Execute' && nestingOf(run)?.at === position)
-    .map((run) => followChain(graph, run).last.metadata.name);
-  const runs = await Promise.all([...new Set(names)].map((name) => readLiveExecution(kube, namespace, name)));
-  return runs
-    .filter((run) => run !== undefined)
-    .filter((run) => !isOpenRun(run) && run.status?.revertedBy === undefined);
-}

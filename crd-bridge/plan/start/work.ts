@@ -170,6 +170,7 @@ export function compileWork(
       ...(continues !== undefined && { chain: toRunChain(continues) }),
       ...(snapshot.mode !== undefined && { mode: snapshot.mode }),
       ...(sealKey !== undefined && { sealKey }),
+      revision: temporal?.revision,
       ...(attempts !== undefined && { attempts: attempts.map(({ metadata }) => metadata.name) }),
     },
   };

@@ -1,4 +1,5 @@
 /** The bridge's activities for plan runs. Part of the plan contract. */
+import type { AwaitedStep } from '../../../api/plan/undo/awaited-failovers.js';
 import type { ActionOutputs, Unreachable } from '../../../api/plan/types.js';
 import type { RecordedContents } from '../../../api/plan/undo/contents.js';
 import type { RevertReport } from '../../../api/plan/undo/report.js';
@@ -76,6 +77,11 @@ export interface BridgeActivities extends SharedBridgeActivities<
   nestedPlan: (request: NestedTask) => Promise<NestedState>;
   /** Reconciles the execution that reverts the next earlier attempt. It is level-triggered and idempotent. */
   revertAttempt: (request: AttemptTask) => Promise<AttemptState>;
+  /** Checks whether the applications of a run's Failovers can return. Without a cause, they can. */
+  findBlockedReturn: (request: {
+    run: RunIdentity;
+    steps: AwaitedStep[];
+  }) => Promise<{ cause?: string | undefined }>;
   /** Reads what other runs have in the Namespaces and CRDs that an undo would delete. Undefined if that is unknown. */
   findContents: (task: ActionTask) => Promise<RecordedContents | undefined>;
 }

@@ -71,6 +71,7 @@ export interface ActionTask {
   forward?: UndoRecord;
   /** For an automatic undo: how long to wait for a workload that it scales. It is part of `timeoutMs`. */
   workloadWaitMs?: number;
+  awaitsOnlyStops?: true | undefined;
   /** For the undo of a Plan action: the steps after it restore something. */
   isFollowed?: true | undefined;
   /** For the undo of an action that created a Namespace or CRD. Absent if the bridge could not supply it. */

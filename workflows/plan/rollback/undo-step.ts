@@ -59,7 +59,7 @@ function runUndo(
 ): Promise<ActionOutcome> {
   const { status, changed, vouchers, ...hooks } = context;
   // A custom rollback has its own timeouts and retries.
-  const { rollback, workloadWaitMs } = step.input;
+  const { rollback, workloadWaitMs, awaitsOnlyStops } = step.input;
   const rule =
     rollback === undefined
       ? withWorkloadWait(step.input)
@@ -96,7 +96,7 @@ function runUndo(
     phases: {},
     forward,
     isFollowed: step.isFollowed,
-    ...(workloadWaitMs !== undefined && { workloadWaitMs }),
+    ...(workloadWaitMs !== undefined && { workloadWaitMs, awaitsOnlyStops }),
     ...(forward.outputs?.priorRef !== undefined && { prior: forward.outputs.priorRef }),
   };
   const deletesContents =
@@ -112,7 +112,7 @@ function runUndo(
   return undoInClusters({ input: rule, status, task, forward, bounds, totalMs, changed, sealsOf, controls });
 }
 
-/** The wait for scaled workloads comes on top of the time that the action's writes may take. */
+/** The wait for workloads comes on top of the time that the action's writes may take. */
 function withWorkloadWait(input: ActionInput): ActionInput {
   const { workloadWaitMs = 0, timeoutMs, totalTimeoutMs } = input;
   return {

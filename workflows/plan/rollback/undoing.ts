@@ -23,6 +23,7 @@ import type { SettledAction } from '../contract/updates.js';
 import type { RunContext, RunConclusion } from '../execution/run-context.js';
 import type { UndoRemainder } from '../../../api/plan/undo/report.js';
 import { OTHER_POD } from '../../../api/plan/undo/undo.js';
+import { listStepsToAwait, waitForOldSite } from './old-site.js';
 
 /** Undoes stages one at a time, and stops at the first that fails. */
 async function undoStages(
@@ -151,6 +152,8 @@ export interface OwnUndo extends UndoRemainder {
   undoMayRun?: true;
   /** The stage whose undo failed. */
   failed: StageStatus | undefined;
+  /** Why nothing was undone, if the applications of a Failover could not return. */
+  blockedBy: string | undefined;
   /** Where removed workloads may still be running. */
   unconfirmed: string[];
   /** Continues a message. Empty if every rollback has reached its pods. */
@@ -183,9 +186,16 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
   // them.
   const unknown = context.stages.filter((stage) => stage.reason === 'StageTerminated');
   const ended: { index: number; status: StageStatus }[] = [];
-  const { failed, left } = isHeldByTerminatedStage(context)
-    ? { failed: undefined, left: plan }
-    : await undoStages(context, plan, context.rollback, ({ index }, status) => ended.push({ index, status }));
+  const isHeld = isHeldByTerminatedStage(context);
+  const awaited = isHeld ? [] : listStepsToAwait(context, plan);
+  const blockedBy = awaited.length === 0 ? undefined : await waitForOldSite(context, awaited);
+  if (awaited.length > 0) context.announce(announcement);
+  const { failed, left } =
+    isHeld || blockedBy !== undefined
+      ? { failed: undefined, left: plan }
+      : await undoStages(context, plan, context.rollback, ({ index }, status) =>
+          ended.push({ index, status }),
+        );
   context.announce(undefined);
   const work = ended.flatMap(({ index, status }) => listWorkPositions(index, status));
   const missing = [
@@ -212,6 +222,7 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
     ...reportUndoRemainder([...ended, ...left]),
     ...(failed !== undefined && mayUndoStepRun([failed]) && { undoMayRun: true }),
     failed,
+    blockedBy,
     unconfirmed,
     missedPods: describeMissedPods(ended.map(({ status }) => status)),
   };
@@ -224,7 +235,9 @@ export async function rollBack(
   const undo = await undoOwnEffects(context, 'rolling back');
   const { undone, unfinishedHooks, undoneElsewhere, undoMayRun, missing, work, failed, unconfirmed } = undo;
   const left = [...missing, ...work.map((position) => `the work of the Jobs of ${position}`)];
-  const list = `not undone: ${left.join(', ')}${undo.missedPods}`;
+  const cause =
+    undo.blockedBy === undefined ? '' : `; ${undo.blockedBy}; revert this execution when they can`;
+  const list = `not undone: ${left.join(', ')}${undo.missedPods}${cause}`;
   return {
     undone,
     unfinishedHooks,

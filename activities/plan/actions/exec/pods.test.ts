@@ -125,9 +125,11 @@ describe('a rollback [S11.16]', () => {
     pods: KubeObject[],
     outputs: ActionOutputs,
     hasRetriesLeft = false,
+    revision = 5,
   ) {
     const { kube, sessions } = await servePodApi([...pods], succeeds);
     const result = await runStep(kube, exec({ ...forward, ...own }), {
+      run: { revision },
       task: { direction: 'undo', forward: { name: 'fence', phase: 'Succeeded', outputs } },
       attempt: { custom: true, hasRetriesLeft, undoneAction: exec(forward) },
     });
@@ -140,7 +142,9 @@ describe('a rollback [S11.16]', () => {
 
   it.each<[Partial<ExecAction>, Partial<ExecAction>, KubeObject[], string, string, string | undefined]>([
     [{}, {}, [pod('a')], 'a', 'a', undefined],
-    [{}, {}, swapped, 'a', 'b', 'OtherPod'],
+    [{}, {}, swapped, 'a', 'a', undefined],
+    [{}, {}, [pod('b')], 'a', 'b', 'OtherPod'],
+    [{}, {}, [pod('db-1')], 'db-0', '', 'PodNotRunning'],
     [{}, reselect(true), swapped, 'a', 'b', undefined],
     [{}, reselect(false), swapped, 'a', 'a', undefined],
     [reselect(false), { pod: { selector } }, swapped, 'a', 'a', undefined],
@@ -232,7 +236,7 @@ describe('a rollback [S11.16]', () => {
   });
 
   it('names both pods, also from the record of release 0.3.0', async () => {
-    const { message } = await rollBack({}, {}, swapped, { exec: { pod: 'a', exitCode: 0 } });
+    const { message } = await rollBack({}, {}, swapped, { exec: { pod: 'a', exitCode: 0 } }, false, 4);
     expect(message).toContain('the action ran in pod a, but its rollback only in b');
   });
 

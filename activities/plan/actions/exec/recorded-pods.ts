@@ -8,6 +8,7 @@ import { renderSelector } from '../../../../api/plan/template/render-selector.js
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { OTHER_POD } from '../../../../api/plan/undo/undo.js';
+import { isWorkOfEarlierRelease } from '../../../../workflows/plan/contract.js';
 import type { PermanentFailure } from '../../../core/attempt-failure.js';
 import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt } from '../../attempt/handler.js';
@@ -52,8 +53,13 @@ export function findRecordedPods(
           'exec.pod.reselect is false, but the action has not recorded its pods; undo it by hand, and revert with --skip',
         )
       : { names };
-  const returns = reselect === false || (select !== 'Single' && select === rollback.select);
-  return { names, ...(returns && { preference: { names, isRequired: reselect === false } }) };
+  const isSingle = select === 'Single';
+  const returns =
+    reselect === false ||
+    (select === (rollback.select ?? 'Single') && !(isSingle && isWorkOfEarlierRelease(task.run)));
+  // A single pod that keeps its name and its volumes is one server, for which no other can stand in.
+  const isRequired = reselect === false || (isSingle && names.some(canReturn));
+  return { names, ...(returns && { preference: { names, isRequired } }) };
 }
 
 function describeSelection({ pod }: ExecAction, { scope, task }: Attempt): string | undefined {

@@ -27,6 +27,8 @@ import {
   readsSecretIntoOutputs,
   SECRET_SOURCE_MESSAGE,
 } from '../../../../api/plan/validate/output-source.js';
+import { resolvePatchType } from '../../../../api/plan/actions/patch-type.js';
+import { isWorkOfEarlierRelease } from '../../../../workflows/plan/contract.js';
 import { performOnSelected } from './selected-effect.js';
 import { describeSelection, recordOfEmptySelection, selectObjects } from './selection.js';
 import { withoutAbsentObjects } from './absent-objects.js';
@@ -86,11 +88,12 @@ async function render(attempt: Attempt, purpose: 'act' | 'find'): Promise<Render
   const located = await assignNamespaces(kube, manifest.objects, { namespace, defined });
   if (!located.ok) return located;
   const objects = operation === 'Delete' ? located.objects : withJobsLast(located.objects, attempt);
+  const hasDefaultType = operation === 'Patch' && !isWorkOfEarlierRelease(task.run);
   const tasks = sortForOperation(operation, objects).map((object): ObjectTask => ({
     operation,
     object,
     force,
-    patchType,
+    patchType: hasDefaultType ? resolvePatchType(resource, object.apiVersion) : patchType,
     fieldValidation,
     subresource,
     onlyIfStopped: resource.onlyIfStopped,

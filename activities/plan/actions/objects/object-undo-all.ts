@@ -22,6 +22,7 @@ import type { EffectBounds } from './object-effect.js';
 import { objectErrorToResult } from './object-errors.js';
 import { restoreObject } from './object-undo.js';
 import { deleteCreatedObject } from './undo/delete-created.js';
+import { waitForDeletedWorkloads } from './undo/deleted-workloads.js';
 import { withOwnersLast } from './undo/recreate.js';
 import { listRepeatedWrites, undoAfterRepeats, type RepeatedWrite } from './undo/repeated-writes.js';
 import { verifyUndo } from './undo/verify-undo.js';
@@ -51,6 +52,12 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
     return inOtherCluster(ranIn, `nothing was changed, because it also ran in cluster ${leftIn.join(', ')}`);
   const recorded = await loadRecordedState(attempt);
   if (!recorded.ok) return refusalResult(recorded);
+  // The other site may come back, and an object that is created here would be a second copy of what ran there.
+  if (
+    ranIn !== undefined &&
+    recorded.state?.documents.some(({ operation }) => operation === 'Delete') === true
+  )
+    return inOtherCluster(ranIn, 'nothing was created');
   const context: UndoContext = {
     attempt,
     forwardKey: idempotencyKey({
@@ -61,13 +68,14 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
     }),
     finalizerWaitMs: options.bounds.finalizerWaitMs,
     beforeDelete: options.beforeDelete,
+    deletedWorkloads: [],
   };
   const repeated = await listRepeatedWrites(recorded.state, context);
   const isOwn = ({ key }: RepeatedWrite): boolean =>
     recorded.state?.documents.some((one) => isSameKey(one.key, key)) === true;
   const steps: Step[] = [
     ...buildRestoreSteps(await withDeletedByOthers(recorded.state, attempt), repeated, context, options),
-    ...(await buildDeleteSteps(recorded.state, context, options)),
+    ...withWaitForPods(await buildDeleteSteps(recorded.state, context, options), context),
     // A selector can find more objects in a newer run.
     ...repeated.flatMap((one) => (isOwn(one) ? [] : one.undo)).reverse(),
   ];
@@ -85,18 +93,22 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
       message: 'the action left nothing to undo',
     };
   }
-  const result = await withVerification(
-    withWorkNotUndone(await runUndoSteps(steps.reverse(), attempt), attempt),
+  return withVerification(
+    withWorkNotUndone(await runUndoSteps(steps.reverse(), context), attempt),
     recorded.state,
     attempt,
   );
-  // An object that is created again here is still missing at the site that may come back.
-  const staysDeleted =
-    task.run.journal !== undefined &&
-    recorded.state?.documents.some(({ operation }) => operation === 'Delete') === true;
-  return ranIn !== undefined && staysDeleted && result.kind === 'succeeded'
-    ? inOtherCluster(ranIn, result.message)
-    : result;
+}
+
+/** The first deletion runs last. The wait follows it, because the steps that restore objects may start another workload. */
+function withWaitForPods([first, ...rest]: readonly Step[], context: UndoContext): Step[] {
+  if (first === undefined) return [];
+  const deleteAndWait: Step = async () => {
+    const effect = await first();
+    if (effect.kind === 'failed' || effect.kind === 'retry') return effect;
+    return (await waitForDeletedWorkloads(context)) ?? effect;
+  };
+  return [deleteAndWait, ...rest];
 }
 
 /** The requests of a fenced drill work only on what the drill discards. */
@@ -264,7 +276,8 @@ function buildRestoreSteps(
 }
 
 /** Runs the steps in sequence, stopping at the first failure. */
-async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<AttemptResult> {
+async function runUndoSteps(steps: readonly Step[], context: UndoContext): Promise<AttemptResult> {
+  const { attempt, deletedWorkloads } = context;
   const messages: string[] = [];
   const skipped: string[] = [];
   let undone = 0;
@@ -297,7 +310,7 @@ async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<A
       case 'failed':
       case 'retry': {
         const message = [effect.message, ...skipped, ...messages].join('; ');
-        const effectSoFar = undone > 0 ? 'Done' : 'None';
+        const effectSoFar = undone > 0 || deletedWorkloads.length > 0 ? 'Done' : 'None';
         return effect.kind === 'failed'
           ? {
               kind: 'failed',

@@ -34,6 +34,8 @@ export interface UndoContext {
   /** The forward action's key, from any round. Used to recognize its marks. */
   forwardKey: string;
   finalizerWaitMs: number;
+  /** The workloads that this attempt has deleted, whose pods may still run. */
+  deletedWorkloads: { key: ObjectKey; uid: string }[];
   /** Called before an object is deleted. The returned text is added to the result message. */
   beforeDelete?: ((object: KubeObject) => Promise<string | undefined>) | undefined;
 }

@@ -10,7 +10,7 @@ import { RenderError, renderString } from '../../../../api/plan/template/render.
 import { hasValueFrom } from '../../../../api/plan/template/value-from.js';
 import type { ManifestRef } from '../../../../api/plan/template/value-from.js';
 import type { Action, Parameter } from '../../../../api/plan/types.js';
-import { findWorkloadWaitMs, mayScale } from '../../../../api/plan/undo/undo-settings.js';
+import { mayScale } from '../../../../api/plan/undo/undo-settings.js';
 import { isStatefulSet } from '../../actions/objects/losses/stateful-set.js';
 import { SCALABLE_KINDS } from '../../actions/objects/undo/scaled-workloads.js';
 import { listActionNeeds, listSecretNeeds } from './action-needs.js';
@@ -35,7 +35,7 @@ type Requirement =
 /** `source` names the part of the plan, for messages. */
 export type RunRequirement = Requirement & { source: string };
 
-type StepContext = NeedContext & { isFenced: boolean; waitsForWorkloads: boolean; hasReadiness: boolean };
+type StepContext = NeedContext & { isFenced: boolean; hasReadiness: boolean };
 
 export function* listRunRequirements(snapshot: Snapshot): Generator<RunRequirement> {
   const { globalParams = [], objectives, notifications = [], readiness, stages } = snapshot.plan.spec;
@@ -132,7 +132,6 @@ function buildContext(
   return {
     namespace: plan.namespace,
     isFenced: runMode === 'Drill' && plan.spec.drill !== undefined,
-    waitsForWorkloads: findWorkloadWaitMs(snapshot) !== undefined,
     hasReadiness: plan.spec.readiness !== undefined,
     scope: {
       params: { ...values, ...Object.fromEntries(unknown.map((name) => [name, STAND_IN])) },
@@ -205,7 +204,7 @@ function* listStep(action: Action, context: StepContext): Generator<Requirement>
     ...listActionNeeds(action, context),
     ...writes.flatMap((write) => listWriteNeeds(write, action)),
   ];
-  if (context.waitsForWorkloads && mayScale(action)) needs.push(...writes.flatMap(listScaleNeeds));
+  if (mayScale(action)) needs.push(...writes.flatMap(listScaleNeeds));
   if (context.hasReadiness) needs.push(...writes.flatMap(listQuotaNeeds));
   if (context.isFenced) needs.push(...listDrillNeeds(action, writes, needs));
   for (const need of needs) yield { kind: 'need', need, target };

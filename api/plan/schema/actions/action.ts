@@ -41,14 +41,11 @@ const blockRules = descriptors.map(([type, { field }]): CelRule => ({
   message: `an action of type ${type} needs the field ${field}`,
 }));
 
-/** Operation Patch requires a custom rollback, unless one of the type's `undoesPatchWith` fields is set. */
+/** Operation Patch requires a custom rollback, unless the type has `undoesPatch`. */
 const patchRules = descriptors
-  .filter(([, { operations }]) => operations?.includes('Patch'))
-  .map(([, { field, undoesPatchWith = [] }]): CelRule => ({
-    rule: [
-      `!has(self.${field}) || !has(self.${field}.operation) || self.${field}.operation != 'Patch' || has(self.rollback)`,
-      ...undoesPatchWith.map((name) => `has(self.${field}.${name})`),
-    ].join(' || '),
+  .filter(([, { operations, undoesPatch }]) => operations?.includes('Patch') === true && undoesPatch !== true)
+  .map(([, { field }]): CelRule => ({
+    rule: `!has(self.${field}) || !has(self.${field}.operation) || self.${field}.operation != 'Patch' || has(self.rollback)`,
     message: `${field}.operation Patch needs a rollback in the action: add one that undoes the patch`,
   }));
 

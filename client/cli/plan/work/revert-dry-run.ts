@@ -18,7 +18,6 @@ import type { OutputFormat } from '../../core/output-format.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { keyFor } from '../resources.js';
-import { warnAboutGivenUpTargets } from '../../../../api/plan/runs/given-up-targets.js';
 
 const MAX_WAIT_MS = 60_000;
 
@@ -62,8 +61,6 @@ export async function showRevertDryRun(
     terminal.note(
       `a revert would stop at ${countOf(conflicts.length, 'conflict')}; pass --overwrite ACTION or --skip ACTION`,
     );
-  for (const warning of runs.flatMap((run) => warnAboutGivenUpTargets(run)))
-    terminal.note(`warning: ${warning}`);
   terminal.note('nothing was changed');
   return conflicts.length === 0 ? EXIT.ok : EXIT.invalid;
 }

@@ -25,7 +25,6 @@ import { listAttemptsBefore, warnBeforeRevert } from '../../../../api/plan/effec
 import { skipsAll } from '../../../../api/plan/effects/skip-all.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { showRevertDryRun } from './revert-dry-run.js';
-import { warnAboutGivenUpTargets } from '../../../../api/plan/runs/given-up-targets.js';
 
 /** Options of `drover revert`. */
 export type RevertOptions = RevertRequest & NewExecutionOptions & { dryRun?: boolean; strict?: boolean };
@@ -84,9 +83,7 @@ export async function runRevertCommand(
     warnings: [
       ...(skipsAll(spec.skipActions)
         ? []
-        : [target, ...attempts].flatMap((run) =>
-            [...warnAboutGivenUpTargets(run), describeLostCommands(run.status) ?? []].flat(),
-          )),
+        : [target, ...attempts].flatMap((run) => describeLostCommands(run.status) ?? [])),
       ...(takesAttempts ? [] : warnBeforeRevert(plan, target)),
       ...(restored?.missing === undefined ? [] : [restored.missing]),
     ],

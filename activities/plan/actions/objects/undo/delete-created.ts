@@ -17,6 +17,7 @@ import {
   WRITE_TRIES,
 } from '../undo-conflict.js';
 import type { UndoContext, UndoEffect } from '../undo-conflict.js';
+import { deleteWorkload, mustAwaitPods } from './deleted-workloads.js';
 
 /**
  * Deletes an object that the action created, unless that would lose data. A different object with the same name is
@@ -63,6 +64,11 @@ async function deleteChecked(key: ObjectKey, current: KubeObject, context: UndoC
   // Once the StatefulSet is gone, a repeated attempt could not tell which claims it has caused.
   if (isDrill) await deleteCausedClaims({ set: current }, attempt);
   const note = deletionTimestamp === undefined ? await context.beforeDelete?.(current) : undefined;
+  const message = [`${describeKey(key)} deleted`, retained, note].filter(Boolean).join('; ');
+  if (mustAwaitPods(key, current, attempt)) {
+    await deleteWorkload(key, current, context);
+    return { kind: 'undone', message };
+  }
   const result = await deleteObject(
     attempt.kube,
     { key, uid },
@@ -77,10 +83,7 @@ async function deleteChecked(key: ObjectKey, current: KubeObject, context: UndoC
   );
   switch (result.kind) {
     case 'deleted':
-      return {
-        kind: 'undone',
-        message: [`${describeKey(key)} deleted`, retained, note].filter(Boolean).join('; '),
-      };
+      return { kind: 'undone', message };
     case 'absent':
       return {
         kind: 'already',

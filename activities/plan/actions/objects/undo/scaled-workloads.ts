@@ -1,10 +1,11 @@
 /**
- * Waits for the workloads that an undo has scaled. A plan that waits for the old site to stop before it starts the new
- * one needs the same barrier on its way back, or both sites would write.
+ * Waits for the workloads that an undo has scaled. Its next step may start the old site, so the pods that it stops must
+ * have ended by then, or both sites would write.
  */
 import { formatDuration } from '../../../../../api/core/duration.js';
 import { isObject } from '../../../../../api/core/json.js';
 import { countOf, formatTruncatedList } from '../../../../../api/core/text.js';
+import { positionOf } from '../../../../../api/plan/undo/undo.js';
 import { keyOf } from '../../../../../kube/client.js';
 import { isForbidden } from '../../../../../kube/error.js';
 import { describeKey } from '../../../../../kube/object.js';
@@ -35,6 +36,9 @@ export type ScaleResult =
   | { kind: 'late'; message: string }
   | { kind: 'running'; message: string }
   | { kind: 'unconfirmed'; message: string; place: string };
+
+export const adviseOnRunningPods = ({ task }: Attempt): string =>
+  `the undo stops here, so that no second writer starts; revert again when they have stopped, or revert with --skip ${positionOf(task.at)}`;
 
 const numberAt = (map: unknown, field: string): number | undefined =>
   isObject(map) && typeof map[field] === 'number' ? map[field] : undefined;
@@ -123,6 +127,9 @@ async function readStop(
     return { kind, message: `${shown} is scaled to ${replicas}, but still has ${countOf(running, 'pod')}` };
   // Only a StatefulSet counts terminating pods among its replicas.
   if (terminating !== undefined || replicas > 0) return undefined;
+  // No controller has ever seen this workload, so it has had no pods.
+  if (counts.kind !== 'Scale' && numberAt(counts.status, 'observedGeneration') === undefined)
+    return undefined;
   const cause =
     labelSelector === undefined
       ? 'its scale has no selector'

@@ -1,11 +1,10 @@
 /** Checks what an undo has achieved after all of its writes, because one object can depend on another. */
-import { positionOf } from '../../../../../api/plan/undo/undo.js';
 import type { Attempt, AttemptResult } from '../../../attempt/handler.js';
 import { isSameKey } from '../../../objects/objects.js';
 import type { PriorState } from '../../../objects/prior.js';
 import type { RecordedObject } from '../written-fields.js';
 import { findMissingPart } from './recreate.js';
-import { findScaledWorkload, waitForScaledWorkloads } from './scaled-workloads.js';
+import { adviseOnRunningPods, findScaledWorkload, waitForScaledWorkloads } from './scaled-workloads.js';
 import type { ScaleResult } from './scaled-workloads.js';
 
 type Ended = Extract<AttemptResult, { kind: 'succeeded' | 'skipped' }>;
@@ -21,7 +20,7 @@ export async function verifyUndo(result: Ended, state: PriorState, attempt: Atte
   const open = await waitForWorkloads(recorded, state, attempt);
   const message = [...open.map((one) => one.message), ...missing, result.message].join('; ');
   if (open.some(({ kind }) => kind === 'running')) {
-    const advice = `the undo stops here, so that no second writer starts; revert again when they have stopped, or revert with --skip ${positionOf(attempt.task.at)}`;
+    const advice = adviseOnRunningPods(attempt);
     return { kind: 'failed', reason: 'StillRunning', message: `${message}; ${advice}`, effect: 'Done' };
   }
   if (result.kind === 'skipped') return { ...result, message };
@@ -40,11 +39,12 @@ async function waitForWorkloads(
   { after }: PriorState,
   attempt: Attempt,
 ): Promise<ScaleResult[]> {
-  const { workloadWaitMs } = attempt.task;
+  const { workloadWaitMs, awaitsOnlyStops } = attempt.task;
   if (workloadWaitMs === undefined) return [];
   const scaled = recorded.flatMap((prior) => {
     const written = after.find(({ key }) => isSameKey(key, prior.key));
     return findScaledWorkload(prior, written) ?? [];
   });
-  return waitForScaledWorkloads(scaled, workloadWaitMs, attempt);
+  const awaited = scaled.filter(({ stops }) => stops || awaitsOnlyStops !== true);
+  return waitForScaledWorkloads(awaited, workloadWaitMs, attempt);
 }

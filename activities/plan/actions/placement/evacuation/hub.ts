@@ -36,7 +36,7 @@ export const placementKeyOf = ({ metadata: { namespace, name } }: DRPlacementCon
 
 /** Lists the scope. Only a recorded application that has left it, for example with a label, needs a read of its own. */
 export async function readPlacements(
-  { kube, signal }: Attempt,
+  { kube, signal }: Pick<Attempt, 'kube' | 'signal'>,
   scope: PlacementScope,
   recorded: JournalEntries,
 ): Promise<PlacementsByName> {
@@ -52,7 +52,7 @@ export async function readPlacements(
 
 /** Checks a cluster and its peers. Without permission, only the applications on a cluster can show its outage. */
 export async function readClusterHealth(
-  { kube, signal }: Attempt,
+  { kube, signal }: Pick<Attempt, 'kube' | 'signal'>,
   controls: readonly DRPlacementControl[],
   from: string,
 ): Promise<{ unavailable: string[]; unreadable: string[] }> {
@@ -73,7 +73,7 @@ export async function readClusterHealth(
 
 /** Returns those of the clusters that are unavailable. */
 export async function findUnavailableClusters(
-  attempt: Attempt,
+  attempt: Pick<Attempt, 'kube' | 'signal'>,
   controls: readonly DRPlacementControl[],
   clusters: readonly string[],
 ): Promise<string[]> {
