@@ -16,7 +16,6 @@ import { listPlacedActions, type PlacedAction } from '../undo/placed-actions.js'
 import { describeNewExecution, readRunAccount } from './new-execution.js';
 import { isFencedDrill } from './steering.js';
 import { buildRevertCheck, CHECK_REVERT, listPreviewedRisks } from './revert-preview.js';
-import { warnAboutGivenUpTargets } from '../runs/given-up-targets.js';
 import { listOpenRisks } from '../runs/consented-spec.js';
 import { KEPT_WITHOUT_CONSENT, readAcceptInput, toAcceptInputs } from './consent-operations.js';
 
@@ -64,10 +63,7 @@ export function listRevertOperations(
       ? { ...revert, id: 'undo-unknown', label: 'Undo unknown actions', description: FLAGS.undoUnknown }
       : {
           ...revert,
-          description: [
-            describeRevert(attempts),
-            ...warnAboutGivenUpTargets(execution).map((text) => `Note that ${text}.`),
-          ].join(' '),
+          description: describeRevert(attempts),
           check: CHECK_REVERT,
         },
     ...(isReverted ? [] : [buildRevertCheck(execution)]),

@@ -20,7 +20,6 @@ import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { adviseOnSpec } from '../consent.js';
 import { keyFor } from '../resources.js';
-import { warnAboutGivenUpTargets } from '../../../../api/plan/runs/given-up-targets.js';
 
 const MAX_WAIT_MS = 60_000;
 
@@ -67,8 +66,6 @@ export async function showRevertDryRun(
       `a revert would stop at ${countOf(changed.length, 'conflict')}; pass --overwrite ACTION or --skip ACTION`,
     );
   for (const line of describeMissingConsent(preview, spec, context)) terminal.note(oneLine(line));
-  for (const warning of runs.flatMap((run) => warnAboutGivenUpTargets(run)))
-    terminal.note(`warning: ${warning}`);
   terminal.note('nothing was changed');
   return conflicts.length === 0 ? EXIT.ok : EXIT.invalid;
 }
