@@ -9,6 +9,7 @@ import { planSpecSchema } from '../api/plan/schema/plan.js';
 import { workflowSpecSchema } from '../api/plan/schema/workflow.js';
 import { takeSnapshot } from '../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../api/plan/types.js';
+import { listRevertStoppers } from '../api/plan/undo/refused-revert.js';
 import { notificationTargetSpecSchema } from '../api/terraform/schema/notification-target.js';
 import { runTaskSpecSchema } from '../api/terraform/schema/run-task.js';
 import { runTriggerSpecSchema, type RunTriggerSpec } from '../api/terraform/schema/run-trigger.js';
@@ -61,7 +62,7 @@ test.each(objects.filter(({ kind }) => kind in SCHEMAS))(
 
 test.each(workflows)('workflow $metadata.name is Ready without a warning', (workflow) => {
   // Nothing undoes a restore, and its user should know that.
-  const expected = workflow.metadata.name === 'velero-restore' ? ['WorkNotUndone', 'WorkNotUndone'] : [];
+  const expected = workflow.metadata.name === 'velero-restore' ? ['NoRollback', 'NoRollback'] : [];
   expect(validateWorkflow(workflow).map(({ reason }) => reason)).toEqual(expected);
 });
 
@@ -69,7 +70,7 @@ test.each(executions)('execution $metadata.name is valid', (execution) => {
   expect(validateExecutionSpec(execution)).toEqual([]);
 });
 
-test.each(plans)('plan $metadata.name can be executed', (plan) => {
+test.each(plans)('plan $metadata.name can be executed, and reverted without consent', (plan) => {
   const namespace = plan.metadata.namespace;
   const { snapshot, missing } = takeSnapshot({
     plan,
@@ -83,6 +84,7 @@ test.each(plans)('plan $metadata.name can be executed', (plan) => {
   expect(validatePlan(plan, lookup)).toEqual([]);
   const compiled = compileRun({ snapshot });
   expect(compiled).toMatchObject({ ok: true, warnings: [] });
+  expect(listRevertStoppers(plan, { plans, workflows })).toEqual([]);
 });
 
 test('every example execution and revert refers to existing objects', () => {

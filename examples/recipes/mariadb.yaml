@@ -156,6 +156,8 @@ spec:
     - name: fence
       type: Job
       emergency: { timeout: 30s, retryLimit: 0, tolerateFailure: true }
+      # Drover cannot probe this server, but the rollback of promote fails unless it is back as a replica.
+      accept: [TargetGivenUp]
       secrets: *secrets
       job:
         namespace: storefront
@@ -196,6 +198,7 @@ spec:
       type: Job
       when: phases.fence == "Succeeded"
       emergency: { timeout: 30s, retryLimit: 0, tolerateFailure: true }
+      accept: [TargetGivenUp]
       secrets: *secrets
       job:
         namespace: storefront

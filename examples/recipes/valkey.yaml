@@ -39,6 +39,8 @@ spec:
     - name: fence
       type: Exec
       emergency: { timeout: 10s, retryLimit: 0, tolerateFailure: true }
+      # Drover cannot probe this server, but the rollback of promote fails unless it is back as a replica.
+      accept: [TargetGivenUp]
       exec:
         pod: { name: '{{ .params.primaryPod }}' }
         command:
@@ -65,6 +67,7 @@ spec:
       when: phases.fence == "Succeeded"
       timeout: 2m
       emergency: { timeout: 10s, retryLimit: 0, tolerateFailure: true }
+      accept: [TargetGivenUp]
       exec:
         pod: { name: '{{ .params.replicaPod }}' }
         command:
@@ -130,6 +133,7 @@ spec:
       type: Exec
       when: phases["caught-up"] == "Succeeded"
       emergency: { timeout: 10s, retryLimit: 0, tolerateFailure: true }
+      accept: [TargetGivenUp]
       exec:
         pod: { name: '{{ .params.primaryPod }}' }
         idempotent: true
@@ -172,6 +176,7 @@ spec:
       when: phases.follow == "Succeeded"
       timeout: 2m
       emergency: { timeout: 10s, retryLimit: 0, tolerateFailure: true }
+      accept: [TargetGivenUp]
       exec:
         pod: { name: '{{ .params.primaryPod }}' }
         command: [valkey-cli, -e, --json, ROLE]

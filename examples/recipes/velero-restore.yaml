@@ -1,5 +1,5 @@
 # Restores the namespace storefront from a Velero backup and waits for the result. A revert deletes the Restore object,
-# but not the objects that Velero restored.
+# but not the objects that Velero restored. They keep running, so a revert that would undo earlier steps is refused.
 #
 # Limits:
 # - To overwrite existing objects, set existingResourcePolicy: update in the Restore; the data of an existing volume

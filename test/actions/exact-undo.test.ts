@@ -474,7 +474,7 @@ describe.concurrent('a Job without a rollback [S3.78]', () => {
   );
 
   it.for(['Rollback', 'Stop'] as const)(
-    'is not undone for a parent with onFailure %s if its nested plan has rolled itself back',
+    'in a nested plan that has failed stops the undo of a parent with onFailure %s [S5.80]',
     async (onFailure, { expect }) => {
       const [inner, own] = [unique('inner'), build('v1', 'ConfigMap')];
       await stack.simplePlan(inner, [job(), write('Replace', build('v1', 'ConfigMap'))], {
@@ -482,8 +482,13 @@ describe.concurrent('a Job without a rollback [S3.78]', () => {
       });
       const nested: Action = { name: 'inner', type: 'Plan', plan: { name: inner } };
       const ended = await stack.ended(await start([write('Create', own), nested], { onFailure }), 60_000);
-      const undo = onFailure === 'Stop' ? (await revert(ended)).full : condition(ended, 'RolledBack');
-      expect(undo).toMatchObject({ ...WORK, message: expect.stringContaining('the work of the Jobs') });
+      const { unaccepted: accept } = (await revert(ended)).ended.status;
+      expect(accept).toEqual([`NoRollback:${inner}/stage/${inner}/promote`]);
+      expect(await read(own)).toBeDefined();
+      expect(await revert(ended, { accept })).toMatchObject({
+        phase: 'Succeeded',
+        full: { status: 'False' },
+      });
       expect(await read(own)).toBeUndefined();
     },
   );
@@ -497,12 +502,15 @@ describe.concurrent('a Job without a rollback [S3.78]', () => {
       const promote: Action =
         where === 'own' ? job() : { name: 'inner', type: 'Plan', plan: { name: inner } };
       const ran = await run([write('Apply', withFields(fence, { data: { writable: 'false' } })), promote]);
+      const { reason, unaccepted: accept } = (await revert(ran)).ended.status;
+      expect([reason, (await read(fence))?.data]).toEqual(['NoRollback', { writable: 'false' }]);
       await edit(fence, { data: { writable: 'maybe' } });
-      expect((await revert(ran)).phase).toBe('Failed');
-      const { phase, full } = await revert(ran, { overwriteActions: ['0/0/0'] });
+      expect((await revert(ran, { accept })).ended.status.reason).toBe('UndoFailed');
+      const again = { overwriteActions: ['0/0/0'], accept };
+      const { phase, full } = await revert(ran, again);
       expect([phase, full, (await read(fence))?.data]).toMatchObject([
         'Succeeded',
-        WORK,
+        { status: 'False' },
         { writable: 'true' },
       ]);
     },

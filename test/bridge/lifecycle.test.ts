@@ -103,7 +103,9 @@ describe('the plan of an execution', () => {
     const call = http('call', `${recorder.url}/${plan}`, {
       rollback: { http: { url: `${recorder.url}/${plan}/undo`, method: 'POST' } },
     });
-    const then = http('then', `${recorder.url}/${plan}/then?status={{ .params.status }}`);
+    const then = http('then', `${recorder.url}/${plan}/then?status={{ .params.status }}`, {
+      accept: ['NoRollback'],
+    });
     await stack.simplePlan(plan, [call, then], {
       workflow: { parameters: [{ name: 'status', default: '200' }] },
       plan: { serviceAccountName: 'first' },

@@ -94,10 +94,14 @@ describe('a revert', () => {
     expect(execution.status?.phase).toBe('Succeeded');
     expect(await stack.kube.get(key('mixed-gone'))).toBeUndefined();
 
-    const revert = await revertExecution(execution);
+    const accept = ['NoRollback:mixed/s2/mixed-2/never'];
+    expect((await revertExecution(execution)).status).toMatchObject({ phase: 'Failed', unaccepted: accept });
+    expect(undos('mixed')).toEqual([]);
+
+    const revert = await stack.ended(await stack.revert(execution, { accept }));
     expect(revert.status).toMatchObject({ phase: 'Succeeded', unreverted: ['1/0/2'] });
     expect(condition(revert, 'FullyReverted')).toMatchObject({ status: 'False' });
-    expect(actionAt(revert, 1, 0, 2)).toMatchObject({ phase: 'Skipped', reason: 'NoRollback' });
+    expect(actionAt(revert, 1, 0, 2)).toMatchObject({ phase: 'Skipped', reason: 'SkippedByUser' });
     expect(undos('mixed')).toEqual(['/mixed/undo-2', '/mixed/undo-1']);
     expect(await dataOf('mixed-new')).toBeUndefined();
     expect(await dataOf('mixed-old')).toEqual({ a: '1', keep: 'x' });

@@ -244,7 +244,7 @@ describe('an execution', () => {
             retryPolicy: { limit: 0 },
           },
         }),
-        http('slow', `${recorder.url}/told-slow?delay={{ .params.delay }}`),
+        http('slow', `${recorder.url}/told-slow?delay={{ .params.delay }}`, { accept: ['NoRollback'] }),
       ],
       { workflow: { parameters: [...status, { name: 'delay', default: 0 }] } },
     );

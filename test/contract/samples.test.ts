@@ -74,7 +74,11 @@ describe('samples', () => {
       expect(recorder.of('/samples/later')).toHaveLength(1);
       expect((await localization(1, 'shop-tuned'))?.spec).toMatchObject({ priority: 800 });
     }
-    const revert = await stack.ended(await stack.revert(execution));
+    // This sample ends with a POST that has no rollback.
+    const accept = plan === 'later' ? ['NoRollback:later/all/roll-out/only-on-install'] : undefined;
+    if (accept !== undefined)
+      expect((await stack.ended(await stack.revert(execution))).status?.unaccepted).toEqual(accept);
+    const revert = await stack.ended(await stack.revert(execution, { accept }));
     expect(revert.status?.phase).toBe('Succeeded');
     const name = plan === 'first' ? 'first-on' : 'shop-tuned';
     await poll(

@@ -377,6 +377,7 @@ describe('placeholders', () => {
       {
         name: 'send',
         type: 'HTTP',
+        accept: ['NoRollback'],
         http: {
           url: `${recorder.url}/names`,
           method: 'POST',

@@ -346,7 +346,10 @@ describe('an emergency', () => {
       rollback: { http: { url: `${sandbox.url}/undrain?delay=1500`, method: 'POST' } },
     });
     const plan = (
-      await stack.simplePlan(unique('plan'), [drain, call('promote', '', { dependsOn: ['drain'] })])
+      await stack.simplePlan(unique('plan'), [
+        drain,
+        call('promote', '', { dependsOn: ['drain'], accept: ['NoRollback'] }),
+      ])
     ).metadata.name;
     const ended = await stack.ended(await stack.execute(plan, { runMode: 'Emergency' }));
     expect(ended.status.phase).toBe('Succeeded');

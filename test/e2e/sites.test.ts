@@ -88,7 +88,7 @@ it("a site's workers run and undo only the actions of that site [S3.60]", async 
   const ended = await stack.ended(
     await execute(
       http('near', `${inside}/near`, { site: { name }, rollback: http('undo', `${inside}/undo`) }),
-      http('far', `${inside}/far`),
+      http('far', `${inside}/far`, { accept: ['NoRollback'] }),
     ),
   );
   expect([0, 1].map((n) => actionAt(ended, 0, 0, n)?.phase)).toEqual(['Succeeded', 'Failed']);

@@ -93,6 +93,7 @@ export function buildScenarioDefinition(
   const job = (annotations: Record<string, string>): Action => ({
     name: 'job',
     type: 'Job',
+    accept: ['NoRollback'],
     timeout: '2m',
     retryPolicy: MANY_RETRIES,
     job: {
@@ -145,7 +146,7 @@ export function buildScenarioDefinition(
                 retryPolicy: MANY_RETRIES,
                 notify: { type: 'Webhook', url: `${url}/${id}/tell`, template: 'moved', required: true },
               },
-              call('done', 'done', { dependsOn: ['tell'] }),
+              call('done', 'done', { dependsOn: ['tell'], accept: ['NoRollback'] }),
             ],
           },
         },

@@ -162,7 +162,10 @@ it(
     await sites.stop('site-a');
     try {
       const failover = await run(away, { runMode: 'Emergency' }, 'failover');
-      expect((await stack.ended(await stack.revert(failover))).status.message).toContain('old-site-answers');
+      const { unaccepted } = (await stack.ended(await stack.revert(failover))).status;
+      expect(unaccepted).toContainEqual(expect.stringMatching(/^TargetGivenUp:/));
+      const accepted = await stack.ended(await stack.revert(failover, { accept: unaccepted }));
+      expect(accepted.status.message).toContain('old-site-answers');
       const early = await stack.execute(home);
       await stack.until(early, ({ status }) => status?.unreachable !== undefined);
       await succeed('cancel', early.metadata.name, '--yes', '-n', stack.namespace);
@@ -190,7 +193,13 @@ it(
     expect((await checkNow(stack, away)).ready.reason).toBe('ChecksPassed');
     const again = await run(away);
     expect(await readStates()).toEqual([STOPPED, RUNNING]);
-    expect(condition(await stack.ended(await stack.revert(again)), 'FullyReverted').status).toBe('True');
+    const { unaccepted: accept } = (await stack.ended(await stack.revert(again))).status;
+    expect(accept).toEqual([
+      expect.stringMatching(/^NoRollback:.*\/data-is-moved$/),
+      expect.stringMatching(/^NoRollback:.*\/traffic-is-switched$/),
+    ]);
+    expect(await readStates()).toEqual([STOPPED, RUNNING]);
+    expect((await stack.ended(await stack.revert(again, { accept }))).status.phase).toBe('Succeeded');
     expect(await readStates()).toEqual([RUNNING, STOPPED]);
   },
 );
@@ -338,7 +347,8 @@ describe.concurrent('generated plans', () => {
     expect(await readStates()).toEqual([STOPPED, RUNNING]);
 
     await sites.b.patch(db, { spec }, { kind: 'merge' });
-    expect((await stack.ended(await stack.revert(moved))).status.phase).toBe('Succeeded');
+    const skipActions = ['data-is-moved', 'traffic-is-switched'];
+    expect((await stack.ended(await stack.revert(moved, { skipActions }))).status.phase).toBe('Succeeded');
     expect(await readStates()).toEqual([RUNNING, STOPPED]);
     for (const kube of [sites.a, sites.b])
       expect(await kube.get(db)).toMatchObject({

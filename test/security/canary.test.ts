@@ -41,6 +41,7 @@ beforeAll(async () => {
     // The endpoint echoes the header's value, which must not leak through the response either.
     http: { url: `${recorder.url}/${name}?${query}`, method: 'POST', headersFrom },
     retryPolicy: { limit: 2, interval: '50ms' },
+    accept: ['NoRollback'],
   });
   await stack.simplePlan(
     'canary',
@@ -86,6 +87,7 @@ beforeAll(async () => {
       {
         name: 'job',
         type: 'Job',
+        accept: ['NoRollback'],
         job: {
           namespace: stack.namespace,
           template: {

@@ -95,6 +95,10 @@ export function compileRun(request: CompileRequest): CompileResult {
   };
 }
 
+/** The stages of a valid plan, also if parameters are missing that only an execution sets. They are not fit to run. */
+export const outlineStages = (snapshot: Snapshot): StageInput[] =>
+  snapshot.plan.spec.stages.map((stage, index) => compileStage(snapshot, stage, index, []));
+
 function compileStage(snapshot: Snapshot, stage: Stage, index: number, problems: Problem[]): StageInput {
   const { spec } = snapshot.plan;
   return {

@@ -81,10 +81,11 @@ const setHost = (host: string): string =>
 const REVERTIBLE = `${SHOP_NAMESPACE}${setHost('db-1')}\n---\n${buildPlan(
   'switchover',
   'shop',
-  `${callDatabase(8092, 'flush-cache')}
+  `
     - name: point
       type: KubernetesResource
-      resource: { operation: Apply, manifest: '${setHost('db-2')}' }`,
+      resource: { operation: Apply, manifest: '${setHost('db-2')}' }${callDatabase(8092, 'flush-cache')}
+      accept: [NoRollback]`,
 )}`;
 
 const SITE_A = '.drover/clusters/site-a';
@@ -171,7 +172,6 @@ kubectl -n shop patch configmap db -p '{"data":{"host":"db-3"}}'`,
       { begins: 'drover revert', exitCode: 1 },
       {
         begins: 'drover revert',
-        exitCode: 1,
         after: 'kubectl -n shop get configmap db -o jsonpath={.data} | grep db-1',
       },
       { begins: 'drover describe' },

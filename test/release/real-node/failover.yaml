@@ -7,6 +7,7 @@ spec:
     - name: promote
       type: Job
       timeout: 10m
+      accept: [NoRollback] # it only prints the name of a database
       outputs: { primary: result }
       job:
         namespace: '{{ .params.namespace }}'

@@ -38,6 +38,7 @@ spec:
       type: Job
       job:
         namespace: shop
+        readOnly: true
         script:
           image: busybox:1
           env: { REPLICA: '{{ .params.replica }}' }

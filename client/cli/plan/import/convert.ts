@@ -1,5 +1,9 @@
 import { ANNOTATIONS, API_VERSION } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
+import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
+import { ROLLBACK_ADVICE } from '../../../../api/plan/undo/job-work.js';
+import { MISSING_UNDO_RISK } from '../../../../api/plan/undo/missing-undo.js';
+import { listRevertStoppers, type Definitions } from '../../../../api/plan/undo/refused-revert.js';
 import { validateFileObjects } from '../manifests/check.js';
 import { splitFieldPath } from '../manifests/locate.js';
 import type { DrObject } from '../manifests/objects.js';
@@ -54,6 +58,12 @@ export function importObjects(
     changed.map(({ after }) => after),
     external,
   );
+  const listConverted = (kind: DrObject['kind']): unknown[] =>
+    changed.filter(({ after }) => after.kind === kind).map(({ after }) => after.object);
+  const definitions = {
+    plans: listConverted('DRPlan') as DRPlan[],
+    workflows: listConverted('DRWorkflow') as DRWorkflow[],
+  };
   return changed.map(({ object, findings, edits, after }, index) => {
     const blocked = (checked[index]?.problems ?? []).flatMap((problem): ImportFinding[] => {
       if (problem.reason === 'WorkflowNotFound') {
@@ -71,11 +81,23 @@ export function importObjects(
       object.kind === 'DRPlanExecution' && (isFromCluster(object.source.value) || hasPhase(object));
     return {
       source: object,
-      findings: isRecord ? findings.filter(({ effect }) => effect !== 'changed') : [...findings, ...blocked],
+      findings: isRecord
+        ? findings.filter(({ effect }) => effect !== 'changed')
+        : [...findings, ...findRefusedRevert(after, definitions), ...blocked],
       edits: isRecord ? [] : edits,
       converted: isRecord ? undefined : toManifest(after.object),
     };
   });
+}
+
+function findRefusedRevert({ kind, object }: DrObject, definitions: Definitions): ImportFinding[] {
+  if (kind !== 'DRPlan') return [];
+  return listRevertStoppers(object as unknown as DRPlan, definitions).map((action) => ({
+    effect: 'differs',
+    code: 'RevertRefused',
+    path: 'spec.stages',
+    message: `action ${action} has no undo, and ${MISSING_UNDO_RISK}, so a revert is refused once it has run; bcs-drplan-controller went past it; ${ROLLBACK_ADVICE}`,
+  }));
 }
 
 const hasPhase = ({ object }: DrObject): boolean =>

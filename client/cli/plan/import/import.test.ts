@@ -420,3 +420,17 @@ describe('writing', () => {
     expect(await readdir(folder)).toEqual(['all.yaml']);
   });
 });
+
+it('names the actions for which the revert of a plan is refused [S5.80]', () => {
+  const http = { method: 'POST', url: 'https://db.example.com' };
+  const fence = { name: 'fence', type: 'HTTP', http, rollback: { type: 'HTTP', http } };
+  const listRefusals = (more: Loose) =>
+    run([
+      object('DRPlan', 'p', plan()),
+      object('DRWorkflow', 'w', workflow([fence, { name: 'promote', type: 'HTTP', http, ...more }])),
+    ]).imported[0]!.findings.filter(({ code }) => code === 'RevertRefused');
+  expect(listRefusals({})).toMatchObject([
+    { effect: 'differs', message: expect.stringMatching(/^action p\/a\/w\/promote .*accept: \[NoRollback]/) },
+  ]);
+  expect(listRefusals({ accept: ['NoRollback'] })).toEqual([]);
+});

@@ -2,7 +2,9 @@
  * The rules that a release applies to objects which users stored before it. `drover upgrade --check` names the objects
  * that each rule affects, so that users can prepare them. An affected object does not make the upgrade unsafe.
  */
-import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
+import { rollbackOf } from '../../../../api/plan/actions/action-defaults.js';
+import type { Action, DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
+import { listRevertStoppers } from '../../../../api/plan/undo/refused-revert.js';
 
 /** The objects of all namespaces, as any release may have stored them. */
 export interface StoredObjects {
@@ -21,8 +23,55 @@ export interface NewRule {
   findAffected: (stored: StoredObjects) => readonly StoredObject[];
 }
 
+/** Finds the workflows in which an action or a rollback matches. */
+const findWorkflowsWith =
+  (isAffected: (action: Action) => boolean): NewRule['findAffected'] =>
+  ({ workflows }) =>
+    workflows.filter(({ spec }) =>
+      (spec?.actions ?? []).some((action) => isAffected(action) || isAffected(rollbackOf(action) ?? action)),
+    );
+
+/** Kinds that own no claims in practice. */
+const PLAIN_KINDS =
+  /^(ConfigMap|Secret|Service|ServiceAccount|Ingress|NetworkPolicy|(Cluster)?Role(Binding)?|HorizontalPodAutoscaler|PodDisruptionBudget)$/;
+
+/** Reads the text of the manifest, which may have placeholders and so need not parse. */
+function mayDeleteUnnamedClaims({ resource }: Action): boolean {
+  if (resource?.operation !== 'Delete' || resource.keepClaims === false) return false;
+  const kinds = [...(resource.manifest ?? '').matchAll(/\bkind["']?:\s*["']?(\w*)/g)];
+  const isHarmless = ([, kind = '']: RegExpExecArray): boolean =>
+    PLAIN_KINDS.test(kind) || (kind === 'PersistentVolumeClaim' && resource.selector === undefined);
+  return kinds.length === 0 || !kinds.every(isHarmless);
+}
+
 /** Keep every rule, because an upgrade may start from any release. */
-export const NEW_RULES: readonly NewRule[] = [];
+export const NEW_RULES: readonly NewRule[] = [
+  {
+    id: 'missing-undo',
+    step: 'a revert is refused, and a rollback stops, at an action without an undo, which "drover import --cluster" names; add a rollback, or accept: [NoRollback] if it needs no undo, or else fail back with another plan',
+    findAffected: (stored) => stored.plans.filter((plan) => listRevertStoppers(plan, stored).length > 0),
+  },
+  {
+    id: 'terraform-destroys',
+    step: 'a Terraform action or its undo no longer destroys resources that the action did not create; list the intended ones in accept as DestroysResource:WORKSPACE/ADDRESS, and upgrade agents and Job images',
+    findAffected: findWorkflowsWith(({ type }) => type === 'Terraform'),
+  },
+  {
+    id: 'kept-claims',
+    step: 'a Delete no longer takes bound claims along with their Namespace or owner, or by a selector; if it should, set resource.keepClaims: false, and in any case run "drover rbac" again',
+    findAffected: findWorkflowsWith(mayDeleteUnnamedClaims),
+  },
+  {
+    id: 'merged-lists',
+    step: 'a Patch of a built-in kind now merges lists, as "kubectl patch" does; to replace them, set patchType: merge',
+    findAffected: findWorkflowsWith(
+      ({ resource }) =>
+        resource?.operation === 'Patch' &&
+        resource.patchType === undefined &&
+        resource.subresource !== 'scale',
+    ),
+  },
+];
 
 export interface AffectedObjects extends Pick<NewRule, 'id' | 'step'> {
   objects: { kind: string; namespace?: string; name: string }[];

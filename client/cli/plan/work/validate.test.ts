@@ -43,7 +43,7 @@ const plan = (more: string): string =>
 it('accepts the examples', async () => {
   const { code, out, notes } = await run(fileURLToPath(new URL('../../../../examples', import.meta.url)));
   // The minimal example uses the installation's default ServiceAccount, and nothing undoes a restore.
-  expect(out.filter((line) => !/NoServiceAccount|velero.* WorkNotUndone/.test(line))).toEqual([]);
+  expect(out.filter((line) => !/NoServiceAccount|velero.* NoRollback/.test(line))).toEqual([]);
   expect(code).toBe(0);
   expect(notes.at(-1)).toMatch(/workflows, \d+ plans, \d+ executions, .*: 0 errors/);
 });
@@ -200,6 +200,6 @@ it('gives advice on a Job without a rollback, and passes --strict [S3.78]', asyn
   await writeFile(join(folder, 'w.yaml'), `${head}\nspec: {actions: [${job}]}`);
   expect(await run(folder, '--strict')).toMatchObject({
     code: 0,
-    out: [expect.stringContaining('WorkNotUndone')],
+    out: [expect.stringContaining('NoRollback')],
   });
 });
