@@ -7,7 +7,7 @@ const fence = post('fence', { rollback: { http } });
 const nest = (name) => ({ name: 'nested', type: 'Plan', plan: { name } });
 
 /** Each plan has one workflow of its own name, with a parameter that only an execution sets. */
-function listOf(actionsByPlan) {
+function listOf(actionsByPlan: object) {
   const metadataOf = (name) => ({ name, namespace: 'shop' });
   const workflows = Object.entries(actionsByPlan).map(([name, actions]) => ({
     metadata: metadataOf(name),
