@@ -32,6 +32,7 @@ import { holdsPlanLock } from './lock/plan-state.js';
 import { withCompletionMetrics } from './metrics/counting-writer.js';
 import { createPlanMetrics } from './metrics/plan-metrics.js';
 import type { PlanMetrics } from './metrics/plan-metrics.js';
+import type { ReadBackDeps } from './read-back/request.js';
 import { createReturnActivity } from './read-back/blocked-returns.js';
 import { createContentsActivity } from './effects/contents.js';
 import { createAttemptActivity } from './nested/earlier-attempt.js';
@@ -136,7 +137,7 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
       quietMs: () => deps.pace().beginMs,
       rank: queueRankOf,
       watches: [enqueueOnPlanChange(deps), refreshParentOnChange(deps)],
-      activities: createActivities(deps, verifier, actionRuns),
+      activities: createActivities(readDeps, verifier, actionRuns),
       sweeps: [
         ...createSweeps(services, deps, metrics),
         ...createJournalSweeps(services, deps, { drpolicies: policies, drtriggers: triggers.cache }),
@@ -235,7 +236,11 @@ const refreshParentOnChange = (deps: DrDeps): WatchHandler => ({
   connect: () => deps.caches.executions.onChange(createParentRefreshHandler(deps)),
 });
 
-function createActivities(deps: DrDeps, verifier: CallerVerifier, actionRuns: ActionRuns): object {
+function createActivities(
+  deps: DrDeps & ReadBackDeps,
+  verifier: CallerVerifier,
+  actionRuns: ActionRuns,
+): object {
   const authority = createPlanAuthorizer(deps.kube, deps.settings.authorization);
   return {
     ...createUnfinishedActivity({ runs: deps.runs, verifier }),
