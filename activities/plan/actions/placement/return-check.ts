@@ -64,8 +64,8 @@ async function readMovedApplications(
   const [document] = state?.documents ?? [];
   if (document === undefined || document.object === null) return [];
   const { key } = document;
-  const before = document.object as DRPlacementControl;
-  const { spec } = document.intent as DRPlacementControl;
+  const before = document.object as unknown as DRPlacementControl;
+  const { spec } = document.intent as unknown as DRPlacementControl;
   const forward = { ...moveOf(spec), dryRun: spec.dryRun === true };
   const from = primaryClusterOf(before);
   if (from === undefined || from === forward.cluster || requestsMove(before.spec, forward)) return [];
