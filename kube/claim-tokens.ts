@@ -45,9 +45,6 @@ export function createClaimTokenStore(options: { kube: KubeClient; namespace: st
   };
 }
 
-/**
- * Whether an error means that the installation, possibly from an earlier release, is not permitted to store its claim
- * tokens.
- */
+/** Whether an error means that the installation is not permitted to store its claim tokens. */
 export const isClaimStoreUnavailable = (error: unknown): boolean =>
   error instanceof KubeError && [403, 404].includes(error.code);

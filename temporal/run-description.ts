@@ -18,8 +18,6 @@ export interface RunMemo {
   snapshot: SnapshotRef;
   /** Version of the bridge that started the run. Absent for runs started before 0.1.0. */
   release?: string;
-  /** The revision of the run's identity. */
-  revision?: number;
   /** ID of the key that sealed the run. Absent for runs started by a release without seals. */
   sealKey?: string;
   /** The bridge's seal over the other fields. */

@@ -11,7 +11,7 @@ export function parseLegacyWaits({ reason, message: whole }: Condition): WaitRec
   ];
 }
 
-/** Also for what the workers of those releases report during an upgrade. */
+/** Also for the status updates that those releases have left scheduled in Temporal. */
 export const withLegacyFields = (wait: WaitRecord): WaitRecord => ({
   until: /may override this until (\d\S*)$/.exec(wait.message ?? '')?.[1],
   cause: /despite autoApply: ([^]*) \(plan \w+\)$/.exec(wait.message ?? '')?.[1],

@@ -41,14 +41,13 @@ export async function submitExecution(
     metadata: { name, namespace, ...(annotations && { annotations }) },
     spec,
   };
-  // An older CRD would drop the reference, which leaves a run from the first step.
-  const fieldValidation = spec.continueExecutionRef === undefined ? undefined : 'Strict';
   for (let attempt = 1; ; attempt++) {
     try {
       return await kube.create<DRPlanExecution>(object, {
         ...call,
         fieldManager: FIELD_MANAGER,
-        fieldValidation,
+        // A field that the CRD drops would change what the run does.
+        fieldValidation: 'Strict',
       });
     } catch (error) {
       if (isAlreadyExists(error) && attempt > 1) {

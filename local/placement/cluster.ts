@@ -117,7 +117,7 @@ async function startPlane(plane: ControlPlane, { name, runner }: SimCluster): Pr
   await runner.ensure(plane.specs.etcd);
   const known = runner.started.length;
   await runner.ensure(plane.specs.apiserver);
-  // An API server that an earlier release started, and that still runs, has no classes yet.
+  // The namespace is created last, so a running API server that has it is fully set up.
   const velero = { ...SIM_KINDS.namespace, name: 'velero' };
   if (runner.started.length === known && (await plane.admin.get(velero)) !== undefined) return;
   for (const folder of ['local/placement/crds/managed', 'deploy/crds/placement/managed'])

@@ -19,7 +19,7 @@ const TAKEN_MS = 5000;
  * Waits until this installation owns its cluster ID, and then keeps checking that it still does.
  *
  * An installation that lacks the permissions to claim the ID logs this once and runs without a claim until it has them.
- * Earlier releases did not grant these permissions.
+ * An operator may withhold them on purpose (docs/operate/security.md).
  *
  * @param options.renews if false, the claim is only checked, as in a worker
  * @param options.where the cluster ID and the Temporal namespace, for messages

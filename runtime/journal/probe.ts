@@ -4,7 +4,7 @@ import { findFailure } from './breaker.js';
 import type { JournalStore } from './store.js';
 
 /**
- * The probe lies outside the claims' folders, where release 0.3.0 would take it for damage.
+ * The probe lies outside the claims' folders, which hold only records.
  *
  * @returns why it could not be deleted
  * @throws BucketUnavailableError if it cannot be written

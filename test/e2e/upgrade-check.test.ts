@@ -38,7 +38,6 @@ it('upgrade --check lists components, CRDs and runs [S6.25]', async () => {
   });
   expect(found.runs.find((run) => `${run.namespace}/${run.name}` === name)).toMatchObject({
     phase: 'Running',
-    release: version,
     build: { buildId: found.target.build, isPinned: false },
   });
 

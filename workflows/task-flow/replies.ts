@@ -236,7 +236,7 @@ function applyDecision(ended: EndedCall, decision: FlowDecision): void {
     }
     case 'terminal':
       // The generation is written together with the status, for the next workflow of the object. A status write of its
-      // own would be a command that earlier releases cannot replay.
+      // own would be a command that stored histories do not have.
       if (state.settled !== 'terminal' && decision.generation !== undefined)
         state.observedGeneration = decision.generation;
       state.settled = 'terminal';

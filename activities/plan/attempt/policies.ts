@@ -37,7 +37,7 @@ export function createPolicyCache(kube: KubeClient): PolicyCache {
       last = items.map(({ spec }) => spec);
       return last;
     } catch (error) {
-      // An installation with older CRDs has no DRPolicy kind.
+      // Without the kind, no policy exists. Unlike a bridge, a worker does not wait for the CRDs.
       if (isKindNotFound(error)) return [];
       if (last !== undefined && isRetryable(error)) return last;
       throw error;

@@ -20,7 +20,7 @@ const id = (description: string) =>
     .optional()
     .describe(description);
 
-/** A worker of release 0.3.0 would ignore these. Their strings may contain placeholders. */
+/** The strings in these fields may contain placeholders. */
 const scriptPodFields = {
   resources: z
     .object({ requests: amounts('Resource requests.'), limits: amounts('Resource limits.') })

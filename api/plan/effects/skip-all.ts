@@ -4,10 +4,7 @@ import type { StageInput } from '../snapshot/run.js';
 import type { DRPlanExecutionSpec } from '../types.js';
 import { positionOf } from '../undo/undo.js';
 
-/**
- * The entry of `skipActions` that skips everything. An older CRD would prune a field of its own, and the run would really be
- * reverted.
- */
+/** The entry of `skipActions` that skips everything. */
 export const SKIP_ALL = '*';
 
 export const skipsAll = (skip: readonly string[] | undefined): boolean => skip?.includes(SKIP_ALL) === true;

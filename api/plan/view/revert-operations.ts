@@ -194,7 +194,7 @@ const CHOICES = {
   },
 };
 
-/** A worker of an earlier release records no conflict, and admission then decides. */
+/** A status that an earlier release stored has no conflict record, and admission then decides. */
 const canOverwrite = ({ status }: PlacedAction): boolean =>
   status.reason === 'Conflict' && status.outputs?.conflict?.canOverwrite !== false;
 

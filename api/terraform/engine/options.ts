@@ -18,7 +18,7 @@ export interface EngineOptions {
   driftIgnore?: PinnedSpecs['workspace']['driftIgnore'];
 }
 
-/** Returns undefined if all settings have their defaults, so that earlier releases can execute the run. */
+/** Returns undefined if all settings have their defaults. */
 export function selectEngineOptions({
   workspace,
   run,

@@ -80,10 +80,6 @@ export async function fallBackToPreview(
   const preview = await runPreview(context, cluster, { spec });
   const report = preview.status?.preflight;
   if (report === undefined) throw new CliError(describePreviewEnd(preview), { exitCode: EXIT.invalid });
-  if (assumeDown !== undefined && report.outage === undefined)
-    throw new CliError('this installation ignored --assume-down', {
-      hints: ['upgrade its CRDs, bridge and workers'],
-    });
   const { actions, problems, warnings, untried, findings = [], untriedActions = [], omitted = 0 } = report;
   for (const { at, action, level, reason, message } of findings)
     print(oneLine(`${at} ${action} ${level.toLowerCase()}: ${reason}: ${message}`));

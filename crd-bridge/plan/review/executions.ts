@@ -7,7 +7,6 @@ import { needsOverride } from '../../../api/plan/continuation.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
 import { modeWarnings } from '../../../api/plan/order/mode-warnings.js';
 import { errorsOf } from '../../../api/core/problem.js';
-import type { Problem } from '../../../api/core/problem.js';
 import { takeSnapshot, valuePlanOf } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateNewExecutionSpec } from '../../../api/plan/validate/index.js';
@@ -99,7 +98,8 @@ export async function reviewExecution(
   request: ReviewRequest,
   object: ReviewedObject,
 ): Promise<ReviewResponse> {
-  if (request.operation === 'UPDATE') return reviewChange(request, object);
+  // The CRD keeps the spec immutable.
+  if (request.operation === 'UPDATE') return allowedResponse();
   const execution = object as unknown as DRPlanExecution;
   const restored = checkRestored(execution);
   if (restored !== undefined) return allowedResponse([restored.message]);
@@ -239,18 +239,6 @@ async function checkAuthorization(
   }
   if (acting.account === undefined) return undefined;
   return authority.useAccount(subject, { namespace, name: acting.account }, name);
-}
-
-/** The CRD has the same rule. This check covers clusters with an older CRD. */
-function reviewChange({ oldObject }: ReviewRequest, object: ReviewedObject): ReviewResponse {
-  if (oldObject?.metadata.generation === object.metadata.generation) return allowedResponse();
-  const problem: Problem = {
-    severity: 'error',
-    path: 'spec',
-    reason: 'Immutable',
-    message: 'the spec of an execution is immutable; create a new execution',
-  };
-  return responseForProblems([problem]);
 }
 
 const isObserved = ({ status, metadata }: DRPlan): boolean =>

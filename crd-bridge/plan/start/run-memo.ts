@@ -11,7 +11,7 @@ const withoutSeal = ({ seal: _, ...memo }: RunMemo): Omit<RunMemo, 'seal'> => me
  * Builds the Temporal memo of a run. It lets a bridge recognize a run that another replica started but did not record.
  */
 export function buildSealedMemo(
-  { namespace, name, uid, snapshot, revision }: RunIdentity,
+  { namespace, name, uid, snapshot }: RunIdentity,
   sealKey: string | undefined,
   sealer: Pick<Sealer, 'seal'>,
 ): RunMemo {
@@ -21,7 +21,6 @@ export function buildSealedMemo(
     uid,
     snapshot,
     release: RELEASE,
-    ...(revision !== undefined && { revision }),
     ...(sealKey !== undefined && { sealKey }),
   };
   return { ...memo, seal: sealer.seal('memo', memo) };

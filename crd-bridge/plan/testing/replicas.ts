@@ -146,7 +146,7 @@ function createDeps(world: PlanTestWorld, temporal: Partial<DrDeps['temporal']>)
   };
 }
 
-/** The update format of the previous release, which has no envelope. */
+/** Sends updates without an envelope, like the tasks that an earlier release has left scheduled. */
 export interface LegacyMirror {
   mirror(update: MirrorUpdate): Promise<unknown>;
   finish(update: FinishUpdate): Promise<void>;

@@ -58,7 +58,7 @@ async function cleanUpDrill(context: RunContext): Promise<
   return { cleanUp: describeCleanUp(context, undo), undone, unfinishedHooks, undoneElsewhere, undoMayRun };
 }
 
-/** The parent's later actions may need what this drill has made. A worker of release 0.2.0 cleans up at once. */
+/** The parent's later actions may need what this drill has made. In a history of release 0.2.0, it cleans up at once. */
 const isLeftToParent = ({ input, stages, isCancelled }: RunContext): boolean =>
   input.run.nesting?.parentCleansUp === true &&
   !isCancelled() &&

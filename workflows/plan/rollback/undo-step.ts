@@ -77,7 +77,7 @@ export function undoStep(
   const totalMs = bounds.undoStepMs + (workloadWaitMs ?? 0);
   const undo = (own: ActionTask): Promise<ActionOutcome> =>
     executeAction({ input: rule, task: own, bounds, totalMs, ...hooks });
-  // The bridge is upgraded first, so a worker of release 0.3.0 can have had this input.
+  // A history that a worker of release 0.3.0 wrote can have this input without the step.
   if (deletesContents && isPatched('undo-reads-contents'))
     return findContents(task).then((contents) => undo({ ...task, contents }));
   if (rule.perCluster === undefined || forward.clusterStatuses === undefined) return undo(task);

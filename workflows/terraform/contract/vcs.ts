@@ -55,7 +55,7 @@ export interface CommitStatusTask extends VcsTaskBase {
   description: string;
   /** The commit's branch, unless that is in a fork. */
   ref?: string | undefined;
-  /** Without it, the status links to the workspace. A worker of release 0.2.0 would take a task with the key `run` for a pin. */
+  /** Without it, the status links to the workspace. */
   ofRun?: { name: string; uid: string };
   /** GitLab lets an unfinished status change only once, and this one is worth it. */
   needsUser?: boolean;

@@ -12,7 +12,6 @@ const run = (name: string, more: Partial<LiveRun> = {}): LiveRun => ({
   name,
   phase: 'Running',
   workflowId: `dr/c/shop/${name}/1`,
-  release: '0.1.0',
   build: { deploymentName: 'drover-c', buildId: '0.1.0-aaaaaaaaaaaa', isPinned: false },
   ...more,
 });
@@ -48,6 +47,7 @@ describe('an upgrade', () => {
       obstacles: [],
     });
     expect(linesOf(now).at(-1)).toBe('safe now: 2 active runs can continue with 0.2.0');
+    expect(linesOf(now)).toContainEqual(expect.stringMatching(/^0\.1\.0-a+ +Running +2$/));
     expect(linesOf(situation()).at(-1)).toBe('safe now: no active runs conflict with 0.2.0');
   });
 
@@ -95,14 +95,11 @@ describe('an upgrade', () => {
     ]);
   });
 
-  it('gives advice about CRDs and mixed versions', () => {
+  it('gives advice about CRDs, missing components and stalled runs', () => {
     const notes = (more: Partial<UpgradeState>): string => assessUpgrade(situation(more)).notes.join('\n');
     expect(
       notes({ definitions: [{ kind: 'DRPlan', state: 'older', lacks: ['spec.a'], beyond: [] }] }),
     ).toContain('update the CRDs before');
-    expect(notes({ programs: [running('0.1.0'), running('0.1.4', 'bridge')] })).toContain(
-      'multiple versions are running: 0.1.0, 0.1.4',
-    );
     expect(notes({ programs: [running('0.1.0')] })).toContain('no bridge has polled Temporal');
     expect(notes({ runs: [run('a', { failing: 'nondeterminism' })] })).toContain('1 run is already stalled');
     expect(notes({ target: { version: '0.1.0' } })).toContain('0.1.0 is already running');

@@ -102,9 +102,6 @@ function buildNotes(upgradeState: UpgradeState, direction: UpgradeAssessment['di
     if (!programs.some((one) => one.program === program && one.where === 'Temporal'))
       notes.push(`no ${program} has polled Temporal in the last five minutes`);
   }
-  const versions = new Set(programs.flatMap(({ version }) => version ?? []));
-  if (versions.size > 1 && direction !== 'same')
-    notes.push(`multiple versions are running: ${[...versions].sort(compareReleases).join(', ')}`);
   if (direction === 'same') notes.push(`${target.version} is already running`);
   return notes;
 }

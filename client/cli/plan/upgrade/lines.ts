@@ -1,3 +1,4 @@
+import { groupBy } from '../../../../api/core/group-by.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import { describeKey } from '../../../../kube/object.js';
 import { renderTextTable } from '../../core/render/table.js';
@@ -5,6 +6,7 @@ import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 import type { Style } from '../../core/render/style.js';
 import type { UpgradeAssessment, UpgradeState } from './assess.js';
+import type { LiveRun } from './live-runs.js';
 
 /** Maximum number of CRD fields listed on one line. */
 const MAX_PATHS = 3;
@@ -58,22 +60,20 @@ function pathsOf(label: string, paths: readonly string[]): string {
 
 /** Groups active runs by worker build and phase. */
 function runLines({ runs }: UpgradeState, style: Style): string[] {
-  const groups = new Map<string, { phase: string; cells: string[]; count: number }>();
-  for (const { phase, build, release, workflowId } of runs) {
-    const by = workflowId === undefined ? 'not started' : (build?.buildId ?? 'no build');
-    const cells = [`${by}${build?.isPinned === true ? ' (pinned)' : ''}`, release ?? '-'];
-    const key = [...cells, phase].join('\n');
-    const group = groups.get(key) ?? { phase, cells, count: 0 };
-    group.count += 1;
-    groups.set(key, group);
-  }
-  if (groups.size === 0) return ['no active runs'];
-  const rows = [...groups.values()].map(({ phase, cells, count }) => [
-    ...cells.map(oneLine),
-    style.phase(phase),
-    String(count),
-  ]);
-  return renderTextTable(['RUNS OF BUILD', 'STARTED BY RELEASE', 'PHASE', 'COUNT'], rows);
+  if (runs.length === 0) return ['no active runs'];
+  const rows = [...groupBy(runs, describeBuild)].flatMap(([build, ofBuild]) =>
+    [...groupBy(ofBuild, ({ phase }) => phase)].map(([phase, { length }]) => [
+      oneLine(build),
+      style.phase(phase),
+      String(length),
+    ]),
+  );
+  return renderTextTable(['RUNS OF BUILD', 'PHASE', 'COUNT'], rows);
+}
+
+function describeBuild({ workflowId, build }: LiveRun): string {
+  if (workflowId === undefined) return 'not started';
+  return `${build?.buildId ?? 'no build'}${build?.isPinned === true ? ' (pinned)' : ''}`;
 }
 
 const affectedLines = ({ affected }: UpgradeState, style: Style): string[] =>

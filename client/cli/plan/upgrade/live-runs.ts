@@ -12,8 +12,6 @@ export interface LiveRun {
   workflowId?: string;
   /** The worker build that executes it. */
   build?: RunBuild;
-  /** Version of the bridge that started it. Absent for bridges older than 0.1.0. */
-  release?: string;
   /** Why its workflow tasks are failing, if they are. */
   failing?: string;
 }
@@ -55,7 +53,6 @@ async function inspectRun(execution: DRPlanExecution, runs: Pick<Runs, 'describe
     ...base,
     workflowId,
     ...(run.build !== undefined && { build: run.build }),
-    ...(run.memo?.release !== undefined && { release: run.memo.release }),
     ...(run.failing !== undefined && { failing: run.failing.message }),
   };
 }

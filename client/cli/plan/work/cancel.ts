@@ -142,7 +142,7 @@ async function awaitTermination(
 const DELIVERY_WAIT_MS = 5_000;
 const DELIVERY_POLL_MS = 100;
 
-/** Falls back to Temporal's signal if the bridge does not pass the request on, because it is down or older. */
+/** Falls back to Temporal's signal if the bridge does not pass the request on, because it is down. */
 async function ensureDelivery(
   context: CommandContext,
   cluster: ClusterConnection,
