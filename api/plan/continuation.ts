@@ -1,5 +1,6 @@
 /** The rules for continuing a run that clients and the bridge share (S9). Workflow code imports this file. */
 import { isTerminalExecution } from '../core/phase.js';
+import { RELEASE_REVISION } from '../core/release.js';
 import { formatTruncatedList } from '../core/text.js';
 import { isSkipAllRevert } from './effects/skip-all.js';
 import type { PlanRefusal, Reason } from './reasons.js';
@@ -17,6 +18,16 @@ export const decisionNeeded = (
   reason: DECISION_NEEDED,
   message: `${cause}; check its target, then run "drover continue ${run.name} --reason TEXT" with --repeat ${positionOf(at)} or --skip ${positionOf(at)}`,
 });
+
+/** A newer release may have recorded effects and safeguards that this one would ignore (S8.21). */
+export function checkRunRelease({ metadata, status }: DRPlanExecution): PlanRefusal | undefined {
+  const revision = status?.temporal?.revision ?? RELEASE_REVISION;
+  if (revision <= RELEASE_REVISION) return undefined;
+  return {
+    reason: 'SnapshotUnreadable',
+    message: `execution "${metadata.name}" was run by a newer release of Drover (revision ${revision}; this release knows ${RELEASE_REVISION}); use that release`,
+  };
+}
 
 /** Admission returns the outline of a continuation as warnings that begin with these words and a colon. */
 export const OUTLINE_LABELS = ['kept', 'runs', 'unknown', 'repeats', 'skips', 'checked'] as const;
@@ -103,7 +114,7 @@ export function checkContinuable(
     return refuse(
       'has been undone at least in part; finish its revert if necessary, then run the plan again',
     );
-  if (status.snapshotRef !== undefined) return undefined;
+  if (status.snapshotRef !== undefined) return checkRunRelease(execution);
   const { continueExecutionRef: earlier } = spec;
   return refuse(
     `has no recorded run; ${earlier === undefined ? 'run the plan' : `continue "${earlier}"`} instead`,

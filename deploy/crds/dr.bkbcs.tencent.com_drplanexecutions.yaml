@@ -1849,6 +1849,10 @@ spec:
                     sealKey:
                       description: ID of the key that seals the run.
                       type: string
+                    revision:
+                      description: "Revision of the release that started the run: 5 for 0.5."
+                      type: integer
+                      format: int64
                     clusterId:
                       description: ID of the run's Temporal cluster.
                       type: string

@@ -9,7 +9,8 @@
  * | pointer to the newest slot | `heartbeats/CLAIM/newest` | once for each slot, which limits the versions of a key |
  * | mark | `CLAIM/heartbeat/bridge.NUMBER` | when the mode changes; release 0.3.0 writes and reads only these |
  */
-import { isDamagedRecord } from './envelope.js';
+import { RELEASE_REVISION } from '../../api/core/release.js';
+import { isDamagedRecord, UnreadableRecordError } from './envelope.js';
 import { formatRecordName, parseRecordName, type RecordName } from './names.js';
 import type { JournalMode } from './settings.js';
 import { FULL_LIST_TIMEOUT_MS, type JournalStore } from './store.js';
@@ -28,7 +29,8 @@ export interface HeartbeatCounts {
   heartbeats?: number | undefined;
 }
 
-type Beat = JournalHeartbeat & { beats: number; heartbeats: number };
+/** `revision` is that of the writer's release. Releases up to 0.4.0 do not store it. */
+type Beat = JournalHeartbeat & { beats: number; heartbeats: number; revision?: number };
 
 const BEATS_PER_SLOT = 1000;
 /** A bridge may have raised the count and then died, and so may a second one. */
@@ -45,7 +47,7 @@ export function createBeatWriter(store: JournalStore, claim: string): (beat: Bea
   let pointedAt: number | undefined;
   return async (beat) => {
     const slot = Math.floor(beat.beats / BEATS_PER_SLOT);
-    await store.replace(nameSlot(claim, slot), beat);
+    await store.replace(nameSlot(claim, slot), { ...beat, revision: RELEASE_REVISION });
     if (pointedAt === slot) return;
     await store.replace(nameSlot(claim, 'newest'), slot);
     pointedAt = slot;
@@ -80,12 +82,17 @@ export const readMark = (
 const listNewestMark = async (store: JournalStore, claim: string): Promise<string | undefined> =>
   (await store.list(`${claim}/heartbeat/`, FULL_LIST_TIMEOUT_MS)).sort().at(-1);
 
-/** @returns the name of the record that has the claim's mode, and the newest heartbeat of either release */
+/**
+ * @returns the name of the record that has the claim's mode, and the newest heartbeat
+ * @throws UnreadableRecordError if a newer release writes the journal, whose runs this one must not take over
+ */
 export async function findJournalHeartbeat(
   store: JournalStore,
   claim: string,
 ): Promise<{ mark?: string | undefined; heartbeat?: JournalHeartbeat | undefined }> {
   const beat = await readBeat(store, claim).catch(ignoreDamage);
+  if ((beat?.revision ?? 0) > RELEASE_REVISION)
+    throw new UnreadableRecordError(`heartbeats/${claim}`, 'NewerFormat', 'was written by a newer release');
   // A bridge that died while it changed the mode has replaced the mark that its last beat names.
   if (beat !== undefined && (await readMark(store, claim, beat.heartbeats)) !== undefined)
     return { mark: addressMark(claim, beat.heartbeats).name, heartbeat: beat };

@@ -239,8 +239,8 @@ export const REVERTS = {
     RolledBack: ['The run failed, and its changes were undone automatically.'],
     RunGone: ['The TerraformRun of the action has been deleted.', 'Check its workspace.'],
     SnapshotUnreadable: [
-      'The snapshot of the run is gone or was modified.',
-      "Restore its ControllerRevision from a backup, or undo the run's changes yourself.",
+      'The snapshot of the run is gone, was modified, or is from a newer release.',
+      "Restore its ControllerRevision from a backup, use that release, or undo the run's changes yourself.",
     ],
     StillRunning: [
       "The undo scaled a workload to zero, and its pods did not stop within the timeout of the plan's Wait.",

@@ -176,6 +176,7 @@ export const executionStatusSchema = z
         workflowId: z.string().describe('Temporal workflow ID.'),
         runId: z.string().optional().describe('Temporal run ID.'),
         sealKey: z.string().optional().describe('ID of the key that seals the run.'),
+        revision: z.int().optional().describe('Revision of the release that started the run: 5 for 0.5.'),
         clusterId: z.string().optional().describe("ID of the run's Temporal cluster."),
         namespaceId: z.string().optional().describe("ID of the run's Temporal namespace."),
         namespace: z.string().optional().describe('Name of the Temporal namespace.'),

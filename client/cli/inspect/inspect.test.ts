@@ -197,7 +197,7 @@ describe('selecting objects', () => {
       clusters: {},
     });
     expect(await json('migration explain x')).toEqual([]);
-    expect(await json('flow get cache/x')).toMatchObject({ kind: 'List', items: [{ kind: 'Cache' }] });
+    expect(await json('flow get cache/x')).toMatchObject({ kind: 'Cache' });
     expect((await drover('flow get pods')).code).toBe(3);
   });
 });

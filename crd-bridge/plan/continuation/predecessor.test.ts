@@ -32,6 +32,7 @@ it.each([
   ['was continued', { status: { continuedBy: { name: 'x' } } }, 'AlreadyContinued'],
   ['is running', { status: { phase: 'Running' } }, 'TargetNotFinished'],
   ['is partly undone', { status: { undone: ['0/0/0'] } }, 'NotContinuable'],
+  ['is of a newer release', { status: { temporal: { revision: 99 } } }, 'SnapshotUnreadable'],
   ['is terminating', { metadata: { deletionTimestamp: 'now' } }, 'TargetBeingDeleted'],
   ['was an Emergency', { spec: { runMode: 'Emergency' } }, 'InvalidSpec'],
 ])(

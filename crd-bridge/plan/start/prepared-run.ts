@@ -135,6 +135,7 @@ export function buildStartedStatus(
         workflowId,
         runId,
         ...(sealKey !== undefined && { sealKey }),
+        revision: run.revision,
         ...(deps.temporal.clusterId !== undefined && { clusterId: deps.temporal.clusterId }),
         namespaceId: deps.temporal.namespaceId,
         namespace: deps.temporal.namespace,

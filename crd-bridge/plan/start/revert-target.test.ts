@@ -2,6 +2,7 @@ import { createRunGraph } from '../../../api/plan/runs/graph.js';
 import { listOpenReverts } from '../../../api/plan/runs/relations.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { describe, expect, it } from 'vitest';
+import { RELEASE_REVISION } from '../../../api/core/release.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { FINALIZERS } from '../../../api/core/group.js';
 import {
@@ -46,6 +47,8 @@ describe('the target of a revert', () => {
     ['running', target({ phase: 'Running' }), 'TargetNotFinished'],
     ['reverted', target({ revertedBy: { name: 'x' } }), 'AlreadyReverted'],
     ['without a snapshot', target({ snapshotRef: undefined }), 'NoSnapshot'],
+    ['of this release', target({ temporal: { workflowId: 'w', revision: RELEASE_REVISION } }), undefined],
+    ['of a newer release', target({ temporal: { workflowId: 'w', revision: 99 } }), 'SnapshotUnreadable'],
     [
       'from another plan',
       { ...target(), spec: { planRef: 'q', operationType: 'Execute' as const } },

@@ -1,6 +1,7 @@
 /** Rules for which execution a Revert may target (S5.45). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { traitsOf } from '../../../api/plan/actions/traits.js';
+import { checkRunRelease } from '../../../api/plan/continuation.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
@@ -76,7 +77,7 @@ export function checkRevertTarget(
       message: `execution "${name}" has no snapshot of what it ran (another controller ran it, or it never started), so it cannot be undone automatically`,
     };
   }
-  return undefined;
+  return checkRunRelease(target);
 }
 
 /** An execution whose successor has been deleted has its own effects again. */

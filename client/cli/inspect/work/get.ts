@@ -35,9 +35,7 @@ export async function listSelection(
 
   if (format !== undefined) {
     const objects = (await Promise.all(sources.map((source) => read(source, withoutManagedFields)))).flat();
-    // "flow get" was released with a List for one name.
-    const isSingle = isOneObject(selection, request) && request.scope !== 'flow';
-    await printValue(terminal, isSingle ? objects[0] : asList(objects), format);
+    await printValue(terminal, isOneObject(selection, request) ? objects[0] : asList(objects), format);
     return EXIT.ok;
   }
   const toNames = (source: KindSource): Promise<string[]> =>
