@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
-import { RELEASE_REVISION } from '../../api/core/release.js';
+import { packageVersion } from '../package-version.js';
 import { listCountedRecords } from './counted-records.js';
 import { addressMark, createBeatWriter, isClusterBehind } from './heartbeat.js';
 import { createMemoryStore } from './testing/memory-store.js';
 
+const REVISION = Number(/^0\.(\d+)\./.exec(packageVersion())?.[1]);
 const CLAIM = '000001-a';
 const SLOT = `heartbeats/${CLAIM}/0`;
 const BEAT = {
@@ -17,12 +18,12 @@ const BEAT = {
 it('refuses to take over the records of a newer release, but of no other [S8.21]', async () => {
   const store = createMemoryStore(new Map([[addressMark(CLAIM, 1).name, BEAT]]));
   await createBeatWriter(store, CLAIM)(BEAT);
-  expect((await listCountedRecords(store, CLAIM)).heartbeat).toEqual({ ...BEAT, revision: RELEASE_REVISION });
+  expect((await listCountedRecords(store, CLAIM)).heartbeat).toEqual({ ...BEAT, revision: REVISION });
 
   store.records.set(SLOT, BEAT);
   expect((await listCountedRecords(store, CLAIM)).heartbeat).toEqual(BEAT);
 
-  store.records.set(SLOT, { ...BEAT, revision: RELEASE_REVISION + 1 });
+  store.records.set(SLOT, { ...BEAT, revision: REVISION + 1 });
   await expect(listCountedRecords(store, CLAIM)).rejects.toThrow(
     'was written by a newer release; upgrade Drover at this site, and the CLI',
   );

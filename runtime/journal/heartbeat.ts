@@ -9,7 +9,7 @@
  * | pointer to the newest slot | `heartbeats/CLAIM/newest` | once for each slot, which limits the versions of a key |
  * | mark | `CLAIM/heartbeat/bridge.NUMBER` | when the mode changes; release 0.3.0 writes and reads only these |
  */
-import { RELEASE_REVISION } from '../../api/core/release.js';
+import { packageVersion } from '../package-version.js';
 import { isDamagedRecord, UnreadableRecordError } from './envelope.js';
 import { formatRecordName, parseRecordName, type RecordName } from './names.js';
 import type { JournalMode } from './settings.js';
@@ -32,6 +32,9 @@ export interface HeartbeatCounts {
 /** `revision` is that of the writer's release. Releases up to 0.4.0 do not store it. */
 type Beat = JournalHeartbeat & { beats: number; heartbeats: number; revision?: number };
 
+/** The revision of release 0.N is N (S8.21). */
+const ownRevision = (): number => Number(packageVersion().split('.')[1]);
+
 const BEATS_PER_SLOT = 1000;
 /** A bridge may have raised the count and then died, and so may a second one. */
 const MARK_OFFSETS = [0, -1, -2];
@@ -47,7 +50,7 @@ export function createBeatWriter(store: JournalStore, claim: string): (beat: Bea
   let pointedAt: number | undefined;
   return async (beat) => {
     const slot = Math.floor(beat.beats / BEATS_PER_SLOT);
-    await store.replace(nameSlot(claim, slot), { ...beat, revision: RELEASE_REVISION });
+    await store.replace(nameSlot(claim, slot), { ...beat, revision: ownRevision() });
     if (pointedAt === slot) return;
     await store.replace(nameSlot(claim, 'newest'), slot);
     pointedAt = slot;
@@ -91,7 +94,7 @@ export async function findJournalHeartbeat(
   claim: string,
 ): Promise<{ mark?: string | undefined; heartbeat?: JournalHeartbeat | undefined }> {
   const beat = await readBeat(store, claim).catch(ignoreDamage);
-  if ((beat?.revision ?? 0) > RELEASE_REVISION)
+  if ((beat?.revision ?? 0) > ownRevision())
     throw new UnreadableRecordError(`heartbeats/${claim}`, 'NewerFormat', 'was written by a newer release');
   // A bridge that died while it changed the mode has replaced the mark that its last beat names.
   if (beat !== undefined && (await readMark(store, claim, beat.heartbeats)) !== undefined)
