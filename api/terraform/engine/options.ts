@@ -21,7 +21,7 @@ export interface EngineOptions {
   destroyGuard?: DestroyGuard;
 }
 
-/** Returns undefined if all settings have their defaults, so that earlier releases can execute the run. */
+/** Returns undefined if all settings have their defaults. */
 export function selectEngineOptions({
   workspace,
   run,

@@ -160,7 +160,7 @@ export function buildStartedStatus(
         workflowId,
         runId,
         ...(sealKey !== undefined && { sealKey }),
-        ...(run.revision !== undefined && { revision: run.revision }),
+        revision: run.revision,
         ...(deps.temporal.clusterId !== undefined && { clusterId: deps.temporal.clusterId }),
         namespaceId: deps.temporal.namespaceId,
         namespace: deps.temporal.namespace,
