@@ -121,7 +121,7 @@ export const ALLOWED_IMPORTS = {
   'components/terraform/runner': [...RUNNER, RUNNER_PROTOCOL],
   [RUNNER_PROTOCOL]: RUNNER,
   // The store keeps states and operations without interpreting them. Only the server uses it.
-  'components/terraform/store': ['runtime'],
+  'components/terraform/store': ['api/core', 'runtime'],
   'components/terraform/server': [...BASE, 'components/terraform/store'],
 
   [MIGRATION_SHARED]: BASE,
