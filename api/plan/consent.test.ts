@@ -4,7 +4,7 @@ import { checkAccept } from './validate/consent.js';
 
 const claim = (name: string) => ({ entry: `DeletesData:shop/${name}`, refusal: `${name} would go` });
 
-describe('checkConsent [S5.81]', () => {
+describe('checkConsent [S16.9]', () => {
   it('lists every cause that is not accepted, and no other', () => {
     expect(checkConsent(['DeletesData:shop/a'], ['a', 'b', 'c'].map(claim), () => true)).toEqual({
       reason: 'DeletesData',
@@ -37,7 +37,7 @@ it.each([
   ['Execute', 'NoRollback:p/s/w/a', /only to a Revert/],
   ['Revert', 'NoRollback', /must be NoRollback:PLAN/],
   ['action', 'NoRollback:other', /must be NoRollback$/],
-])('the entry of an %s: %s [S5.81]', (owner, entry, fault) => {
+])('the entry of an %s: %s [S16.9]', (owner, entry, fault) => {
   expect(checkAccept([entry], 'accept', owner).map(({ path, message }) => [path, message])).toEqual(
     fault === undefined ? [] : [['accept[0]', expect.stringMatching(fault)]],
   );

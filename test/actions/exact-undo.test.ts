@@ -542,7 +542,7 @@ describe.concurrent('a Job without a rollback [S3.78]', () => {
   );
 
   it.for(['Rollback', 'Stop'] as const)(
-    'in a nested plan that has failed stops the undo of a parent with onFailure %s [S5.80]',
+    'in a nested plan that has failed stops the undo of a parent with onFailure %s [S16.8]',
     async (onFailure, { expect }) => {
       const [inner, own] = [unique('inner'), build('v1', 'ConfigMap')];
       await stack.simplePlan(inner, [job(), write('Replace', build('v1', 'ConfigMap'))], {

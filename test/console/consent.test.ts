@@ -23,7 +23,7 @@ it.each([
     { phase: 'Succeeded' },
     { operationType: 'Revert', revertExecutionRef: 'first' },
   ],
-])('sends only the ticked risks in %s [S5.82]', async (locale, label, meaning, status, spec) => {
+])('sends only the ticked risks in %s [S16.10]', async (locale, label, meaning, status, spec) => {
   const execution = sampleExecution({ ...status, unaccepted }, spec);
   const site = await serveSampleConsole([createSamples().plan, execution]);
   onTestFinished(() => site.close());

@@ -52,7 +52,7 @@ const follow = (command: string) =>
     'json',
   );
 
-describe.concurrent('the printed command [S5.82]', { timeout: 300_000 }, () => {
+describe.concurrent('the printed command [S16.10]', { timeout: 300_000 }, () => {
   it.for([
     ['Planned', 1, 'run'],
     ['Emergency', 0, 'continue'],

@@ -54,7 +54,7 @@ async function createPlan(listActions, plan = {}) {
 
 const revert = async (run, spec = {}) => stack.ended(await stack.revert(run, spec));
 
-describe.concurrent('a step without an undo [S5.80] [S5.81]', () => {
+describe.concurrent('a step without an undo [S16.8] [S16.9]', () => {
   it('refuses a revert before its first write, until exactly those steps are accepted', async ({
     expect,
   }) => {

@@ -1,4 +1,4 @@
-/** Checks before a run's first write that it has the consent that it needs, and no other (S5.81). */
+/** Checks before a run's first write that it has the consent that it needs, and no other (S16.9). */
 import { checkConsent, formatRisk, parseRisk } from '../../../api/plan/consent.js';
 import type { ConsentRefusal, Risk } from '../../../api/plan/consent.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';

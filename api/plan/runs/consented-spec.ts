@@ -1,4 +1,4 @@
-/** The execution that does what another one has refused, kept or left out for lack of consent (S5.82). */
+/** The execution that does what another one has refused, kept or left out for lack of consent (S16.10). */
 import { isTerminalExecution } from '../../core/phase.js';
 import { mergeRisks } from '../consent.js';
 import { buildContinuationSpec, checkContinuable } from '../continuation.js';

@@ -50,7 +50,7 @@ it.each([
   ['a Terraform action whose undo is omitted', apply],
   ['an Approval that stands for work', work],
   ['an Approval of a plan that 0.4.0 generated', { ...ask, name: 'data-is-moved' }],
-])('an undo stops at %s after a fence, but not before it [S5.80]', (_, action) => {
+])('an undo stops at %s after a fence, but not before it [S16.8]', (_, action) => {
   expect(listStops([fence, action])).toEqual([action.name ?? 'a1']);
   expect(listStops([action, fence])).toEqual([]);
   expect(listStops([fence, { ...action, ...MARK }])).toEqual([]);
@@ -77,15 +77,15 @@ it.each([
     'a Terraform run without changes',
     { ...apply, status: { outputs: { run: { phase: 'planned_and_finished' } } } },
   ],
-])('an undo goes past %s [S5.80]', (_, action) => {
+])('an undo goes past %s [S16.8]', (_, action) => {
   expect(listStops([fence, action])).toEqual([]);
 });
 
-it('an undo stops at a request that a lost run may have sent [S5.80]', () => {
+it('an undo stops at a request that a lost run may have sent [S16.8]', () => {
   expect(listStops([fence, { ...post, status: { phase: 'Skipped', unobserved: true } }])).toEqual(['a1']);
 });
 
-it('deleting an earlier Job is no reason to stop, but the undo of a parent is [S5.80]', () => {
+it('deleting an earlier Job is no reason to stop, but the undo of a parent is [S16.8]', () => {
   expect(listStops([job, post])).toEqual([]);
   expect(listStops([job, post], { isFollowed: true })).toEqual(['a1', 'a0']);
 });

@@ -1,6 +1,6 @@
 /**
  * An undo stops at a step that it cannot undo, because undoing the steps before it could lift a fence while a promotion
- * stays (S5.80). Workflow code imports this file.
+ * stays (S16.8). Workflow code imports this file.
  */
 import { traitsOf } from '../actions/traits.js';
 import type { UndoStageInput, UndoStep } from '../snapshot/run.js';

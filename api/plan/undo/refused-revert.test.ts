@@ -30,6 +30,6 @@ it.each([
   ['is nested before a fence', { p: [nest('q'), fence], q: [post('announce')] }, []],
   ['is in a plan that nests itself', { p: [post('announce'), nest('q')], q: [nest('p')] }, []],
   ['is in an invalid workflow', { p: [fence, post('promote'), null] }, []],
-])('an action without an undo that %s [S5.80]', (_, plans, expected) => {
+])('an action without an undo that %s [S16.8]', (_, plans, expected) => {
   expect(listOf(plans)).toEqual(expected);
 });

@@ -1,4 +1,4 @@
-/** Finds from a plan alone the actions for which the revert of a successful run would be refused (S5.80). */
+/** Finds from a plan alone the actions for which the revert of a successful run would be refused (S16.8). */
 import { errorsOf } from '../../core/problem.js';
 import { isRollbackHook, topologicalOrder } from '../order/hooks.js';
 import { pendingStage } from '../progress.js';

@@ -1,4 +1,4 @@
-/** Offers the entries of `accept` as boxes to tick (S5.82). */
+/** Offers the entries of `accept` as boxes to tick (S16.10). */
 import type { ViewInput, ViewInputs, ViewOperation, ViewTable } from '../../core/view/model.js';
 import { optionalText, readListInput, toTables } from '../../core/view/parts.js';
 import { describeRisk, mergeRisks } from '../consent.js';

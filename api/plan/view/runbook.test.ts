@@ -32,7 +32,7 @@ describe('the runbook of a plan', () => {
   const workspaceRef = { name: 'network' };
 
   it.each([
-    [post, 'Sends POST https://db/promote', 'None: a revert leaves its effect in place'],
+    [post, 'Sends POST https://db/promote', 'None: a revert stops here'],
     [
       { ...post, rollback: { http: { method: 'POST', url: 'https://db/demote' } } },
       'Sends POST https://db/promote',
@@ -63,12 +63,12 @@ describe('the runbook of a plan', () => {
         job: { template: { spec: { template: { spec: { containers: [{ image: 'psql:16' }] } } } } },
       },
       'Runs a Job with psql:16 in namespace default',
-      'Deletes the Job, but not what it did',
+      'None: a revert stops here',
     ],
     [
       { type: 'Terraform', terraform: { workspaceRef } },
       'Terraform plans and applies workspace network',
-      'None: a revert leaves its effect in place',
+      'None: a revert stops here',
     ],
     [
       { type: 'Terraform', terraform: { workspaceRef, undo: 'Destroy' } },

@@ -29,7 +29,7 @@ const lacking = {
 const REFUSED = { phase: 'Failed', reason: 'Refused', unaccepted };
 const REVERT = { operationType: 'Revert', revertExecutionRef: 'first' };
 
-describe('the command that accepts what an execution lacks [S5.82]', () => {
+describe('the command that accepts what an execution lacks [S16.10]', () => {
   it.each([
     [
       'a refused run',
@@ -107,7 +107,7 @@ describe('the command that accepts what an execution lacks [S5.82]', () => {
   });
 });
 
-it('passes the entries on to a continuation [S5.82]', () => {
+it('passes the entries on to a continuation [S16.10]', () => {
   const predecessor = sampleExecution({ phase: 'Failed' }, { accept: [OLD] });
   expect(buildContinueSpec(predecessor, {}).accept).toEqual([OLD]);
   expect(buildContinueSpec(predecessor, { accept: [NEW, OLD] }).accept).toEqual([OLD, NEW]);

@@ -1,4 +1,4 @@
-/** The flag `--accept`, and the command that accepts what an execution lacks (S5.82). */
+/** The flag `--accept`, and the command that accepts what an execution lacks (S16.10). */
 import { describeProblems } from '../../../api/core/problem.js';
 import { printable } from '../../../api/core/text.js';
 import { describeRisk, MAX_ACCEPT_ENTRIES, mergeRisks } from '../../../api/plan/consent.js';

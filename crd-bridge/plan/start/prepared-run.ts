@@ -112,7 +112,7 @@ async function adoptRun(
   return false;
 }
 
-/** Records who has accepted the entries of `spec.accept`. A nested execution only inherits them (S5.82). */
+/** Records who has accepted the entries of `spec.accept`. A nested execution only inherits them (S16.10). */
 function listAcceptances(deps: DrDeps, execution: CachedExecution): Intervention[] {
   const { accept = [], reason, runMode } = execution.spec;
   if (accept.length === 0 || runMode === 'Preview' || nestingOf(execution) !== undefined) return [];

@@ -1,4 +1,4 @@
-/** Checks before the first write of a revert or a continuation that it has the consent that it needs, and no other (S5.80, S5.81). */
+/** Checks before the first write of a revert or a continuation that it has the consent that it needs, and no other (S16.8, S16.9). */
 import { checkConsent, formatRisk, isUndoRisk, parseRisk } from '../../../api/plan/consent.js';
 import type { ConsentRefusal, Risk } from '../../../api/plan/consent.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';

@@ -82,7 +82,7 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
   return conclusion;
 }
 
-/** Ends a run before its first write, if it lacks consent or has one that matches nothing (S5.81). */
+/** Ends a run before its first write, if it lacks consent or has one that matches nothing (S16.9). */
 async function refuseForRisks(context: RunContext): Promise<RunConclusion | undefined> {
   const refusal = await context.forward.run(() => runRiskCheck(context.input.run));
   if (!refusal) return undefined;

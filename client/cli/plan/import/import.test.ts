@@ -421,7 +421,7 @@ describe('writing', () => {
   });
 });
 
-it('names the actions for which the revert of a plan is refused [S5.80]', () => {
+it('names the actions for which the revert of a plan is refused [S16.8]', () => {
   const http = { method: 'POST', url: 'https://db.example.com' };
   const fence = { name: 'fence', type: 'HTTP', http, rollback: { type: 'HTTP', http } };
   const listRefusals = (more: Loose) =>
