@@ -2117,6 +2117,10 @@ spec:
                   description: The executions that this one continues.
                   type: object
                   properties:
+                    revision:
+                      description: Revision of the release that started the first of them; absent up to 0.4.0.
+                      type: integer
+                      format: int64
                     parts:
                       description: The earlier executions, oldest first.
                       maxItems: 20
@@ -2252,7 +2256,7 @@ spec:
                         description: ID of the request.
                         type: string
                       verb:
-                        description: pause, resume, retry, skip, abort, clean-up, force-cancel, preempt, continue, or a late approve or reject.
+                        description: pause, resume, retry, skip, abort, clean-up, force-cancel, preempt, continue, accept, or a late approve or reject.
                         type: string
                       at:
                         description: Position of the workflow or action, such as 1/0/2.

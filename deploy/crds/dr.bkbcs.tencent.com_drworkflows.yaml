@@ -228,8 +228,6 @@ spec:
                         message: "helmChart.operation Patch needs a rollback in the action: add one that undoes the patch"
                       - rule: "!has(self.subscription) || !has(self.subscription.operation) || self.subscription.operation != 'Patch' || has(self.rollback)"
                         message: "subscription.operation Patch needs a rollback in the action: add one that undoes the patch"
-                      - rule: "!has(self.resource) || !has(self.resource.operation) || self.resource.operation != 'Patch' || has(self.rollback) || has(self.resource.selector) || has(self.resource.subresource) || has(self.resource.onConflict)"
-                        message: "resource.operation Patch needs a rollback in the action: add one that undoes the patch"
                     type: object
                     properties:
                       name:
@@ -1031,7 +1029,7 @@ spec:
                             description: "Apply only. true (default): take over and report fields owned by other managers; false: fail on a conflict."
                             type: boolean
                           patchType:
-                            description: "Patch only. merge (default): lists are replaced whole; strategic: list items are merged by name (built-in Kubernetes kinds only)."
+                            description: "Patch only. strategic: list items are merged as by kubectl patch (only for built-in kinds, and their default); merge: lists are replaced whole (the default for custom resources)."
                             enum:
                               - merge
                               - strategic
@@ -1738,7 +1736,7 @@ spec:
                                         - key
                                         - operator
                               reselect:
-                                description: "For a rollback with its action's selector. False: it runs in the pods that the action reached. True: it selects again, and any pod counts as undone. Default: Any and All return to those pods, and Single selects again."
+                                description: "For a rollback with its action's selector. False: it runs in the pods that the action reached. True: it selects again, and any pod counts as undone. Default: it returns to those pods, and the selector replaces one that is gone for good."
                                 type: boolean
                           select:
                             description: "With a selector: the Single ready pod (default), Any ready pod, or All pods, ready or not. All runs in turn, but concurrently in an Emergency run and in an undo."

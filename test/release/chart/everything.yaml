@@ -1280,10 +1280,10 @@ rules:
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get]
-  # The state of objects before an action changes them, which a revert restores.
+  # The state of objects before an action changes them, which a revert restores. It is listed when a run is deleted.
   - apiGroups: ['']
     resources: [secrets]
-    verbs: [get, create, patch]
+    verbs: [get, list, create, patch]
   # Readiness warns if a quota has no room for those Secrets.
   - apiGroups: ['']
     resources: [resourcequotas]
@@ -3851,7 +3851,7 @@ webhooks:
           values:
             - disabled
     matchPolicy: Equivalent
-    sideEffects: None
+    sideEffects: NoneOnDryRun
     admissionReviewVersions:
       - v1
   - name: validate.iac.drover.dev
