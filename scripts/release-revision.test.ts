@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { packageVersion } from './package-version.js';
+import { packageVersion } from '../runtime/package-version.js';
 import { isNewerQueue, isSameWorkflowQueue, RELEASE_REVISION } from '../api/core/release.js';
 import { SEAL_PURPOSES } from '../api/core/seal.js';
 
