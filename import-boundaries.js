@@ -164,7 +164,7 @@ const SANDBOX_API = [
   'plan/read-back/types',
   'plan/reasons/properties',
   'plan/runs/unanswered-steps',
-  'plan/undo/(action-effect|contents|effects|job-work|lean-outputs|other-cluster|report|shared-views|trace|undo)',
+  'plan/undo/(action-effect|awaited-failovers|contents|effects|job-work|lean-outputs|other-cluster|report|shared-views|trace|undo)',
   'terraform/(engine/engine|operation/(operation|result|terms|verdict)|plans/facts|run-ends|run-stages|task-digest)',
 ];
 

@@ -54,18 +54,21 @@ spec:
               "content": "{{ .outputs.before.values.value }}"
             }
           failWhen: response.status == 200 && response.json.success == false
-    # A revert stops here if the record was edited after the run. To overwrite that edit, revert with --skip not-edited.
+    # This step is there for its rollback, which runs before that of change. It stops a revert if the record was edited
+    # after the run. To overwrite that edit, revert with --skip not-edited.
     - name: not-edited
-      type: HTTP
-      hookType: pre-rollback
-      http:
-        url: '{{ .params.api }}/zones/{{ .params.zone }}/dns_records?name.exact={{ .params.record }}&type={{ .params.type }}'
-        headersFrom:
-          - { name: Authorization, prefix: 'Bearer ', secretKeyRef: { name: cloudflare, key: token } }
-        failWhen: >-
-          response.status == 200 && (response.json.success == false || size(response.json.result) != 1 ||
-          response.json.result[0].ttl != outputs.before.values.ttl ||
-          !(response.json.result[0].content in [params.value, outputs.before.values.value]))
+      type: Wait
+      wait: { duration: 1ms }
+      rollback:
+        type: HTTP
+        http:
+          url: '{{ .params.api }}/zones/{{ .params.zone }}/dns_records?name.exact={{ .params.record }}&type={{ .params.type }}'
+          headersFrom:
+            - { name: Authorization, prefix: 'Bearer ', secretKeyRef: { name: cloudflare, key: token } }
+          failWhen: >-
+            response.status == 200 && (response.json.success == false || size(response.json.result) != 1 ||
+            response.json.result[0].ttl != outputs.before.values.ttl ||
+            !(response.json.result[0].content in [params.value, outputs.before.values.value]))
 ---
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRPlan

@@ -114,6 +114,12 @@ function workload(
   );
 }
 
+interface PodSpec {
+  containers: object[];
+  terminationGracePeriodSeconds?: number;
+}
+const podSpecOf = ({ spec }: KubeObject): PodSpec => (spec as { template: { spec: PodSpec } }).template.spec;
+
 const app = (fields: object) => ({
   spec: { template: { spec: { containers: [{ name: 'app', ...fields }] } } },
 });
@@ -152,7 +158,8 @@ describe.concurrent('lists', () => {
     'a conflict of %s quotes no field that the plan does not name [S8.19]',
     async ([operation, text], { expect }) => {
       const web = await stack.create(workload('Deployment', 0));
-      const ran = await run([changeApp(operation, web, { image: 'shop:1', ...host('db-b') })]);
+      const more = operation === 'Patch' ? { patchType: 'merge' } : {};
+      const ran = await run([changeApp(operation, web, { image: 'shop:1', ...host('db-b') }, more)]);
       await edit(web, app({ env: [...host('db-c').env, { name: 'TOKEN', value: 'canary-2' }] }), 'strategic');
       const { ended, steps } = await revert(ran);
       expect(steps[0]).toMatchObject({ reason: 'Conflict', message: expect.stringContaining(text) });
@@ -417,7 +424,7 @@ describe.concurrent('an undo that stops workloads [S3.77]', () => {
 
   it('fails while the pods of a deleted workload run, also in the next revert', async ({ expect }) => {
     const next = workload('Deployment', 1, { stop: '10m' });
-    next.spec.template.spec.terminationGracePeriodSeconds = 600;
+    podSpecOf(next).terminationGracePeriodSeconds = 600;
     const wait = {
       for: { apiVersion: 'apps/v1', kind: 'Deployment', name: next.metadata.name },
       ready: true,
@@ -450,12 +457,12 @@ describe.concurrent('an undo that stops workloads [S3.77]', () => {
 describe.concurrent('a Patch without patchType and rollback [S3.51]', () => {
   it('keeps the other containers and variables, and is undone exactly', async ({ expect }) => {
     const manifest = workload('Deployment', 0);
-    manifest.spec.template.spec.containers.push({ name: 'proxy', image: 'proxy:1' });
+    podSpecOf(manifest).containers.push({ name: 'proxy', image: 'proxy:1' });
     const web = await stack.create(manifest);
-    const [app, proxy] = web.spec.template.spec.containers;
+    const [app, proxy] = podSpecOf(web).containers;
     const template = { spec: { containers: [{ name: 'app', image: 'mirror/shop:1' }] } };
     const ran = await run([write('Patch', withFields(web, { spec: { template } }))]);
-    expect((await read(web)).spec.template.spec.containers).toEqual([
+    expect(podSpecOf(await read(web)).containers).toEqual([
       { ...app, image: 'mirror/shop:1' },
       proxy,
     ]);

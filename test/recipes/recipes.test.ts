@@ -113,7 +113,7 @@ const endWithoutUndo = async ({ metadata, spec: { planRef } }: DRPlanExecution) 
     }),
   );
 
-/** The hook of a DNS recipe stops the revert. The run is then ended, so that the plan is free for the next test. */
+/** The check of a DNS recipe stops the revert. The run is then ended, so that the plan is free for the next test. */
 async function expectEditToStopRevert(done: DRPlanExecution) {
   const { planRef } = done.spec;
   const stopped = await submit({ planRef, operationType: 'Revert', revertExecutionRef: done.metadata.name });

@@ -57,10 +57,7 @@ export function testRoute53Role(): void {
     expect(refused.failure).toMatch(/^before.*404/);
     for (const mode of ['', EMERGENCY]) {
       const { name, skipped } = await drover(`${run} ${mode}`);
-      expect([await readRecord(zone), skipped]).toEqual([
-        AFTER,
-        [...(mode === '' ? [] : ['caches-expired']), 'not-edited'],
-      ]);
+      expect([await readRecord(zone), skipped]).toEqual([AFTER, mode === '' ? [] : ['caches-expired']]);
       expect(await drover(`revert ${name}`)).toMatchObject({ isFullyReverted: true });
       expect(await readRecord(zone)).toBe(BEFORE);
     }
