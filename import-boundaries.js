@@ -163,8 +163,13 @@ const SANDBOX_API = [
   'plan/steering/(attempts|request|targets)',
   'plan/read-back/types',
   'plan/reasons/properties',
+<<<<<<< HEAD
   'plan/runs/(copy-name|unanswered-steps)',
   'plan/undo/(action-effect|contents|effects|job-work|lean-outputs|other-cluster|report|shared-views|trace|undo)',
+=======
+  'plan/runs/unanswered-steps',
+  'plan/undo/(action-effect|awaited-failovers|contents|effects|job-work|lean-outputs|other-cluster|report|shared-views|trace|undo)',
+>>>>>>> order
   'terraform/(engine/engine|operation/(operation|result|terms|verdict)|plans/facts|run-ends|run-stages|task-digest)',
 ];
 
