@@ -163,13 +163,8 @@ const SANDBOX_API = [
   'plan/steering/(attempts|request|targets)',
   'plan/read-back/types',
   'plan/reasons/properties',
-<<<<<<< HEAD
   'plan/runs/(copy-name|unanswered-steps)',
-  'plan/undo/(action-effect|contents|effects|job-work|lean-outputs|other-cluster|report|shared-views|trace|undo)',
-=======
-  'plan/runs/unanswered-steps',
-  'plan/undo/(action-effect|awaited-failovers|contents|effects|job-work|lean-outputs|other-cluster|report|shared-views|trace|undo)',
->>>>>>> order
+  'plan/undo/(action-effect|awaited-failovers|contents|effects|job-work|lean-outputs|missing-undo|other-cluster|report|shared-views|trace|undo)',
   'terraform/(engine/engine|operation/(operation|result|terms|verdict)|plans/facts|run-ends|run-stages|task-digest)',
 ];
 
