@@ -271,7 +271,7 @@ describe('for a revert', () => {
   });
 
   it.each([true, false])(
-    'grants list on the pods of a scaled workload if the plan waits: %s [S3.77]',
+    'grants list on the pods of a scaled workload, whether or not the plan waits: %s [S3.77]',
     async (waits) => {
       const web = { apiVersion: 'apps/v1', kind: 'Deployment' };
       const manifest = stringify({ ...web, metadata: { name: 'web' }, spec: { replicas: 1 } });
@@ -279,7 +279,7 @@ describe('for a revert', () => {
         { type: 'KubernetesResource', resource: { operation: 'Apply', manifest } },
         ...(waits ? [{ type: 'Wait', wait: { for: { ...web, name: 'web' }, ready: true } }] : []),
       ]);
-      expect(rules().includes('shop pods * list')).toBe(waits);
+      expect(rules()).toContain('shop pods * list');
     },
   );
 });
