@@ -462,10 +462,7 @@ describe.concurrent('a Patch without patchType and rollback [S3.51]', () => {
     const [app, proxy] = podSpecOf(web).containers;
     const template = { spec: { containers: [{ name: 'app', image: 'mirror/shop:1' }] } };
     const ran = await run([write('Patch', withFields(web, { spec: { template } }))]);
-    expect(podSpecOf(await read(web)).containers).toEqual([
-      { ...app, image: 'mirror/shop:1' },
-      proxy,
-    ]);
+    expect(podSpecOf(await read(web)).containers).toEqual([{ ...app, image: 'mirror/shop:1' }, proxy]);
     expect((await revert(ran)).full).toMatchObject({ status: 'True' });
     expect((await read(web)).spec).toEqual(web.spec);
   });
