@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { condition, openStack, unique, type Stack } from '../support/stack.js';
+import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -27,7 +28,7 @@ const FAILS = {
 };
 
 /** Creates a plan whose actions can close two gates. */
-async function createPlan(listActions, plan = {}) {
+async function createPlan(listActions: (close: (gate: string) => Action) => Action[], plan = {}) {
   const name = unique('move');
   const gateOf = (gate: string, state: string) => ({
     apiVersion: 'v1',
@@ -42,9 +43,15 @@ async function createPlan(listActions, plan = {}) {
   });
   const gates = ['fence', 'route'];
   await Promise.all(gates.map((gate) => stack.create(gateOf(gate, 'open'))));
-  await stack.simplePlan(name, await listActions(close), { plan });
+  await stack.simplePlan(name, listActions(close), { plan });
   const read = async (gate: string) =>
-    (await stack.kube.get({ apiVersion: 'v1', kind: 'ConfigMap', ...gateOf(gate, '').metadata })).data.state;
+    (
+      await stack.kube.get<{ data: { state: string } }>({
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        ...gateOf(gate, '').metadata,
+      })
+    ).data.state;
   return {
     name,
     run: async (spec = {}) => stack.ended(await stack.execute(name, spec)),
@@ -52,7 +59,7 @@ async function createPlan(listActions, plan = {}) {
   };
 }
 
-const revert = async (run, spec = {}) => stack.ended(await stack.revert(run, spec));
+const revert = async (run: DRPlanExecution, spec = {}) => stack.ended(await stack.revert(run, spec));
 
 describe.concurrent('a step without an undo [S16.8] [S16.9]', () => {
   it('refuses a revert before its first write, until exactly those steps are accepted', async ({
@@ -148,9 +155,17 @@ describe.concurrent('a host that an Emergency run gave up [S14.7]', () => {
   });
 
   it.for([
-    ['accepts its silence', (host: string) => ({ accept: [`TargetGivenUp:${host}`] }), 'open'],
-    ['only ends the run', () => ({ skipActions: ['*'], reason: 'for good' }), 'closed'],
-  ])('does not refuse a revert that %s', async ([, specFor, route], { expect }) => {
+    {
+      name: 'accepts its silence',
+      specFor: (host: string) => ({ accept: [`TargetGivenUp:${host}`] }),
+      route: 'open',
+    },
+    {
+      name: 'only ends the run',
+      specFor: () => ({ skipActions: ['*'], reason: 'for good' }),
+      route: 'closed',
+    },
+  ])('does not refuse a revert that $name', async ({ specFor, route }, { expect }) => {
     const { plan, run, url } = await failOver();
     expect((await revert(run, specFor(url.host))).status.phase).toBe('Succeeded');
     expect(await plan.readGates()).toEqual(['open', route]);

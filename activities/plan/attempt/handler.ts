@@ -146,7 +146,7 @@ export type AttemptResult =
       reason?: string;
     }
   /** Undo only: there was nothing to do. */
-  | { kind: 'skipped'; reason: string; message: string; outputs?: Pick<ActionOutputs, 'unaccepted'> }
+  | { kind: 'skipped'; reason: string; message: string; outputs?: ActionOutputs }
   | (PermanentFailure & { outputs?: ActionOutputs })
   /** The signal was aborted before the result was known. The attempt runner determines why, and whether to retry. */
   | {

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { changesNothing } from '../actions/action-defaults.js';
 import { isMissingUndo, lacksUndo, needsNoUndo } from './missing-undo.js';
 import { planUndo } from './undo.js';
+import type { Action } from '../types.js';
 
 const MARK = { accept: ['NoRollback'] };
 const JOB = 'apiVersion: batch/v1\nkind: Job';
@@ -13,7 +14,7 @@ const ask = { type: 'Approval', approval: {} };
 const work = { type: 'Approval', approval: { readOnly: false } };
 
 /** Plans the undo of actions that have succeeded in this order, and returns the names at which it stops. */
-function listStops(actions, request = {}) {
+function listStops(actions: (Action & { status?: object })[], request = {}) {
   const named = actions.map((action, index) => ({ name: `a${index}`, ...action }));
   const inputs = named.map((action) => ({
     name: action.name,
