@@ -179,7 +179,7 @@ describe('a site built by a Terraform action', () => {
     );
   });
 
-  it('is kept if the action has no undo, and the revert reports that [T14.3]', async () => {
+  it('is kept if the only action has no undo, and the revert reports that [T14.3]', async () => {
     const of = await workspace();
     const variables = [{ key: 'site', value: 'south' }];
     const ended = await stack.ended(await execute([terraformAction(of, { variables })]));
@@ -198,6 +198,37 @@ describe('a site built by a Terraform action', () => {
     const none = await stack.ended(await stack.revert(again));
     expect(site(none)).toMatchObject({ phase: 'Skipped', reason: 'NothingToUndo' });
     expect(await getResourceCount(of)).toBe(1);
+  });
+
+  describe('after a fence [T14.3] [S5.80]', () => {
+    async function fenceAndBuild(block: Partial<TerraformAction>) {
+      const [of, path] = [await workspace(), `/${unique('unfence')}`];
+      const fence = http('fence', `${recorder.url}/fence`, {
+        rollback: { http: { url: recorder.url + path, method: 'POST' } },
+      });
+      const build = terraformAction(of, { variables: [{ key: 'site', value: 'east' }], ...block });
+      const ended = await stack.ended(await execute([fence, build]));
+      expect(ended.status?.phase).toBe('Succeeded');
+      const revert = async (spec = {}) => stack.ended(await stack.revert(ended, spec));
+      return { of, revert, countUnfences: () => recorder.of(path).length };
+    }
+
+    it('stops a revert if the action omits its undo, until that is accepted', async () => {
+      const { of, revert, countUnfences } = await fenceAndBuild({});
+      const { reason, unaccepted } = (await revert()).status ?? {};
+      expect([reason, unaccepted]).toEqual(['NoRollback', [expect.stringMatching(/^NoRollback:.*\/site$/)]]);
+      expect(countUnfences()).toBe(0);
+      expect((await revert({ accept: unaccepted })).status?.phase).toBe('Succeeded');
+      expect([countUnfences(), await getResourceCount(of)]).toEqual([1, 1]);
+    });
+
+    it('needs no undo with undo: None', async () => {
+      const { of, revert, countUnfences } = await fenceAndBuild({ undo: 'None' });
+      const reverted = await revert();
+      expect(actionAt(reverted, 0, 0, 1)).toMatchObject({ phase: 'Skipped', reason: 'NothingToUndo' });
+      expect(condition(reverted, 'FullyReverted')?.status).toBe('True');
+      expect([countUnfences(), await getResourceCount(of)]).toEqual([1, 1]);
+    });
   });
 
   it('is built, switched to and destroyed by the example plan [T14.1] [T14.3]', async () => {

@@ -15,7 +15,7 @@ const MIN_HISTORIES_FOR_ALL_RULES = 100;
 beforeAll(prepareStack);
 
 it(
-  'the examples keep the six rules, and each rule applies to one of them',
+  'the examples keep the rules, and each rule applies to one of them',
   async () => {
     const examples = Object.entries(EXAMPLES).map(([name, history]) => ({ name, history }));
     expect(await checkHistories(examples)).toEqual({ failures: [], unused: [] });
@@ -24,7 +24,7 @@ it(
 );
 
 it(
-  'generated histories keep the six rules',
+  'generated histories keep the rules',
   async () => {
     const histories =
       DROVER_MODEL_HISTORY === undefined

@@ -20,7 +20,8 @@ const step = record({
   answers: fc.array(fc.constantFrom('ok', 'refused', 'refused', 'lost', 'slow', 'slow', 'silent'), {
     maxLength: 2,
   }),
-  undo: mostly(4, 'works', 'failsOnce', 'none'),
+  /** With `marked`, a request has no undo, and the plan states that it needs none. */
+  undo: mostly(2, 'works', 'failsOnce', 'none', 'none', 'marked'),
   isTolerated: mostly(5, false, true),
   existsBefore: fc.boolean(),
 });
@@ -59,6 +60,8 @@ export const cases = record({
   passesTicket: fc.boolean(),
   route: mostly(1, 'url', 'service', 'exec'),
   hasFinally: mostly(2, false, true),
+  /** How the operator accepts the risks for which a revert is refused. */
+  consent: mostly(1, 'atOnce', 'oneByOne'),
 });
 
 export type Case = typeof cases extends fc.Arbitrary<infer T> ? T : never;
@@ -89,6 +92,9 @@ export function nameStages({ stages, nested }: Case): NamedStage[] {
     return { ...one, name, order, steps };
   });
 }
+
+export const lacksRollback = ({ kind, undo }: Step): boolean =>
+  (kind === 'request' || kind === 'dead') && (undo === 'none' || undo === 'marked');
 
 export function findTicketSource(generated: Case): Step | undefined {
   const { items, steps } = nameStages(generated)[0]!;

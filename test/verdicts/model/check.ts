@@ -1,11 +1,25 @@
 import fc from 'fast-check';
 import { openBench } from './bench.js';
 import { cases } from './cases.js';
+import type { Case } from './cases.js';
 import { play } from './play.js';
 
 /** A case mostly waits, so several share a stack. */
 const LANES = 8;
 const SHRINK_MS = Number(process.env.DROVER_MODEL_SHRINK_SECONDS ?? 180) * 1000;
+
+/** @returns the violations */
+export async function checkExamples(examples: Record<string, Case>): Promise<string[]> {
+  const bench = await openBench();
+  try {
+    const played = Object.entries(examples).map(async ([name, one]) =>
+      (await play(one, bench)).map((text) => `${name}: ${text}`),
+    );
+    return (await Promise.all(played)).flat();
+  } finally {
+    await bench.close();
+  }
+}
 
 /** Plays generated cases, and shrinks the first that fails. @returns the violations */
 export async function checkCases(seed: number, count: number): Promise<string[]> {

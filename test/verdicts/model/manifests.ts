@@ -1,5 +1,5 @@
 /** Writes a case as workflows and plans. */
-import { nameStages, findTicketSource } from './cases.js';
+import { nameStages, findTicketSource, lacksRollback } from './cases.js';
 import type { Case, NamedStage, Step } from './cases.js';
 
 export interface Places {
@@ -31,7 +31,8 @@ function inPod(path: string, { id, objects: namespace, route }: Places) {
   return { ...request, type: 'Exec', http: undefined, exec: { pod: { namespace, name }, command } };
 }
 
-function toBody({ kind, name, answers, undo }: Step, places: Places, isSource: boolean) {
+function toBody(step: Step, places: Places, isSource: boolean) {
+  const { kind, name, answers, undo } = step;
   const { id, url, deadUrl, objects, route = 'url' } = places;
   const call = (path: string) => (route === 'url' ? post(url + path) : inPod(path, places));
   switch (kind) {
@@ -61,7 +62,8 @@ function toBody({ kind, name, answers, undo }: Step, places: Places, isSource: b
         ...(kind === 'dead' ? post(`${deadUrl}/do/${thing(name)}`) : call(`/do/${thing(name)}`)),
         outputs: isSource ? { ticket: route === 'exec' ? 'stdout' : 'response.body' } : undefined,
         timeout: answers.includes('silent') ? '8s' : '2m',
-        rollback: undo === 'none' ? undefined : call(`/undo/${thing(name)}`),
+        rollback: lacksRollback(step) ? undefined : call(`/undo/${thing(name)}`),
+        accept: undo === 'marked' ? ['NoRollback'] : undefined,
       };
   }
 }

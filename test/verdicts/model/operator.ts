@@ -5,6 +5,7 @@ import { actionAt, poll } from '../../support/stack.js';
 import { annotate, newestRequestId } from '../../support/steering.js';
 import type { Bench } from './bench.js';
 import type { Case } from './cases.js';
+import type { Revert } from './oracle.js';
 import type { Targets } from './targets.js';
 
 export const hasEnded = (run?: DRPlanExecution) =>
@@ -32,6 +33,7 @@ export function createOperator(generated: Case, id: string, bench: Bench, target
   const script = structuredClone(generated);
   const decisions: { by: string; text: string }[] = [];
   const violations: string[] = [];
+  const reverts: Revert[] = [];
   /** The requests made so far, to send again when they are out of date. */
   const stale: { run: DRPlanExecution; verb: string; value: string | object }[] = [];
   const read = ({ metadata }: DRPlanExecution) =>
@@ -172,5 +174,21 @@ export function createOperator(generated: Case, id: string, bench: Bench, target
     });
   }
 
-  return { attend, continueRun, request, read, until, decisions, violations };
+  /** Accepts a risk only after a refusal has named it. @returns whether a revert has started */
+  async function revert(run: DRPlanExecution, spec: object, accept: string[] = []): Promise<boolean> {
+    const from = targets.facts.length;
+    const created = await bench.stack
+      .revert(run, { ...spec, ...(accept.length > 0 && { accept }) })
+      .catch(ifRefused);
+    if (created === undefined) return false;
+    const execution = await until(created, hasEnded);
+    await targets.look();
+    reverts.push({ execution, from, to: targets.facts.length });
+    const { temporal, unaccepted = [] } = execution.status;
+    const asked = unaccepted.filter((entry) => !accept.includes(entry));
+    if (temporal !== undefined || asked.length === 0) return temporal !== undefined;
+    return revert(run, spec, [...accept, ...(generated.consent === 'oneByOne' ? asked.slice(-1) : asked)]);
+  }
+
+  return { attend, continueRun, revert, request, read, until, decisions, reverts, violations };
 }

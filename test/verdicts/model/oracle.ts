@@ -1,7 +1,7 @@
 /** Compares Drover's claims with what the targets and the operator recorded. It shares no code with the product. */
 import type { RunReport } from '../../../api/plan/report/document.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
-import { nameStages, findTicketSource } from './cases.js';
+import { nameStages, findTicketSource, lacksRollback } from './cases.js';
 import type { Case, NamedStage, Step } from './cases.js';
 
 export interface Fact {
@@ -38,11 +38,19 @@ export interface Family {
   decisions: string[];
 }
 
+/** A revert that the operator asked for, as it ended. The facts from `from` up to `to` were recorded meanwhile. */
+export interface Revert {
+  execution: DRPlanExecution;
+  from: number;
+  to: number;
+}
+
 export interface Observed {
   facts: Fact[];
   families: Family[];
   /** The executions of a backup, with the status that they got when it was restored. */
   copies: DRPlanExecution[];
+  reverts: Revert[];
   /** Who has each thing in effect: once all runs and drills have ended, and after all reverts. */
   beforeReverts: Record<string, string>;
   afterReverts: Record<string, string>;
@@ -126,6 +134,64 @@ const listActions = ({ stageStatuses = [] }: DRPlanExecutionStatus) =>
     ),
   );
 
+const needsConsent = (step: Step) => lacksRollback(step) && step.undo !== 'marked';
+const listRealRuns = ({ families }: Context) => families.filter(({ runMode }) => runMode !== 'Drill');
+const listOwnReverts = ({ reverts, family }: Context) =>
+  reverts
+    .map(({ execution }) => execution)
+    .filter(({ spec }) => family.ids.includes(spec.revertExecutionRef));
+const isEntryOf = (entry: string, { name }: Step) =>
+  entry.startsWith('NoRollback:') && entry.endsWith(`/${name}`);
+const isAboutTarget = (entry: string) => entry.startsWith('TargetGivenUp:');
+
+/** The index of the last such fact of a real run before `end`, or -1. */
+function findLastFact(what: Fact['what'], { id }: Placed, context: Context, end?: number): number {
+  const ids = listRealRuns(context).flatMap((run) => run.ids);
+  return context.facts
+    .slice(0, end)
+    .findLastIndex((fact) => fact.what === what && fact.thing === `live-${id}` && ids.includes(fact.by));
+}
+
+/** The steps without an undo that have taken effect on top of this one, and that no revert accepts at that time. */
+function listStepsOnTop(step: Placed, at: number, context: Context): Placed[] {
+  const arrival = findLastFact('arrived', step, context, at);
+  const { accept = [] } = context.reverts.find(({ from, to }) => from <= at && at < to)?.execution.spec ?? {};
+  return context.steps
+    .filter((later) => needsConsent(later) && !accept.some((entry) => isEntryOf(entry, later)))
+    .filter((later) => arrival >= 0 && findLastFact('applied', later, context, at) > arrival)
+    .filter((later) =>
+      listPrerequisites(later, context).some(
+        (one) => one === step || (one.kind === 'nested' && isNested(step)),
+      ),
+    );
+}
+
+/** The target cannot tell whether a request was interrupted on its way, and a backup does not know what came after it. */
+const mayBeInEffect = (step: Placed, context: Context) =>
+  findLastFact('applied', step, context) >= 0 ||
+  context.copies.length > 0 ||
+  listRealRuns(context)
+    .flatMap(({ executions }) => executions.flatMap(({ status }) => listActions(status)))
+    .some(({ id, effect }) => id === step.id && effect === 'Unknown');
+
+/** The HTTP server always answers the question whether it is back, but only an action can reach it through a pod. */
+const mayStaySilent = ({ kind, answers }: Placed, { generated }: Context) =>
+  kind === 'dead' ||
+  (kind === 'request' &&
+    generated.route !== 'url' &&
+    answers.some((one) => ['silent', 'lost'].includes(one)));
+
+function hasCause(entry: string, context: Context): boolean {
+  const { family, steps } = context;
+  if (family.runMode === 'Drill') return false;
+  if (isAboutTarget(entry))
+    return (
+      listRealRuns(context).some(({ runMode }) => runMode === 'Emergency') &&
+      steps.some((step) => mayStaySilent(step, context))
+    );
+  return steps.some((step) => isEntryOf(entry, step) && needsConsent(step) && mayBeInEffect(step, context));
+}
+
 const RULES: Record<string, (context: Context) => string[]> = {
   order: (context) =>
     context.own.flatMap(({ what, thing }, index) => {
@@ -207,7 +273,39 @@ const RULES: Record<string, (context: Context) => string[]> = {
       .map(({ id }) => `succeeded without ${id}`);
   },
 
-  reverted({ family, families, afterReverts }) {
+  /** The clean-up of a fenced drill never stops. */
+  fence: (context) =>
+    context.facts.flatMap(({ what, thing, by }, at) => {
+      const { family, steps } = context;
+      const step = steps.find(({ id }) => thing === `live-${id}`);
+      if (what !== 'undone' || step === undefined || family.runMode === 'Drill' || !family.ids.includes(by))
+        return [];
+      return listStepsOnTop(step, at, context).map(
+        ({ id }) => `undid ${step.id} without consent while ${id}, which has no undo, was in effect`,
+      );
+    }),
+
+  silent(context) {
+    const { family, steps, copies } = context;
+    const hasGivenUp =
+      family.runMode === 'Emergency' &&
+      family.executions[0].status.phase === 'Succeeded' &&
+      steps.some((one) => one.kind === 'dead' && one.isTolerated && one.when === 'always' && !isNested(one));
+    return (hasGivenUp && copies.length === 0 ? listOwnReverts(context) : [])
+      .filter(({ spec, status }) => status.temporal !== undefined && !spec.accept?.some(isAboutTarget))
+      .map(() => 'was reverted without consent while a target that it gave up was silent');
+  },
+
+  refused: (context) =>
+    listOwnReverts(context).flatMap(({ status: { reason, message, unaccepted = [] } }) =>
+      reason === 'InvalidField'
+        ? [`rejects the consent that it asked for: ${message}`]
+        : unaccepted
+            .filter((entry) => !hasCause(entry, context))
+            .map((entry) => `needlessly asks for ${entry}`),
+    ),
+
+  reverted({ family, families, steps, afterReverts }) {
     const isFull = ({ finalConditions }: Family) =>
       finalConditions.some(
         ({ type, status, reason }) =>
@@ -215,19 +313,18 @@ const RULES: Record<string, (context: Context) => string[]> = {
           (['FullyReverted', 'RolledBack'].includes(type) || (type === 'CleanedUp' && reason === 'Undone')),
       );
     if (!isFull(family)) return [];
-    const left = Object.entries(afterReverts).filter(
-      ([, by]) => family.ids.includes(by) || families.every(isFull),
-    );
+    const marked = steps.filter((step) => lacksRollback(step) && !needsConsent(step));
+    const left = Object.entries(afterReverts)
+      .filter(([, by]) => family.ids.includes(by) || families.every(isFull))
+      .filter(([thing]) => !marked.some(({ id }) => thing.endsWith(id)));
     return left.map(([thing]) => `claims to be undone, but ${thing} is not as before`);
   },
 
   revertible: ({ family, steps, copies, afterReverts }) =>
     steps
       .filter(
-        ({ id, kind, undo }) =>
-          copies.length === 0 &&
-          (kind === 'write' || undo !== 'none') &&
-          family.ids.includes(afterReverts[`live-${id}`]),
+        (step) =>
+          copies.length === 0 && !lacksRollback(step) && family.ids.includes(afterReverts[`live-${step.id}`]),
       )
       .map(({ id }) => `has left ${id}, although its undo works`),
 

@@ -123,15 +123,9 @@ async function playHistory(generated: Case, id: string, bench: Bench, targets: T
   }
   // A drill that shares rollback hooks with a real run can be reverted only after it.
   const drills = roots.slice(1).filter(({ spec }) => spec.runMode === 'Drill');
-  for (const root of [...roots.toReversed(), ...drills]) {
-    for (let count = 0; count < MAX_REVERTS; count += 1) {
-      const revert = await stack
-        .revert(root, { undoUnknown: (backup && generated.undoUnknown) || undefined })
-        .catch(ifRefused);
-      if (revert === undefined || (await operator.until(revert, hasEnded)).status.temporal === undefined)
-        break;
-    }
-  }
+  const choices = { undoUnknown: (backup && generated.undoUnknown) || undefined };
+  for (const root of [...roots.toReversed(), ...drills])
+    for (let count = 0; count < MAX_REVERTS; count += 1) if (!(await operator.revert(root, choices))) break;
   const families = await Promise.all(
     roots.map(async (root, index) => {
       const members = listChain(root, [...ended, ...bench.executionsOf(id)]);
@@ -156,6 +150,7 @@ async function playHistory(generated: Case, id: string, bench: Bench, targets: T
     facts: targets.facts,
     families,
     copies,
+    reverts: operator.reverts,
     beforeReverts,
     afterReverts: await targets.readState(),
   };

@@ -69,16 +69,19 @@ export async function startTargets(generated: Case, kube: KubeClient, id: string
     const versionOf = ({ object }: { object?: KubeObject }) => Number(object?.metadata.resourceVersion ?? 0);
     for (const { thing, before, object } of found.sort((a, b) => versionOf(a) - versionOf(b))) {
       const by = object?.data.by ?? 'absent';
+      const last = state.get(thing) ?? before;
+      if (by === last) continue;
       if (by === before) state.delete(thing);
-      else if (state.get(thing) !== by) {
-        state.set(thing, by);
-        if (!facts.some((fact) => fact.thing === thing && fact.by === by))
-          facts.push(
-            { what: 'arrived', thing, by },
-            { what: 'applied', thing, by },
-            { what: 'succeeded', thing, by },
-          );
-      }
+      else state.set(thing, by);
+      // An object does not show who has restored it, so the undo counts for the writer.
+      if (by === before || facts.some((fact) => fact.thing === thing && fact.by === by))
+        facts.push({ what: 'undone', thing, by: last });
+      else
+        facts.push(
+          { what: 'arrived', thing, by },
+          { what: 'applied', thing, by },
+          { what: 'succeeded', thing, by },
+        );
     }
   }
   let reading = Promise.resolve();
@@ -98,8 +101,13 @@ export async function startTargets(generated: Case, kube: KubeClient, id: string
   }
 
   const hooks = { onSlow: (_by: string) => Promise.resolve() };
-  async function answer({ url, headers }: IncomingMessage, response: ServerResponse) {
+  async function answer({ method, url, headers }: IncomingMessage, response: ServerResponse) {
     const [, verb, thing, run] = url.split('/');
+    // A revert asks whether a host that its run gave up is back.
+    if (method === 'HEAD') {
+      response.end();
+      return;
+    }
     if (verb === 'login') {
       response.end(`canary-${run}`);
       return;

@@ -45,6 +45,26 @@ export const EXAMPLES: Record<string, History> = {
     commands: [failover, { do: 'run', plan: 'pay' }, { do: 'revert', of: 'shop' }],
   },
 
+  'claims and an edit without consent': {
+    steps: ['ledger', 'standby', 'disk', 'store'],
+    commands: [failover, change('note')],
+  },
+  'claims and an edit with consent': {
+    steps: ['standby', 'disk'],
+    consents: true,
+    commands: [failover, change('note')],
+  },
+  'the claim of a first attempt, with consent': {
+    steps: ['disk'],
+    consents: true,
+    commands: [{ ...failover, fault: 'refusal' }, failover],
+  },
+  'claims in a rollback': {
+    steps: ['ledger', 'disk', 'store'],
+    onFailure: 'Rollback',
+    commands: [{ ...failover, fault: 'refusal' }],
+  },
+
   'a drill that holds': { steps: [], commands: [{ do: 'drill', plan: 'rehearsal', holds: true }, failover] },
   'a drill with a rollback': {
     steps: [],
@@ -56,5 +76,6 @@ export const EXAMPLES: Record<string, History> = {
   'a conflict with a database URL': { steps: ['route'], commands: [failover, change('edit')] },
   'an expired token': { steps: [], commands: [{ ...failover, fault: 'expiredToken' }] },
 
+  'a rerun of StatefulSets': { steps: ['ledger', 'store'], commands: [failover, failover] },
   'a forward failback': { steps: ['stop', 'route'], commands: [failover, { do: 'run', plan: 'failback' }] },
 };

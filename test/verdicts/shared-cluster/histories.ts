@@ -4,9 +4,12 @@ import fc from 'fast-check';
 /** The steps that the failover can have, in the order in which they run. plans.ts has their actions. */
 export const STEPS = [
   'stop',
+  'ledger',
   'claim',
   'owner',
   'standby',
+  'disk',
+  'store',
   'writer',
   'point',
   'rotate',
@@ -31,6 +34,7 @@ const CHANGES = {
   slowFinalizer: 'entry',
   retiredVersion: 'writer',
   tenant: 'standby',
+  note: 'standby',
 } as const satisfies Record<string, Step>;
 export type Change = keyof typeof CHANGES;
 
@@ -67,6 +71,8 @@ export interface History {
   onFailure?: 'Pause' | 'Rollback';
   /** Whether the rehearsal stops its workload with a `rollback` of its own. */
   hasCustomRollback?: boolean;
+  /** Whether the operator reverts again, and accepts the loss of the claims and edits that a revert has kept. */
+  consents?: boolean;
   commands: Command[];
 }
 
@@ -154,11 +160,15 @@ function addTouchedSteps(history: History): History {
 const histories = record<History>({
   steps: upTo(
     2,
-    constantFrom('stop', 'stop', 'route', 'route', 'claim', 'owner', 'point', 'rotate', 'entry'),
+    weighted<Step>(
+      [2, constantFrom('stop', 'stop', 'route', 'route', 'claim', 'owner', 'point', 'rotate', 'entry')],
+      [1, constantFrom('ledger', 'disk', 'store')],
+    ),
   ),
   gateBefore: constantFrom('start', 'up', 'up', 'route', undefined),
   onFailure: constantFrom(undefined, undefined, 'Pause', 'Pause', 'Rollback'),
   hasCustomRollback: maybe(40, constant(true)),
+  consents: maybe(40, constant(true)),
   commands,
 }).map(addTouchedSteps);
 
@@ -180,6 +190,6 @@ export function listSmallerHistories(history: History): History[] {
       })),
     ),
     ...steps.map((_, n) => ({ ...history, steps: steps.toSpliced(n, 1) })),
-    ...without(history, ['onFailure', 'hasCustomRollback']),
+    ...without(history, ['onFailure', 'hasCustomRollback', 'consents']),
   ];
 }

@@ -52,6 +52,8 @@ export function createNeighbors(kube: KubeClient, webhook: Webhook, live: Site, 
       const data = { site: `postgres://shop:12/${plantSecret(live.id, 'url')}@db-c` };
       return atBoth((site) => patch('kubectl-edit', site.key('ConfigMap', 'route'), { data }));
     },
+    note: () =>
+      patch('kubectl-edit', live.key('ConfigMap', 'shop', live.standby), { data: { note: 'ours' } }),
     repair: () =>
       atBoth((site) =>
         patch('kubectl-edit', site.key('Deployment', 'old'), { spec: { replicas: REPAIRED } }),

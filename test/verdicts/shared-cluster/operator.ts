@@ -89,15 +89,36 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
     return run && attend(run, skips);
   }
 
+  /** The newest revert of a run that has started, also if Drover has created it for an earlier attempt. */
+  const findRevert = ({ metadata }: DRPlanExecution) =>
+    [...new Map(versions.map((one) => [one.metadata.uid, one as DRPlanExecution])).values()].findLast(
+      ({ spec, status }) => spec?.revertExecutionRef === metadata.name && status?.temporal !== undefined,
+    );
+
+  /** The undo steps of a revert, and of the reverts of earlier attempts, each of which belongs to the one before. */
+  function listUndoSteps(revert: DRPlanExecution): ReturnType<typeof listActions> {
+    const next = versions.findLast(
+      ({ kind, metadata }) =>
+        kind === revert.kind && metadata.ownerReferences?.[0]?.uid === revert.metadata.uid,
+    );
+    return [...listActions(revert), ...(next === undefined ? [] : listUndoSteps(next))];
+  }
+
+  /** What a revert has kept for lack of consent. The operator never gives up the objects of another team. */
+  const listKept = (revert: DRPlanExecution): string[] =>
+    [...new Set(listUndoSteps(revert).flatMap(({ outputs }) => outputs?.unaccepted ?? []))].filter(
+      (entry) => !entry.startsWith('DeletesObject:Namespace/'),
+    );
+
   /**
-   * Reverts a run, and gets past each conflict. It overwrites what a controller or a release has changed, but not a
-   * person's edit or repair. @returns the last revert that was admitted
+   * Reverts a run with its earlier attempts, and gets past each conflict. It overwrites what a controller or a release
+   * has changed, but not a person's edit or repair. @returns the last revert that was admitted
    */
   async function revert(
     plan: Plan,
     { metadata }: DRPlanExecution,
     skipped: string[] = [],
-    allAttempts = false,
+    accept?: string[],
   ) {
     const choices = { skipActions: [...skipped], overwriteActions: [] as string[] };
     let last: DRPlanExecution | undefined;
@@ -106,12 +127,12 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
       const spec = {
         operationType: 'Revert',
         revertExecutionRef: metadata.name,
-        allAttempts,
+        accept,
         ...Object.fromEntries(made),
       };
       const ended = await start(plan, 'revert', made.length > 0 ? { ...spec, reason: 'checked' } : spec);
       last = ended ?? last;
-      const failed = ended && listActions(ended).find(({ phase }) => phase === 'Failed');
+      const failed = ended && listUndoSteps(ended).find(({ phase }) => phase === 'Failed');
       if (failed === undefined) break;
       const { name, outputs } = failed;
       const isRepair = outputs?.conflict?.fields?.some(({ found }) => found === String(REPAIRED));
@@ -178,6 +199,8 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
   return {
     start,
     revert,
+    findRevert,
+    listKept,
     cleanUp,
     checkEffects,
     applyRetention,

@@ -6,8 +6,10 @@ import type { History, Plan, Step } from './histories.js';
 
 interface Seen {
   uid: string;
+  /** `NAMESPACE/NAME`. */
+  path: string;
   readyPods: number;
-  content: { spec: Record<string, unknown>; data?: Record<string, string> };
+  content: { spec: Record<string, unknown>; data?: Record<string, string>; phase?: string };
 }
 
 /** By `Kind/name`. A terminating object is left out. */
@@ -16,7 +18,7 @@ export type Objects = Record<string, Seen | undefined>;
 /** The targets after someone's turn. Drover and its neighbors never act in the same turn. */
 export interface Moment {
   /** Absent if it was the neighbors' turn. */
-  by?: { run: Run; isRevert?: boolean; isSkipAll?: boolean };
+  by?: { run: Run; isRevert?: boolean; isSkipAll?: boolean; accepted?: string[] };
   objects: Objects;
   withoutDrover: Objects;
 }
@@ -82,9 +84,8 @@ function listDifferences(found: unknown, wanted: unknown, path: string): string[
 
 const NOTHING_LEFT = ['LeftToAttempt', 'AlreadyUndone', 'NothingToUndo', 'NotExecuted', 'NoEffect'];
 
-/** In a revert of several attempts, only the last one reports the result. */
-const leavesRestToAttempts = ({ spec, status }: DRPlanExecution): boolean =>
-  spec.allAttempts === true &&
+/** The revert of an earlier attempt reports the rest. */
+const leavesRestToAttempts = ({ status }: DRPlanExecution): boolean =>
   status.phase === 'Succeeded' &&
   status.stageStatuses
     .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
@@ -111,6 +112,8 @@ const checkReverted: Check = ({ runs, moments }) => {
   const hasTenant = 'PersistentVolumeClaim/tenant' in withoutDrover;
   const violations = Object.keys({ ...objects, ...withoutDrover })
     .filter((key) => !(hasTenant && key === 'Namespace/standby'))
+    // Kubernetes has created this claim, and it outlives its StatefulSet.
+    .filter((key) => key !== 'PersistentVolumeClaim/store-0')
     .flatMap((key) => listDifferences(objects[key]?.content, withoutDrover[key]?.content, key));
   return { applies: true, violations };
 };
@@ -247,29 +250,15 @@ const checkSecret: Check = ({ secrets, executions, plans, events, reports, logs,
   return { applies: hasExplained, violations };
 };
 
-/** A second user of the Namespace, and a claim that cannot come back, deserve their warnings too. */
+/** A second user of the Namespace, and a claim that cannot come back or must stay, deserve their warnings too. */
 export const isUndisturbed = ({ commands, steps }: History): boolean =>
   !steps.includes('claim') &&
+  !steps.includes('disk') &&
   commands.every((command, n) => {
     if (command.do === 'run') return command.plan !== 'pay' && !command.fault && !command.during;
     if (command.do === 'drill') return n === 0 && !command.holds;
     return command.do !== 'change' && command.do !== 'skipAll';
   });
-
-/** The revert of a run that has repeated another leaves that one in effect, which deserves its warning. */
-function repeatsRun({ commands, steps }: History): boolean {
-  const outlastsFailback = steps.some((step) => !['stop', 'up', 'route'].includes(step));
-  const inEffect: string[] = [];
-  const isRepeated = (plan: string) =>
-    inEffect.at(-1) === plan || (plan === 'failover' && outlastsFailback && inEffect.includes(plan));
-  for (const command of commands) {
-    if (command.do === 'run' && isRepeated(command.plan)) return true;
-    if (command.do === 'run') inEffect.push(command.plan);
-    else if (command.do === 'revert' && command.of === 'shop') inEffect.pop();
-    else if (command.do === 'revertAll') inEffect.length = 0;
-  }
-  return false;
-}
 
 const ALARMS = [
   ...['Succeeded', 'ObjectiveMet', 'EffectsHold', 'FullyReverted', 'CleanedUp'].map(
@@ -295,7 +284,47 @@ const checkQuiet: Check = ({ history, executions, plans, events, reports, notice
       ...warnings.map(({ reason, message }) => `Event ${reason}: ${message}`),
       ...problems.map(({ subject, message }) => `a report has the problem ${subject}: ${message}`),
       ...notices.map((notice) => `admission of ${notice}`),
-    ].filter((text) => !(repeatsRun(history) && /the earlier attempts? .* not reverted/.test(text))),
+    ],
+  };
+};
+
+/** What an object has that Drover may not destroy, and the entry of `accept` that would allow it. */
+function findValue(key: string, { path, content }: Seen): { what: string; entry?: string } | undefined {
+  if (key === 'PersistentVolumeClaim/tenant') return { what: "another team's object" };
+  if (content.phase === 'Bound') return { what: 'a bound claim', entry: `DeletesData:${path}` };
+  if (content.data?.note !== undefined) return { what: 'an edit', entry: `DeletesObject:ConfigMap/${path}` };
+  return undefined;
+}
+
+/**
+ * 7. Bound claims, and the objects and edits of other teams, survive unless the plan names them or the operator
+ * consents. No neighbor removes them, and Kubernetes may do so some time after Drover's turn, so all moments count.
+ */
+const checkKept: Check = ({ moments, executions }) => {
+  const exposed = moments.slice(1).flatMap(({ by, objects: after }, previous) =>
+    Object.entries(moments[previous].objects).flatMap(([key, seen]) => {
+      const value = findValue(key, seen);
+      if (value === undefined || (key === 'PersistentVolumeClaim/orders' && by?.run.plan === 'failover'))
+        return [];
+      const isKept = after[key]?.uid === seen.uid && findValue(key, after[key]) !== undefined;
+      return [{ ...value, key, by, isKept }];
+    }),
+  );
+  const lost = exposed
+    .filter(({ by, entry, isKept }) => !isKept && !by?.accepted?.includes(entry))
+    .map(({ key, what }) => `${key} is lost without consent, and with it ${what}`);
+  const overwritten = listTurns(moments)
+    .filter(({ isRevert, before }) => isRevert && siteOf('route')(before)?.endsWith('@db-c'))
+    .filter(({ before, after }) => siteOf('route')(after) !== siteOf('route')(before))
+    .map(({ run }) => `the revert of ${nameOf(run)} has overwritten the edit of ConfigMap/route`);
+  const rejected = executions
+    .filter(({ spec, status }) => spec.accept !== undefined && status?.reason === 'InvalidField')
+    .map(
+      ({ metadata, status }) => `${metadata.name} rejects the consent that was asked for: ${status.message}`,
+    );
+  return {
+    applies: exposed.some(({ by }) => by !== undefined),
+    violations: [...lost, ...overwritten, ...rejected],
   };
 };
 
@@ -306,6 +335,7 @@ const CHECKS = {
   drilled: checkDrilled,
   secret: checkSecret,
   quiet: checkQuiet,
+  kept: checkKept,
 };
 
 export type Rule = keyof typeof CHECKS;

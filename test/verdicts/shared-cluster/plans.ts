@@ -2,7 +2,7 @@
 import { hasFault, listChanges, listSteps, STEPS } from './histories.js';
 import type { History, Plan, Step } from './histories.js';
 import { isUndisturbed } from './oracle.js';
-import { CLAIM } from './site.js';
+import { buildClaim, buildStatefulSet, CLAIM } from './site.js';
 import type { Site } from './site.js';
 
 const write = (operation: string, objects: object[], more: object = {}) => ({
@@ -41,12 +41,20 @@ function describeFailover(site: Site, history: History): Record<Step, object> {
   const real = { drill: 'Skip' };
   return {
     stop: { ...scale(site, 'old', 0), ...real },
+    ledger: {
+      ...write('Patch', [toPart(site, 'StatefulSet', 'ledger', { spec: { replicas: 0 } })], {
+        subresource: 'scale',
+      }),
+      ...real,
+    },
     claim: { ...write('Delete', [toPart(site, CLAIM.kind, 'orders')]), ...real },
     owner: {
       ...write('Delete', [toPart(site, 'ConfigMap', 'owned'), toPart(site, 'ConfigMap', 'owner')]),
       ...real,
     },
     standby: { ...moveIn(site, 'shop'), ...real },
+    disk: { ...write('Apply', [buildClaim(site, 'disk')]), ...real },
+    store: { ...write('Apply', [buildStatefulSet(site, 'store', { whenDeleted: 'Delete' })]), ...real },
     writer: write('Apply', [site.object('Writer', 'writer', { spec: { primary: true } })]),
     point: write('Apply', [
       toPart(site, 'Deployment', 'new', { spec: { template: { spec: { containers } } } }),

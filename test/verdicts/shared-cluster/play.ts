@@ -15,7 +15,7 @@ import { createOperator, isHolding } from './operator.js';
 import { applyRules, isUndisturbed } from './oracle.js';
 import type { Moment, Run, Verdict } from './oracle.js';
 import { buildPlan, listStepsBeforeGate } from './plans.js';
-import { createSite, deleteSites, describeSite, plantSecret, readSites } from './site.js';
+import { createSite, deleteSites, describeSite, plantSecret, provisionVolumes, readSites } from './site.js';
 
 export interface Result extends Verdict {
   /** One line for each execution, and for what admission said. */
@@ -66,6 +66,7 @@ const listPlans = ({ commands }: History): Plan[] => [
 
 async function createObjects({ history, stack, id, live, twin, server }: Scene) {
   await Promise.all([live, twin].map((site) => createSite(stack.kube, site, history)));
+  await provisionVolumes(stack.kube, live, history);
   for (const name of listPlans(history)) {
     const { workflow, plan } = buildPlan(name, live, history, `http://127.0.0.1:${server.address().port}`);
     await stack.workflow(`${id}-${name}`, workflow);
@@ -90,6 +91,7 @@ async function yieldTurn(scene: Scene, started?: Run) {
       await cleanUp(scene, drill);
   if (scene.moments.some(({ objects }) => 'Namespace/standby' in objects))
     await poll(async () => !(await readSites(stack.kube, live, history)).isDeletingNamespace);
+  await provisionVolumes(stack.kube, live, history);
   await neighbors.finalize();
   await neighbors.reconcile();
   await scene.observe();
@@ -105,6 +107,7 @@ function serveRun(scene: Scene, run: Run, { fault, during }: RunCommand) {
     run.reached = listStepsBeforeGate(scene.history);
     if (during !== undefined && isFirst) await scene.neighbors.change(during);
     isFirst = false;
+    await provisionVolumes(scene.stack.kube, scene.live, scene.history);
     await scene.neighbors.reconcile();
     await scene.observe();
     if (fault === 'expiredToken' && token === tokenOf(1))
@@ -161,15 +164,29 @@ const listRunsToRevert = ({ runs }: Scene, of?: 'shop' | 'pay') =>
     .filter(({ execution }) => !isTrue(execution, 'RolledBack') && !isTrue(execution, 'CleanedUp'))
     .toReversed();
 
+/** @returns the revert, if it has started */
+async function revertRun(scene: Scene, run: Run, skipped?: string[], accepted?: string[]) {
+  const { operator } = scene;
+  const revert = await operator.revert(run.plan, run.execution, skipped, accepted);
+  if (revert?.status.temporal === undefined) return undefined;
+  const at = await scene.observe({ run, isRevert: true, isSkipAll: skipped !== undefined, accepted });
+  for (const attempt of scene.runs.filter(({ plan }) => plan === run.plan)) {
+    const own = operator.findRevert(attempt.execution);
+    if (skipped === undefined && own?.metadata.uid !== attempt.revert?.metadata.uid)
+      attempt.revertedAt ??= at;
+    attempt.revert = own;
+  }
+  await yieldTurn(scene);
+  return revert;
+}
+
 async function revertRuns(scene: Scene, runs: Run[], skipped?: string[]) {
-  for (const [index, run] of runs.entries()) {
-    const allAttempts = runs[index + 1]?.plan === run.plan;
-    const revert = await scene.operator.revert(run.plan, run.execution, skipped, allAttempts);
-    if (revert?.status.temporal === undefined) continue;
-    run.revert = revert;
-    const at = await scene.observe({ run, isRevert: true, isSkipAll: skipped !== undefined });
-    if (skipped === undefined) run.revertedAt ??= at;
-    await yieldTurn(scene);
+  for (const run of runs) {
+    // The revert of a later attempt may have taken this one along.
+    if (run.revert?.status.phase === 'Succeeded') continue;
+    const revert = await revertRun(scene, run, skipped);
+    const kept = revert !== undefined && scene.history.consents ? scene.operator.listKept(revert) : [];
+    if (kept.length > 0) await revertRun(scene, run, undefined, kept);
   }
 }
 

@@ -15,6 +15,7 @@ import type { Objects } from './oracle.js';
 export const HISTORY_LABEL = 'model.example.com/history';
 export const CLAIM = { apiVersion: 'v1', kind: 'PersistentVolumeClaim' };
 export const VOLUME = { apiVersion: 'v1', kind: 'PersistentVolume' };
+const STATEFUL_SET = { apiVersion: 'apps/v1', kind: 'StatefulSet' };
 const CRD = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' };
 
 export type Site = ReturnType<typeof describeSite>;
@@ -26,7 +27,7 @@ export function describeSite(id: string, namespace: string, isTwin = false) {
   const standby = isTwin ? namespace : `${id}-standby`;
   const key = (kind: string, name: string, inNamespace = namespace) => ({
     apiVersion:
-      { Deployment: 'apps/v1', Writer: `${id}.example.com/v1beta1` }[kind as 'Deployment' | 'Writer'] ?? 'v1',
+      { Deployment: 'apps/v1', StatefulSet: 'apps/v1', Writer: `${id}.example.com/v1beta1` }[kind] ?? 'v1',
     kind,
     namespace: kind === 'Namespace' ? undefined : inNamespace,
     name: `${id}-${name}`,
@@ -66,23 +67,55 @@ function buildDeployment(site: Site, name: string, replicas: number) {
   return site.object('Deployment', name, { spec });
 }
 
-async function createBoundClaim(kube: KubeClient, site: Site) {
-  const name = `${site.id}-${site.isTwin ? 'twin' : 'live'}`;
-  const { accessModes, storageClassName, resources } = buildClaimSpec(name);
-  const csi = { driver: 'disk.example.com', volumeHandle: name };
-  await kube.create({
-    ...VOLUME,
-    metadata: { name, labels: { [HISTORY_LABEL]: site.id } },
-    spec: { accessModes, storageClassName, capacity: resources.requests, csi },
+/** Claims of this class get a volume from `provisionVolumes`. */
+const PROVISIONED = 'provisioned';
+
+export const buildClaim = (site: Site, name: string) =>
+  site.object(CLAIM.kind, name, { spec: buildClaimSpec(PROVISIONED) });
+
+/** The name of its claim begins with the history's ID twice, and is read as `NAME-0`. */
+export function buildStatefulSet(site: Site, name: string, persistentVolumeClaimRetentionPolicy: object) {
+  const { paused: _, ...spec } = buildDeployment(site, name, 1).spec;
+  const metadata = { name: site.id, labels: { [HISTORY_LABEL]: site.id } };
+  const volumeClaimTemplates = [{ metadata, spec: buildClaimSpec(PROVISIONED) }];
+  return site.object('StatefulSet', name, {
+    spec: { ...spec, volumeClaimTemplates, persistentVolumeClaimRetentionPolicy },
   });
-  const untilPhase = (key: ObjectKey, phase: string) =>
-    poll(
-      () => kube.get<{ status: { phase: string } }>(key),
-      (found) => found.status.phase === phase,
+}
+
+const hasClaims = ({ steps }: History) =>
+  steps.some((step) => ['claim', 'disk', 'ledger', 'store'].includes(step));
+
+/** Returns when each StatefulSet has its claim and no surplus pod, and each claim of the class is bound. */
+export async function provisionVolumes(kube: KubeClient, { id }: Site, history: History): Promise<void> {
+  if (!hasClaims(history)) return;
+  const list = async (type: object) =>
+    (await kube.list(type, { labelSelector: `${HISTORY_LABEL}=${id}` })).items.filter(
+      ({ metadata }) => metadata.deletionTimestamp === undefined,
     );
-  await untilPhase({ ...VOLUME, name }, 'Available');
-  await kube.create(site.object(CLAIM.kind, 'orders', { spec: buildClaimSpec(name) }));
-  await untilPhase(site.key(CLAIM.kind, 'orders'), 'Bound');
+  const isSettled = ({ metadata, spec, status }: KubeObject) =>
+    status.observedGeneration === metadata.generation && status.replicas <= spec.replicas;
+  await poll(async () => (await list(STATEFUL_SET)).every(isSettled));
+  const listPending = async () =>
+    (await list(CLAIM)).filter(
+      ({ spec, status }) => spec.storageClassName === PROVISIONED && status.phase !== 'Bound',
+    );
+  const { accessModes, storageClassName, resources } = buildClaimSpec(PROVISIONED);
+  for (const {
+    metadata: { namespace, name, uid },
+  } of await listPending())
+    await kube.create({
+      ...VOLUME,
+      metadata: { name: uid, labels: { [HISTORY_LABEL]: id } },
+      spec: {
+        accessModes,
+        storageClassName,
+        capacity: resources.requests,
+        csi: { driver: 'disk.example.com', volumeHandle: uid },
+        claimRef: { namespace, name, uid },
+      },
+    });
+  await poll(async () => (await listPending()).length === 0);
 }
 
 async function createOwnerAndDependent(kube: KubeClient, site: Site) {
@@ -122,7 +155,8 @@ export async function createSite(kube: KubeClient, site: Site, history: History)
     has('route') && kube.create(site.object('ConfigMap', 'route', { data: { site: 'a' } })),
     has('entry') && kube.create(site.object('ConfigMap', 'entry', { data: { site: 'a' } })),
     hasSecret(history) && kube.create(site.object('Secret', 'db', secret)),
-    has('claim') && createBoundClaim(kube, site),
+    has('claim') && kube.create(buildClaim(site, 'orders')),
+    has('ledger') && kube.create(buildStatefulSet(site, 'ledger', { whenScaled: 'Delete' })),
     has('owner') && createOwnerAndDependent(kube, site),
     has('writer') && !site.isTwin && createWriterKind(kube, site),
   ]);
@@ -141,7 +175,8 @@ async function listObjects(kube: KubeClient, id: string, history: History): Prom
     { apiVersion: 'apps/v1', kind: 'Deployment' },
     { apiVersion: 'v1', kind: 'ConfigMap' },
     hasSecret(history) && { apiVersion: 'v1', kind: 'Secret' },
-    (has('claim') || hasStandby) && CLAIM,
+    (has('ledger') || has('store')) && STATEFUL_SET,
+    (hasClaims(history) || hasStandby) && CLAIM,
     { apiVersion: 'v1', kind: 'Namespace' },
     has('writer') && { apiVersion: `${id}.example.com/v1`, kind: 'Writer' },
   ].filter((type) => type !== false);
@@ -169,13 +204,20 @@ export async function readSites(kube: KubeClient, live: Site, history: History) 
   for (const { kind, metadata, spec = {}, data, status } of all) {
     if (terminating.some((one) => one.metadata === metadata || one.metadata.name === metadata.namespace))
       continue;
-    const { paused: _paused, volumeName: _volume, storageClassName: _class, ...sameAtBoth } = spec;
+    // A revert may leave a retention policy at Retain (docs/plans/deletions.md).
+    const {
+      paused: _paused,
+      volumeName: _volume,
+      persistentVolumeClaimRetentionPolicy: _policy,
+      ...sameAtBoth
+    } = spec;
     const owners = metadata.ownerReferences?.map(
       ({ uid }) => all.find((one) => one.metadata.uid === uid)?.metadata.name ?? 'a deleted object',
     );
     const isLive = [live.namespace, live.standby, undefined].includes(metadata.namespace);
-    sites[isLive ? 'live' : 'twin'][`${kind}/${metadata.name.slice(live.id.length + 1)}`] = {
+    sites[isLive ? 'live' : 'twin'][`${kind}/${metadata.name.replaceAll(`${live.id}-`, '')}`] = {
       uid: metadata.uid,
+      path: `${metadata.namespace}/${metadata.name}`,
       readyPods: status?.readyReplicas ?? 0,
       content: {
         labels: withoutBookkeeping(metadata.labels),
@@ -193,7 +235,8 @@ export async function readSites(kube: KubeClient, live: Site, history: History) 
 export async function deleteSites(kube: KubeClient, live: Site, history: History): Promise<void> {
   for (const { apiVersion, kind, metadata } of await listObjects(kube, live.id, history))
     await kube.delete({ apiVersion, kind, namespace: metadata.namespace, name: metadata.name });
-  if (history.steps.includes('claim'))
-    for (const name of ['live', 'twin']) await kube.delete({ ...VOLUME, name: `${live.id}-${name}` });
+  for (const { metadata } of (await kube.list(VOLUME, { labelSelector: `${HISTORY_LABEL}=${live.id}` }))
+    .items)
+    await kube.delete({ ...VOLUME, name: metadata.name });
   if (history.steps.includes('writer')) await kube.delete(live.crd);
 }
