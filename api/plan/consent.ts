@@ -49,6 +49,16 @@ export function isUndoRisk(entry: string): boolean {
   return isRiskReason(reason) && 'isOfUndo' in RISKS[reason];
 }
 
+/** What an entry allows, as a sentence. */
+export function describeRisk(entry: string): string {
+  const { reason } = parseRisk(entry);
+  return isRiskReason(reason) ? `Drover may ${RISKS[reason].meaning}.` : '';
+}
+
+export const mergeRisks = (...lists: (readonly string[] | undefined)[]): string[] => [
+  ...new Set(lists.flatMap((list) => list ?? [])),
+];
+
 /** An Emergency run of release 0.4.0 or earlier goes on as it began, because no check may stop a recovery halfway. */
 export const isEarlierEmergency = ({
   runMode,

@@ -9,7 +9,8 @@ import { SKIP_ALL } from '../../api/plan/effects/skip-all.js';
 import type { DRPlan, DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import type { CallOptions, KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
-import { mayHaveUnobserved } from '../../api/plan/undo/effects.js';
+import { mayDeleteKept, mayHaveUnobserved } from '../../api/plan/undo/effects.js';
+import { mergeRisks } from '../../api/plan/consent.js';
 
 export const EXECUTION_TYPE = { apiVersion: API_VERSION, kind: 'DRPlanExecution' } as const;
 
@@ -41,14 +42,13 @@ export async function submitExecution(
     metadata: { name, namespace, ...(annotations && { annotations }) },
     spec,
   };
-  // An older CRD would drop the reference, which leaves a run from the first step.
-  const fieldValidation = spec.continueExecutionRef === undefined ? undefined : 'Strict';
   for (let attempt = 1; ; attempt++) {
     try {
       return await kube.create<DRPlanExecution>(object, {
         ...call,
         fieldManager: FIELD_MANAGER,
-        fieldValidation,
+        // A field that the CRD drops would change what the run does.
+        fieldValidation: 'Strict',
       });
     } catch (error) {
       if (isAlreadyExists(error) && attempt > 1) {
@@ -127,7 +127,7 @@ export const readPlanStatus = (
  */
 export function findRevertObstacle(
   { metadata, spec, status }: DRPlanExecution,
-  { undoUnknown = false }: RevertRequest = {},
+  { undoUnknown = false, accept }: RevertRequest = {},
   attempts: readonly string[] = [],
 ): RevertObstacle | undefined {
   const subject = `execution "${metadata.name}"`;
@@ -136,7 +136,9 @@ export function findRevertObstacle(
   if (!isTerminalExecution(status?.phase))
     return { kind: 'notEnded', message: `${subject} has not finished (${status?.phase ?? 'Pending'})` };
   const by = status?.revertedBy?.name;
-  if (by === undefined || attempts.length > 0 || (undoUnknown && mayHaveUnobserved(status))) return undefined;
+  const hasMore =
+    attempts.length > 0 || (undoUnknown && mayHaveUnobserved(status)) || mayDeleteKept(accept, status);
+  if (by === undefined || hasMore) return undefined;
   return { kind: 'reverted', by, message: `${subject} was already reverted by "${by}"` };
 }
 
@@ -148,6 +150,7 @@ export interface RevertRequest {
   skip?: readonly string[] | undefined;
   skipAll?: boolean | undefined;
   overwrite?: readonly string[] | undefined;
+  accept?: readonly string[] | undefined;
   reason?: string | undefined;
 }
 
@@ -161,6 +164,7 @@ export const buildRevertSpec = (
     skip = [],
     skipAll = false,
     overwrite = [],
+    accept = [],
     reason,
   }: RevertRequest = {},
 ): DRPlanExecutionSpec => ({
@@ -172,6 +176,7 @@ export const buildRevertSpec = (
   ...(undoUnknown && { undoUnknown }),
   ...((skipAll || skip.length > 0) && { skipActions: skipAll ? [SKIP_ALL, ...skip] : [...skip] }),
   ...(overwrite.length > 0 && { overwriteActions: [...overwrite] }),
+  ...(accept.length > 0 && { accept: [...accept] }),
   ...(reason !== undefined && { reason }),
 });
 
@@ -183,12 +188,14 @@ export interface ContinueRequest {
   preempt?: boolean | undefined;
   force?: boolean | undefined;
   inThisCluster?: boolean | undefined;
+  /** In addition to the entries of the predecessor. */
+  accept?: readonly string[] | undefined;
   reason?: string | undefined;
 }
 
 export const buildContinueSpec = (
   predecessor: DRPlanExecution,
-  { runMode, repeat, skip, preempt, force, inThisCluster, reason }: ContinueRequest,
+  { runMode, repeat, skip, preempt, force, inThisCluster, accept = [], reason }: ContinueRequest,
   params: DRPlanExecutionSpec['params'] = [],
 ): DRPlanExecutionSpec => ({
   ...buildContinuationSpec(predecessor),
@@ -199,6 +206,7 @@ export const buildContinueSpec = (
   preempt,
   force,
   inThisCluster,
+  ...(accept.length > 0 && { accept: mergeRisks(predecessor.spec.accept, accept) }),
   reason,
 });
 

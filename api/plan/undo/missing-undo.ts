@@ -1,6 +1,6 @@
 /**
  * An undo stops at a step that it cannot undo, because undoing the steps before it could lift a fence while a promotion
- * stays (S5.80). Workflow code imports this file.
+ * stays (S16.8). Workflow code imports this file.
  */
 import { traitsOf } from '../actions/traits.js';
 import type { UndoStageInput, UndoStep } from '../snapshot/run.js';
@@ -33,7 +33,7 @@ export function mayHaveDoneWork({ type, phase, outputs, earlierAttempts }: Actio
 }
 
 /** Deleting a Job that has ended, or running a hook, puts nothing back that an earlier step had taken away. */
-const restoresState = ({ hook, input }: UndoStep): boolean =>
+export const restoresState = ({ hook, input }: UndoStep): boolean =>
   hook !== true &&
   (input.rollback !== undefined ||
     (input.type !== 'Job' && input.lacksUndo !== true && input.needsNoUndo !== true));

@@ -64,7 +64,7 @@ export const describePreviewEnd = ({ metadata, status }: DRPlanExecution): strin
 export async function fallBackToPreview(
   context: CommandContext,
   cluster: ClusterConnection,
-  { plan, params, mode, runMode, assumeDown }: PreflightRequest,
+  { plan, params, mode, runMode, assumeDown, accept }: PreflightRequest,
   { error, print }: { error: unknown; print: (line: string) => void },
 ): Promise<PreflightReport> {
   if (!(error instanceof AccountUnavailableError) || runMode === 'Drill') throw error;
@@ -75,15 +75,12 @@ export async function fallBackToPreview(
     mode,
     previewOf: runMode,
     assumeDown,
+    accept,
     reason: 'preflight',
   };
   const preview = await runPreview(context, cluster, { spec });
   const report = preview.status?.preflight;
   if (report === undefined) throw new CliError(describePreviewEnd(preview), { exitCode: EXIT.invalid });
-  if (assumeDown !== undefined && report.outage === undefined)
-    throw new CliError('this installation ignored --assume-down', {
-      hints: ['upgrade its CRDs, bridge and workers'],
-    });
   const { actions, problems, warnings, untried, findings = [], untriedActions = [], omitted = 0 } = report;
   for (const { at, action, level, reason, message } of findings)
     print(oneLine(`${at} ${action} ${level.toLowerCase()}: ${reason}: ${message}`));

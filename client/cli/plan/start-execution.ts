@@ -1,7 +1,7 @@
 import { toAdmissionWarning } from '../../../api/plan/effects/attempts.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { isAlreadyExists } from '../../../kube/error.js';
+import { isAlreadyExists, KubeError } from '../../../kube/error.js';
 import { submitExecution } from '../../shared/executions.js';
 import { CliError } from '../core/cli-error.js';
 import type { ClusterConnection } from '../core/cluster.js';
@@ -9,10 +9,11 @@ import type { CommandContext } from '../core/context.js';
 import { EXIT } from '../core/exit-codes.js';
 import { printValue, withoutManagedFields } from '../core/output.js';
 import type { OutputFormat } from '../core/output-format.js';
+import { followExecution } from '../../shared/follow.js';
+import { outcomeLines } from './render/outcome.js';
 import { watchExecution } from './watch-execution.js';
 import { printable } from '../../../api/core/text.js';
 import { confirmAction, type ConfirmationPrompt } from '../core/confirm.js';
-import { TARGET_GIVEN_UP } from '../../../api/plan/runs/given-up-targets.js';
 
 type WantedExecution = { namespace: string; name: string; spec: DRPlanExecutionSpec };
 
@@ -50,10 +51,7 @@ export async function createExecution(
   try {
     // The confirmation has these warnings itself, because a cluster may have no admission webhook.
     const onWarning = (text: string): void => {
-      const isShown = [toAdmissionWarning(''), `${TARGET_GIVEN_UP}: `].some((prefix) =>
-        text.startsWith(prefix),
-      );
-      if (!isShown) options.onWarning?.(text);
+      if (!text.startsWith(toAdmissionWarning(''))) options.onWarning?.(text);
     };
     return await submitExecution(kube, wanted, options.onWarning ? { ...options, onWarning } : options);
   } catch (error) {
@@ -63,6 +61,39 @@ export async function createExecution(
       cause: error,
     });
   }
+}
+
+/** Longer than the bridge waits for the targets that it asks before a revert. */
+const MAX_START_WAIT_MS = 20_000;
+
+/**
+ * The bridge checks the consent of a revert or a continuation after admission, so this waits for its first decision.
+ *
+ * @returns the execution, if it has failed without starting
+ */
+async function waitForRefusal(
+  { kube, namespace }: ClusterConnection,
+  { metadata: { name, uid }, spec }: DRPlanExecution,
+): Promise<DRPlanExecution | undefined> {
+  const isChecked =
+    spec.operationType === 'Revert' || (spec.continueExecutionRef && spec.accept) !== undefined;
+  if (!isChecked) return undefined;
+  try {
+    for await (const event of followExecution(
+      kube,
+      { namespace, name, uid },
+      AbortSignal.timeout(MAX_START_WAIT_MS),
+    )) {
+      if (event.kind !== 'state') break;
+      const { phase, temporal } = event.execution.status ?? {};
+      if (phase !== undefined)
+        return phase === 'Failed' && temporal === undefined ? event.execution : undefined;
+    }
+  } catch (error) {
+    // The execution exists, also for a user who may not watch it.
+    if (!(error instanceof KubeError)) throw error;
+  }
+  return undefined;
 }
 
 /** Reports that an execution was created, and watches it if requested. */
@@ -90,6 +121,15 @@ export async function reportCreatedExecution(
       options.output,
       { strict: options.strict },
     );
+  }
+  const refused = await waitForRefusal(cluster, execution);
+  if (refused !== undefined) {
+    const { terminal, formatCommand, now } = context;
+    for (const line of outcomeLines(refused, { style: terminal.noteStyle, formatCommand, now: now() }))
+      terminal.note(line);
+    if (options.output !== undefined)
+      await printValue(terminal, withoutManagedFields(refused), options.output);
+    return EXIT.runFailed;
   }
   context.terminal.note(`next: ${context.formatCommand(`watch ${metadata.name}`)}`);
   if (options.output !== undefined)

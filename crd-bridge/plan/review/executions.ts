@@ -7,7 +7,6 @@ import { needsOverride } from '../../../api/plan/continuation.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
 import { modeWarnings } from '../../../api/plan/order/mode-warnings.js';
 import { errorsOf } from '../../../api/core/problem.js';
-import type { Problem } from '../../../api/core/problem.js';
 import { takeSnapshot, valuePlanOf } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateNewExecutionSpec } from '../../../api/plan/validate/index.js';
@@ -63,8 +62,6 @@ import { decidePreemption } from '../preemption/decide.js';
 import { listForEachWarnings } from '../../../api/plan/snapshot/copies.js';
 import { checkRunInputSize } from '../start/work.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
-import { TARGET_GIVEN_UP, warnAboutGivenUpTargets } from '../../../api/plan/runs/given-up-targets.js';
-import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { checkOppositeRuns, warnAboutOppositeRuns } from '../reversal/opposite-runs.js';
 
 export interface ExecutionReviewDeps {
@@ -99,7 +96,8 @@ export async function reviewExecution(
   request: ReviewRequest,
   object: ReviewedObject,
 ): Promise<ReviewResponse> {
-  if (request.operation === 'UPDATE') return reviewChange(request, object);
+  // The CRD keeps the spec immutable.
+  if (request.operation === 'UPDATE') return allowedResponse();
   const execution = object as unknown as DRPlanExecution;
   const restored = checkRestored(execution);
   if (restored !== undefined) return allowedResponse([restored.message]);
@@ -181,10 +179,6 @@ async function reviewStart(
       ? {
           ...checked,
           warnings: [
-            ...(target === undefined || isSkipAllRevert(execution.spec)
-              ? []
-              : warnAboutGivenUpTargets(target)
-            ).map((text) => `${TARGET_GIVEN_UP}: ${text}`),
             ...warnAboutAttempts(execution, plan, target),
             ...warnAboutUnobserved(execution, target, deps.dr.caches.graph),
             ...warnings,
@@ -239,18 +233,6 @@ async function checkAuthorization(
   }
   if (acting.account === undefined) return undefined;
   return authority.useAccount(subject, { namespace, name: acting.account }, name);
-}
-
-/** The CRD has the same rule. This check covers clusters with an older CRD. */
-function reviewChange({ oldObject }: ReviewRequest, object: ReviewedObject): ReviewResponse {
-  if (oldObject?.metadata.generation === object.metadata.generation) return allowedResponse();
-  const problem: Problem = {
-    severity: 'error',
-    path: 'spec',
-    reason: 'Immutable',
-    message: 'the spec of an execution is immutable; create a new execution',
-  };
-  return responseForProblems([problem]);
 }
 
 const isObserved = ({ status, metadata }: DRPlan): boolean =>

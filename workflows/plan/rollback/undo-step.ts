@@ -59,7 +59,7 @@ function runUndo(
 ): Promise<ActionOutcome> {
   const { status, changed, vouchers, ...hooks } = context;
   // A custom rollback has its own timeouts and retries.
-  const { rollback, workloadWaitMs } = step.input;
+  const { rollback, workloadWaitMs, awaitsOnlyStops } = step.input;
   const rule =
     rollback === undefined
       ? withWorkloadWait(step.input)
@@ -96,7 +96,7 @@ function runUndo(
     phases: {},
     forward,
     isFollowed: step.isFollowed,
-    ...(workloadWaitMs !== undefined && { workloadWaitMs }),
+    ...(workloadWaitMs !== undefined && { workloadWaitMs, awaitsOnlyStops }),
     ...(forward.outputs?.priorRef !== undefined && { prior: forward.outputs.priorRef }),
   };
   const deletesContents =
@@ -104,7 +104,7 @@ function runUndo(
   const totalMs = bounds.undoStepMs + (workloadWaitMs ?? 0);
   const undo = (own: ActionTask): Promise<ActionOutcome> =>
     executeAction({ input: rule, task: own, bounds, totalMs, ...hooks });
-  // The bridge is upgraded first, so a worker of release 0.3.0 can have had this input.
+  // A history that a worker of release 0.3.0 wrote can have this input without the step.
   if (deletesContents && isPatched('undo-reads-contents'))
     return findContents(task).then((contents) => undo({ ...task, contents }));
   if (rule.perCluster === undefined || forward.clusterStatuses === undefined) return undo(task);
@@ -112,7 +112,7 @@ function runUndo(
   return undoInClusters({ input: rule, status, task, forward, bounds, totalMs, changed, sealsOf, controls });
 }
 
-/** The wait for scaled workloads comes on top of the time that the action's writes may take. */
+/** The wait for workloads comes on top of the time that the action's writes may take. */
 function withWorkloadWait(input: ActionInput): ActionInput {
   const { workloadWaitMs = 0, timeoutMs, totalTimeoutMs } = input;
   return {
