@@ -1,4 +1,4 @@
-/** One mutation for each of the first five rules of the model test of a shared cluster. */
+/** One mutation for each rule but `quiet` of the model test of a shared cluster. */
 import type { Mutation, MutationGuard } from './mutation.js';
 
 const guards: readonly MutationGuard[] = [
@@ -47,9 +47,9 @@ export const EFFECT_MUTATIONS: readonly Mutation[] = [
     breaks: "an undo deletes a Namespace with another team's objects",
     edits: [
       {
-        file: 'activities/plan/actions/objects/undo/delete-created.ts',
-        from: 'if (lost.length > 0)',
-        to: 'if (lost.length < 0)',
+        file: 'activities/plan/actions/objects/losses/check.ts',
+        from: 'if (foreign.length > 0)',
+        to: 'if (foreign.length < 0)',
       },
     ],
     guards,
@@ -74,6 +74,18 @@ export const EFFECT_MUTATIONS: readonly Mutation[] = [
         file: 'api/plan/quote-live-value.ts',
         from: "if (kind === 'Secret')",
         to: "if (kind === '')",
+      },
+    ],
+    guards,
+  },
+  {
+    name: 'data-loss',
+    breaks: 'bound claims and the work of others are deleted without consent',
+    edits: [
+      {
+        file: 'activities/plan/actions/objects/losses/check.ts',
+        from: '!accepted.has(entry) &&',
+        to: "!accepted.has(entry) && entry === '' &&",
       },
     ],
     guards,

@@ -183,18 +183,6 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     guards: [{ kind: 'servers', files: ['test/actions/existing-objects.test.ts'] }],
   },
   {
-    name: 'data-loss',
-    breaks: 'bound claims and the work of others are deleted without consent',
-    edits: [
-      {
-        file: 'activities/plan/actions/objects/losses/check.ts',
-        from: '!accepted.has(entry) &&',
-        to: "!accepted.has(entry) && entry === '' &&",
-      },
-    ],
-    guards: [{ kind: 'servers', files: ['test/verdicts/shared-cluster.test.ts'], titled: 'the examples' }],
-  },
-  {
     name: 'missing-undo',
     breaks: 'an undo goes past an action that has none, and lifts the fence before it',
     edits: [

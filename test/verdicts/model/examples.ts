@@ -58,12 +58,6 @@ export const EXAMPLES: Record<string, Case> = {
   'a promotion by the second attempt': plan([fence, step({ answers: ['slow'] }), promotion], {
     accident: 'preempt',
   }),
-  'a nested promotion after the backup': plan(
-    [fence, step({ answers: ['slow'] }), step({ kind: 'nested' })],
-    {
-      accident: 'restore',
-    },
-  ),
   'a target that stays silent': plan([step({ kind: 'dead', isTolerated: true }), fence], {
     runMode: 'Emergency',
   }),

@@ -183,7 +183,7 @@ export function createOperator(generated: Case, id: string, bench: Bench, target
     if (created === undefined) return false;
     const execution = await until(created, hasEnded);
     await targets.look();
-    reverts.push({ execution, from, to: targets.facts.length });
+    reverts.push({ execution, from });
     const { temporal, unaccepted = [] } = execution.status;
     const asked = unaccepted.filter((entry) => !accept.includes(entry));
     if (temporal !== undefined || asked.length === 0) return temporal !== undefined;

@@ -38,11 +38,10 @@ export interface Family {
   decisions: string[];
 }
 
-/** A revert that the operator asked for, as it ended. The facts from `from` up to `to` were recorded meanwhile. */
+/** A revert that the operator asked for, as it ended. `from` is the index of the first fact after its creation. */
 export interface Revert {
   execution: DRPlanExecution;
   from: number;
-  to: number;
 }
 
 export interface Observed {
@@ -152,10 +151,12 @@ function findLastFact(what: Fact['what'], { id }: Placed, context: Context, end?
     .findLastIndex((fact) => fact.what === what && fact.thing === `live-${id}` && ids.includes(fact.by));
 }
 
-/** The steps without an undo that have taken effect on top of this one, and that no revert accepts at that time. */
+/** The steps without an undo that have taken effect on top of this one, and that no revert has accepted until then. */
 function listStepsOnTop(step: Placed, at: number, context: Context): Placed[] {
   const arrival = findLastFact('arrived', step, context, at);
-  const { accept = [] } = context.reverts.find(({ from, to }) => from <= at && at < to)?.execution.spec ?? {};
+  const accept = context.reverts
+    .filter(({ from, execution }) => from <= at && execution.status.temporal !== undefined)
+    .flatMap(({ execution }): string[] => execution.spec.accept ?? []);
   return context.steps
     .filter((later) => needsConsent(later) && !accept.some((entry) => isEntryOf(entry, later)))
     .filter((later) => arrival >= 0 && findLastFact('applied', later, context, at) > arrival)

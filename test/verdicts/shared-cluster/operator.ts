@@ -22,6 +22,10 @@ const listActions = ({ status }: DRPlanExecution) =>
   status?.stageStatuses?.[0]?.workflowExecutions?.[0]?.actionStatuses ?? [];
 export const isHolding = (run: DRPlanExecution): boolean => run.status?.waitingFor === 'Hold';
 
+/** What a revert has kept for lack of consent. The operator never gives up the objects of another team. */
+export const listKept = ({ status }: DRPlanExecution): string[] =>
+  (status.unaccepted ?? []).filter((entry) => !entry.startsWith('DeletesObject:Namespace/'));
+
 /** @param versions what the watches have delivered so far */
 export function createOperator(stack: Stack, id: string, versions: KubeObject[], neighbors: Neighbors) {
   const { kube, namespace } = stack;
@@ -103,12 +107,6 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
     );
     return [...listActions(revert), ...(next === undefined ? [] : listUndoSteps(next))];
   }
-
-  /** What a revert has kept for lack of consent. The operator never gives up the objects of another team. */
-  const listKept = (revert: DRPlanExecution): string[] =>
-    [...new Set(listUndoSteps(revert).flatMap(({ outputs }) => outputs?.unaccepted ?? []))].filter(
-      (entry) => !entry.startsWith('DeletesObject:Namespace/'),
-    );
 
   /**
    * Reverts a run with its earlier attempts, and gets past each conflict. It overwrites what a controller or a release
@@ -200,7 +198,6 @@ export function createOperator(stack: Stack, id: string, versions: KubeObject[],
     start,
     revert,
     findRevert,
-    listKept,
     cleanUp,
     checkEffects,
     applyRetention,

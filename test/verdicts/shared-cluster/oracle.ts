@@ -270,10 +270,17 @@ const ALARMS = [
 /** 6. In a history without interference, Drover raises no warning. */
 const checkQuiet: Check = ({ history, executions, plans, events, reports, notices }) => {
   if (!isUndisturbed(history)) return { applies: false, violations: [] };
-  const conditions = [...executions, ...plans].flatMap(({ metadata, status }) =>
-    (status?.conditions ?? [])
+  const isLast = (version: object, uid: string) =>
+    version === executions.findLast(({ metadata }) => metadata.uid === uid);
+  const conditions = [...executions, ...plans].flatMap((version) =>
+    (version.status?.conditions ?? [])
+      // This is true between the revert of a run and that of its earlier attempt.
+      .filter(
+        ({ message }) =>
+          isLast(version, version.metadata.uid) || !/earlier attempts? .* not reverted/.test(message),
+      )
       .filter(({ type, status: value }) => ALARMS.includes(`${type}=${value}`))
-      .map(({ type, status: value, message }) => `${metadata.name} has ${type}=${value}: ${message}`),
+      .map(({ type, status: value, message }) => `${version.metadata.name} has ${type}=${value}: ${message}`),
   );
   const warnings = events.filter(({ type }) => type === 'Warning');
   const problems = reports.flatMap(({ json }) => (JSON.parse(json) as RunReport).problems);

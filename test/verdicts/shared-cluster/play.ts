@@ -11,7 +11,7 @@ import type { Cluster } from './cluster.js';
 import { listSteps } from './histories.js';
 import type { Command, History, Plan, RunCommand } from './histories.js';
 import { createNeighbors, withoutNewPods } from './neighbors.js';
-import { createOperator, isHolding } from './operator.js';
+import { createOperator, isHolding, listKept } from './operator.js';
 import { applyRules, isUndisturbed } from './oracle.js';
 import type { Moment, Run, Verdict } from './oracle.js';
 import { buildPlan, listStepsBeforeGate } from './plans.js';
@@ -164,29 +164,31 @@ const listRunsToRevert = ({ runs }: Scene, of?: 'shop' | 'pay') =>
     .filter(({ execution }) => !isTrue(execution, 'RolledBack') && !isTrue(execution, 'CleanedUp'))
     .toReversed();
 
-/** @returns the revert, if it has started */
-async function revertRun(scene: Scene, run: Run, skipped?: string[], accepted?: string[]) {
+/** @returns the attempts that the revert has reached, newest first */
+async function revertRun(scene: Scene, run: Run, skipped?: string[], accepted?: string[]): Promise<Run[]> {
   const { operator } = scene;
   const revert = await operator.revert(run.plan, run.execution, skipped, accepted);
-  if (revert?.status.temporal === undefined) return undefined;
+  if (revert?.status.temporal === undefined) return [];
   const at = await scene.observe({ run, isRevert: true, isSkipAll: skipped !== undefined, accepted });
-  for (const attempt of scene.runs.filter(({ plan }) => plan === run.plan)) {
-    const own = operator.findRevert(attempt.execution);
-    if (skipped === undefined && own?.metadata.uid !== attempt.revert?.metadata.uid)
-      attempt.revertedAt ??= at;
-    attempt.revert = own;
+  const reached = scene.runs.filter(
+    (one) => operator.findRevert(one.execution)?.metadata.uid !== one.revert?.metadata.uid,
+  );
+  for (const attempt of reached) {
+    attempt.revert = operator.findRevert(attempt.execution);
+    if (skipped === undefined) attempt.revertedAt ??= at;
   }
   await yieldTurn(scene);
-  return revert;
+  return reached.toReversed();
 }
 
 async function revertRuns(scene: Scene, runs: Run[], skipped?: string[]) {
   for (const run of runs) {
     // The revert of a later attempt may have taken this one along.
     if (run.revert?.status.phase === 'Succeeded') continue;
-    const revert = await revertRun(scene, run, skipped);
-    const kept = revert !== undefined && scene.history.consents ? scene.operator.listKept(revert) : [];
-    if (kept.length > 0) await revertRun(scene, run, undefined, kept);
+    for (const attempt of await revertRun(scene, run, skipped)) {
+      const kept = scene.history.consents ? listKept(attempt.revert) : [];
+      if (kept.length > 0) await revertRun(scene, attempt, undefined, kept);
+    }
   }
 }
 
