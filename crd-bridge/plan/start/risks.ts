@@ -2,12 +2,13 @@
 import { checkConsent, formatRisk, isUndoRisk, parseRisk } from '../../../api/plan/consent.js';
 import type { ConsentRefusal, Risk } from '../../../api/plan/consent.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
-import { nestingOf } from '../../../api/plan/runs/links.js';
+import { isOpenRun, nestingOf } from '../../../api/plan/runs/links.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { isMissingUndo, MISSING_UNDO_RISK } from '../../../api/plan/undo/missing-undo.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
+import { readLiveExecution } from '../executions.js';
 import { listSilentTargets } from '../read-back/given-up-targets.js';
 import { listBlockedReturns } from '../read-back/blocked-returns.js';
 import { readNestedRuns } from '../read-back/subjects.js';
