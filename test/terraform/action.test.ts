@@ -200,7 +200,7 @@ describe('a site built by a Terraform action', () => {
     expect(await getResourceCount(of)).toBe(1);
   });
 
-  describe('after a fence [T14.3] [S5.80]', () => {
+  describe('after a fence [T14.3] [S16.8]', () => {
     async function fenceAndBuild(block: Partial<TerraformAction>) {
       const [of, path] = [await workspace(), `/${unique('unfence')}`];
       const fence = http('fence', `${recorder.url}/fence`, {

@@ -14,7 +14,7 @@ const batches = Array.from({ length: Math.ceil(count / BATCH) }, (_, n) => [
 ]);
 
 it(
-  'in the examples, an undo goes past a missing undo or a silent target only with consent [S5.80] [S5.81] [S14.7]',
+  'in the examples, an undo goes past a missing undo or a silent target only with consent [S16.8] [S16.9] [S14.7]',
   async () => {
     expect(await checkExamples(EXAMPLES)).toEqual([]);
   },

@@ -2,7 +2,7 @@
 import { checkConsent, formatRisk, isUndoRisk, parseRisk } from '../../../api/plan/consent.js';
 import type { ConsentRefusal, Risk } from '../../../api/plan/consent.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
-import { isOpenRun, nestingOf } from '../../../api/plan/runs/links.js';
+import { findParentReference, isOpenRun, nestingOf } from '../../../api/plan/runs/links.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { isMissingUndo, MISSING_UNDO_RISK } from '../../../api/plan/undo/missing-undo.js';
@@ -74,8 +74,11 @@ async function checkRevertRisks(
   const hasTerraform = Object.values(snapshot.workflows).some((workflow) =>
     workflow.spec.actions.some(({ type }) => type === 'Terraform' || type === 'Plan'),
   );
+  // The revert of an earlier attempt inherits entries that are meant for the newer run.
+  const isInherited = findParentReference(revert) !== undefined;
   const isChecked = (entry: string): boolean =>
-    isUndoRisk(entry) || !(hasUnread || (hasTerraform && parseRisk(entry).reason === 'DestroysResource'));
+    !isInherited &&
+    (isUndoRisk(entry) || !(hasUnread || (hasTerraform && parseRisk(entry).reason === 'DestroysResource')));
   return checkConsent(accept, [...missing, ...silent.flat(), ...blocked, ...kept, ...earlier], isChecked);
 }
 

@@ -299,7 +299,7 @@ const RULES: Record<string, (context: Context) => string[]> = {
 
   refused: (context) =>
     listOwnReverts(context).flatMap(({ status: { reason, message, unaccepted = [] } }) =>
-      reason === 'InvalidField'
+      `${reason} ${message}`.includes('InvalidField')
         ? [`rejects the consent that it asked for: ${message}`]
         : unaccepted
             .filter((entry) => !hasCause(entry, context))
