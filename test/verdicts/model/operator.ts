@@ -184,7 +184,7 @@ export function createOperator(generated: Case, id: string, bench: Bench, target
     const execution = await until(created, hasEnded);
     await targets.look();
     reverts.push({ execution, from });
-    const { temporal, unaccepted = [] } = execution.status;
+    const { temporal, unaccepted = [] } = execution.status ?? {};
     const asked = unaccepted.filter((entry) => !accept.includes(entry));
     if (temporal !== undefined || asked.length === 0) return temporal !== undefined;
     return revert(run, spec, [...accept, ...(generated.consent === 'oneByOne' ? asked.slice(-1) : asked)]);

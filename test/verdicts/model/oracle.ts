@@ -298,7 +298,7 @@ const RULES: Record<string, (context: Context) => string[]> = {
   },
 
   refused: (context) =>
-    listOwnReverts(context).flatMap(({ status: { reason, message, unaccepted = [] } }) =>
+    listOwnReverts(context).flatMap(({ status: { reason, message, unaccepted = [] } = {} }) =>
       `${reason} ${message}`.includes('InvalidField')
         ? [`rejects the consent that it asked for: ${message}`]
         : unaccepted

@@ -5,7 +5,7 @@
 import { GROUP } from '../../../api/core/group.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { isRetryable } from '../../../kube/error.js';
-import type { KubeObject, ObjectKey } from '../../../kube/object.js';
+import type { KubeObject } from '../../../kube/object.js';
 import { poll, pollFor } from '../../support/poll.js';
 import { hasFault, listChanges } from './histories.js';
 import type { History, Step } from './histories.js';
