@@ -86,7 +86,7 @@ export function buildStatefulSet(site: Site, name: string, persistentVolumeClaim
 const hasClaims = ({ steps }: History) =>
   steps.some((step) => ['claim', 'disk', 'ledger', 'store'].includes(step));
 
-/** Returns when each StatefulSet has its claim and no surplus pod, and each claim of the class is bound. */
+/** Returns when each StatefulSet has its claim and no surplus pod, and each new claim of the class is bound. */
 export async function provisionVolumes(kube: KubeClient, { id }: Site, history: History): Promise<void> {
   if (!hasClaims(history)) return;
   const list = async (type: object) =>
@@ -96,14 +96,18 @@ export async function provisionVolumes(kube: KubeClient, { id }: Site, history: 
   const isSettled = ({ metadata, spec, status }: KubeObject) =>
     status.observedGeneration === metadata.generation && status.replicas <= spec.replicas;
   await poll(async () => (await list(STATEFUL_SET)).every(isSettled));
-  const listPending = async () =>
-    (await list(CLAIM)).filter(
-      ({ spec, status }) => spec.storageClassName === PROVISIONED && status.phase !== 'Bound',
-    );
+  // A claim that an undo has created again has lost its data, so it stays Pending.
+  const served = (await list(VOLUME))
+    .map(({ spec }) => (spec as { claimRef: { namespace: string; name: string } }).claimRef)
+    .map(({ namespace, name }) => `${namespace}/${name}`);
+  const claims = (await list(CLAIM)).filter(
+    ({ metadata, spec }) =>
+      spec.storageClassName === PROVISIONED && !served.includes(`${metadata.namespace}/${metadata.name}`),
+  );
   const { accessModes, storageClassName, resources } = buildClaimSpec(PROVISIONED);
   for (const {
     metadata: { namespace, name, uid },
-  } of await listPending())
+  } of claims)
     await kube.create({
       ...VOLUME,
       metadata: { name: uid, labels: { [HISTORY_LABEL]: id } },
@@ -115,7 +119,12 @@ export async function provisionVolumes(kube: KubeClient, { id }: Site, history: 
         claimRef: { namespace, name, uid },
       },
     });
-  await poll(async () => (await listPending()).length === 0);
+  for (const {
+    metadata: { namespace, name },
+  } of claims)
+    await poll(
+      async () => (await kube.get<WithStatus>({ ...CLAIM, namespace, name })).status.phase === 'Bound',
+    );
 }
 
 async function createOwnerAndDependent(kube: KubeClient, site: Site) {
