@@ -182,4 +182,16 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     ],
     guards: [{ kind: 'servers', files: ['test/actions/existing-objects.test.ts'] }],
   },
+  {
+    name: 'missing-undo',
+    breaks: 'an undo goes past an action that has none, and lifts the fence before it',
+    edits: [
+      {
+        file: 'api/plan/undo/missing-undo.ts',
+        from: '&& !isMarkedWithoutUndo(action);',
+        to: "&& !isMarkedWithoutUndo(action) && action.name === '';",
+      },
+    ],
+    guards: [{ kind: 'servers', files: ['test/verdicts/model.test.ts'], titled: 'the examples' }],
+  },
 ];
