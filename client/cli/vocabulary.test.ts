@@ -35,6 +35,7 @@ const VERBS: Record<string, RegExp> = {
 
 /** The declaration without its short form, and the pattern of its help. `<*>` stands for any value. */
 const FLAGS: Record<string, RegExp> = {
+  '--accept <reason:subject>': /^accept one risk/,
   '--accept-loss': /without the claims/,
   '--account <[namespace/]name>': /ServiceAccount to authenticate as/,
   '--action <name>': /\baction\b.*position|position of the action/,
@@ -76,7 +77,7 @@ const FLAGS: Record<string, RegExp> = {
   '--skip <action>': /^do not (run|undo) this action/,
   '--stage <name>': /(this|its) stage/,
   '--stage-timeout <duration>': /for each stage/,
-  '--strict': /exit with code 1 on warnings/,
+  '--strict': /exit with code 1 (on warnings|if anything remains)/,
   '--system-namespace <name>': /Drover is installed/,
   '--target <address>': /limit the run to this resource/,
   '--timeout <duration>': /^stop watching after/,

@@ -169,7 +169,7 @@ spec:
             name: '{{ .params.remote }}'
             annotations: { cnpg.io/fencedInstances: null }
           spec: { replica: { primary: '{{ .params.primary }}' } }
-      # A Patch needs a rollback, but this plan is never reverted.
+      # This plan is itself a rollback, so nothing may fence the remote Cluster again.
       rollback:
         type: Wait
         wait:

@@ -332,7 +332,7 @@ function action(
     name,
     ...fields,
     ...timingFields(dice),
-    ...(hasRollback ? { rollback: rollback() } : {}),
+    ...(hasRollback ? { rollback: rollback() } : { accept: ['NoRollback'] }),
     dependsOn,
     ...(read !== undefined && dice.chance(15) ? { when: `{{ .outputs.${read}.phase == 'Succeeded' }}` } : {}),
   });

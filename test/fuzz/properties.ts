@@ -25,6 +25,9 @@ const MISSING_REFERENCE = /^(WorkflowNotFound|NestedPlanNotFound|NestedPlanInval
 /** Errors from values that a mutated scenario reads from the cluster, which the in-memory cluster does not have. */
 const CLUSTER_LOOKUP = /valueFrom|ValueNotFound/;
 
+/** A mutation may remove an undo. Only the start finds that, because it depends on what the run has done. */
+const MISSING_UNDO = /^refused: NoRollback /;
+
 /** Thrown when the outcome of a scenario violates a property. */
 export class PropertyViolation extends Error {
   override readonly name = 'PropertyViolation';
@@ -52,7 +55,7 @@ function checkOutcomes(
     if (problem === undefined) continue;
     if (isValid) fail(`is allowed by the data model but failed: ${problem}`);
     if (kind === 'DRPlan' && MISSING_REFERENCE.test(problem)) continue;
-    if (kind === 'DRPlanExecution' && CLUSTER_LOOKUP.test(problem)) continue;
+    if (kind === 'DRPlanExecution' && (CLUSTER_LOOKUP.test(problem) || MISSING_UNDO.test(problem))) continue;
     fail(`was admitted but later found to be invalid: ${problem}`);
   }
 }

@@ -62,7 +62,7 @@ describe.concurrent('a destroy that is pending without the action [T14.10]', { t
     expect(after.dns).not.toBe(before.dns);
   });
 
-  it('holds back what depends on it, and fails an Emergency run only if the standby does', async () => {
+  it('holds back what depends on it, and an Emergency run owes the action only if the standby does', async () => {
     const text = (version: number, standby = STANDBY) =>
       standby +
       resource('disk', `triggers_replace = ${version}`) +
@@ -79,7 +79,8 @@ describe.concurrent('a destroy that is pending without the action [T14.10]', { t
     expect(first(await dr.run([failover(site)], EMERGENCY)).message).toContain('terraform_data.mount');
     expect(await dr.readIds(site)).toEqual({ ...before, db: expect.any(String) });
     expect(first(await stack.ended(await dr.start([failover(tied)], EMERGENCY)))).toMatchObject({
-      phase: 'Failed',
+      phase: 'Skipped',
+      reason: 'ToleratedInEmergency',
       outputs: { unaccepted: [risk(tied, 'disk')] },
     });
     expect(await dr.readIds(tied)).toEqual(tiedBefore);

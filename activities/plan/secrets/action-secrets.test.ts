@@ -97,10 +97,11 @@ it('keeps a value that a repetition does not get [S11.11]', async () => {
 it('passes a value between the hooks of a revert [S11.11]', async () => {
   const { api, login, use, url } = await logIn();
   const run = {
+    name: 'revert',
     uid: 'revert',
     namespace: 'plans',
     plan: { namespace: 'plans' },
-    target: { uid: 'other' },
+    target: { name: 'other', uid: 'other' },
   } as RunIdentity;
   await runStep(api.kube, login, { task: { run } });
   expect((await use(url, { run })).kind).toBe('succeeded');

@@ -82,9 +82,12 @@ it.each([
   expect(listStops([fence, action])).toEqual([]);
 });
 
-it('an undo stops at a request that a lost run may have sent [S16.8]', () => {
-  expect(listStops([fence, { ...post, status: { phase: 'Skipped', unobserved: true } }])).toEqual(['a1']);
-});
+it.each([post, { type: 'Plan', plan: { name: 'promote' } }])(
+  'an undo stops at a $type action that a lost run may have taken [S16.8]',
+  (action) => {
+    expect(listStops([fence, { ...action, status: { phase: 'Skipped', unobserved: true } }])).toEqual(['a1']);
+  },
+);
 
 it('deleting an earlier Job is no reason to stop, but the undo of a parent is [S16.8]', () => {
   expect(listStops([job, post])).toEqual([]);

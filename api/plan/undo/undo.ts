@@ -38,6 +38,8 @@ export interface UndoRequest {
   accepted?: readonly string[] | undefined;
   /** Whether the undo of a parent run goes on after this one. */
   isFollowed?: boolean | undefined;
+  /** What a fenced drill cannot undo must not keep it from cleaning up. */
+  isDrill?: boolean;
   /** The earlier attempts that undo the same actions, by position. */
   leftTo?: ReadonlyMap<string, string> | undefined;
   /** The newer runs that have left their undo to this one, by position. */
@@ -57,6 +59,7 @@ interface Exempt {
   unfinishedHooks: ReadonlySet<string>;
   hasFixedOrder: boolean;
   isLost: boolean;
+  isDrill: boolean;
   undoUnknown: boolean;
   undone: ReadonlySet<string>;
   undoneElsewhere: ReadonlySet<string>;
@@ -112,6 +115,7 @@ function planStages(request: UndoRequest, last: ReadonlySet<string>): UndoStageI
         undoUnknown: request.undoUnknown === true,
         hasFixedOrder: request.hasFixedOrder === true,
         isLost: request.isLost === true,
+        isDrill: request.isDrill === true,
       });
       return plan.steps.length > 0 || leavesEffects(plan.status) ? [plan] : [];
     });
@@ -198,7 +202,7 @@ function planWorkflow(
         ? INTERRUPTED_ORDER + (place.workflow + 1) * WORKFLOW_ORDER_SPAN + sequence.indexOf(a)
         : forward.order;
     const initial = { name, ...(type !== undefined && { type }) };
-    const action = input?.actions[a];
+    const action = exempt.isDrill ? input?.actions[a] : withLostUndo(input?.actions[a], forward);
     const at = { ...place, action: a };
     const skip = findSkip(action, forward, positionOf(at), exempt);
     skips.add(skip);
@@ -356,6 +360,15 @@ export const findsOwnEffect = ({ type, clusterStatuses, outputs }: ActionStatus)
   type === 'KubernetesResource' ||
   type === 'Job' ||
   (clusterStatuses ?? outputs?.planExecutionRef) !== undefined;
+
+/** The automatic undo of an action that may have run unobserved is missing too, if it needs a record of that run. */
+function withLostUndo(action: ActionInput | undefined, forward: ActionStatus): ActionInput | undefined {
+  if (action === undefined || !isUnobserved(forward)) return action;
+  const needsRecord = (action.rollback ?? action.harmless ?? action.needsNoUndo) === undefined;
+  return needsRecord && !findsOwnEffect({ ...forward, type: action.type })
+    ? { ...action, lacksUndo: true }
+    : action;
+}
 
 function skipUnobserved(
   { type, skip, rollback }: ActionInput,

@@ -22,13 +22,19 @@ describe('the end of a write', () => {
   const withList = (operation: string) =>
     writeDeployment('web', { spec: { containers: [{ name: 'sidecar', image: 'b' }] } }, operation);
 
+  const mergePatch = {
+    ...withList('Patch'),
+    resource: { ...withList('Patch').resource, patchType: 'merge' },
+  };
+
   it.each<[string, SampleStep[], object, string[]]>([
     ['a write of one field', [scale(0)], {}, ['replicas']],
     ['a write by a run that failed later', [scale(0), failed(scale(1, 'db'))], {}, ['replicas']],
     ['a write from another namespace', [scale(0)], { namespace: 'team' }, ['replicas']],
     ['a write that a revert has left', [scale(0)], { status: reverted }, ['replicas']],
     ['a deletion', [writeDeployment('web', {}, 'Delete')], {}, ALL],
-    ['a merge patch of the list', [withList('Patch')], {}, ['image']],
+    ['a merge patch of the list', [mergePatch], {}, ['image']],
+    ['a patch of another list item', [withList('Patch')], {}, []],
     ['a Delete run of the plan', [scale(0, 'db')], { plan: 'failover', spec: { mode: 'Delete' } }, ALL],
     ['a Delete run of another plan', [scale(0, 'db')], { spec: { mode: 'Delete' } }, []],
     ['a write of another list item', [withList('Apply')], {}, []],

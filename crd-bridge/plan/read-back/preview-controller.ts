@@ -23,6 +23,7 @@ import { findSharedActions } from '../effects/left-to-attempts.js';
 import { recordRepairedAttempts } from './repaired-attempts.js';
 import { mapRecordedContents } from '../effects/contents.js';
 import { nestingOf } from '../../../api/plan/runs/links.js';
+import { isFencedDrill } from '../drill/result.js';
 
 type Deps = ReadBackDeps & Pick<DrDeps, 'writer'>;
 
@@ -133,6 +134,7 @@ async function planUnreadSteps(
         unfinishedHooks,
         leftTo: await findSharedActions(deps, attempts, execution, snapshot),
         isLost: hasUnknownEnd(reason),
+        isDrill: isFencedDrill(status),
         isFollowed: nestingOf(execution) !== undefined,
       }),
     );

@@ -127,6 +127,7 @@ export function compileWork(
     isFollowed: isFollowed === true || (attempts ?? []).length > 0,
     leftTo,
     repeats,
+    isDrill: fence !== undefined,
     hasFixedOrder: continues !== undefined || reason === 'JournalGap',
     isLost: hasUnknownEnd(reason) || continues !== undefined,
   }).map((stage) => withSteps(stage, withLostOutputs));

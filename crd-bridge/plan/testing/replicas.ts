@@ -52,7 +52,7 @@ export function createInMemoryReplica(
   const { caches } = deps;
   const noWorker = (): Promise<never> => Promise.reject(new Error('this replica has no worker'));
   const workflows = { start: noWorker, result: noWorker };
-  const kind = createExecutionKind(deps, createExecutionStarts({ ...deps, workflows }));
+  const kind = createExecutionKind(deps, createExecutionStarts(Object.assign(deps, { workflows })));
   const clock = { now: Date.now() };
   const controller = createRunReconciler({
     kind,

@@ -17,7 +17,7 @@ const configMap = (fields: Record<string, unknown>, metadata: Record<string, unk
 });
 const marker = (round: number) => ({
   key: `uid/s0/w0/a1/forward/${round}`,
-  task: { run: { uid: 'uid' }, at: { stage: 0, workflow: 0, action: 1 } },
+  task: { run: { name: 'run', uid: 'uid' }, at: { stage: 0, workflow: 0, action: 1 } },
 });
 
 describe('readManifest', () => {

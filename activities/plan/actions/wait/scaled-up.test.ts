@@ -34,7 +34,7 @@ async function review(
   };
   const attempt = {
     action: { wait: { ready: true } },
-    task: { run: { operation: 'Execute' }, direction: 'forward', ...task },
+    task: { run: { name: 'run', operation: 'Execute' }, direction: 'forward', ...task },
     snapshots: { read: () => Promise.resolve(snapshot) },
     priors: { find },
   };
@@ -60,7 +60,7 @@ it.each([
   [
     'a rollback may have come first',
     recordOf('live'),
-    { task: { runPhase: 'Failed', run: { operation: 'Execute', rollsBack: true } } },
+    { task: { runPhase: 'Failed', run: { name: 'run', operation: 'Execute', rollsBack: true } } },
   ],
 ])('a workload is ready at zero if %s [S8.15]', async (_, record, options) => {
   expect(await review(finds(record), options)).toEqual({ kind: 'met' });
