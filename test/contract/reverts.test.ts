@@ -95,7 +95,10 @@ describe('a revert', () => {
     expect(await stack.kube.get(key('mixed-gone'))).toBeUndefined();
 
     const accept = ['NoRollback:mixed/s2/mixed-2/never'];
-    expect((await revertExecution(execution)).status).toMatchObject({ phase: 'Failed', unaccepted: accept });
+    expect((await stack.ended(await stack.revert(execution))).status).toMatchObject({
+      phase: 'Failed',
+      unaccepted: accept,
+    });
     expect(undos('mixed')).toEqual([]);
 
     const revert = await stack.ended(await stack.revert(execution, { accept }));

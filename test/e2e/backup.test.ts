@@ -73,6 +73,13 @@ afterAll(async () => {
 
 const remove = async (kind: string, name: string, apiVersion = API_VERSION): Promise<void> => {
   const key = { apiVersion, kind, namespace: stack.namespace, name };
+  // A run that is lost leaves no copy, unlike one that a user deletes.
+  if (kind === 'DRPlanExecution')
+    await stack.kube.patch(
+      key,
+      { metadata: { annotations: { [ANNOTATIONS.forceDelete]: 'true' } } },
+      { kind: 'merge' },
+    );
   await stack.kube.delete(key);
   await poll(
     () => stack.kube.get(key),
