@@ -113,7 +113,7 @@ describe('an execution', () => {
     own.push('assumeDown', 'preempt', 'undoUnknown', 'continueExecutionRef', 'repeatActions');
     own.push('rerun', 'force', 'startDeadlineSeconds', 'ttlSecondsAfterFinished', 'requestedAt');
     own.push('skipActions', 'overwriteActions', 'reason', 'approval', 'previewOf', 'requireFence');
-    own.push('allAttempts', 'inThisCluster');
+    own.push('allAttempts', 'inThisCluster', 'accept');
     const definition = async (kind: string) => {
       const text = await readFile(`deploy/crds/${GROUP}_${kind}.yaml`, 'utf8');
       const { spec } = parse(text) as { spec: { versions: { schema: { openAPIV3Schema: Schema } }[] } };
@@ -270,7 +270,8 @@ describe('an execution', () => {
       [cancelled, ['ActionFailed', 'ExecutionCancelled', 'ExecutionStarted']],
       [good, ['ExecutionStarted', 'ExecutionSucceeded']],
       [partial, ['ActionFailed', 'RevertFailed', 'RevertStarted']],
-      [undone, ['RevertStarted', 'RevertSucceeded']],
+      // It also reverts the cancelled attempt.
+      [undone, ['NestedExecutionCreated', 'RevertStarted', 'RevertSucceeded']],
     ]);
     const reasons = async (): Promise<string[][]> => {
       const { items } = await stack.kube.list<{ regarding?: { name?: string }; reason?: string }>(
@@ -386,7 +387,8 @@ describe('a plan', () => {
           { apiVersion: API_VERSION, kind: 'DRPlanExecution' },
           { namespace: stack.namespace },
         ),
-      ({ items }) => items.every(({ spec }) => spec.planRef !== 'ten'),
+      ({ items }) =>
+        items.every(({ metadata, spec }) => spec.planRef !== 'ten' || metadata.name.includes('.deleted-')),
     );
     expect((await history())?.map(({ uid }) => uid)).toEqual(newest.map(({ metadata }) => metadata.uid));
     // An execution that reuses a name gets its own history entry.

@@ -146,7 +146,7 @@ afterAll(async () => {
 
 /** Applies a recipe before its tests. Admission may warn only of work that nothing can undo. */
 function describeRecipe(name: string, defineTests: () => void): void {
-  const expected = name === 'velero-restore' ? /^(Warning: .* does not undo its work.*\n?)+$/ : /^$/;
+  const expected = name === 'velero-restore' ? /^(Warning: .* has no undo.*\n?)+$/ : /^$/;
   describe(`${FOLDER}/${name}.yaml`, () => {
     beforeAll(async () => {
       const { code, err } = await drover(

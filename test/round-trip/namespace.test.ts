@@ -335,15 +335,13 @@ describe.concurrent('generated plans', () => {
     expect(condition(reverted, 'FullyReverted').status).toBe('False');
   });
 
-  it('keep the claims of a StatefulSet in an Emergency run and in its revert [O12.15] [S16.2]', async ({
-    expect,
-  }) => {
+  it('keep the claims of a StatefulSet in a run and in its revert [O12.15] [S16.2]', async ({ expect }) => {
     const { stack, app, away, protect, run, readStates } = await deploy(listShop);
     await protect();
     const db = { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace: app, name: 'db' };
     const spec = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
     await sites.a.patch(db, { spec }, { kind: 'merge' });
-    const moved = await run(away, { runMode: 'Emergency' });
+    const moved = await run(away);
     expect(await readStates()).toEqual([STOPPED, RUNNING]);
 
     await sites.b.patch(db, { spec }, { kind: 'merge' });
