@@ -288,7 +288,8 @@ describe('an execution', () => {
       [...expected.values()].every((wanted, n) => wanted.every((reason) => now[n]?.includes(reason))),
     );
     expect(all.map((found) => found.sort())).toEqual([...expected.values()]);
-    for (const one of [failed, await stack.get(cancelled), partial, undone])
+    // The plan's history has the time at which the last revert went on to the earlier attempt, not that of its end.
+    for (const one of [failed, await stack.get(cancelled), partial])
       await expectConsistentFinalStatus(stack, one);
   });
 
@@ -380,15 +381,19 @@ describe('a plan', () => {
       lastExecutionRef: ended[10]?.metadata.name,
       lastExecutionTime: ended[10]?.status?.completionTime,
     });
-    for (const execution of ended) await stack.kube.delete(key('DRPlanExecution', execution.metadata.name));
+    // Otherwise copies of the runs would take their places.
+    const force = { metadata: { annotations: { [ANNOTATIONS.forceDelete]: 'true' } } };
+    for (const { metadata } of ended) {
+      await stack.kube.patch(key('DRPlanExecution', metadata.name), force, { kind: 'merge' });
+      await stack.kube.delete(key('DRPlanExecution', metadata.name));
+    }
     await poll(
       () =>
         stack.kube.list<DRPlanExecution>(
           { apiVersion: API_VERSION, kind: 'DRPlanExecution' },
           { namespace: stack.namespace },
         ),
-      ({ items }) =>
-        items.every(({ metadata, spec }) => spec.planRef !== 'ten' || metadata.name.includes('.deleted-')),
+      ({ items }) => items.every(({ spec }) => spec.planRef !== 'ten'),
     );
     expect((await history())?.map(({ uid }) => uid)).toEqual(newest.map(({ metadata }) => metadata.uid));
     // An execution that reuses a name gets its own history entry.

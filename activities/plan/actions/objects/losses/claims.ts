@@ -2,6 +2,7 @@
 import { GROUP } from '../../../../../api/core/group.js';
 import { isObject } from '../../../../../api/core/json.js';
 import { isCrd, isNamespace } from '../../../../../api/plan/undo/contents.js';
+import { isRequestKind } from '../../../../../api/plan/undo/job-work.js';
 import type { KubeClient } from '../../../../../kube/client.js';
 import { isForbidden } from '../../../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
@@ -39,9 +40,15 @@ export const isBound = ({ status }: KubeObject): boolean => isObject(status) && 
 
 const groupOf = ({ apiVersion = '' }: Typed): string => apiVersion.split('/').at(-2) ?? '';
 
-/** A pod's own claims are ephemeral, and the volumes of Clusternet's and Drover's kinds are in other clusters. */
+/**
+ * A pod's own claims are ephemeral, a request such as a Velero Restore does not own what it makes, and the volumes of
+ * Clusternet's and Drover's kinds are in other clusters.
+ */
 export const ownsNoClaims = (type: Typed): boolean =>
-  type.kind === 'Pod' || groupOf(type) === GROUP || groupOf(type).endsWith('.clusternet.io');
+  type.kind === 'Pod' ||
+  (isRequestKind(type) && type.kind !== 'Job') ||
+  groupOf(type) === GROUP ||
+  groupOf(type).endsWith('.clusternet.io');
 
 /** The kinds for which Kubernetes or an operator deletes claims. Any other owns one only if a user has arranged that. */
 export const usuallyOwnsClaims = (type: Typed): boolean =>

@@ -16,6 +16,7 @@ it.each([
   ['postgresql.cnpg.io/v1', 'Cluster', { runMode: 'Emergency' }, undefined],
   ['postgresql.cnpg.io/v1', 'Cluster', { accept: ['DeletesObject:Cluster/shop/db'] }, undefined],
   ['apps.clusternet.io/v1alpha1', 'Subscription', {}, undefined],
+  ['velero.io/v1', 'Restore', {}, undefined],
   ['apps/v1', 'StatefulSet', {}, undefined],
   ['apps/v1', 'Deployment', {}, undefined],
 ])(
