@@ -449,7 +449,7 @@ it('audits a rejection that comes after the deciding approval [O2.10]', async ()
   });
 });
 
-it('a revert names the steps after a backup, and undoes them when asked to [S5.62]', async () => {
+it('a revert does not pass the steps after a backup, and undoes them when asked to [S5.62]', async () => {
   const name = await plan([
     call('early', 'held', { rollback: call('undo-early') }),
     call('later', '', { rollback: call('undo-later') }),
@@ -465,12 +465,14 @@ it('a revert names the steps after a backup, and undoes them when asked to [S5.6
     const { err } = await cli('revert', execution.metadata.name, '--yes', '--watch', ...flags);
     return [
       err.includes('may have run'),
-      condition(await stack.get(execution), 'FullyReverted').status,
+      (await stack.get(execution)).status.revertedBy !== undefined,
       queries('undo-later').length,
+      queries('undo-early').length,
     ];
   };
-  expect(await undo()).toEqual([true, 'False', 0]);
-  expect(await undo('--undo-unknown')).toEqual([false, 'True', 1]);
+  expect(await undo()).toEqual([true, false, 0, 0]);
+  expect(await undo('--undo-unknown')).toEqual([false, true, 1, 1]);
+  expect(condition(await stack.get(execution), 'FullyReverted').status).toBe('True');
 });
 
 it('two approvals that arrive while no worker runs do not hang the run [S3.57]', async () => {

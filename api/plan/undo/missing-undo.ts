@@ -48,6 +48,18 @@ export function listFollowedSteps(undo: readonly UndoStageInput[], isFollowed: b
   return isFollowed ? steps : steps.slice(0, Math.max(0, steps.findLastIndex(restoresState)));
 }
 
+/** The steps of the whole undo that a part of it leaves out, although it restores something after them. */
+export function listPassedSteps(
+  whole: readonly UndoStep[],
+  isInPart: (step: UndoStep) => boolean,
+  isFollowed: boolean,
+): UndoStep[] {
+  const end = isFollowed
+    ? whole.length
+    : whole.findLastIndex((step) => isInPart(step) && restoresState(step));
+  return whole.filter((step, index) => index < end && !isInPart(step) && restoresState(step));
+}
+
 /** Whether an undo fails at this step without trying anything. */
 export const isMissingUndo = ({ hook, input, isFollowed }: UndoStep): boolean =>
   isFollowed === true && hook !== true && input.lacksUndo === true;

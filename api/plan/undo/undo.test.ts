@@ -40,6 +40,18 @@ const done = (name: string, order: number, more: Partial<ActionStatus> = {}): Ac
 });
 
 describe('planUndo', () => {
+  it.each([
+    ['KubernetesResource', true],
+    ['Failover', undefined],
+  ])('may stop at a %s of another cluster: %s [S16.8]', (type, stops) => {
+    const [{ steps }] = planUndo({
+      stages: [stage('one', [input('fence'), input('promote', { type })])],
+      statuses: [ran('one', [done('fence', 1), done('promote', 2, { ranIn: 'old' })])],
+      undone: [],
+    });
+    expect(steps.map(({ isFollowed }) => isFollowed)).toEqual([stops, undefined]);
+  });
+
   it.each(['Unknown', undefined])(
     'leaves a lost per-cluster action with effect %s and no clusters [S5.62]',
     (effect) => {

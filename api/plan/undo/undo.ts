@@ -88,12 +88,14 @@ export function planUndo(request: UndoRequest): UndoStageInput[] {
   return undo;
 }
 
-/** The undo of a nested plan or a workspace run finds out only then whether it can be done. */
-const mayLeaveEffect = ({ input, hook }: UndoStep): boolean =>
-  hook !== true &&
-  input.rollback === undefined &&
-  input.needsNoUndo !== true &&
-  (input.lacksUndo === true || input.type === 'Plan' || input.type === 'Terraform');
+/** The undo of a nested plan, a workspace run or an action of another cluster finds out only then whether it can be done. */
+function mayLeaveEffect({ input, hook, forward }: UndoStep): boolean {
+  if (hook === true || input.needsNoUndo === true) return false;
+  if (input.lacksUndo === true) return true;
+  // Applications return through the placements of this cluster.
+  if (forward.ranIn !== undefined) return input.type !== 'Failover' && input.type !== 'Relocate';
+  return input.rollback === undefined && (input.type === 'Plan' || input.type === 'Terraform');
+}
 
 function planStages(request: UndoRequest, last: ReadonlySet<string>): UndoStageInput[] {
   const sequence = topologicalOrder(request.stages);

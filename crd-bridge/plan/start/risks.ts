@@ -5,7 +5,8 @@ import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { findParentReference, isOpenRun, nestingOf } from '../../../api/plan/runs/links.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
-import { isMissingUndo, MISSING_UNDO_RISK } from '../../../api/plan/undo/missing-undo.js';
+import { mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
+import { isMissingUndo, listPassedSteps, MISSING_UNDO_RISK } from '../../../api/plan/undo/missing-undo.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { readLiveExecution } from '../executions.js';
@@ -109,8 +110,8 @@ async function listMissingUndos(
   { skipActions, undoUnknown }: Pick<DRPlanExecutionSpec, 'skipActions' | 'undoUnknown'>,
 ): Promise<Risk[]> {
   const request = { skipActions, undoUnknown };
-  const plan = (followed: boolean): UndoStep[] =>
-    compileWork(snapshot, target, request, { isFollowed: followed, attempts }).input.undo.flatMap(
+  const plan = (followed: boolean, choices = request): UndoStep[] =>
+    compileWork(snapshot, target, choices, { isFollowed: followed, attempts }).input.undo.flatMap(
       ({ steps }) => steps,
     );
   const steps = plan(isFollowed);
@@ -119,12 +120,21 @@ async function listMissingUndos(
   const all = new Set(
     (isFollowed ? steps : plan(true)).filter(isMissingUndo).map(({ at }) => positionOf(at)),
   );
-  const own = listPlacedActions(target.status?.stageStatuses ?? [])
-    .filter(({ position }) => all.has(position))
-    .map(({ position, path, name, type }) => ({
-      entry: formatRisk('NoRollback', `${target.spec.planRef}/${path}`),
-      refusal: stops.has(position) ? describeMissingUndo(name, type) : undefined,
-    }));
+  const planned = new Set(steps.map(({ at }) => positionOf(at)));
+  const whole = mayHaveUnobserved(target.status) ? plan(isFollowed, { ...request, undoUnknown: true }) : [];
+  const unknown = new Set(
+    listPassedSteps(whole, ({ at }) => planned.has(positionOf(at)), isFollowed).map(({ at }) =>
+      positionOf(at),
+    ),
+  );
+  const own = listPlacedActions(target.status?.stageStatuses ?? []).flatMap(
+    ({ position, path, name, type }): Risk[] => {
+      const entry = formatRisk('NoRollback', `${target.spec.planRef}/${path}`);
+      if (all.has(position))
+        return [{ entry, refusal: stops.has(position) ? describeMissingUndo(name, type) : undefined }];
+      return unknown.has(position) ? [{ entry, refusal: describeUnknown(name) }] : [];
+    },
+  );
   const listOf = async (
     run: DRPlanExecution,
     followed: boolean,
@@ -152,6 +162,9 @@ async function listMissingUndos(
     further.push(...(await listOf(next, isFollowed, older, passChoicesOn(request, target, attempts))));
   return [...own, ...further];
 }
+
+const describeUnknown = (name: string): string =>
+  `action "${name}" may have run after the last known status, and ${MISSING_UNDO_RISK}, so revert with --undo-unknown to undo it too, or check its target first`;
 
 const describeMissingUndo = (name: string, type: string | undefined): string =>
   type === 'Approval'

@@ -190,7 +190,9 @@ function hasCause(entry: string, context: Context): boolean {
       listRealRuns(context).some(({ runMode }) => runMode === 'Emergency') &&
       steps.some((step) => mayStaySilent(step, context))
     );
-  return steps.some((step) => isEntryOf(entry, step) && needsConsent(step) && mayBeInEffect(step, context));
+  // Without undoUnknown, a step after the backup stays even if it has an undo.
+  const stays = (step: Step) => needsConsent(step) || context.copies.length > 0;
+  return steps.some((step) => isEntryOf(entry, step) && stays(step) && mayBeInEffect(step, context));
 }
 
 const RULES: Record<string, (context: Context) => string[]> = {

@@ -17,6 +17,8 @@ import type { SeriesSetup } from '../action/series.js';
 import { createSealStore } from '../seals/seal-store.js';
 import type { SealStore } from '../seals/seal-store.js';
 import { isMissingUndo, MISSING_UNDO_RISK } from '../../../api/plan/undo/missing-undo.js';
+import { SHARED_REVISION } from '../../../api/core/release.js';
+import { IN_OTHER_CLUSTER } from '../../../api/plan/undo/other-cluster.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 
 /** How an undo step reports progress and receives refresh signals. */
@@ -38,16 +40,20 @@ export function undoStep(
     return Promise.resolve({ ...FAILED_UNTRIED, reason: 'NoRollback', message });
   }
   const undone = runUndo(input, step, context);
-  // The extra microtask would reorder the commands in the histories of earlier releases, which have no such step.
-  return step.isFollowed === true ? undone.then((outcome) => failIfRecordIsGone(outcome, step)) : undone;
+  // Runs of earlier releases go on as they began, and even the extra microtask would reorder their commands.
+  const stops = step.isFollowed === true && (input.run.revision ?? 0) > SHARED_REVISION;
+  return stops ? undone.then((outcome) => failIfOutOfReach(outcome, step)) : undone;
 }
 
 const FAILED_UNTRIED = { phase: 'Failed', effect: 'None', round: 0, retryCount: 0 } as const;
 
-/** The nested run or the workspace run has been deleted, so its effect stays like that of an action without an undo. */
-function failIfRecordIsGone(outcome: ActionOutcome, { at }: UndoStep): ActionOutcome {
+/** The nested run or the workspace run has been deleted, or the action ran in a cluster that Drover has left. */
+const OUT_OF_REACH = ['ExecutionGone', 'RunGone', IN_OTHER_CLUSTER];
+
+/** Such an effect stays like that of an action without an undo. */
+function failIfOutOfReach(outcome: ActionOutcome, { at }: UndoStep): ActionOutcome {
   const { reason = '', message = '' } = outcome;
-  if (reason !== 'ExecutionGone' && reason !== 'RunGone') return outcome;
+  if (!OUT_OF_REACH.includes(reason)) return outcome;
   const advice = `${MISSING_UNDO_RISK}, so undo it by hand, then revert with --skip ${positionOf(at)}`;
   return { ...FAILED_UNTRIED, reason, message: `${message}; ${advice}` };
 }
