@@ -45,7 +45,7 @@ describe('planUndo', () => {
     ['Failover', undefined],
   ])('may stop at a %s of another cluster: %s [S16.8]', (type, stops) => {
     const [{ steps }] = planUndo({
-      stages: [stage('one', [input('fence'), input('promote', { type })])],
+      stages: [stage('one', [input('fence', { type: 'KubernetesResource' }), input('promote', { type })])],
       statuses: [ran('one', [done('fence', 1), done('promote', 2, { ranIn: 'old' })])],
       undone: [],
     });
