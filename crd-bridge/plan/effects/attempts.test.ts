@@ -29,6 +29,8 @@ const RUNS: Record<string, [SampleStep[], object?]> = {
   O: [[writeDeployment('other', { spec: { replicas: 1 } })]],
   /** Succeeded with a request, which no failback ends. */
   R: [[scale(1), { type: 'HTTP', http: { method: 'POST', url: 'https://dns.example.com' } }]],
+  /** Succeeded, also on an object that the failback leaves alone. */
+  T: [[scale(1), writeDeployment('other', { spec: { replicas: 1 } })]],
   /** A catch-up that has failed. */
   X: [[scale(1), wait('Failed')], { status: { continues: { parts: [{ name: 'y', phase: 'Succeeded' }] } } }],
   /** The failback of another plan. */
@@ -60,6 +62,8 @@ it.each([
   ['FOS', []],
   ['SU', []],
   ['RBR', []],
+  ['TBT', []],
+  ['TBTT', ['T2']],
   ['FX', ['F0']],
   ['FDS', []],
   ['FBS', []],

@@ -28,7 +28,7 @@ import { isFencedDrill } from '../drill/result.js';
 import { readLiveExecution } from '../executions.js';
 import type { CachedExecution } from '../types.js';
 import type { EffectDeps } from './load.js';
-import { readWritesInEffect } from './query.js';
+import { isPartlyOverwritten, readWritesInEffect } from './query.js';
 import { findExecutionInEffect } from '../../../crd-bridge/plan/lock/plan-state.js';
 import { isRevertedOrReversed } from '../../../api/plan/runs/reversal.js';
 
@@ -46,7 +46,7 @@ export async function listUnrevertedAttempts(
     else since.push(run);
     if (success !== undefined || since.length === MAX_ATTEMPTS) break;
   }
-  const before = success === undefined ? [] : listRepeatedRuns(deps, success);
+  const before = success === undefined ? [] : await listUnreversedRuns(deps, success);
   const describe = ({ metadata: { name, uid }, status: own }: CachedExecution): UnrevertedAttempt => ({
     name,
     uid,
@@ -64,12 +64,12 @@ export async function listUnrevertedAttempts(
  *
  * @param isNested an outer run undoes it, and reverts the other rounds of its action and its own earlier attempts itself
  */
-export function listAttemptsBeneath(
+export async function listAttemptsBeneath(
   deps: EffectDeps,
   run: CachedExecution,
   isNested: boolean,
 ): Promise<CachedExecution[]> {
-  const repeated = isFencedDrill(run.status) ? [] : listRepeatedRuns(deps, run);
+  const repeated = isFencedDrill(run.status) ? [] : await listUnreversedRuns(deps, run);
   const end = isNested ? repeated.findIndex((one) => parentLinkOf(one) !== undefined) : -1;
   return keepInEffect(deps, end < 0 ? repeated : repeated.slice(0, end));
 }
@@ -126,6 +126,33 @@ export function listRepeatedRuns(
   return repeated;
 }
 
+/** A run does not repeat a successful one that another plan, such as a failback, has changed in between. */
+async function listUnreversedRuns(deps: EffectDeps, run: CachedExecution): Promise<CachedExecution[]> {
+  const repeated = listRepeatedRuns(deps, run);
+  for (const [index, earlier] of repeated.entries()) {
+    if (!hasRecovered(earlier)) continue;
+    const family = listUnrevertedFamily(deps.caches, earlier);
+    const isOfOtherPlan = selectOtherPlans([earlier, ...family]);
+    const isBetween = (later: CachedExecution): boolean =>
+      isOfOtherPlan(later) && startedAt(later) < startedAt(run);
+    try {
+      for (const one of family)
+        if (await isPartlyOverwritten(deps, one, isBetween)) return repeated.slice(0, index);
+    } catch (error) {
+      // Nothing shows that it has ended.
+      if (!(error instanceof KubeError)) throw error;
+    }
+  }
+  return repeated;
+}
+
+/** Selects the runs of all plans but those of these runs. */
+function selectOtherPlans(runs: readonly CachedExecution[]): (other: CachedExecution) => boolean {
+  const keyOf = ({ metadata, spec }: CachedExecution): string => planKeyOf(metadata.namespace, spec.planRef);
+  const plans = new Set(runs.map(keyOf));
+  return (other) => !plans.has(keyOf(other));
+}
+
 export const runsWholePlan = ({ spec: { mode = 'Install' } }: DRPlanExecution): boolean => mode === 'Install';
 
 const isNamedIn = (plan: DRPlanStatus | undefined, { metadata }: DRPlanExecution): boolean =>
@@ -170,9 +197,7 @@ export async function isInEffect(
     !isUndo &&
     !isFinally &&
     (lasting.includes(via) || hasOnlyRequests || (via === 'controller' && !hasRecovered(attempt)));
-  const plans = new Set([attempt, ...family].map(({ spec }) => spec.planRef));
-  const isOfOtherPlan = ({ metadata, spec }: CachedExecution): boolean =>
-    metadata.namespace !== namespace || !plans.has(spec.planRef);
+  const isOfOtherPlan = selectOtherPlans([attempt, ...family]);
   try {
     for (const run of family) {
       const found = await readWritesInEffect(deps, run, namespace, isOfOtherPlan);

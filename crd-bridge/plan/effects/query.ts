@@ -141,6 +141,17 @@ export async function readWritesInEffect(
   return { ...loaded, writes: listWritesCountedIn(namespace, { run: loaded.run, writes }) };
 }
 
+/** Whether one of these later runs has overwritten something that a finished run wrote. */
+export async function isPartlyOverwritten(
+  deps: EffectDeps,
+  cached: CachedExecution,
+  counts: (later: CachedExecution) => boolean,
+): Promise<boolean> {
+  const loaded = await loadRun(deps, cached);
+  const ends = loaded === undefined ? [] : await findLaterWrites(deps, loaded, counts);
+  return ends.some(({ by }) => by !== cached.metadata.name);
+}
+
 const findLaterDeletion = ({ caches }: EffectDeps, run: DRPlanExecution): CachedExecution | undefined =>
   isOpenRun(run)
     ? undefined

@@ -58,6 +58,13 @@ export const EXAMPLES: Record<string, Case> = {
   'a promotion by the second attempt': plan([fence, step({ answers: ['slow'] }), promotion], {
     accident: 'preempt',
   }),
+  'a nested promotion that the backup does not know': plan(
+    [step({ answers: ['slow'] }), step({ kind: 'nested' })],
+    {
+      accident: 'restore',
+      undoUnknown: true,
+    },
+  ),
   'a target that stays silent': plan([step({ kind: 'dead', isTolerated: true }), fence], {
     runMode: 'Emergency',
   }),

@@ -157,8 +157,13 @@ function listStepsOnTop(step: Placed, at: number, context: Context): Placed[] {
   const accept = context.reverts
     .filter(({ from, execution }) => from <= at && execution.status.temporal !== undefined)
     .flatMap(({ execution }): string[] => execution.spec.accept ?? []);
+  const isAccepted = (one: Placed) => accept.some((entry) => isEntryOf(entry, one));
+  // A backup may not know a nested run, and then its Plan action stands for all its steps.
+  const acceptsNested = context.steps.some(
+    (one) => one.kind === 'nested' && !isNested(one) && isAccepted(one),
+  );
   return context.steps
-    .filter((later) => needsConsent(later) && !accept.some((entry) => isEntryOf(entry, later)))
+    .filter((later) => needsConsent(later) && !isAccepted(later) && !(acceptsNested && isNested(later)))
     .filter((later) => arrival >= 0 && findLastFact('applied', later, context, at) > arrival)
     .filter((later) =>
       listPrerequisites(later, context).some(

@@ -15,6 +15,10 @@ export const EXAMPLES: Record<string, History> = {
     steps: ['stop'],
     commands: [{ ...failover, fault: 'refusal' }, change('repair'), failover],
   },
+  'a second failover after a failback that left an object': {
+    steps: ['store'],
+    commands: [failover, { do: 'run', plan: 'failback' }, failover],
+  },
   'a deleted owner and its dependent': { steps: ['owner'], commands: [failover] },
   'a deleted claim': { steps: ['claim'], commands: [failover] },
 
