@@ -38,8 +38,14 @@ export function timeLimitOf({
 export const describeTarget = ({ kind, name, secret }: Omit<Unreachable, 'since' | 'cause'>): string =>
   `${kind.toLowerCase()} ${name}${secret === undefined ? '' : ` (Secret ${secret})`}`;
 
+/** The cause for a cluster that answers with 401. The limits of an outage apply, but it is none. */
+export const CREDENTIALS_REJECTED =
+  'it rejects the credentials with HTTP status 401, so its workloads may still run';
+
+export const isAlive = ({ cause }: Pick<Unreachable, 'cause'>): boolean => cause === CREDENTIALS_REJECTED;
+
 export const describeUnreachable = (target: Unreachable): string =>
-  `${describeTarget(target)} has not answered since ${target.since}: ${target.cause}`;
+  `${describeTarget(target)} ${isAlive(target) ? 'is alive, but has refused access' : 'has not answered'} since ${target.since}: ${target.cause}`;
 
 /** The entry of `stopUnconfirmed` for a Job whose name is not known. */
 export const unnamedJobOf = (action: string): string => `Job of action "${action}"`;

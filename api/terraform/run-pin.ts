@@ -54,6 +54,8 @@ export interface RunPin {
   targets: string[];
   replace: string[];
   engine: { name: EngineName; version: string };
+  /** A recovery is no time to try a new engine, so `latest` prefers the version that wrote the state (T2.4). */
+  keepsEngine?: boolean | undefined;
   workdir: string;
   /** Absent if all options have their defaults. */
   options?: EngineOptions;

@@ -145,7 +145,7 @@ describe('attempts on a real server', () => {
   it('count failures exactly and start a new round after each definite failure [S3.3] [S3.8]', async () => {
     const worker = await startWorker();
     const outcomes = await worker.runUntil(async () => {
-      statusCodes = [503, 503, 500, 200];
+      statusCodes = [429, 408, 500, 200];
       const recovered = await (await start({})).result();
       const seen = rounds();
       calls.length = 0;
@@ -153,8 +153,8 @@ describe('attempts on a real server', () => {
       const exhausted = await (await start({}, { retry: { limit: 2 } })).result();
       return { recovered, seen, exhausted };
     });
-    expect(outcomes.recovered).toMatchObject({ phase: 'Succeeded', retryCount: 3, round: 3 });
-    expect(outcomes.seen).toEqual([0, 1, 2, 3]);
+    expect(outcomes.recovered).toMatchObject({ phase: 'Succeeded', retryCount: 3, round: 2 });
+    expect(outcomes.seen).toEqual([0, 1, 2, 2]);
     expect(outcomes.exhausted).toMatchObject({
       phase: 'Failed',
       reason: 'HTTPStatus',
@@ -162,7 +162,7 @@ describe('attempts on a real server', () => {
       outputs: { httpResponse: { statusCode: 503, body: 'here' } },
       retryCount: 2,
     });
-    expect(rounds()).toEqual([0, 1, 2]);
+    expect(rounds()).toEqual([0, 0, 0]);
   });
 
   it('time out, keep the idempotency key, and report an unknown effect [S3.1] [S3.8]', async () => {

@@ -122,7 +122,7 @@ describe('HTTP requests', () => {
         message: new RegExp(`returned ${code} \\("ok"\\)`),
         requests: 1,
       })),
-      ...[408, 425, 429, 500, 503].map((code) => ({
+      ...[408, 425, 429].map((code) => ({
         name: `retried-${code}`,
         action: respondWith(code),
         status: { ...failed, retryCount: 1, outputs: { httpResponse: { statusCode: code, body: 'ok' } } },
@@ -131,7 +131,7 @@ describe('HTTP requests', () => {
         // After a definite failure, the retry uses a new idempotency key.
         keys: 2,
       })),
-      ...[502, 504].map((code) => ({
+      ...[500, 502, 503, 504].map((code) => ({
         name: `unclear-${code}`,
         action: respondWith(code),
         status: { ...failed, retryCount: 1, effect: 'Unknown' as const },

@@ -130,6 +130,15 @@ describe.concurrent('a trigger [T14.6]', { timeout: 360_000 }, () => {
       );
       const source = items.find(({ spec }) => spec.workspaceRef.name === net)?.metadata.name ?? '';
       expect((await triggerOf(source)).errorMessage).toContain('ExecutionStopped');
+      await poll(async () => {
+        const events = await stack.kube.list<{ reason: string; regarding: { name: string } }>(
+          { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
+          { namespace: stack.namespace },
+        );
+        return events.items.some(
+          ({ reason, regarding }) => reason === 'TriggerDropped' && regarding.name === app,
+        );
+      });
       expect(await dr.listResources(app)).toEqual([]);
     },
   );

@@ -103,17 +103,6 @@ describe.concurrent('guards', () => {
     expect(actionAt(ended, 0, 0, 0).reason).toBe('ResponseRejected');
   });
 
-  it('the absence of pods in a missing namespace is no evidence [S8.14]', async ({ expect }) => {
-    const wait = {
-      for: { apiVersion: 'v1', kind: 'Pod', namespace: 'misspelled', selector: { matchLabels: { a: 'b' } } },
-      condition: 'size(objects) == 0',
-    };
-    expect(actionAt(await run(await plan([{ name: 'a', type: 'Wait', wait }])), 0, 0, 0)).toMatchObject({
-      reason: 'NoEvidence',
-      message: expect.stringContaining('"misspelled" does not exist'),
-    });
-  });
-
   it('forEach takes every match with select: All, and warns without it [S8.17]', async ({ expect }) => {
     for (const name of ['one', 'two']) await putMap(name, {}, { each: 'yes' });
     const from = (select?) => ({

@@ -1,5 +1,6 @@
 /** Puts every call of a Kubernetes client under the limits of an attempt, whatever signal the caller passes. */
 import { errorMessage } from '../../../api/core/errors.js';
+import { CREDENTIALS_REJECTED } from '../../../api/plan/outage.js';
 import type { Channels } from '../../../kube/pods/channels.js';
 import type { CallOptions, KubeClient } from '../../../kube/client.js';
 import { isTooLarge, KubeError } from '../../../kube/error.js';
@@ -33,6 +34,7 @@ function toCallEnd(error: unknown, { countsOverload }: ClientLimits, since?: num
   const { code } = error;
   const isOutage = isOutageCode(code) || (countsOverload && OVERLOAD_CODES.has(code));
   if (!isOutage || isTooLarge(error) || isSchemaFault(error)) return { kind: 'answered' };
+  if (code === 401) return { kind: 'failed', cause: CREDENTIALS_REJECTED, since };
   const cause = code === 0 ? errorMessage(causesOf(error).at(-1)) : `HTTP status ${code}`;
   return { kind: 'failed', cause, since };
 }

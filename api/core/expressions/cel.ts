@@ -131,6 +131,10 @@ export function describeCelError(error: unknown): string {
 /** Whether a message of {@link describeCelError} only reports that a field is absent. */
 export const isMissingFieldError = (message: string): boolean => message.includes('No such key');
 
+/** Whether an expression has failed for lack of a value, and not on a value that it could not test. */
+export const isNoValueError = (message: string): boolean =>
+  isMissingFieldError(message) || /\bnull\b/.test(message);
+
 /** Describes a non-boolean result for an error message. */
 export function describeValue(value: unknown): string {
   if (value === null) return 'null';

@@ -79,7 +79,7 @@ const execActionSchema = z
       .optional()
       .describe('The command changes nothing, so it is idempotent and needs no rollback (default false).'),
     until: condition(
-      "CEL condition like failWhen. An idempotent command is repeated until it is true, within the action's timeout; successCodes does not apply.",
+      "CEL condition like failWhen. An idempotent command is repeated until it is true, within the action's timeout. An exit code other than 0 counts only if it tests exitCode or stderr.",
     ),
     interval: duration('With until: time between commands (default 2s, at least 200ms).').optional(),
   })

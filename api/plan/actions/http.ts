@@ -78,7 +78,7 @@ const httpActionSchema = z
       .max(4096)
       .optional()
       .describe(
-        "CEL condition on response. The request is repeated until it is true, within the action's timeout; successCodes does not apply.",
+        "CEL condition on response. The request is repeated until it is true, within the action's timeout. A status other than 2xx counts only if it tests response.status.",
       ),
     interval: duration('With until: time between requests (default 2s, at least 200ms).').optional(),
     pollUnsafe: z

@@ -10,6 +10,7 @@ import type { RenderScope } from '../template/render-scope.js';
 import { renderString, renderValue } from '../template/render.js';
 import { checkName } from '../validate/names.js';
 import { buildScriptCommand } from './script-interpreter.js';
+import { withPipefail } from './script-pipefail.js';
 
 const amounts = (description: string) => z.looseObject({}).optional().meta(PRESERVE).describe(description);
 const id = (description: string) =>
@@ -52,7 +53,7 @@ export const jobScriptSchema = z
       .max(64)
       .optional()
       .describe(
-        "The interpreter, which gets the script's path as its last argument (default: that of the #! line, or sh; a shell gets -eu).",
+        "The interpreter, which gets the script's path as its last argument (default: that of the #! line, or sh; a shell gets -eu, and pipefail if it has that).",
       ),
     env: z
       .record(z.string(), z.string())
@@ -85,6 +86,7 @@ const withoutExpansion = (text: string): string => text.replaceAll('$', () => '$
 
 /**
  * @param options.secret the Secret that has the variables with secret values, and their names
+ * @param options.lacksPipefail for the work of an earlier release
  * @param options.user applies if the script names none
  * @throws RenderError
  */
@@ -94,7 +96,12 @@ export function buildScriptTemplate(
   {
     secret,
     user = DEFAULT_USER,
-  }: { secret?: { name: string; keys: readonly string[] }; user?: ScriptUser | undefined } = {},
+    lacksPipefail = false,
+  }: {
+    secret?: { name: string; keys: readonly string[] };
+    user?: ScriptUser | undefined;
+    lacksPipefail?: boolean;
+  } = {},
 ): Record<string, unknown> {
   const { image, source, serviceAccountName, runAsUser, runAsGroup } = script;
   const { resources, labels, annotations, ...scheduling } = renderPodFields(script, scope);
@@ -103,10 +110,11 @@ export function buildScriptTemplate(
       ? { name, valueFrom: { secretKeyRef: { name: secret.name, key: name } } }
       : { name, value: withoutExpansion(renderString(value, scope)) },
   );
+  const command = buildScriptCommand(script);
   const container = {
     name: 'script',
     image: renderString(image, scope),
-    command: buildScriptCommand(script).map(withoutExpansion),
+    command: (lacksPipefail ? command : withPipefail(script, command)).map(withoutExpansion),
     env,
     ...(resources !== undefined && { resources }),
     workingDir: '/tmp',

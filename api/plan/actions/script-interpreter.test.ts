@@ -4,13 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { buildScriptCommand, findOptionalShell, SHELL_MISSING_NOTICE } from './script-interpreter.js';
+import { withPipefail } from './script-pipefail.js';
 
 function run(source: string) {
   const folder = mkdtempSync(join(tmpdir(), 'drover-script-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'script');
   writeFileSync(file, source);
-  const [program, ...words] = buildScriptCommand({ source }).map((word) =>
+  const [program, ...words] = withPipefail({ source }, buildScriptCommand({ source })).map((word) =>
     word.replace('/drover/script', file),
   );
   return spawnSync(program, words, { encoding: 'utf8' });
@@ -44,6 +45,27 @@ describe('the interpreter of a script [S11.7]', () => {
     const ended = run(`#!${line}\nif [[ 500 -gt 10 ]]; then echo lags; fi\nfalse\necho promoted`);
     expect(ended).toMatchObject({ status: 1, stdout: 'lags\n', stderr: '' });
   });
+
+  it.each(['/bin/bash', '/nowhere/bash', '/bin/bash --norc'])('fails in a pipe under #!%s', (line) => {
+    expect(run(`#!${line}\nfalse | cat\necho copied`)).toMatchObject({ status: 1, stdout: '', stderr: '' });
+    expect(run(`#!${line}\nset +o pipefail\nfalse | cat\necho copied`).stdout).toBe('copied\n');
+  });
+
+  it('gets pipefail under sh only if that has the option', () => {
+    const hasOption = spawnSync('sh', ['-o', 'pipefail', '-c', ':']).status === 0;
+    expect(run('echo ran\nfalse | cat')).toMatchObject({
+      status: hasOption ? 1 : 0,
+      stdout: 'ran\n',
+      stderr: '',
+    });
+  });
+
+  it.each([{ source: '#!/usr/bin/python3' }, { source: 'true', command: ['sh', '-eu'] }])(
+    'gets no pipefail for %j',
+    (script) => {
+      expect(withPipefail(script, buildScriptCommand(script))).toEqual(buildScriptCommand(script));
+    },
+  );
 
   it.skipIf(spawnSync('sh', ['-c', 'command -v ksh']).status === 0)(
     'is sh with a notice if the shell is missing',

@@ -1,7 +1,7 @@
 /** Describes the targets that a run waits for, and the actions that a preemption has abandoned. */
 import type { ViewProblem, ViewTable } from '../../core/view/model.js';
 import { toPlainTables, joinParts } from '../../core/view/parts.js';
-import { describeTarget } from '../outage.js';
+import { describeTarget, isAlive } from '../outage.js';
 import type { OutageForecast } from '../schema/outage.js';
 import { flatMapActions } from '../status-actions.js';
 import type { DRPlanExecutionStatus, Preemption } from '../types.js';
@@ -16,7 +16,7 @@ export function listOutageProblems(status: DRPlanExecutionStatus): ViewProblem[]
   const unreachable = isHeldAfterOutage(status) ? [] : (status.unreachable ?? []);
   const waiting = unreachable.length === 0 ? [] : listPlacedActions(stageStatuses);
   const silent = unreachable.map((target): ViewProblem => ({
-    subject: `The ${describeTarget(target)} does not answer`,
+    subject: `The ${describeTarget(target)} ${isAlive(target) ? 'is alive, but refuses access' : 'does not answer'}`,
     step: waiting.find(({ status: own }) => own.phase === 'Running' && own.unreachable?.name === target.name)
       ?.position,
     tone: 'warning',

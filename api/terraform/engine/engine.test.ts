@@ -17,6 +17,16 @@ const found = [
 
 describe('engine selection for a workspace [T2.4]', () => {
   it.each([
+    ['latest', '1.9.8', '1.9.8'],
+    ['latest', '1.5.7', '1.11.4'],
+    ['1.11.4', '1.9.8', '1.11.4'],
+  ])('in a recovery, %s with a state of %s is %s', (wanted, proven, version) => {
+    expect(chooseEngine(found, 'terraform', { ...requestVersion(wanted), proven })).toMatchObject({
+      engine: { version },
+    });
+  });
+
+  it.each([
     ['terraform', 'latest', '/terraform-1.11.4'],
     ['terraform', '1.9.8', '/terraform-1.9.8'],
     ['terraform', '1.12.0-rc1', '/terraform-1.12.0-rc1'],

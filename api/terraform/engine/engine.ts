@@ -41,6 +41,8 @@ export interface VersionRequest {
   tolerates?: (version: string) => boolean;
   /** Default: the newest. */
   prefers?: 'oldest';
+  /** Comes before the other versions, if it is accepted. */
+  proven?: string | undefined;
   /** Set if no other version can be accepted. */
   exact?: string;
   /** Where the configuration asks for it, such as `"1.11.4" in .terraform-version`. */
@@ -62,12 +64,13 @@ export const requestVersion = (version: string): VersionRequest =>
 /** Picks the best of the candidates. The first of several equal versions wins. */
 export function pickVersion<T extends { version: string }>(
   candidates: readonly T[],
-  { accepts, tolerates, prefers }: VersionRequest,
+  { accepts, tolerates, prefers, proven }: VersionRequest,
 ): T | undefined {
   const direction = prefers === 'oldest' ? 1 : -1;
   const ranked = candidates
     .filter(({ version }) => compareEngineVersions(version, OLDEST_ENGINE) >= 0)
-    .sort((a, b) => direction * compareEngineVersions(a.version, b.version));
+    .sort((a, b) => direction * compareEngineVersions(a.version, b.version))
+    .sort((a, b) => Number(b.version === proven) - Number(a.version === proven));
   return ranked.find(({ version }) => accepts(version)) ?? ranked.find(({ version }) => tolerates?.(version));
 }
 

@@ -53,6 +53,8 @@ export interface Operation {
     name: EngineName;
     /** An exact version, or `latest`. */
     version: string;
+    /** The version that `latest` prefers: in a recovery, the one that wrote the state (T2.4). */
+    proven?: string | undefined;
     /** For an apply, the digest of the binary that created the plan. */
     digest?: Digest;
   };

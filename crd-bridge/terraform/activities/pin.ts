@@ -34,6 +34,7 @@ import { resolveRemoteDataSources } from './remote-data.js';
 import { readBranchStatus } from '../vcs/branch-status.js';
 import { checkStillWanted, isPushRun } from '../vcs/obsolete-runs.js';
 import { pinVariables } from '../kept/pin-variables.js';
+import { pendingScopeOf, revertScopeOf } from '../triggers/hold.js';
 import { readRunOrigin } from './create-run.js';
 
 /** Wraps a refusal as an activity result. */
@@ -220,6 +221,7 @@ async function describeRun(
     targets: spec.targets ?? [],
     replace: spec.replace ?? [],
     engine: { name: engine, version: terraformVersion },
+    ...((pendingScopeOf(run) ?? revertScopeOf(run)) !== undefined && { keepsEngine: true }),
     ...(agentPool !== undefined && { agentPool }),
     planTimeoutMs: durationMsOrDefault(workspace.spec.planTimeout, '1h'),
     applyTimeoutMs: durationMsOrDefault(workspace.spec.applyTimeout, '24h'),

@@ -41,10 +41,7 @@ export function createHeldTriggerController(
     const release = async (name: string, target: string): Promise<CreatedRun> =>
       owner?.status?.phase === 'Succeeded'
         ? fireTrigger(deps, authority, run, name)
-        : toSkippedRun({
-            reason: 'ExecutionStopped',
-            message: `execution "${execution}" has ended before it applied workspace "${target}"; continue it, or run that workspace`,
-          });
+        : dropTrigger(deps, run, { name, target, execution, owner });
     let isWaiting = false;
     for (const { name, target } of listHeld(run)) {
       const result =
@@ -68,6 +65,26 @@ export function createHeldTriggerController(
       resyncKeys: () => runs.list().flatMap(keysOf),
     },
   };
+}
+
+/** Few users read the status of a run that has succeeded, so the execution and the outdated workspace get an Event. */
+function dropTrigger(
+  { caches, events }: IacDeps,
+  { metadata, spec }: CachedRun,
+  held: { name: string; target: string; execution: string; owner: DRPlanExecution | undefined },
+): CreatedRun {
+  const message = `execution "${held.execution}" has ended before it applied workspace "${held.target}"; continue it, or run that workspace`;
+  for (const object of [held.owner, caches.workspaces.get(metadata.namespace, held.target)]) {
+    if (object === undefined) continue;
+    events.record(object, {
+      type: 'Warning',
+      reason: 'TriggerDropped',
+      action: 'Run',
+      message: `trigger "${held.name}" has not passed on the changes of workspace "${spec.workspaceRef.name}": ${message}`,
+      key: `${metadata.uid}/${held.name}`,
+    });
+  }
+  return toSkippedRun({ reason: 'ExecutionStopped', message });
 }
 
 /** The trigger is obsolete once an action has run its whole target, or its source is being undone. */

@@ -248,6 +248,8 @@ const RULES: Record<string, (context: Context) => string[]> = {
       return [];
     const phases = family.executions
       .filter(({ spec, status }) => spec.planRef === root.spec.planRef && status.temporal)
+      // A lost command holds the stage back, and the run must report that.
+      .filter(({ status }) => generated.route !== 'exec' || !status.message?.includes('"z" was not run'))
       .map(({ status }) => status.phase)
       .toReversed();
     const seen = own.filter(({ what }) => what === 'closed').map(({ value }) => value);

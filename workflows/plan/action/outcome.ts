@@ -89,10 +89,18 @@ export function withLostCommand(
 export const isLeftOut = ({ reason = '' }: ActionStatus, { runMode }: { runMode: string }): boolean =>
   runMode === 'Emergency' && isRiskReason(reason);
 
+/** The message for a cluster's 401 reports that by itself. After a silence, a response is that of an earlier attempt. */
+const wasDeniedAccess = ({ reason, unreachable, outputs }: ActionStatus): boolean =>
+  unreachable === undefined &&
+  (reason === 'Forbidden' || [401, 403].includes(outputs?.httpResponse?.statusCode ?? 0));
+
 /** Turns an action's own failure into a skip. The action keeps its effect and outputs, so that a revert undoes it. */
 export function tolerateFailure(status: ActionStatus): void {
   if (!failedOnItsOwn(status) || status.reason === DECISION_NEEDED) return;
-  const message = `the failure is tolerated in an emergency: ${status.reason ?? ''}: ${status.message ?? ''}`;
+  const alive = wasDeniedAccess(status)
+    ? 'this is no outage, because the server is alive and refuses access, so the old site may still be serving: '
+    : '';
+  const message = `the failure is tolerated in an emergency: ${alive}${status.reason ?? ''}: ${status.message ?? ''}`;
   if (hasFailedUnanswered(status)) status.unanswered = true;
   markSkipped(status, { reason: 'ToleratedInEmergency', message });
 }

@@ -12,6 +12,7 @@ import { KubeError, isNotFound } from '../../../../kube/error.js';
 import type { CommandEnd, CommandExit, CommandOutput } from '../../../../kube/pods/pod-exec.js';
 import { MAX_COMMAND_OUTPUT_BYTES } from '../../../../kube/pods/pod-exec.js';
 import { isShellExitCode } from '../../../../kube/pods/whole-input.js';
+import { isWorkOfEarlierRelease } from '../../../../workflows/plan/contract.js';
 import type { KubeFailure } from '../../../core/kube-errors.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
 import { evaluateResultCondition } from '../../attempt/declared-outputs.js';
@@ -94,7 +95,7 @@ function concludeLoss(
 function concludeExit(
   exit: CommandExit,
   { exec, shown, container, stdin, ...redactors }: Started,
-  { action, scope }: Attempt,
+  { action, scope, task }: Attempt,
 ): CommandResult {
   const { exitCode } = exit;
   const { until, failWhen, successCodes = [0] } = exec;
@@ -122,6 +123,10 @@ function concludeExit(
     return retryOrFail(goal?.error && ` (${goal.error})`);
   if (stdin !== '' && exec.directStdin !== true && isShellExitCode(exitCode))
     return retryOrFail('; with stdin that code is never a success, because the program may not have run');
+  // The empty output of a failed command can meet a condition such as `!stdout.contains("lag")`.
+  const isUnasked = until !== undefined && exitCode !== 0 && !/\b(exitCode|stderr)\b/.test(until);
+  if (isUnasked && !isWorkOfEarlierRelease(task.run))
+    return retryOrFail(' (that code counts only if exec.until tests exitCode or stderr)');
   if (guard?.error !== undefined)
     return { kind: 'failed', ...failure(`${guardText} cannot be evaluated: ${guard.error}`) };
   return { kind: 'succeeded', outputs, source, message };

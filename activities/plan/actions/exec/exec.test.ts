@@ -97,6 +97,16 @@ describe('a command', () => {
     });
   });
 
+  it.each([
+    [2, '!stdout.contains("lag")'],
+    [1, 'exitCode == 1'],
+  ])('runs %i times if it first fails, until %s [S11.3]', async (times, until) => {
+    let count = 0;
+    const { kube } = await withPod((session) => session.exit((count += 1) === 1 ? 1 : 0));
+    const poll = exec({ readOnly: true, until, interval: '200ms' });
+    expect([(await runStep(kube, poll, { run: { revision: 5 } })).kind, count]).toEqual(['succeeded', times]);
+  });
+
   it('may still be running after a poll only if it lost a result [S11.5]', async () => {
     let count = 0;
     const { kube } = await withPod((session) => ((count += 1) === 1 ? session.close() : session.exit(1)));

@@ -37,12 +37,32 @@ describe('a poll', () => {
     });
   });
 
+  it.each([
+    [2, '!has(response.json.pending)', 5],
+    [1, 'response.status == 401', 5],
+    [1, '!has(response.json.pending)', 4],
+  ])(
+    'needs %i requests if the first gets a 401: %s in revision %i [S8.6]',
+    async (count, until, revision) => {
+      const { url, seen } = await answering(json({ error: 'token expired' }, 401), json({}));
+      expect(await send({ url, ...POLL, until }, { revision })).toMatchObject({ kind: 'succeeded' });
+      expect(seen).toHaveLength(count);
+    },
+  );
+
+  it('waits while failWhen cannot test a value, but not for one that is absent [S8.8]', async () => {
+    const { url, seen } = await answering(json({ lag: '120' }), (response) => response.end('ok'));
+    const poll = { url, ...POLL, until: 'response.status == 200', failWhen: 'response.json.lag > 60' };
+    expect(await send(poll, { revision: 5 })).toMatchObject({ kind: 'succeeded' });
+    expect(seen).toHaveLength(2);
+  });
+
   it('continues through errors and missing fields, each time with a new key [S8.6]', async () => {
     const { url, seen } = await answering(
       (response) => response.destroy(),
       json({}, 404),
       (response) => response.end('<html>'),
-      json({ role: 'primary', timeline: 2 }, 503),
+      json({ role: 'primary', timeline: 2 }),
     );
     const result = await send({ url, ...POLL }, { outputs: { timeline: 'response.json.timeline' } });
     expect(result).toMatchObject({

@@ -2,12 +2,13 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { isMissingFieldError, quoteCondition } from '../../../../api/core/expressions/cel.js';
+import { isMissingFieldError, isNoValueError, quoteCondition } from '../../../../api/core/expressions/cel.js';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { countOf } from '../../../../api/core/text.js';
 import { pollIntervalOf } from '../../../../api/plan/actions/poll.js';
 import type { ActionOutputs, HTTPAction } from '../../../../api/plan/types.js';
 import { clampTimerDelay, sleepUnlessAborted } from '../../../../runtime/poll.js';
+import { isWorkOfEarlierRelease } from '../../../../workflows/plan/contract.js';
 import { withBoundedSignal } from '../../../core/bounded-signal.js';
 import type { OutboundDeps } from '../../../core/http-exchange.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
@@ -190,6 +191,8 @@ function isSameAnswer({ http }: Poll, a: Answered, b: Answered): boolean {
   return isDeepStrictEqual(first, second);
 }
 
+const READS_STATUS = /\bresponse\s*(\.\s*status\b|\[\s*['"]status['"])/;
+
 function evaluateAnswer(
   { http, request, disclosure }: Poll,
   sent: Answered,
@@ -208,10 +211,14 @@ function evaluateAnswer(
   // A field that reports an error is usually absent from a good response, but it may also be misspelled.
   const note = guard?.error === undefined ? '' : ` (http.failWhen could not be evaluated: ${guard.error})`;
   const isUnproven = guard?.error !== undefined && !isMissingFieldError(guard.error);
-  if (holds)
+  // An error page can meet a condition such as `!has(response.json.pending)`.
+  const isUnasked = (response.status < 200 || response.status > 299) && !READS_STATUS.test(until);
+  const isUnguarded = guard?.error !== undefined && !isNoValueError(guard.error);
+  if (holds && (!(isUnasked || isUnguarded) || isWorkOfEarlierRelease(attempt.task.run)))
     return { kind: 'succeeded', outputs, message: message + note, source, ...(isUnproven && { isUnproven }) };
   // A service that is not ready may redirect to a maintenance page.
-  const why = refusal?.message ?? `${message}${error === undefined ? '' : ` (${error})`}`;
+  const objection = isUnasked ? ' (that status counts only if http.until tests response.status)' : note;
+  const why = refusal?.message ?? message + (holds ? objection : error === undefined ? '' : ` (${error})`);
   return {
     kind: 'notYet',
     message: why,

@@ -33,8 +33,6 @@ export interface ResponseReport {
 /** Status codes for transient failures (S3.6). */
 export const isRetryableStatus = (status: number): boolean =>
   status === 408 || status === 425 || status === 429 || status >= 500;
-/** A gateway that lost its backend does not know whether the request took effect. */
-const isAmbiguousStatus = (status: number): boolean => status === 502 || status === 504;
 
 /** Sends a request and evaluates the status code of its response. Throws only errors from `beforeEffect`. */
 export async function sendWithRedirects(
@@ -92,7 +90,8 @@ export function retryResponse(
   return {
     kind: 'retry',
     ...failure,
-    round: redirected || isAmbiguousStatus(status) ? 'Unclear' : 'Refused',
+    // A server can fail after it has acted, and a gateway does not know whether it has.
+    round: redirected || status >= 500 ? 'Unclear' : 'Refused',
     effect: redirected || status < 400 || status >= 500 ? 'Unknown' : 'None',
     ...(afterMs !== undefined && { afterMs }),
   };

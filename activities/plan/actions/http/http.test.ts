@@ -97,7 +97,7 @@ describe('responses', () => {
       reason: 'HTTPStatus',
       message: `POST ${url}/x returned 503 ("maintenance")`,
       outputs: { httpResponse: { statusCode: 503, body: 'maintenance\n' } },
-      round: 'Refused',
+      round: 'Unclear',
       effect: 'Unknown',
       afterMs: 7000,
     });

@@ -7,7 +7,7 @@ import { renderString, renderValue } from '../../../../api/plan/template/render.
 import { listSecretVariables } from '../../../../api/plan/template/secret-uses.js';
 import type { JobAction } from '../../../../api/plan/types.js';
 import type { KubeMeta, KubeObject } from '../../../../kube/object.js';
-import { effectOwnerOf } from '../../../../workflows/plan/contract.js';
+import { effectOwnerOf, isWorkOfEarlierRelease } from '../../../../workflows/plan/contract.js';
 import { hookId } from '../../attempt/clean-up.js';
 import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
@@ -48,6 +48,7 @@ export function planJob(block: JobAction, attempt: Attempt, user?: ScriptUser): 
     block.script === undefined
       ? (renderValue(block.template ?? {}, attempt.scope) as Record<string, unknown>)
       : buildScriptTemplate(block.script, attempt.scope, {
+          lacksPipefail: isWorkOfEarlierRelease(attempt.task.run),
           secret: { name, keys: listSecretVariables(attempt.action) },
           user,
         });

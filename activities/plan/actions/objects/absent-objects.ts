@@ -1,10 +1,14 @@
-/** Leaves the named objects that do not exist out of a Patch with `allowEmpty` (S8.13). */
+/** Decides about the objects that a Delete or an action with `allowEmpty` does not find (S8.13, S8.22). */
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey } from '../../../../kube/object.js';
+import type { KubeObject } from '../../../../kube/object.js';
+import type { PermanentFailure, RetryableFailure } from '../../../core/attempt-failure.js';
+import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt } from '../../attempt/handler.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { getObjectIfServed } from '../../objects/objects.js';
+import { findNamespaceDoubt, needsNamespace } from './missing-namespace.js';
 import type { ObjectPlan } from './object-handler.js';
 import type { Workload } from '../../../../api/plan/workloads.js';
 
@@ -29,4 +33,28 @@ export async function withoutAbsentObjects(
     selection: describe(absent),
     notStarted: starts.length === 0 ? undefined : describe(starts),
   };
+}
+
+/** A namespace that the account may not read is no obstacle. */
+export async function findMissingNamespace(
+  objects: readonly KubeObject[],
+  attempt: Attempt,
+): Promise<PermanentFailure | RetryableFailure | undefined> {
+  if (!needsNamespace(attempt)) return undefined;
+  const names = new Set(objects.flatMap(({ metadata }) => metadata.namespace ?? []));
+  const doubts = await Promise.all([...names].map((name) => findNamespaceDoubt(name, attempt)));
+  const [missing, unanswered] = ['missing', 'unanswered'].map((kind) =>
+    doubts.find((one) => one?.kind === kind),
+  );
+  if (missing !== undefined)
+    return refuseAction('NotFound', `${missing.message}, or add the Namespace to a manifest of the plan`);
+  return (
+    unanswered && {
+      kind: 'retry',
+      reason: 'Unreachable',
+      message: unanswered.message,
+      round: 'Unclear',
+      effect: 'None',
+    }
+  );
 }

@@ -10,7 +10,7 @@ import type { ObjectHandlerOptions, OutputsBuilder } from './object-action.js';
 import { checkCreateCollision, type ObjectEffect } from './object-effect.js';
 import { executeObjectTask } from './object-write.js';
 import type { ObjectTask } from '../../objects/object-task.js';
-import { createObjectHandler } from './object-handler.js';
+import { createObjectHandler, succeededWithNotes } from './object-handler.js';
 import type { ObjectHandler } from './object-handler.js';
 import type { ObjectPlan, RenderedPlan } from './object-handler.js';
 import { isSameKey, keyFromReference, getObjectIfServed } from '../../objects/objects.js';
@@ -31,7 +31,8 @@ import { resolvePatchType } from '../../../../api/plan/actions/patch-type.js';
 import { isWorkOfEarlierRelease } from '../../../../workflows/plan/contract.js';
 import { performOnSelected } from './selected-effect.js';
 import { describeSelection, recordOfEmptySelection, selectObjects } from './selection.js';
-import { withoutAbsentObjects } from './absent-objects.js';
+import { findMissingNamespace, withoutAbsentObjects } from './absent-objects.js';
+import { withObjectSource } from './object-source.js';
 
 /**
  * Handles KubernetesResource actions, which write one or more objects of any kind (KubernetesResourceAction in
@@ -43,7 +44,19 @@ export function createKubernetesResourceHandler(options: Partial<ObjectHandlerOp
     {
       render,
       outputsOf: ({ written, selection }) => outputsFor(written, selection === undefined),
-      obstacle: ({ tasks }, attempt) => findCollision(tasks, attempt),
+      async obstacle({ tasks, mayBeAbsent }, attempt) {
+        const missing = isEmergency(attempt) ? undefined : await findMissingNamespace(mayBeAbsent, attempt);
+        return missing ?? findCollision(tasks, attempt);
+      },
+      async conclude({ mayBeAbsent }, performed, attempt) {
+        // A later step may create the namespace, so an Emergency run is not stopped for it.
+        const missing = isEmergency(attempt) ? await findMissingNamespace(mayBeAbsent, attempt) : undefined;
+        const doubt = missing?.kind === 'failed' ? missing.message : undefined;
+        const result = succeededWithNotes(performed, [doubt, performed.notes]);
+        const flagged: AttemptResult =
+          doubt !== undefined && result.kind === 'succeeded' ? { ...result, isUnproven: true } : result;
+        return withObjectSource(flagged, performed.effects, attempt);
+      },
       async perform(task, tracked, { written }) {
         try {
           const effect = await performOnSelected(task, tracked, (own) =>
@@ -64,7 +77,11 @@ export function createKubernetesResourceHandler(options: Partial<ObjectHandlerOp
 interface Plan extends ObjectPlan {
   /** The objects in manifest order, which may differ from the order they are written in. */
   written: KubeObject[];
+  /** The objects of the manifest whose absence counts as success. */
+  mayBeAbsent: KubeObject[];
 }
+
+const isEmergency = ({ task }: Attempt): boolean => task.run.runMode === 'Emergency';
 
 async function render(attempt: Attempt, purpose: 'act' | 'find'): Promise<RenderedPlan<Plan>> {
   const { action, scope, kube, task, defined } = attempt;
@@ -99,16 +116,21 @@ async function render(attempt: Attempt, purpose: 'act' | 'find'): Promise<Render
     onlyIfStopped: resource.onlyIfStopped,
     gracePeriodSeconds: resource.gracePeriodSeconds,
   }));
-  if (selector === undefined && allowEmpty && operation === 'Patch')
-    return { ...(await withoutAbsentObjects(tasks, attempt)), written: located.objects };
+  const written = located.objects;
+  if (selector === undefined && allowEmpty && operation === 'Patch') {
+    const plan = await withoutAbsentObjects(tasks, attempt);
+    return { ...plan, written, mayBeAbsent: plan.tasks.length < tasks.length ? written : [] };
+  }
   const [template] = tasks;
-  if (selector === undefined || template === undefined) return { ok: true, written: located.objects, tasks };
+  if (selector === undefined || template === undefined)
+    return { ok: true, written, tasks, mayBeAbsent: operation === 'Delete' ? written : [] };
   const selection = { selector: renderSelector(selector, scope), template, allowEmpty };
   const selected = await selectObjects(selection, attempt, purpose);
   if (!selected.ok) return selected;
   return {
     ...selected,
     written: selected.tasks.map(({ object }) => object),
+    mayBeAbsent: selected.tasks.length === 0 ? written : [],
     selection: describeSelection(selection, selected.tasks.length),
     ...(selected.tasks.length === 0 && { emptyRecord: recordOfEmptySelection(selection) }),
   };

@@ -49,3 +49,11 @@ it.each([
 ])('an Application is current with %j [S8.15]', (state) => {
   expect(evaluate(state)).toEqual({ holds: true });
 });
+
+it.each([
+  [false, { selfHeal: true }],
+  [true, { selfHeal: true, enabled: false }],
+  [true, undefined],
+])('an Application that is out of sync is ready: %s with %j [S8.15]', (holds, automated) => {
+  expect(evaluate({ sync: 'OutOfSync', spec: { syncPolicy: { automated } } }).holds).toBe(holds);
+});

@@ -1,7 +1,7 @@
 /** The rule of `wait.ready` for an Argo CD Application, which has no observedGeneration (S8.15). */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../../api/core/json.js';
-import { READY, textAt, waiting } from './readiness-rule.js';
+import { disputed, READY, textAt, waiting } from './readiness-rule.js';
 import type { Reconciled } from './readiness-rule.js';
 import type { WaitResult } from './wait-condition.js';
 
@@ -22,8 +22,13 @@ export function argoApplication(application: Reconciled): WaitResult {
   if (isObject(requested)) return waiting('a requested sync has not started');
   if (operation !== 'Succeeded')
     return { holds: true, doubt: `it is Healthy and Synced, but the phase of its last sync is ${operation}` };
-  // A plan that suspends the sync leaves the Application out of sync on purpose.
-  return sync === 'Synced' ? READY : { holds: true, doubt: `it is Healthy, but its sync status is ${sync}` };
+  if (sync === 'Synced') return READY;
+  const why = `it is Healthy, but its sync status is ${sync}`;
+  const { enabled, selfHeal } = toMap(toMap(application.spec.syncPolicy).automated);
+  // Self-healing is about to replace what is healthy now. Without it, a plan may leave a difference on purpose.
+  return sync === 'OutOfSync' && selfHeal === true && enabled !== false
+    ? disputed(why)
+    : { holds: true, doubt: why };
 }
 
 /** These are the signs by which Argo CD's controller decides that a status needs a refresh. */

@@ -44,6 +44,7 @@ type Count =
 
 export const READY: WaitResult = { holds: true };
 export const waiting = (why: string): WaitResult => ({ holds: false, why });
+export const disputed = (why: string): WaitResult => ({ holds: false, isDisputed: true, why });
 export const terminal = (why: string): WaitResult => ({ holds: false, isTerminal: true, why });
 
 export const describeCondition = ({ type, status, reason, message }: Condition): string =>

@@ -45,6 +45,7 @@ const CASES: Record<string, [expected: string, status: object, spec?: object][]>
   ],
   'velero.io/v1 Restore': [
     ['ready', { phase: 'Completed', progress: { totalItems: 3 } }],
+    ['never: it completed without any item', { phase: 'Completed', progress: {} }],
     ['never: its phase is PartiallyFailed', { phase: 'PartiallyFailed' }],
   ],
   'example.com/v1 Database': [
@@ -143,20 +144,27 @@ describe.each(Object.entries(CASES))('readiness of %s [S8.15]', (type, cases) =>
 
 describe('readiness of any kind [S8.15]', () => {
   it.each([
-    [{ phase: 'Running', replicas: 3 }, 'it reports none of its 3 replicas as ready'],
-    [having(is('Ready', 'True'), is('Degraded', 'True')), 'it is Ready, but Degraded is True'],
     [having(is('Ready', 'True'), is('Synced', 'False')), 'it is Ready, but Synced is False'],
-    [having(is('Ready', 'True'), is('Paused', 'True')), 'it appears ready, but Paused is True'],
+    [having(is('Ready', 'True'), is('Failed', 'True')), 'it is Ready, but Failed is True'],
+    [{ phase: 'Updating', ...having(is('Ready', 'True')) }, 'it is Ready, but status.phase is Updating'],
+    [
+      having(is('Ready', 'True'), is('Degraded', 'True'), is('Paused', 'True')),
+      'it appears ready, but Paused is True',
+    ],
     [
       { phase: 'Ready', cephStatus: { health: 'HEALTH_ERR' } },
       'it appears ready, but status.cephStatus.health is HEALTH_ERR',
     ],
-    [having(is('Available', 'True'), is('Paused', 'True')), 'it appears ready, but Paused is True'],
     [{ paused: true, phase: 'Running' }, 'it appears ready, but status.paused is true'],
-    [
-      { phase: 'Stopped', ...having(is('Available', 'True')) },
-      'it appears ready, but status.phase is Stopped',
-    ],
+    [{ phase: 'Stopped' }, 'it appears ready, but status.phase is Stopped'],
+  ])('waits for a status that contradicts itself: %j', (status, why) => {
+    expect(evaluate(WIDGET, { status })).toBe(`waiting: ${why}`);
+  });
+
+  it.each([
+    [{ phase: 'Running', replicas: 3 }, 'it reports none of its 3 replicas as ready'],
+    [having(is('Ready', 'True'), is('Degraded', 'True')), 'it is Ready, but Degraded is True'],
+    [having(is('Ready', 'True'), is('Healthy', 'Unknown')), 'it is Ready, but Healthy is Unknown'],
     [
       { phase: 'Ready', ceph: { health: 'HEALTH_WARN' } },
       'it appears ready, but status.ceph.health is HEALTH_WARN',
@@ -165,7 +173,7 @@ describe('readiness of any kind [S8.15]', () => {
       { phase: 'Ready', mirroringStatus: { summary: { health: 'ERROR' } } },
       'it appears ready, but status.mirroringStatus.summary.health is ERROR',
     ],
-  ])('doubts a status that contradicts itself: %j', (status, doubt) => {
+  ])('only doubts what is unknown, or usual without a peer: %j', (status, doubt) => {
     const object = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'one' }, status };
     expect(evaluateReadiness(object, { ignoreGeneration: false, expectsStatus: true })).toEqual({
       holds: true,

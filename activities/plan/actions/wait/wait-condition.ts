@@ -11,9 +11,15 @@ import type { KubeObject } from '../../../../kube/object.js';
 
 /**
  * `isHeld` means that the object appears to match, so status must show `why` the wait continues. `isTerminal` means
- * that it will never match. `doubt` is why a result that holds proves little.
+ * that it will never match. `isDisputed` means that it reports readiness, and also the opposite. `doubt` is why a result
+ * that holds proves little.
  */
-export type WaitResult = ConditionResult & { isHeld?: true; isTerminal?: true; doubt?: string };
+export type WaitResult = ConditionResult & {
+  isHeld?: true;
+  isTerminal?: true;
+  isDisputed?: true;
+  doubt?: string;
+};
 
 /** Evaluates an object, which is null while it does not exist. */
 export type Evaluator = (object: KubeObject | null) => WaitResult;

@@ -19,3 +19,14 @@ it.each([
   };
   expect(createWaitJudge(wait, {} as never, { expectsStatus: true }).judge(pods).kind).toBe(kind);
 });
+
+it.each([
+  ['waiting', '120', false],
+  ['met', '120', true],
+  ['met', null, false],
+  ['met', undefined, false],
+])('is %s if failWhen cannot compare %j, lenient: %s [S8.8]', (kind, lag, isLenient) => {
+  const wait = { for: { apiVersion: 'v1', kind: 'Db', name: 'db' }, failWhen: 'object.spec.lag > 60' };
+  const { judge } = createWaitJudge(wait, {} as never, { expectsStatus: false, isLenient });
+  expect(judge([{ metadata: { name: 'db' }, spec: lag === undefined ? {} : { lag } }]).kind).toBe(kind);
+});

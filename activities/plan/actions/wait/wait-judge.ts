@@ -1,5 +1,5 @@
 /** Decides, from the objects that a Wait watches, whether it ends or continues. */
-import { isMissingFieldError } from '../../../../api/core/expressions/cel.js';
+import { isMissingFieldError, isNoValueError } from '../../../../api/core/expressions/cel.js';
 import { readJsonPath } from '../../../../api/core/expressions/json-path.js';
 import { isObject } from '../../../../api/core/json.js';
 import { readsObjectList } from '../../../../api/core/object-condition.js';
@@ -30,18 +30,21 @@ export interface WaitJudge {
 
 const NAMED_OBJECTS = 5;
 
-/** @param options.expectsStatus whether the watched kind has a status subresource */
-export function createWaitJudge(
-  written: WaitAction,
-  scope: RenderScope,
-  options: { expectsStatus: boolean },
-): WaitJudge {
+interface JudgeOptions {
+  /** Whether the watched kind has a status subresource. */
+  expectsStatus: boolean;
+  /** A run that an earlier release began takes evidence against as a mere doubt. */
+  isLenient?: boolean;
+}
+
+export function createWaitJudge(written: WaitAction, scope: RenderScope, options: JudgeOptions): WaitJudge {
   // The kind decides what a message may show.
   const wait = {
     ...written,
     for: written.for && { ...written.for, kind: renderString(written.for.kind, scope) },
   };
-  const { evaluate, shown } = createTest(wait, scope, options.expectsStatus);
+  const { evaluate, shown } = createTest(wait, scope, options);
+  const { isLenient = false } = options;
   const { failWhen } = wait;
   const fails = failWhen === undefined ? undefined : createConditionEvaluator(failWhen, wait);
   const failure = (which: string): WaitVerdict => ({
@@ -51,8 +54,8 @@ export function createWaitJudge(
   });
   const judge =
     wait.for?.selector === undefined
-      ? judgeOne(wait, { evaluate, fails, failure })
-      : judgeAll(wait, { evaluate: memoize(evaluate), fails: fails && memoize(fails), failure });
+      ? judgeOne(wait, { evaluate, fails, failure, isLenient })
+      : judgeAll(wait, { evaluate: memoize(evaluate), fails: fails && memoize(fails), failure, isLenient });
   const ignoresReplaced = wait.ready === true && wait.for?.selector !== undefined && failWhen === undefined;
   return { shown, judge: ignoresReplaced ? withoutReplacedPods(judge) : judge };
 }
@@ -81,23 +84,24 @@ interface Tests {
   evaluate: Evaluator;
   fails: Evaluator | undefined;
   failure: (which: string) => WaitVerdict;
+  isLenient: boolean;
 }
 
-function judgeOne(wait: WaitAction, { evaluate, fails, failure }: Tests): WaitJudge['judge'] {
+function judgeOne(wait: WaitAction, { evaluate, fails, failure, isLenient }: Tests): WaitJudge['judge'] {
   return ([object = null]) => {
     const result = evaluate(object);
     if (result.isTerminal) return neverReady('', result);
     const failed = fails?.(object);
     if (failed?.holds === true) return failure('');
     if (result.holds)
-      return withGuardError({ kind: 'met', doubt: result.doubt }, object === null ? [] : [failed]);
+      return withGuardError({ kind: 'met', doubt: result.doubt }, object === null ? [] : [failed], isLenient);
     const { why, isHeld = false } = failed?.isHeld === true ? failed : result;
     const parts = [...(object === null ? ['it does not exist'] : []), ...(why === undefined ? [] : [why])];
     return { kind: 'waiting', why: parts.join('; ') || undefined, isReported: isHeld || wait.ready === true };
   };
 }
 
-function judgeAll(wait: WaitAction, { evaluate, fails, failure }: Tests): WaitJudge['judge'] {
+function judgeAll(wait: WaitAction, { evaluate, fails, failure, isLenient }: Tests): WaitJudge['judge'] {
   const { condition = '', failWhen = '', allowEmpty = false } = wait;
   const judgeTest = (objects: readonly KubeObject[]): WaitVerdict => {
     if (condition !== '' && readsObjectList(condition)) {
@@ -123,22 +127,28 @@ function judgeAll(wait: WaitAction, { evaluate, fails, failure }: Tests): WaitJu
     if (verdict.kind === 'failed' || fails === undefined) return verdict;
     if (readsObjectList(failWhen)) {
       const guard = evaluateListCondition(failWhen, objects, wait);
-      return guard.holds ? failure('') : withGuardError(verdict, [guard]);
+      return guard.holds ? failure('') : withGuardError(verdict, [guard], isLenient);
     }
     const failed = objects.find((object) => fails(object).holds);
     return failed === undefined
-      ? withGuardError(verdict, objects.map(fails))
+      ? withGuardError(verdict, objects.map(fails), isLenient)
       : failure(`includes ${failed.metadata.name}, which `);
   };
 }
 
 /** A field that reports an error is usually absent from a healthy object, but it may also be misspelled. */
-function withGuardError(verdict: WaitVerdict, guards: readonly (WaitResult | undefined)[]): WaitVerdict {
-  const why = guards.find((guard) => guard?.why !== undefined)?.why;
+function withGuardError(
+  verdict: WaitVerdict,
+  guards: readonly (WaitResult | undefined)[],
+  isLenient: boolean,
+): WaitVerdict {
+  const errors = guards.flatMap((guard) => guard?.why ?? []);
+  const why = errors.find((error) => !isNoValueError(error)) ?? errors[0];
   if (verdict.kind !== 'met' || why === undefined) return verdict;
   const held = guards.find((guard) => guard?.isHeld);
   if (held !== undefined) return stillWaiting(`wait.failWhen matches, but ${held.why}`);
   const text = `wait.failWhen could not be evaluated: ${why}`;
+  if (!isNoValueError(why) && !isLenient) return stillWaiting(text);
   return isMissingFieldError(why) ? { ...verdict, note: text } : { ...verdict, doubt: text };
 }
 
@@ -175,14 +185,17 @@ function memoize(evaluate: Evaluator): Evaluator {
 function createTest(
   wait: WaitAction,
   scope: RenderScope,
-  expectsStatus: boolean,
+  { expectsStatus, isLenient }: JudgeOptions,
 ): { evaluate: Evaluator; shown: string } {
   const { condition, jsonPath, ready, ignoreGeneration = false } = wait;
   if (condition !== undefined)
     return { evaluate: createConditionEvaluator(condition, wait), shown: quoteLiveText(condition) };
   if (ready === true)
     return {
-      evaluate: (object) => evaluateReadiness(object, { ignoreGeneration, expectsStatus }),
+      evaluate(object) {
+        const result = evaluateReadiness(object, { ignoreGeneration, expectsStatus });
+        return result.isDisputed && isLenient === true ? { holds: true, doubt: result.why } : result;
+      },
       shown: 'ready',
     };
   if (jsonPath === undefined) return { evaluate: (object) => ({ holds: object !== null }), shown: 'exists' };

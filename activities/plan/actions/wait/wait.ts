@@ -15,12 +15,15 @@ import { isKindNotFound, KubeError } from '../../../../kube/error.js';
 import { acceptedFinding, warningFinding } from '../../../core/finding.js';
 import type { PreflightFinding } from '../../../core/finding.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
+import { sleepUnlessAborted } from '../../../../runtime/poll.js';
+import { isWorkOfEarlierRelease } from '../../../../workflows/plan/contract.js';
 import { refuseAction } from '../../attempt/failure.js';
 import { declaresOutputs } from '../../attempt/handler.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
 import { createPacedReporter } from '../../attempt/paced-reports.js';
 import { watchObjectsUntil } from '../../objects/observe.js';
 import type { WatchPool } from '../../objects/watch-pool.js';
+import { createNamespaceCheck } from './empty-namespace.js';
 import { createScaleUpCheck } from './scaled-up.js';
 import { createWaitJudge } from './wait-judge.js';
 import type { WaitJudge, WaitVerdict } from './wait-judge.js';
@@ -31,6 +34,7 @@ import { evaluateReadiness } from './readiness.js';
 const REPORT_INTERVAL_MS = 1000;
 const DEADLINE_MARGIN_MS = 200;
 const LAST_READ_MS = 2000;
+const NAMESPACE_POLL_MS = 2000;
 
 /** Handles waits for objects. A wait for a duration is a workflow timer and never reaches this handler. */
 export function createWaitHandler(watches: WatchPool): PreflightHandler {
@@ -69,7 +73,8 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
   if (readsSecretIntoOutputs(action, [watched])) return refuseAction('SecretRefused', SECRET_SOURCE_MESSAGE);
   const type = wait.ready === true ? await kube.resolve(watched.apiVersion, watched.kind) : undefined;
   const expectsStatus = type?.subresources.includes('status') === true;
-  return watchUntilDecided(watched, createWaitJudge(wait, scope, { expectsStatus }), attempt);
+  const isLenient = isWorkOfEarlierRelease(attempt.task.run);
+  return watchUntilDecided(watched, createWaitJudge(wait, scope, { expectsStatus, isLenient }), attempt);
 }
 
 /** Only a run shows whether the condition comes true, so this checks that the objects can be read. It only warns. */
@@ -111,23 +116,33 @@ async function watchUntilDecided(
   // waited out.
   let objects = await watched.read(signal);
   const scaleUps = createScaleUpCheck(attempt, watched.kind);
+  const namespaceCheck = createNamespaceCheck(watched, attempt);
+  namespaceCheck.note(objects);
   let verdict = judge(objects);
+  let isHeldByNamespace = false;
   const check = (found: KubeObject[]): true | undefined => {
     [objects, verdict] = [found, scaleUps.review(judge(found), found)];
+    namespaceCheck.note(found);
     return verdict.kind !== 'waiting' || undefined;
   };
   /** The run's records are read only when the wait would otherwise pass. */
   const isDecided = async (): Promise<boolean> => {
+    isHeldByNamespace = false;
     if (verdict.kind !== 'met') return verdict.kind === 'failed';
     await scaleUps.lookUp(objects);
-    verdict = scaleUps.review(verdict, objects);
+    const before = scaleUps.review(verdict, objects);
+    verdict = await namespaceCheck.review(before);
+    isHeldByNamespace = before.kind !== verdict.kind;
     return verdict.kind === 'met';
   };
   const stopReporting = reportWhileWaiting(attempt, `waiting for ${watched.shown}: ${shown}`, () => verdict);
   try {
     while (!(await isDecided())) {
       // Stops just before the deadline, so that it can report the last observed state.
-      if ((await watched.watch(check, attempt.deadline - Date.now() - DEADLINE_MARGIN_MS)) !== true) break;
+      const leftMs = (): number => attempt.deadline - Date.now() - DEADLINE_MARGIN_MS;
+      // The watch would report the same empty list at once, and never a new namespace.
+      if (isHeldByNamespace) await sleepUnlessAborted(Math.min(NAMESPACE_POLL_MS, leftMs()), signal);
+      if (leftMs() <= 0 || (await watched.watch(check, leftMs())) !== true) break;
     }
   } catch (error) {
     if (!signal.aborted) throw error;
@@ -144,12 +159,11 @@ async function watchUntilDecided(
   switch (verdict.kind) {
     case 'met': {
       const source = declaresOutputs(attempt) && { source: { variables: watched.variablesOf(objects) } };
-      const warning = objects.length === 0 ? await findMissingNamespace(watched, attempt) : undefined;
-      const notes = [verdict.note, verdict.doubt, warning].map(inParentheses).join('');
+      const notes = [verdict.note, verdict.doubt].map(inParentheses).join('');
       return {
         kind: 'succeeded',
         message: `${watched.shown}: ${shown}${notes}`,
-        ...((warning ?? verdict.doubt) !== undefined && { isUnproven: true }),
+        ...(verdict.doubt !== undefined && { isUnproven: true }),
         ...source,
       };
     }
@@ -174,26 +188,6 @@ async function findRolloutCause(
   const stuck = objects.find((object) => !evaluateReadiness({ ...object, apiVersion, kind }, options).holds);
   const cause = stuck && (await explainRollout(kube, { ...stuck, kind }));
   return cause === undefined ? '' : `; ${cause}`;
-}
-
-/** A misspelled namespace has no objects either. On a target, the worker has no identity of its own to check that with. */
-async function findMissingNamespace(
-  { apiVersion, kind, namespace: name }: Watched,
-  { action, kube, management, signal, task }: Attempt,
-): Promise<string | undefined> {
-  if (action.target === undefined && name === task.run.namespace) return undefined;
-  try {
-    if (!(await kube.resolve(apiVersion, kind)).namespaced) return undefined;
-    const found = await withBoundedSignal(signal, LAST_READ_MS, (bounded) =>
-      (action.target === undefined ? management : kube).get(
-        { apiVersion: 'v1', kind: 'Namespace', name },
-        { signal: bounded },
-      ),
-    );
-    return found === undefined ? `namespace "${name}" does not exist; check its name` : undefined;
-  } catch (error) {
-    return `it is not known whether namespace "${name}" exists: ${errorMessage(error)}`;
-  }
 }
 
 /** @returns the end of the timeout's message, which is empty if the read succeeded */

@@ -71,6 +71,16 @@ export const NEW_RULES: readonly NewRule[] = [
         resource.subresource !== 'scale',
     ),
   },
+  {
+    id: 'evidence-against',
+    step: 'a poll no longer passes on an error that its condition does not test, and a script fails with any command of a pipe; if that is intended, test response.status or exitCode in until, or begin the script with "set +o pipefail"',
+    findAffected: findWorkflowsWith(
+      ({ http, exec, job }) =>
+        http?.until?.includes('response.status') === false ||
+        exec?.until?.includes('exitCode') === false ||
+        (job?.script?.command === undefined && /(?<!\|)\|(?!\|)/.test(job?.script?.source ?? '')),
+    ),
+  },
 ];
 
 export interface AffectedObjects extends Pick<NewRule, 'id' | 'step'> {

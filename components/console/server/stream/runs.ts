@@ -2,7 +2,7 @@
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import { cutText } from '../../../../api/core/text.js';
 import { findViewedCondition } from '../../../../api/core/view/parts.js';
-import { describeTarget } from '../../../../api/plan/outage.js';
+import { describeTarget, isAlive } from '../../../../api/plan/outage.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { withoutConflictAdvice } from '../../../../api/plan/undo/conflict-advice.js';
 import { hasEffects } from '../../../../api/plan/undo/effects.js';
@@ -32,10 +32,12 @@ function toRow(run: DRPlanExecution): [string, RunSummary] {
     metadata.uid ?? '',
     {
       waits: listRunWaits(run).map(({ kind, message }) => ({ kind, message: shorten(message) })),
-      unreachable: (status.unreachable ?? []).map((one) => ({
-        target: describeTarget(one),
-        since: one.since,
-      })),
+      unreachable: (status.unreachable ?? [])
+        .filter((one) => !isAlive(one))
+        .map((one) => ({
+          target: describeTarget(one),
+          since: one.since,
+        })),
       clock: hasEnded ? undefined : readClock(status),
       progress: progressCell(status),
       cause: hasEnded && cause !== undefined ? shorten(withoutConflictAdvice(cause)) : undefined,

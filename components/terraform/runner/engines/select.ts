@@ -33,7 +33,7 @@ export async function selectEngine(context: OperationContext, folder?: string): 
     wanted.version === 'latest' && folder !== undefined
       ? await readVersionRequest(context, folder)
       : requestVersion(wanted.version);
-  const { name, version, path } = await findOrDownload(context, request);
+  const { name, version, path } = await findOrDownload(context, { ...request, proven: wanted.proven });
   const digest = await fileDigest(path).catch((error: unknown) => {
     throw new OperationRefused({ reason: 'EngineNotFound', message: `${path}: ${errorMessage(error)}` });
   });

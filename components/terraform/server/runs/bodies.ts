@@ -79,6 +79,7 @@ export const pinBody: z.ZodType<RunPin> = z.object({
   targets: z.array(text).max(MAX_ADDRESSES),
   replace: z.array(text).max(MAX_ADDRESSES),
   engine: z.object({ name: z.enum(ENGINE_NAMES), version: name }),
+  keepsEngine: z.boolean().optional(),
   workdir: text,
   // Passed through, because the runner that implements an option may be newer than this server.
   options: z.custom<EngineOptions>(isObject).optional(),

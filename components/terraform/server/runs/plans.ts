@@ -127,7 +127,16 @@ export async function buildOperationSpec(
   };
   const plan: Operation['plan'] = { mode: modeOf(pin), targets, replace };
   if (kind === 'plan') {
-    const spec: Operation = { ...common, engine, inputs, plan, timeoutMs: pin.planTimeoutMs };
+    const proven = pin.keepsEngine
+      ? (await store.versions.newest(workspace))?.facts.engineVersion
+      : undefined;
+    const spec: Operation = {
+      ...common,
+      engine: proven === undefined ? engine : { ...engine, proven },
+      inputs,
+      plan,
+      timeoutMs: pin.planTimeoutMs,
+    };
     return pin.type === 'plan_and_apply' ? { ...spec, mayBeApplied: true } : spec;
   }
 

@@ -75,6 +75,7 @@ interface Options {
   signal?: AbortSignal;
   outputs?: Record<string, string>;
   timeoutMs?: number;
+  revision?: number;
   attempt?: Partial<Attempt>;
   /** Defaults to a new handler, which has no cached tokens. */
   handler?: Handler;
@@ -108,7 +109,11 @@ export function createHttpAttempt(http: HTTPAction, options: Options): Attempt {
       ),
   } as unknown as KubeClient;
   return {
-    task: { run: { plan: { namespace: 'plans' } }, direction: 'forward', timeoutMs } as Attempt['task'],
+    task: {
+      run: { plan: { namespace: 'plans' }, revision: options.revision },
+      direction: 'forward',
+      timeoutMs,
+    } as Attempt['task'],
     action: { name: 'call', type: 'HTTP', http, outputs: options.outputs },
     scope: {
       params: options.params ?? {},
