@@ -31,6 +31,13 @@ const buildClaim = (metadata = {}) =>
 const bind = (claim: KubeObject) =>
   stack.kube.patch(keyOf(claim), { status: { phase: 'Bound' } }, { kind: 'merge', subresource: 'status' });
 const write = (operation, manifest) => ({ name: unique('a'), ...resourceAction({ operation, manifest }) });
+const request = (path: string, method = 'GET', more = {}) => ({
+  name: unique('a'),
+  type: 'HTTP',
+  http: { method, url: `${recorder.url}/${path}` },
+  retryPolicy: { limit: 0 },
+  ...more,
+});
 const entryOf = ({ metadata }: KubeObject) => `DeletesData:${metadata.namespace}/${metadata.name}`;
 async function isKept(object: KubeObject) {
   const found = await stack.kube.get(keyOf(object));
@@ -100,5 +107,52 @@ describe.concurrent('the printed command [S16.10]', { timeout: 300_000 }, () => 
     expect(shown.map(findCommand)).toEqual([findCommand(kept), findCommand(kept)]);
     const last = await follow(findCommand(kept));
     expect([last.code, await isKept(claims[1])], last.err).toEqual([0, false]);
+  });
+
+  it('deletes a claim that the revert of a nested plan has kept', async ({ expect }) => {
+    const claim = buildClaim();
+    const inner = await createPlan([write('Create', claim)]);
+    const plan = await createPlan([{ name: 'db', type: 'Plan', plan: { name: inner } }]);
+    const { name } = (await stack.ended(await stack.execute(plan), 120_000)).metadata;
+    await bind(claim);
+    const kept = await cli('revert', name, '--yes', '--watch');
+    expect([kept.code, await isKept(claim)], kept.err).toEqual([1, true]);
+    const last = await follow(findCommand(kept));
+    expect([last.code, await isKept(claim)], last.err).toEqual([0, false]);
+  });
+
+  it('deletes a claim that the revert of an earlier attempt has kept', async ({ expect }) => {
+    const claim = buildClaim();
+    const plan = await createPlan([write('Apply', claim), request(`${unique('check')}?fail=1`)]);
+    await stack.ended(await stack.execute(plan), 120_000);
+    await bind(claim);
+    const { name } = (await stack.ended(await stack.execute(plan), 120_000)).metadata;
+    const kept = await cli('revert', name, '--yes', '--watch');
+    expect([kept.code, await isKept(claim)], kept.err).toEqual([1, true]);
+    const last = await follow(/revert \S+ --accept [\w:/-]+/.exec(kept.out + kept.err)?.[0]);
+    expect([last.code, await isKept(claim)], last.err).toEqual([0, false]);
+  });
+});
+
+describe.concurrent('a second attempt with only requests [S5.65]', { timeout: 300_000 }, () => {
+  it('lifts the fence after the first attempt is demoted', async ({ expect }) => {
+    const id = unique('order');
+    const post = (path: string, undo?: string) =>
+      request(
+        `${id}/${path}`,
+        'POST',
+        undo === undefined ? {} : { rollback: request(`${id}/${undo}`, 'POST') },
+      );
+    const name = unique('plan');
+    await stack.simplePlan(name, [
+      post('fence', 'unfence'),
+      post('promote', 'demote'),
+      request(`${id}/check?status=409`),
+    ]);
+    await stack.ended(await stack.execute(name), 120_000);
+    const second = await stack.ended(await stack.execute(name), 120_000);
+    expect((await stack.ended(await stack.revert(second), 120_000)).status.phase).toBe('Succeeded');
+    const undos = recorder.requests.filter(({ path }) => new RegExp(`^/${id}/(unfence|demote)`).test(path));
+    expect(undos.map(({ path }) => path.split('/').at(-1))).toEqual(['demote', 'unfence']);
   });
 });

@@ -11,9 +11,7 @@ import { cutAtFirstOutput } from '../actions/http/http-preflight.js';
 import { findReturnObstacle } from '../actions/placement/return-check.js';
 import type { PriorState } from '../objects/prior.js';
 import { NotReadable, type ActionCluster } from './targets.js';
-
-/** A gateway sends these for a backend that is down. */
-const GATEWAY_ERRORS = new Set([502, 503, 504]);
+import { isGatewayError } from '../../../api/plan/runs/unanswered-steps.js';
 
 /** @throws NotReadable or KubeError, unless the target answers, or the applications of a Failover can return */
 export async function probeTarget(
@@ -58,5 +56,5 @@ async function probeHost(url: URL, egress: EgressPolicy, signal: AbortSignal): P
   const answer = await sendHttpRequest(request, { egress, traceRequest: untraced }, signal);
   if (answer.kind === 'aborted') throw new NotReadable('no response');
   if (answer.kind === 'broken' && answer.reason !== 'TLSError') throw new NotReadable(answer.detail);
-  if (GATEWAY_ERRORS.has(answer.status ?? 0)) throw new NotReadable(`it returned ${answer.status}`);
+  if (isGatewayError(answer.status)) throw new NotReadable(`it returned ${answer.status}`);
 }

@@ -8,6 +8,8 @@ const nested = (unanswered: string) => ({ outputs: { planExecutionRef: { unanswe
 it.each([
   [{ ...TOLERATED, unanswered: true }, 'Emergency', 'Passed'],
   [TOLERATED, 'Emergency', undefined],
+  [{ ...TOLERATED, outputs: { httpResponse: { statusCode: 503 } } }, 'Emergency', 'Passed'],
+  [{ ...TOLERATED, outputs: { httpResponse: { statusCode: 500 } } }, 'Emergency', undefined],
   [GIVEN_UP, 'Emergency', 'Passed'],
   [GIVEN_UP, 'Planned', undefined],
   [{ phase: 'Succeeded', ...nested('Passed') }, 'Planned', 'Passed'],

@@ -12,9 +12,16 @@ const NO_ANSWER: ReadonlySet<string | undefined> = new Set([
   'NoReadyCluster',
 ]);
 
+/** A gateway sends these for a backend that is down. */
+export const isGatewayError = (status: number | undefined): boolean => [502, 503, 504].includes(status ?? 0);
+
+const metDeadBackend = ({ outputs }: ActionStatus): boolean =>
+  isGatewayError(outputs?.httpResponse?.statusCode);
+
 export const hasFailedUnanswered = (action: ActionStatus): boolean =>
   action.phase === 'Failed' &&
   (action.unreachable !== undefined ||
+    metDeadBackend(action) ||
     action.outputs?.planExecutionRef?.unanswered !== undefined ||
     [action, ...(action.clusterStatuses ?? [])].some(({ reason }) => NO_ANSWER.has(reason)));
 
@@ -24,11 +31,11 @@ export const listPassedUnanswered = (
   runMode: string | undefined,
 ): ActionStatus[] =>
   listActionStatuses(stages).filter(
-    ({ reason, unanswered, unreachable, outputs }) =>
-      outputs?.planExecutionRef?.unanswered === 'Passed' ||
+    (action) =>
+      action.outputs?.planExecutionRef?.unanswered === 'Passed' ||
       (runMode === 'Emergency' &&
-        (reason === TOLERATED || reason === 'SkippedByUser') &&
-        (unanswered === true || unreachable !== undefined)),
+        (action.reason === TOLERATED || action.reason === 'SkippedByUser') &&
+        (action.unanswered === true || action.unreachable !== undefined || metDeadBackend(action))),
   );
 
 /** The value of `planExecutionRef.unanswered` for a nested execution. */

@@ -24,7 +24,7 @@ const ownLease = fence('leases/{{ .outputs.a0.httpResponse.body }}');
 
 it.each([
   ['has sent it and has started a workload', [fence(), start], fence(), 'LeftToAttempt'],
-  ['has written no object', [fence()], fence(), 'Pending'],
+  ['has written no object', [fence()], fence(), 'LeftToAttempt'],
   ['did not send it', [fence('unfence', { phase: 'Skipped' }), start], fence(), 'Pending'],
   [
     'may have sent it unobserved',
@@ -61,7 +61,9 @@ it.each([
 it.each([
   ['a successful run with objects', [fence(), start], undefined, 'first'],
   ['a failed attempt with objects', [start, failed], undefined, 'first'],
-  ['a run with only requests', [fence()], undefined, undefined],
+  ['a run with only requests', [fence()], undefined, 'first'],
+  ['a failed attempt with only requests', [fence(), failed], undefined, 'first'],
+  ['a failed attempt that has changed nothing', [failed], undefined, undefined],
   ['the installation that it upgrades', [start], 'Upgrade', undefined],
 ])('the run beneath a new one, after %s [S5.65]', async (_, steps, mode, expected) => {
   const history = createHistory();

@@ -6,7 +6,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { rollbackOf } from '../../../api/plan/actions/action-defaults.js';
 import { takesAllAttempts } from '../../../api/plan/effects/attempts.js';
 import { listPlannedActions } from '../../../api/plan/effects/planned-actions.js';
-import { isControllerKey, isObjectKey, planKeyOf } from '../../../api/plan/effects/recorded.js';
+import {
+  isControllerKey,
+  isObjectKey,
+  planKeyOf,
+  type WriteRoute,
+} from '../../../api/plan/effects/recorded.js';
 import { listWrites } from '../../../api/plan/effects/writes.js';
 import { isOpenRun } from '../../../api/plan/runs/links.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
@@ -20,7 +25,6 @@ import { isFencedDrill } from '../drill/result.js';
 import { readLiveExecution } from '../executions.js';
 import {
   listAttemptsBeneath,
-  listObjectKeys,
   listWriteKeys,
   isInEffect,
   listUnrevertedFamily,
@@ -62,7 +66,6 @@ export async function findSharedActions(
   const { caches, kube } = deps;
   const left = new Map<string, string>();
   if (isFencedDrill(target.status)) return left;
-  if (attempts.every((attempt) => listObjectKeys(caches, attempt).length === 0)) return left;
   const own = describeUndos(target, snapshot, true);
   for (const { metadata, spec } of attempts.flatMap((attempt) => listUnrevertedFamily(caches, attempt))) {
     if (spec.planRef !== target.spec.planRef) continue;
@@ -107,7 +110,7 @@ function describeUndos(run: DRPlanExecution, snapshot: Snapshot, isNewer: boolea
 }
 
 /**
- * Finds the run whose objects, workspaces or placements are in effect while a new run of its plan starts. An upgrade builds on it instead.
+ * Finds the run that is in effect while a new run of its plan starts. An upgrade builds on it instead.
  *
  * @param predecessor the run that the new one continues
  */
@@ -122,9 +125,11 @@ export async function findRunBeneath(
     const hasState = listWriteKeys(deps.caches, earlier).some(
       (key) => isObjectKey(key) || isControllerKey(key),
     );
-    if (!hasRecovered(earlier) && !hasState) continue;
-    if (!hasState || ![earlier, run].every(runsWholePlan)) return undefined;
-    return (await isInEffect(deps, earlier, ['object', 'controller'])) ? earlier.metadata.name : undefined;
+    // Without state, nothing shows that a request has ended, and it may have been a promotion.
+    const lasting: WriteRoute[] = hasState ? ['object', 'controller'] : ['request'];
+    const isBeneath = [earlier, run].every(runsWholePlan) && (await isInEffect(deps, earlier, lasting));
+    if (isBeneath) return earlier.metadata.name;
+    if (hasState || hasRecovered(earlier)) return undefined;
   }
   return undefined;
 }

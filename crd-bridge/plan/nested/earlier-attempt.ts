@@ -63,12 +63,17 @@ const notReverted = ({ target }: RunIdentity, phase: AttemptState['phase'], why:
 function toAttemptState({
   metadata,
   spec,
-  status: { phase, reason, message } = {},
+  status: { phase, reason, message, unaccepted } = {},
 }: DRPlanExecution): AttemptState {
   const subject = `the revert "${metadata.name}" of its earlier attempt "${spec.revertExecutionRef}"`;
-  if (phase === 'Succeeded') return { phase, message: `${message}, by "${metadata.name}"` };
+  // A reverted attempt is no part of a later revert of the newer run.
+  const advice =
+    unaccepted === undefined
+      ? ''
+      : `; to delete what that has kept, revert ${spec.revertExecutionRef} ${unaccepted.map((entry) => `--accept ${entry}`).join(' ')}`;
+  if (phase === 'Succeeded') return { phase, message: `${message}, by "${metadata.name}"${advice}` };
   return phase === 'Failed' || phase === 'Cancelled'
-    ? { phase, message: `${subject} ended ${phase}: ${reason}: ${message}` }
+    ? { phase, message: `${subject} ended ${phase}: ${reason}: ${message}`, unaccepted }
     : { phase: 'Running', message: `waiting for ${subject}` };
 }
 

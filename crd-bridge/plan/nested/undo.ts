@@ -31,6 +31,7 @@ import {
 } from './outcome.js';
 import { cleanUpReasonOf, hasDrillLeftovers, hasLeftOnlyRequests, isFencedDrill } from '../drill/result.js';
 import { awaitsOtherCluster, IN_OTHER_CLUSTER } from '../../../api/plan/undo/other-cluster.js';
+import { MAX_ACCEPT_ENTRIES } from '../../../api/plan/consent.js';
 
 /** The progress or result of undoing one nested execution. */
 type UndoResult =
@@ -40,7 +41,7 @@ type UndoResult =
   /** Another execution has already reverted it. */
   | { kind: 'already'; message: string }
   | { kind: 'undone'; message: string; revert: DRPlanExecution }
-  | { kind: 'partly'; message: string }
+  | { kind: 'partly'; message: string; unaccepted?: string[] | undefined }
   /** All is undone but what the user has skipped. */
   | { kind: 'skipped'; message: string }
   /** All is undone but the work of Jobs without a rollback. */
@@ -253,7 +254,7 @@ function buildRevertSpec(nested: DRPlanExecution, { task }: NestedTask): DRPlanE
 
 /** Maps a finished Revert to the undo result for its target. */
 function evaluateRevert(nested: DRPlanExecution, revert: DRPlanExecution): UndoResult {
-  const { phase, reason, message = '' } = revert.status ?? {};
+  const { phase, reason, message = '', unaccepted } = revert.status ?? {};
   if (phase === 'Succeeded') {
     const full = findCondition(revert.status?.conditions, 'FullyReverted');
     if (awaitsOtherCluster(revert.status?.stageStatuses))
@@ -272,6 +273,7 @@ function evaluateRevert(nested: DRPlanExecution, revert: DRPlanExecution): UndoR
                 ? 'skipped'
                 : 'partly',
           message: `${formatNestedExecution(nested)} was partially reverted: ${full.message}`,
+          ...(unaccepted !== undefined && { unaccepted }),
         }
       : {
           kind: 'undone',
@@ -287,7 +289,13 @@ function evaluateRevert(nested: DRPlanExecution, revert: DRPlanExecution): UndoR
     ...nestedExecutionRef(revert),
     ...(mayUndoStepRun(revert.status?.stageStatuses) && { commandMayRun: true }),
   });
-  return { kind: 'state', state };
+  return { kind: 'state', state: withUnaccepted(state, unaccepted) };
+}
+
+/** The outer revert asks for the consent that the nested one lacks, and passes it on. */
+function withUnaccepted(state: NestedState, unaccepted: string[] = []): NestedState {
+  if (state.kind !== 'ended' || unaccepted.length === 0) return state;
+  return { ...state, outcome: { ...state.outcome, outputs: { ...state.outcome.outputs, unaccepted } } };
 }
 
 function combineUndoResults(results: readonly Exclude<UndoResult, { kind: 'state' }>[]): NestedState {
@@ -302,7 +310,12 @@ function combineUndoResults(results: readonly Exclude<UndoResult, { kind: 'state
   if (elsewhere.length > 0) return skipped(IN_OTHER_CLUSTER, [...elsewhere, ...gone].join('; '));
   if (gone.length > 0) return skipped('ExecutionGone', gone.join('; '));
   const partly = messages('partly');
-  if (partly.length > 0) return skipped('NotFullyReverted', partly.join('; '));
+  const unaccepted = results.flatMap((end) => (end.kind === 'partly' ? (end.unaccepted ?? []) : []));
+  if (partly.length > 0)
+    return withUnaccepted(
+      skipped('NotFullyReverted', partly.join('; ')),
+      unaccepted.slice(0, MAX_ACCEPT_ENTRIES),
+    );
   const irreversible = messages('irreversible');
   if (irreversible.length > 0) return skipped('NoRollback', irreversible.join('; '));
   const work = messages('work');

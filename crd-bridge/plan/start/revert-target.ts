@@ -83,14 +83,15 @@ export function checkRevertTarget(
     };
   }
   const hasDoubts = revert.spec.undoUnknown === true && mayHaveUnobserved(status);
-  const hasMore = hasDoubts || hasAttempts || mayDeleteKept(revert.spec.accept, status);
+  const deletesKept = mayDeleteKept(revert.spec.accept, status);
+  const hasMore = hasDoubts || hasAttempts || deletesKept;
   if (status?.revertedBy !== undefined && !hasMore) {
     return {
       reason: 'AlreadyReverted',
       message: `execution "${name}" was already reverted by "${status.revertedBy.name}"`,
     };
   }
-  if (spec.runMode === 'Preview' || (isFencedDrill(status) && !hasDrillLeftovers(status))) {
+  if (spec.runMode === 'Preview' || (isFencedDrill(status) && !hasDrillLeftovers(status) && !deletesKept)) {
     const what =
       spec.runMode === 'Preview' ? 'a preview, which changes nothing' : 'a fenced drill that has cleaned up';
     return { reason: 'NothingToUndo', message: `execution "${name}" is ${what}` };

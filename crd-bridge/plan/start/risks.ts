@@ -83,7 +83,7 @@ async function checkRevertRisks(
   return checkConsent(accept, [...missing, ...silent.flat(), ...blocked, ...kept, ...earlier], isChecked);
 }
 
-/** A revert repeats the entries of the one that it resumes, which may have deleted their objects already. */
+/** A revert repeats the entries of the one that it resumes, which may have deleted their objects already, and adds those that it lacked. */
 async function listEarlierConsent({ caches, kube }: Deps, { metadata }: DRPlanExecution): Promise<Risk[]> {
   const { namespace, name } = metadata;
   const reverts = await Promise.all(
@@ -93,7 +93,11 @@ async function listEarlierConsent({ caches, kube }: Deps, { metadata }: DRPlanEx
       .map((run) => readLiveExecution(kube, namespace, run.metadata.name)),
   );
   return reverts
-    .flatMap((revert) => (revert?.status?.temporal === undefined ? [] : (revert.spec.accept ?? [])))
+    .flatMap((revert) =>
+      revert?.status?.temporal === undefined
+        ? []
+        : [...(revert.spec.accept ?? []), ...(revert.status.unaccepted ?? [])],
+    )
     .map((entry) => ({ entry }));
 }
 

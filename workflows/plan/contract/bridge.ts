@@ -50,6 +50,7 @@ export interface AttemptTask extends Pick<NestedTask, 'stop' | 'force'> {
 export interface AttemptState {
   phase: 'Running' | FinishUpdate['phase'];
   message: string;
+  unaccepted?: string[] | undefined;
 }
 
 /** The work that an externally terminated stage started and did not finish. */

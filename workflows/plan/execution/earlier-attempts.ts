@@ -19,14 +19,21 @@ export async function revertEarlierAttempts(context: RunContext, own: RunConclus
   if (!hasAttempts || own.phase !== 'Succeeded' || awaitsOtherCluster(context.stages)) return own;
   const { gate } = context.steering;
   while (gate.isClosed() && !context.isCancelled()) await gate.opened();
-  const { phase, message } = await awaitAttempt(context);
+  const { phase, message, unaccepted } = await awaitAttempt(context);
   context.announce(undefined);
   const advice =
     phase === 'Succeeded' ? '' : `; another Revert of "${run.target?.name ?? ''}" goes on from there`;
-  return { phase, reason: REASONS[phase], message: `${own.message}; ${message}${advice}` };
+  return {
+    phase,
+    reason: REASONS[phase],
+    message: `${own.message}; ${message}${advice}`,
+    ...(unaccepted && { unaccepted }),
+  };
 }
 
-async function awaitAttempt(context: RunContext): Promise<Pick<RunConclusion, 'phase' | 'message'>> {
+async function awaitAttempt(
+  context: RunContext,
+): Promise<Pick<RunConclusion, 'phase' | 'message' | 'unaccepted'>> {
   const { run } = context.input;
   const bridge = bridgeActivities<BridgeActivities>(run, 'poll: earlier attempt');
   const readStop = (): Pick<AttemptTask, 'stop' | 'force'> => ({
@@ -37,8 +44,10 @@ async function awaitAttempt(context: RunContext): Promise<Pick<RunConclusion, 'p
   let shown: string | undefined;
   for (let since = Date.now(); ; own = undefined) {
     const sent = readStop();
-    const { phase, message } = await bridge.revertAttempt({ run, own, ...sent }).catch(toUnknownResult);
-    if (phase !== 'Running') return { phase, message };
+    const { phase, message, unaccepted } = await bridge
+      .revertAttempt({ run, own, ...sent })
+      .catch(toUnknownResult);
+    if (phase !== 'Running') return { phase, message, unaccepted };
     if (message !== shown) context.announce(message);
     shown = message;
     const pauseMs = Math.min(Math.max((Date.now() - since) / 10, POLL_INTERVAL.minMs), POLL_INTERVAL.maxMs);
