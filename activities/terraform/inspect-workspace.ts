@@ -2,10 +2,13 @@
 import { posix } from 'node:path';
 import type { VariableSpec } from '../../api/terraform/schema/common.js';
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
-import { describeUndeclared } from '../../api/terraform/kept-variable-texts.js';
+import {
+  describeUndeclaredVariables,
+  findUndeclaredVariables,
+} from '../../api/terraform/undeclared-variables.js';
 import { digestOfSource } from '../../api/terraform/source/notes.js';
 import { normalizeWorkdir } from '../../api/terraform/source/workdir.js';
-import { listDeclaredVariables, listUndeclared } from '../../api/terraform/variables.js';
+import { listDeclaredVariables } from '../../api/terraform/variables.js';
 import { OperationRefused } from '../../shared/terraform/operation/refused.js';
 import type { EgressPolicy } from '../core/egress.js';
 import { untriedFinding, warningFinding, type PreflightFinding } from '../core/finding.js';
@@ -77,10 +80,10 @@ async function checkDeclarations(inspection: Inspection): Promise<PreflightFindi
   const declared = await readDeclared(inspection);
   if (declared === undefined)
     return [untriedFinding('no run has fetched its configuration yet; plan it once')];
-  const undeclared = listUndeclared(variables, declared);
+  const undeclared = findUndeclaredVariables({ workspace: workspace.spec, run: { variables } }, declared);
   return undeclared.length === 0
     ? []
-    : [warningFinding('failed', 'UndeclaredVariable', describeUndeclared(undeclared))];
+    : [warningFinding('failed', 'UndeclaredVariable', describeUndeclaredVariables(undeclared))];
 }
 
 function checkLastPlan({ workspace: { spec, status } }: Inspection): Promise<PreflightFinding[]> {

@@ -2,6 +2,8 @@
 export interface GraphNode {
   name: string;
   dependsOn?: readonly string[] | undefined;
+  /** The items that it comes after only because of its place in the list. They need not succeed. */
+  follows?: readonly string[] | undefined;
   /** It comes after every earlier item of the list. */
   finally?: boolean | undefined;
 }
@@ -25,7 +27,7 @@ export function resolveDependencies(nodes: readonly GraphNode[]): number[][] {
   return nodes.map((node, own) =>
     node.finally === true
       ? [...nodes.keys()].slice(0, own)
-      : [...new Set(node.dependsOn ?? [])].flatMap((name) => {
+      : [...new Set([...(node.dependsOn ?? []), ...(node.follows ?? [])])].flatMap((name) => {
           const index = position.get(name);
           return index === undefined ? [] : [index];
         }),

@@ -33,6 +33,3 @@ export const formatReleaseCommand = (
 
 export const describeInherited = (kept: readonly KeptVariableUse[]): string =>
   `still uses ${formatVariableNames(kept)} of plan "${kept[0]?.plan ?? ''}"; set the value that this plan needs in terraform.variables or, for a failback, name this plan in spec.reversedBy of that one`;
-
-export const describeUndeclared = (keys: readonly string[]): string =>
-  `the configuration does not declare ${formatVariableNames(keys.map((key) => ({ key })))}, so the value has no effect; correct the name, or declare it`;

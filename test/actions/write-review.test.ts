@@ -117,6 +117,39 @@ it.each([
   expect(result).toMatchObject({ kind: 'succeeded', ...saying(`removes ${lost}`) });
 });
 
+it("an Apply keeps the keys of a Service's selector, except in an emergency [S3.65]", async () => {
+  const withSelector = (selector: object) =>
+    service('selecting', { spec: { selector, ports: [{ port: 80 }] } });
+  const apply = async (selector: object, runMode = 'Planned') => {
+    const driver = createActionDriver(
+      { ...testEnv, run: { ...testEnv.run, runMode, revision: 5 } },
+      handler,
+      {
+        type: 'KubernetesResource',
+        resource: { operation: 'Apply', manifest: JSON.stringify(withSelector(selector)) },
+      },
+      { name: runMode.toLowerCase() },
+    );
+    await driver.capture();
+    return driver.run();
+  };
+  const before = await testEnv.kube.create(withSelector({ app: 'shop', slot: 'blue' }));
+  const refused = { reason: 'DropsSelectorKeys', ...saying('lacks app') };
+  const task = { operation: 'Apply', object: withSelector({ slot: 'green' }) } as const;
+  const options = {
+    ...driverOf('Apply', task.object).attempt(),
+    replaceDeletes: false,
+    refusesMistakes: true,
+  };
+  expect(await dryRunWrite(task, options)).toMatchObject([{ level: 'problem', ...refused }]);
+  expect(await apply({ slot: 'green' })).toMatchObject({ kind: 'failed', effect: 'None', ...refused });
+  expect(await testEnv.kube.get(keyOf(before))).toEqual(before);
+  expect(await apply({ slot: 'green' }, 'Emergency')).toMatchObject({ kind: 'succeeded' });
+  expect(await apply({ app: 'shop', slot: 'blue' })).toMatchObject({ kind: 'succeeded' });
+  // The selector is now the action's own.
+  expect(await apply({ app: 'shop' })).toMatchObject({ kind: 'succeeded' });
+});
+
 it('a Create of an exported object fails for good, without an effect [S3.66]', async () => {
   const exported = store('exported', { spec: SPEC });
   const metadata = { ...exported.metadata, resourceVersion: '7', uid: testEnv.run.uid };

@@ -309,6 +309,19 @@ describe('ordering', () => {
     expect(concurrentRequestCounts('wf-two')).toEqual([0, 1, 1]);
   });
 
+  it('keeps the place of an action that the graph does not mention [S4.6]', async () => {
+    const plan = 'placed';
+    const actions = [
+      call(plan, 'fence', { query: '?delay=600' }),
+      call(plan, 'promote'),
+      call(plan, 'verify', { dependsOn: ['promote'], query: '?delay=600' }),
+      call(plan, 'switch'),
+    ];
+    await run(plan, [{ name: 's', workflows: [{ actions }] }]);
+    expect(requestedActions(plan)).toEqual(['fence', 'promote', 'verify', 'switch']);
+    expect(concurrentRequestCounts(plan)).toEqual([0, 0, 0, 0]);
+  });
+
   it('runs actions in list order, or as a graph if any has dependsOn [S4.6]', async () => {
     const action = (plan: string, name: string, dependsOn?: string[]) =>
       call(plan, name, { query: '?delay=600', ...(dependsOn && { dependsOn }) });

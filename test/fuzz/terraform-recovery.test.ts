@@ -4,10 +4,6 @@
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import {
-  assertNoMisnamedVariable,
-  trackRenames,
-} from '../../activities/terraform/fetch/misnamed-variables.js';
 import { IAC_ANNOTATIONS } from '../../api/terraform/annotations.js';
 import {
   keepAfterRun,
@@ -17,6 +13,7 @@ import {
   type KeptVariable,
 } from '../../api/terraform/kept-variables.js';
 import { listAlsoPending, listUnnamedDestroys } from '../../api/terraform/plans/destroy-guard.js';
+import { checkVariablesDeclared } from '../../api/terraform/undeclared-variables.js';
 import { listUndeclared } from '../../api/terraform/variables.js';
 import { terraformRunOutcome } from '../../crd-bridge/plan/nested/run-outcome.js';
 import { listKeptVariableAcks } from '../../crd-bridge/terraform/kept/acks.js';
@@ -44,8 +41,6 @@ const createWorld = () => ({
   hasStandby: false,
   lastVariables: [] as { key: string; value: string }[],
   kept: [] as KeptVariable[],
-  lastApply: { declared: ['active'] },
-  appliedNames: new Set(['active']),
 });
 type World = ReturnType<typeof createWorld>;
 
@@ -88,15 +83,11 @@ function run(world: World, name: string, own: { key: string; value: string }[], 
   const request = { variables: own, recovery, isPullRequest: false };
   const { inherited, uses } = resolveKeptVariables(withoutEnded(world.kept), request);
   const variables = [...inherited, ...own];
-  const specs = { run: { variables }, kept: uses, recovery };
+  const specs = { workspace: {}, run: { variables }, kept: uses, recovery };
   const declared = [world.variable];
   const undeclared = listUndeclared(variables, declared);
-  const notes = { declared, undeclared, renamed: trackRenames(world.lastApply, declared) };
-  try {
-    assertNoMisnamedVariable(specs, notes);
-  } catch {
-    return 'refused';
-  }
+  const notes = { declared, undeclared };
+  if (checkVariablesDeclared({ specs, isDestroy: false } as never, declared) !== undefined) return 'refused';
   const left = recovery === undefined ? [] : listUnrelated(world, own, specs);
   // After a rename, the standby's destroy is pending whatever the action sets.
   if (left.includes('standby')) return 'refused';
@@ -109,11 +100,9 @@ function run(world: World, name: string, own: { key: string; value: string }[], 
     Object.assign(world, {
       hasPending: false,
       hasStandby: wanted,
-      lastApply: notes,
       lastVariables: variables,
     });
   if (destroysOld) world.hasPendingDestroy = false;
-  if (isApplied) world.appliedNames.add(world.variable);
   world.kept = keepAfterRun(world.kept, {
     name,
     outcome: isApplied ? 'applied' : 'unchanged',
@@ -130,7 +119,6 @@ function run(world: World, name: string, own: { key: string; value: string }[], 
     status: {
       phase: isApplied ? 'applied' : 'planned_and_finished',
       keptVariables: uses,
-      warnings: undeclared.length === 0 ? [] : [{ reason: 'UndeclaredVariable', variables: undeclared }],
     },
   } as never).phase;
 }
@@ -154,15 +142,13 @@ function runAction(world: World, event: (typeof EVENTS)[number], name: string) {
     keepsVariables: true,
     reverses: event === 'linkedFailback' ? { plans: ['failover'], except: [] } : undefined,
   };
-  const isCorrect = event === 'linkedFailback' || (key === variable && !/misspelt|unlinked/.test(event));
+  const isCorrect =
+    event === 'linkedFailback' || (key === variable && !/misspelt|surplus|unlinked/.test(event));
   const hasWork = world.hasStandby !== isFailover;
   const { hasPendingDestroy } = world;
   const result = run(world, name, own ?? [], recovery);
   expect(world.hasPendingDestroy, `${name} leaves an unrelated destroy`).toBe(hasPendingDestroy);
-  // A name that no apply has had cannot be told from a surplus variable, which only causes a warning.
-  const looksSurplus = own?.[0].key === key && key !== variable && !world.appliedNames.has(key);
-  if (result === 'Succeeded' && !looksSurplus)
-    expect(world.hasStandby, `${name} has succeeded`).toBe(isFailover);
+  if (result === 'Succeeded') expect(world.hasStandby, `${name} has succeeded`).toBe(isFailover);
   if (isCorrect && hasWork && world.kept.every((one) => one.variable.key === variable))
     expect(result, `${name} is correct`).toBe('Succeeded');
 }

@@ -22,7 +22,7 @@ import { GIT_HOST, startGitServer, type GitServer } from './support/git-server.j
 import { expectOk, startTestStateServer, type TestStateServer } from './support/state-server.js';
 
 const CANARY = 'canary-of-the-password';
-const FILES = { files: { 'main.tf': 'output "x" { value = 1 }\n' } };
+const FILES = { files: { 'main.tf': 'variable "password" {}\nvariable "size" {}\n' } };
 const READER = 'reader';
 
 let folder: string;

@@ -239,7 +239,7 @@ describe('variables', () => {
       ],
     };
     const run = await pin(
-      { files: { 'main.tf': MAIN } },
+      { files: { 'main.tf': `${MAIN}variable "size" {}\nvariable "kept" {}\n` } },
       { workspace, run: { variables: [{ key: 'size', value: '2' }] } },
     );
     await fetch(run);

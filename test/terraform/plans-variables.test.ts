@@ -182,36 +182,6 @@ describe.concurrent('a Terraform action', () => {
     expect(await dr.listResources(site)).toEqual(['net']);
   });
 
-  it('warns of a surplus variable, and does not keep it [T14.1]', async () => {
-    const site = await tf.workspace(STANDBY);
-    const ended = await dr.run([terraform(site, { variables: [{ key: 'region', value: 'true' }] })]);
-    expect(actionAt(ended, 0, 0, 0)?.reason).toBe('UndeclaredVariable');
-    expect(await tf.event(ended.metadata.name, 'UndeclaredVariable')).toContain('"region"');
-    expect((await apply(site)).keptVariables).toBeUndefined();
-    const idle = await stack.ended(
-      await dr.start([terraform(site, { variables: [{ key: 'region', value: 'true' }] })]),
-    );
-    expect(actionAt(idle, 0, 0, 0)).toMatchObject({ phase: 'Failed', reason: 'UndeclaredVariable' });
-  });
-
-  it('applies nothing if its variable is misspelt, or was renamed some applies ago [T14.9]', async () => {
-    const site = await tf.workspace(STANDBY);
-    const expectRefusal = async (key: string, meant: string) => {
-      const action = terraform(site, { variables: [{ key, value: 'true' }] });
-      const { status } = await stack.ended(await dr.start([action]));
-      expect([status?.phase, status?.message]).toEqual(['Failed', expect.stringContaining(`"${meant}"`)]);
-    };
-    await expectRefusal('activ', 'active');
-    expect(await dr.listResources(site)).toEqual([]);
-    const renamed = STANDBY.replaceAll('active', 'enabled');
-    for (const text of ['a', 'b', 'pending'].map((name) => `resource "terraform_data" "${name}" {}`)) {
-      await apply(site);
-      await tf.change('Workspace', site, { configuration: { files: { 'main.tf': renamed + text } } });
-    }
-    await expectRefusal('active', 'enabled');
-    expect(await dr.listResources(site)).toEqual(['b', 'net']);
-  });
-
   it('of an unlinked failback asks before it applies the changes of others, unlike one of the same recovery [T14.5]', async () => {
     const [site, inner] = [await tf.workspace(STANDBY), unique('inner')];
     await stack.simplePlan(inner, [terraform(site)]);

@@ -19,6 +19,7 @@ import { isSameKey } from '../objects/objects.js';
 import { untriedFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
+import { refusesMistakes } from '../attempt/mistakes.js';
 import { withMarks } from '../objects/marks.js';
 import { readPriorDocuments } from '../actions/objects/object-capture.js';
 import { patchBody } from '../actions/objects/object-body.js';
@@ -89,6 +90,7 @@ async function tryWrite(
     manager: attempt.manager,
     signal: attempt.signal,
     replaceDeletes: findDescriptor(attempt.task.type)?.recreates === true,
+    refusesMistakes: refusesMistakes(attempt),
   });
   const [{ level, reason, message }] = found;
   if (level !== 'problem') return found;

@@ -1,5 +1,6 @@
 /** Lists the steps of a plan in an order in which they can run, and predicts their conditions. */
-import { hookOf, topologicalOrder } from '../../../api/plan/order/hooks.js';
+import { topologicalOrder } from '../../../api/plan/order/hooks.js';
+import { toOrderedNodes } from '../../../api/plan/order/list-order.js';
 import { workflowLabel } from '../../../api/plan/progress.js';
 import { hasNoItems } from '../../../api/plan/snapshot/references.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
@@ -42,9 +43,7 @@ export function* listPlannedSteps(snapshot: Snapshot): Generator<PlannedStep> {
       const ref = workflowAt(snapshot, { stage, workflow });
       const found = ref && snapshot.workflows[`${ref.namespace}/${ref.name}`];
       const siblings = found?.spec.actions ?? [];
-      for (const action of topologicalOrder(
-        siblings.map((one) => ({ ...one, hook: hookOf(one)?.position })),
-      )) {
+      for (const action of topologicalOrder(toOrderedNodes(siblings, found?.listOrder))) {
         const at = { stage, workflow, action };
         const body = resolveBody(snapshot, at);
         yield {

@@ -10,6 +10,7 @@ import { checkArchive } from '../../../api/terraform/source/archive.js';
 import { DEFAULT_REPOSITORY_MIB, MAX_DECLARED_VARIABLES } from '../../../api/terraform/bounds.js';
 import { toGitVariables } from '../../../api/terraform/source/git-credentials.js';
 import type { Variable } from '../../../api/terraform/operation/terms.js';
+import type { PinnedSpecs } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin, RunSnapshot } from '../../../api/terraform/run-pin.js';
 import { describeRunVcs } from '../../../api/terraform/run-vcs.js';
 import type { ConfigurationSpec } from '../../../api/terraform/schema/common.js';
@@ -22,14 +23,13 @@ import { awaitServerResponse, refusedAnswer } from '../refusals.js';
 import { createAccountReader, type AccountReader, type ClusterReader } from './account.js';
 import { selectSource, type SourceContext } from './fetch-source.js';
 import { readGitCredentials } from './git-credentials.js';
-import { assertNoMisnamedVariable, trackRenames } from './misnamed-variables.js';
 import { packArchive } from './pack.js';
 import { mayDownloadModules } from './references.js';
 import { buildRemoteData } from './remote-data.js';
 import { findStateFile, readRootModule } from './root-module.js';
 import { formatPaths } from './select-files.js';
 import type { SourceEntry } from './source.js';
-import { assertTargetsDeclared } from './targets.js';
+import { assertTargetsDeclared, listTargetsToCheck } from './targets.js';
 import {
   listMaskedEntries,
   resolveEarlierValues,
@@ -39,7 +39,12 @@ import {
 } from './variables.js';
 import { fetchSourceOrStandIn } from './stand-in.js';
 import { listDeclaredVariables, listUndeclared } from '../../../api/terraform/variables.js';
-import { describeUndeclared } from '../../../api/terraform/kept-variable-texts.js';
+import {
+  checkVariablesDeclared,
+  describeUndeclaredVariables,
+  findUndeclaredInRun,
+} from '../../../api/terraform/undeclared-variables.js';
+import { isReadByGenerated } from '../../../api/terraform/source/generated-files.js';
 import { cutText } from '../../../api/core/text.js';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract/updates.js';
 
@@ -105,18 +110,21 @@ function toFetchAnswer({ specs }: RunPin, snapshot: RunSnapshot, omitted: string
   return { kind: 'fetched', lineage, serial, commit, vcs, omitted, warnings: listWarnings(snapshot.notes) };
 }
 
-function listWarnings({ fromLastApply, undeclared }: SourceNotes = {}): TfRunUpdate['warnings'] {
+function listWarnings({ fromLastApply, ignored }: SourceNotes = {}): TfRunUpdate['warnings'] {
   const warnings = [
     { reason: 'LastAppliedConfiguration', message: fromLastApply } as const,
-    {
-      reason: 'UndeclaredVariable',
-      message: undeclared && describeUndeclared(undeclared),
-      variables: undeclared,
-    } as const,
+    { reason: 'UndeclaredVariable', message: ignored?.message, variables: ignored?.variables } as const,
   ].flatMap(({ message, ...warning }) =>
     message === undefined ? [] : { ...warning, message: cutText(message, 999, '…') },
   );
   return warnings.length === 0 ? undefined : warnings;
+}
+
+function describeIgnored(specs: PinnedSpecs, declared: readonly string[]): SourceNotes['ignored'] {
+  const found = findUndeclaredInRun(specs, declared);
+  if (found.length === 0) return undefined;
+  const variables = found.filter(({ candidates }) => candidates.length > 0).map(({ key }) => key);
+  return { message: describeUndeclaredVariables(found), variables };
 }
 
 async function fetchAll(server: IacServer, context: SourceContext): Promise<FetchAnswer> {
@@ -128,17 +136,18 @@ async function fetchAll(server: IacServer, context: SourceContext): Promise<Fetc
   if (leftOut.length > 0)
     warnings.push(`left out state files and other files that an engine generates: ${formatPaths(leftOut)}`);
   const root = await readRootModule(entries, pin);
-  if (specs.recovery !== undefined && !pin.isDestroy) await assertTargetsDeclared(pin.targets, root, entries);
-  const declared = listDeclaredVariables(root.files);
+  await assertTargetsDeclared(listTargetsToCheck(pin, earlier), root, entries);
+  const declared = listDeclaredVariables(root.files).filter(
+    (name) => source.generated === undefined || isReadByGenerated(name, source.generated, specs.workspace),
+  );
   const undeclared = listUndeclared(specs.run.variables ?? [], declared);
   const notes: SourceNotes = {
     ...fetched.notes,
     stateFile: findStateFile(fetched.allPaths, root.folder),
     declared: declared.length > MAX_DECLARED_VARIABLES ? undefined : declared,
+    ignored: describeIgnored(specs, declared),
     undeclared: undeclared.length === 0 ? undefined : undeclared,
-    renamed: trackRenames(earlier.variables, declared),
   };
-  if (!pin.isDestroy) assertNoMisnamedVariable(specs, { ...notes, declared });
   const remote = await buildRemoteData(server, run, specs.remoteData, root);
   const archive = join(context.folder, 'archive.tar');
   await packArchive([...entries, ...remote.entries], archive);
@@ -148,6 +157,8 @@ async function fetchAll(server: IacServer, context: SourceContext): Promise<Fetc
     // A run with its own files, such as a local checkout, needs the same modules as its workspace.
     ...(await readModuleCredentials(source.git ?? specs.workspace.configuration.git, entries, reader)),
   ];
+  const refusal = checkVariablesDeclared({ specs, isDestroy: pin.isDestroy }, declared);
+  if (refusal !== undefined) throw new OperationRefused(refusal);
   const variables = serializeVariables([
     ...own,
     ...(await resolveEarlierValues(specs, reader)),

@@ -4,12 +4,26 @@ import { findJsonBlocks } from '../../../api/terraform/json/blocks.js';
 import { mapSymlinks, resolveSymlink } from '../../../api/terraform/source/archive.js';
 import type { ConfigFile } from '../../../api/terraform/source/config-scan.js';
 import { findTargetableBlocks } from '../../../api/terraform/source/hcl-blocks.js';
+import type { EarlierRuns } from '../../../api/terraform/source/notes.js';
+import type { RunPin } from '../../../api/terraform/run-pin.js';
 import { createModuleReader } from './references.js';
 import { invalidConfiguration, type RootFiles } from './root-module.js';
 import type { SourceEntry } from './source.js';
 
 const INSTANCE_KEY = /\[(?:"(?:[^"\\]|\\.)*"|[^\]]*)\]/g;
 const LOCAL_SOURCE = /^\s*source\s*=\s*"(\.\.?\/[^"]*)"/m;
+
+/**
+ * A user may target a resource that only the state has, to destroy it. An action must build what it names, unless it
+ * destroys, which a second attempt finds done. So may the repair of a lost apply.
+ */
+export function listTargetsToCheck(
+  { targets, isDestroy, specs }: RunPin,
+  { targetsInState = [] }: EarlierRuns,
+): readonly string[] {
+  if (specs?.recovery !== undefined) return isDestroy ? [] : targets;
+  return specs?.run.reconcile === true ? [] : targets.filter((target) => !targetsInState.includes(target));
+}
 
 /** @throws OperationRefused if the configuration does not declare a target. Remote modules are not inspected. */
 export async function assertTargetsDeclared(
@@ -39,7 +53,7 @@ export async function assertTargetsDeclared(
       ))
     )
       throw invalidConfiguration(
-        `the target ${JSON.stringify(target)} is not in the configuration, so the run would not change it; if it was renamed, correct terraform.targets of the action`,
+        `the target ${JSON.stringify(target)} is not in the configuration, so the run would not change it; correct it in --target, spec.targets or terraform.targets of the action`,
       );
 }
 

@@ -5,6 +5,7 @@
 import { blockOf, operationOf, resolvePerClusterOptions } from './action-defaults.js';
 import { findDescriptor } from './table.js';
 import { hookOf, topologicalOrder } from '../order/hooks.js';
+import { resolveListOrder, toOrderedNodes } from '../order/list-order.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import type { Action, DRWorkflowSpec } from '../types.js';
 import { readsMode } from '../when/when.js';
@@ -35,7 +36,7 @@ export const definesDelete = (spec: Pick<DRWorkflowSpec, 'actions'>): boolean =>
 export function deriveDeletion(spec: DRWorkflowSpec): DeletingWorkflow | undefined {
   if (definesDelete(spec)) return undefined;
   const { actions } = spec;
-  const ordered = topologicalOrder(actions.map((action) => ({ ...action, hook: hookOf(action)?.position })))
+  const ordered = topologicalOrder(toOrderedNodes(actions, resolveListOrder(actions)))
     .map((index) => actions[index])
     .filter((action) => action !== undefined);
   const names = new Set(actions.map((action) => action.name));

@@ -71,7 +71,12 @@ const httpActionSchema = z
       .describe('Skips verification of the server certificate (default false).'),
     tls: httpTlsSchema.optional(),
     auth: httpAuthSchema.optional(),
-    escape: z.enum(['XML']).optional().describe('XML: escapes every value that is placed into the body.'),
+    escape: z
+      .enum(['XML', 'None'])
+      .optional()
+      .describe(
+        'XML escapes every value that is placed into the body, and is the default for an XML body. None inserts parameters as they are, for XML fragments.',
+      ),
     until: z
       .string()
       .min(1)

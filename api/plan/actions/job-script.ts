@@ -94,7 +94,12 @@ export function buildScriptTemplate(
   {
     secret,
     user = DEFAULT_USER,
-  }: { secret?: { name: string; keys: readonly string[] }; user?: ScriptUser | undefined } = {},
+    needsOwnShell,
+  }: {
+    secret?: { name: string; keys: readonly string[] };
+    user?: ScriptUser | undefined;
+    needsOwnShell?: boolean;
+  } = {},
 ): Record<string, unknown> {
   const { image, source, serviceAccountName, runAsUser, runAsGroup } = script;
   const { resources, labels, annotations, ...scheduling } = renderPodFields(script, scope);
@@ -106,7 +111,7 @@ export function buildScriptTemplate(
   const container = {
     name: 'script',
     image: renderString(image, scope),
-    command: buildScriptCommand(script).map(withoutExpansion),
+    command: buildScriptCommand(script, { needsOwnShell }).map(withoutExpansion),
     env,
     ...(resources !== undefined && { resources }),
     workingDir: '/tmp',

@@ -20,7 +20,9 @@ const jobActionSchema = z
       .looseObject({})
       .optional()
       .meta(PRESERVE)
-      .describe('Job template: metadata and spec of a batch/v1 Job. Any string may contain placeholders.'),
+      .describe(
+        'Job template: metadata and spec of a batch/v1 Job. Any string may contain placeholders. backoffLimit defaults to 0, unless the Job is readOnly or has restartPolicy OnFailure or a podFailurePolicy.',
+      ),
     script: jobScriptSchema.optional(),
     readOnly: z
       .boolean()

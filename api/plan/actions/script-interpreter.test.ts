@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { buildScriptCommand, findOptionalShell, SHELL_MISSING_NOTICE } from './script-interpreter.js';
 
-function run(source: string) {
+function run(source: string, needsOwnShell = false) {
   const folder = mkdtempSync(join(tmpdir(), 'drover-script-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'script');
   writeFileSync(file, source);
-  const [program, ...words] = buildScriptCommand({ source }).map((word) =>
+  const [program, ...words] = buildScriptCommand({ source }, { needsOwnShell }).map((word) =>
     word.replace('/drover/script', file),
   );
   return spawnSync(program, words, { encoding: 'utf8' });
@@ -45,9 +45,16 @@ describe('the interpreter of a script [S11.7]', () => {
     expect(ended).toMatchObject({ status: 1, stdout: 'lags\n', stderr: '' });
   });
 
+  it('is no other shell than its own if that is required', () => {
+    expect(run('#!/bin/bash\n[[ 1 ]] && echo ran', true)).toMatchObject({ status: 0, stdout: 'ran\n' });
+  });
+
   it.skipIf(spawnSync('sh', ['-c', 'command -v ksh']).status === 0)(
-    'is sh with a notice if the shell is missing',
+    'is none if the shell is missing, or sh with a notice where that may stand in',
     () => {
+      const refused = run('#!/bin/ksh\necho ran', true);
+      expect(refused).toMatchObject({ status: 127, stdout: '' });
+      expect(refused.stderr).toContain('the image lacks /bin/ksh');
       expect(run('#!/bin/ksh\necho ran\nfalse\necho on')).toMatchObject({
         status: 1,
         stdout: 'ran\n',

@@ -6,10 +6,14 @@ const SCRIPT_PATH = '/drover/script';
 /** The first line of the log of a script that `sh` has run instead. */
 export const SHELL_MISSING_NOTICE = 'drover: the image lacks the shell of the #! line, so sh runs the script';
 
+/** As `$0` of {@link START_SHELL}, it forbids `sh` to stand in, because that may misread the script. */
+const NO_STAND_IN = 'exact';
+
 /** Takes the shell and its arguments. An image may have the shell in another folder. */
 const START_SHELL = [
   'shell=$1; shift',
   'for one in "$shell" "${shell##*/}"; do command -v "$one" > /dev/null && exec "$one" "$@"; done',
+  `[ "$0" != ${NO_STAND_IN} ] || { echo "drover: the image lacks $shell of the #! line; use an image that has it, or change the line" >&2; exit 127; }`,
   `echo '${SHELL_MISSING_NOTICE}' >&2`,
   `exec sh -eu ${SCRIPT_PATH}`,
 ].join('\n');
@@ -37,9 +41,13 @@ function findInterpreter({ source, command }: Script): Interpreter {
     : { kind: 'shell', words: [shell, ...rest] };
 }
 
-export function buildScriptCommand(script: Script): string[] {
+export function buildScriptCommand(script: Script, { needsOwnShell = false } = {}): string[] {
   const { kind, words } = findInterpreter(script);
-  return [...(kind === 'shell' ? ['sh', '-c', START_SHELL, 'sh'] : []), ...words, SCRIPT_PATH];
+  return [
+    ...(kind === 'shell' ? ['sh', '-c', START_SHELL, needsOwnShell ? NO_STAND_IN : 'sh'] : []),
+    ...words,
+    SCRIPT_PATH,
+  ];
 }
 
 /** The shell for which `sh` stands in if the image lacks it. */

@@ -34,9 +34,9 @@ const hasDependencies = (items: readonly Item[]): boolean =>
   items.some(({ dependsOn = [] }) => dependsOn.length > 0);
 
 function workflowMs({ actions }: WorkflowInput, msOf: (action: number) => number): number {
-  const items = actions.map(({ name, dependsOn, hook }, index) => ({
+  const items = actions.map(({ name, dependsOn, follows = [], hook }, index) => ({
     name,
-    dependsOn,
+    dependsOn: [...dependsOn, ...follows],
     hook,
     ms: msOf(index),
   }));

@@ -2,6 +2,7 @@
 import { parseDuration } from '../../core/duration.js';
 import { computeGraphLayers, isGraph, resolveDependencies } from '../../core/graph.js';
 import type { GraphNode } from '../../core/graph.js';
+import { resolveListOrder, toOrderedNodes } from '../order/list-order.js';
 import type { Action, DRPlanSpec, Stage } from '../types.js';
 
 /**
@@ -24,7 +25,8 @@ function stageWaitMs({ when, parallel, maxConcurrency }: Stage, workflows: reado
   if (when !== undefined) return 0;
   const lengths = workflows.map((actions) => {
     const waits = actions.map(actionWaitMs);
-    return sum(waits) === 0 ? 0 : Math.max(...listEarliestEnds(actions, waits));
+    if (sum(waits) === 0) return 0;
+    return Math.max(...listEarliestEnds(toOrderedNodes(actions, resolveListOrder(actions)), waits));
   });
   const lanes = parallel === true ? (maxConcurrency ?? Infinity) : 1;
   return Math.max(...lengths, sum(lengths) / lanes);

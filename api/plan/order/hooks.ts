@@ -75,6 +75,8 @@ export interface ActionDependencies {
   graph: boolean;
   /** For each action, the indexes of the actions that it waits for. */
   needs: number[][];
+  /** The part of `needs` that must succeed. Absent unless an action follows another only because of its place. */
+  required?: number[][];
 }
 
 /**
@@ -83,6 +85,10 @@ export interface ActionDependencies {
  * a lower {@link hookRankOf} have finished.
  */
 export function resolveActionDependencies(items: readonly HookOrderedNode[]): ActionDependencies {
+  if (items.some(({ follows = [] }) => follows.length > 0)) {
+    const required = resolveDependencies(items.map(({ name, dependsOn }) => ({ name, dependsOn })));
+    return { graph: true, needs: resolveDependencies(items), required };
+  }
   if (isGraph(items)) return { graph: true, needs: resolveDependencies(items) };
   const needs = items.map((): number[] => []);
   let before: number | undefined;

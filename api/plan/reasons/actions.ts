@@ -174,7 +174,7 @@ export const KUBERNETES_ACTIONS = {
       'Undo the action by hand, and revert with `--skip`.',
     ],
     ShellMissing: [
-      "The image lacks the shell of the script's `#!` line, so `sh` ran the script, and may have misread it.",
+      "The image lacks the shell of the script's `#!` line, so `sh` ran the script of an Emergency run or an undo, and may have misread it.",
       'Check what the script did. Use an image with that shell, or change the line.',
     ],
     JobFailed: ['The Job failed.', 'Read its log. The message has the last lines.'],
@@ -206,6 +206,10 @@ export const KUBERNETES_ACTIONS = {
     NotReady: [
       'A cluster did not apply the Subscription in time.',
       'Check that cluster, or raise `timeout`.',
+    ],
+    DropsSelectorKeys: [
+      "An Apply would remove keys from a Service's selector, so that it may select the pods of other applications.",
+      'List every key, or use a Patch, in which `null` removes a key.',
     ],
     NullIgnored: [
       'An Apply that only sets fields to null left a field in place.',
@@ -252,8 +256,8 @@ export const SYSTEM_ACTIONS = {
       'Set the value in the action, or link the plans with `reversedBy`.',
     ],
     UndeclaredVariable: [
-      'The configuration does not declare a variable that the Terraform action sets, so its value has no effect.',
-      'Correct its name in the action, or declare it.',
+      'The configuration does not declare a variable that the Terraform action or its workspace sets, so its value has no effect. An Emergency run or an undo has gone on.',
+      'Correct its name, declare it, or remove it.',
     ],
     WithoutData: [
       'A failover has started an application from an incomplete copy, or without any, because no claim was protected.',

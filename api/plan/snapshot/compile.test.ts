@@ -266,9 +266,9 @@ describe('outputs', () => {
     expect(
       reasons({ actions: [http('source'), { ...http('m'), dependsOn: ['source'] }, reader(['m'])] }),
     ).toEqual([]);
-    expect(reasons({ actions: [http('source'), { ...http('m'), dependsOn: ['source'] }, reader()] })).toEqual(
-      ['UndefinedOutput'],
-    );
+    expect(
+      reasons({ actions: [http('source'), { ...http('m'), dependsOn: ['source'] }, reader([])] }),
+    ).toEqual(['UndefinedOutput']);
   });
 
   it('lets a rollback read the outputs of its own action', () => {

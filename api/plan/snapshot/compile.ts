@@ -204,6 +204,8 @@ function compileUse(
         const inRunMode = compileRunMode(action, compiled, snapshot, skip);
         const sources = compilePassedSources(snapshot, body, `${path}.params`, problems);
         const undo = compileUndoSettings(action, snapshot);
+        const follows = found.listOrder?.[index] ?? [];
+        if (follows.length > 0) compiled.follows = follows;
         return [{ ...compiled, ...inRunMode, ...undo, ...sources, ...(storesBody && { storesBody }) }];
       }),
     },

@@ -156,6 +156,8 @@ export interface ActionInput {
   name: string;
   type: ActionType;
   dependsOn: string[];
+  /** The actions that must have ended, however they end, because of its place in the list (S4.6). */
+  follows?: string[];
   timeoutMs: number;
   totalTimeoutMs?: number;
   retry: Retry;

@@ -1,5 +1,6 @@
 /** What a snapshot contains. It is stored, so its properties never change their names. */
 import type { Mode } from '../order/hooks.js';
+import type { ListOrder } from '../order/list-order.js';
 import type { DRPlanSpec, DRWorkflowSpec, Parameter, Scalar, Stage, WorkflowReference } from '../types.js';
 
 /** A use of a workflow. */
@@ -20,6 +21,8 @@ export interface WorkflowSnapshot {
   spec: DRWorkflowSpec;
   /** Delete mode: the names of the skipped actions. */
   skipped?: string[];
+  /** Absent if the list adds nothing to `dependsOn`, and in the snapshots of release 0.4.0 or earlier (S4.6). */
+  listOrder?: ListOrder;
 }
 
 /** A parameter value that was read from an object before the run started. */

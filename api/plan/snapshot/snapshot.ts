@@ -7,6 +7,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { managesFields } from '../actions/action-defaults.js';
 import { deriveDeletion } from '../actions/delete-mode.js';
 import { modeText } from '../order/hooks.js';
+import { resolveListOrder } from '../order/list-order.js';
 import { canonicalJson, isObject } from '../../core/json.js';
 import { managerDigest } from '../naming.js';
 import { mergeParameters } from '../template/parameters.js';
@@ -24,6 +25,7 @@ import type { ActionAddress, ActionBody, KeptBody } from './run.js';
 import type { Action, DRPlan, DRPlanExecution, DRWorkflow, DRWorkflowSpec } from '../types.js';
 import { expandForEach } from './copies.js';
 import { planKeptValues } from './kept-values.js';
+import { withRecordedDefaults } from './recorded-defaults.js';
 import type { ValuePlan } from './kept-values.js';
 import { listWrittenReferences, parameterLevelsOf, referencePathAt, workflowKey } from './references.js';
 import type { Snapshot, SnapshotReference, WorkflowSnapshot } from './snapshot-types.js';
@@ -66,7 +68,7 @@ export function takeSnapshot(input: {
         workflows[key] = {
           uid: found.metadata.uid ?? '',
           generation: found.metadata.generation ?? 0,
-          ...(execution.spec.mode === 'Delete' ? specForDeleteMode(found.spec) : { spec: found.spec }),
+          ...recordSpec(found.spec, execution.spec.mode === 'Delete'),
         };
       }
     }
@@ -95,10 +97,15 @@ export function takeSnapshot(input: {
   return { snapshot: expandForEach(snapshot), missing: [...missing] };
 }
 
-function specForDeleteMode(spec: DRWorkflowSpec): Pick<WorkflowSnapshot, 'spec' | 'skipped'> {
-  const derived = deriveDeletion(spec);
-  if (derived === undefined) return { spec };
-  return derived.skipped.length > 0 ? derived : { spec: derived.spec };
+function recordSpec(
+  written: DRWorkflowSpec,
+  isDelete: boolean,
+): Omit<WorkflowSnapshot, 'uid' | 'generation'> {
+  const spec = withRecordedDefaults(written);
+  const derived = isDelete ? deriveDeletion(spec) : undefined;
+  if (derived !== undefined) return derived.skipped.length > 0 ? derived : { spec: derived.spec };
+  const listOrder = resolveListOrder(spec.actions);
+  return listOrder === undefined ? { spec } : { spec, listOrder };
 }
 
 const digestOf = (json: string): string => createHash('sha256').update(json).digest('hex');

@@ -56,9 +56,12 @@ describe('a declared output adds no structure [S8.5]', () => {
   });
 });
 
-it('escapes parameters in XML only on request, because they may be fragments [S8.11]', () => {
+it('escapes parameters in XML unless they are fragments [S8.11]', () => {
   const scope = scopeWith('', { p: '<b/>' });
-  expect(renderBody('<a>{{ .params.p }}</a>', scope, 'text/xml')).toBe('<a><b/></a>');
+  expect(renderBody('<a>{{ .params.p }}</a>', scope, 'text/xml', 'None')).toBe('<a><b/></a>');
+  expect(renderBody('<a><![CDATA[{{ .params.p }}]]></a>', scopeWith('', { p: '&]]>' }), '', 'XML')).toBe(
+    '<a><![CDATA[&]]]]><![CDATA[>]]></a>',
+  );
   expect(renderBody('<a>{{ .params.p }}</a>', scope, '', 'XML')).toBe('<a>&lt;b/&gt;</a>');
 });
 

@@ -1,7 +1,8 @@
 /** Finds what actions refer to, and checks that it will be available when they run (S2.10). */
 import { blockOf, rollbackOf } from '../actions/action-defaults.js';
 import { findDescriptor, isActionType } from '../actions/table.js';
-import { hookOf, hookRankOf, sequentialOrder, resolveActionDependencies } from '../order/hooks.js';
+import { hookRankOf, sequentialOrder, resolveActionDependencies } from '../order/hooks.js';
+import { resolveListOrder, toOrderedNodes } from '../order/list-order.js';
 import { collectReferences } from './placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import type { ActionInput, Reads } from '../snapshot/run.js';
@@ -193,7 +194,7 @@ export function rollbackTypeOf(action: Action): ActionType | undefined {
  * @param mentions the references of each action, in the order of `actions`
  */
 export function checkOutputs(actions: readonly Action[], mentions: readonly FieldReferences[][]): Problem[] {
-  const ranked = actions.map((action) => ({ ...action, hook: hookOf(action)?.position }));
+  const ranked = toOrderedNodes(actions, resolveListOrder(actions));
   const { graph, needs } = resolveActionDependencies(ranked);
   const runOrder = new Map(sequentialOrder(ranked).map((index, at) => [index, at]));
   const ranks = ranked.map(hookRankOf);

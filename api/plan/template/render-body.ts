@@ -20,7 +20,8 @@ import { renderYamlText } from './render-yaml.js';
  *   type.
  * - YAML, if `contentType` is YAML: also preserved, with scalars that contain placeholders rewritten in double quotes.
  * - A form (`application/x-www-form-urlencoded`): values are percent-encoded.
- * - XML: declared outputs are escaped. With `escape: 'XML'`, all values are, regardless of `contentType`.
+ * - XML: declared outputs are escaped. With `escape: 'XML'`, which a snapshot sets by default, all
+ *   values are, regardless of `contentType`.
  * - A body that is a single placeholder, other than a declared output, becomes the value itself. If `contentType` is JSON and the value is not valid
  *   JSON, it becomes a JSON string.
  * - Anything else: plain text.
@@ -28,7 +29,12 @@ import { renderYamlText } from './render-yaml.js';
  * Throws a {@link RenderError} with reason `InvalidBody` if `contentType` is JSON or YAML and the template is not, or
  * with a placeholder's reason.
  */
-export function renderBody(text: string, scope: RenderScope, contentType = '', escape?: 'XML'): string {
+export function renderBody(
+  text: string,
+  scope: RenderScope,
+  contentType = '',
+  escape?: 'XML' | 'None',
+): string {
   const template = parseTemplate(text, scope);
   if (template.placeholders.length === 0) return text;
   if (escape === 'XML' || isXmlBody(text, contentType)) return fillXml(template, scope, escape === 'XML');
@@ -91,15 +97,17 @@ function fillXml(template: Template, scope: RenderScope, escapesAll: boolean): s
   return join(template, (index) => {
     const value = String(valueOf(template, index, scope));
     const placeholder = template.placeholders[index];
-    if (
-      placeholder === undefined ||
-      !(escapesAll || readsSecret(placeholder) || readsDeclaredOutput(placeholder, scope))
-    )
-      return value;
+    if (placeholder === undefined) return value;
+    const isUntrusted = readsSecret(placeholder) || readsDeclaredOutput(placeholder, scope);
+    if (!escapesAll && !isUntrusted) return value;
     if (/[^\t\n\r\x20-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u.test(value)) {
       const message = `${placeholder.text} contains a character that XML does not allow; correct the value`;
       throw new RenderError('InvalidBody', message);
     }
+    const before = template.source.slice(0, placeholder.start);
+    // A CDATA section has no entities, so only its end needs care.
+    if (!isUntrusted && before.lastIndexOf('<![CDATA[') > before.lastIndexOf(']]>'))
+      return value.replaceAll(']]>', ']]]]><![CDATA[>');
     return value.replaceAll(/[&<>"'\r]/g, (character) => XML_ENTITIES[character] ?? character);
   });
 }

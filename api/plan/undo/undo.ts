@@ -412,6 +412,7 @@ function hookSteps(
 /** Strips the fields that decide when an action runs, because undo steps are already ordered. */
 function forUndo(action: ActionInput): ActionInput {
   const { uses: _u, reads: _r, undoReads: _d, skip: _s, emergency: _e, resume: _c, ...rest } = action;
+  delete rest.follows;
   return { ...rest, dependsOn: [] };
 }
 

@@ -2,12 +2,12 @@
 import { warning } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { findPlaceholders } from '../template/placeholders.js';
-import { checkJsonBody, isJsonBody, isXmlBody } from '../template/render-body.js';
-import { parseTemplate, readsDeclaredOutput } from '../template/render-scope.js';
+import { checkJsonBody, isJsonBody } from '../template/render-body.js';
+import { parseTemplate } from '../template/render-scope.js';
 
 interface Request {
   body?: string | undefined;
-  escape?: 'XML' | undefined;
+  escape?: 'XML' | 'None' | undefined;
   headers?: Record<string, string> | undefined;
   headersFrom?: readonly { name: string }[] | undefined;
 }
@@ -19,8 +19,8 @@ export function warnAboutBody(
   path: string,
   secrets?: object,
 ): Problem[] {
-  if (body === undefined || body === '' || escape !== undefined) return [];
-  const { placeholders, problems } = findPlaceholders(body);
+  if (body === undefined || body === '' || escape === 'XML') return [];
+  const { problems } = findPlaceholders(body);
   if (problems.length > 0 || headersFrom.some(({ name }) => isContentType(name))) return [];
   const contentType = Object.entries(headers).find(([name]) => isContentType(name))?.[1];
   if (contentType === undefined && isJsonBody(parseTemplate(body, { secrets, runPhase: null }))) {
@@ -28,11 +28,7 @@ export function warnAboutBody(
       'is JSON, but the request has no Content-Type, which many servers require; add the header Content-Type: application/json';
     return [warning(`${path}.body`, 'NoContentType', message)];
   }
-  // A warning, because stored workflows must stay admitted.
+  // A warning, because an Emergency run of a stored workflow must start. The action itself fails in other runs.
   const notJson = checkJsonBody(parseTemplate(body, { secrets, runPhase: null }), contentType);
-  if (notJson !== undefined) return [warning(`${path}.body`, 'InvalidBody', notJson)];
-  const raw = placeholders.find((placeholder) => !readsDeclaredOutput(placeholder));
-  if (raw === undefined || !isXmlBody(body, contentType)) return [];
-  const message = `is XML, and ${raw.text} is inserted without escaping; set escape: XML unless the value is an XML fragment`;
-  return [warning(`${path}.body`, 'UnescapedValue', message)];
+  return notJson === undefined ? [] : [warning(`${path}.body`, 'InvalidBody', notJson)];
 }

@@ -129,7 +129,7 @@ describe('admission of an action', () => {
       { body: '{"a": "{{ .planName }}", oops', headers: { 'Content-Type': 'application/json' } },
     ],
     [undefined, { body: '{{ .planName }}', headers: { 'Content-Type': 'application/json' } }],
-    ['UnescapedValue', { body: '<a>{{ .planName }}</a>' }],
+    [undefined, { body: '<a>{{ .planName }}</a>' }],
     [undefined, { body: '<a>{{ .planName }}</a>', escape: 'XML' }],
     [undefined, { body: '{"a": 1}', headers: { 'content-type': 'application/json' } }],
   ])('warns with %s about %j [S8.11]', (reason, block) => {

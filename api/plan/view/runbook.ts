@@ -5,6 +5,7 @@ import { toFacts, toLinks } from '../../core/view/model.js';
 import { findViewedCondition, joinParts } from '../../core/view/parts.js';
 import { operationOf } from '../actions/action-defaults.js';
 import { isRollbackHook } from '../order/hooks.js';
+import { resolveListOrder } from '../order/list-order.js';
 import type { WorkflowReference } from '../schema/plan.js';
 import type { ActionFinding } from '../schema/preflight.js';
 import type { Action, DRPlan, DRPlanExecution, DRPlanStatus, DRWorkflow, Stage } from '../types.js';
@@ -135,8 +136,9 @@ export const listActionSteps = (
   actions: readonly Action[],
   parent?: string,
   evidenceOf: (action: Action) => Evidence = () => ({ findings: [] }),
-): ViewStep[] =>
-  actions.map((action, index) => {
+): ViewStep[] => {
+  const listOrder = resolveListOrder(actions);
+  return actions.map((action, index) => {
     const { findings, duration } = evidenceOf(action);
     return {
       id: joinParts('/', parent, String(index)),
@@ -158,7 +160,7 @@ export const listActionSteps = (
         ...toFacts({
           Target: describeActionTarget(action),
           Condition: joinParts('; ', action.hookType && `${action.hookType} hook`, action.when),
-          After: action.dependsOn?.join(', '),
+          After: [...new Set([...(action.dependsOn ?? []), ...(listOrder?.[index] ?? [])])].join(', '),
           'In an emergency': describeEmergency(action),
           Outputs: Object.keys({ ...action.outputs, ...action.secretOutputs }).join(', '),
           Undo: isRollbackHook(action) ? undefined : describeUndo(action),
@@ -174,6 +176,7 @@ export const listActionSteps = (
       listings: listActionDefinitions(action),
     };
   });
+};
 
 const describeEmergency = ({ emergency = {} }: Action): string =>
   joinParts(

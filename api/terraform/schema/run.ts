@@ -310,7 +310,7 @@ export const runStatusSchema = z
             .array(z.string().max(253))
             .max(MAX_DECLARED_VARIABLES)
             .optional()
-            .describe('The undeclared variables.'),
+            .describe('The undeclared variables that may stand for a declared one.'),
         }),
       )
       .max(10)

@@ -34,6 +34,17 @@ export function generateConfigFiles(
   };
 }
 
+/** The files declare every variable that a run has, so one of the run alone counts only if a block refers to it (T14.9). */
+export const isReadByGenerated = (
+  name: string,
+  generated: GeneratedSpec,
+  { variables = [] }: { variables?: readonly VariableSpec[] | undefined },
+): boolean =>
+  variables.some(({ key }) => key === name) ||
+  [...JSON.stringify(generated).matchAll(/\bvar(?:\.|\[\\")([\p{ID_Continue}-]+)/gu)].some(
+    ([, read]) => read === name,
+  );
+
 function declareVariables(variables: readonly VariableSpec[]): object[] {
   const inputs = variables.filter(({ variableType }) => variableType !== 'environment');
   return [...new Map(inputs.map((variable) => [variable.key, variable])).values()].map(

@@ -23,13 +23,11 @@ export interface SourceNotes {
   /** The input variables of the root module, and those of the run that are not among them. */
   declared?: string[] | undefined;
   undeclared?: string[] | undefined;
-  /** Variables of earlier applies that are gone, and those that appeared in their place (T14.9). */
-  renamed?: { from: string; to: string[] }[] | undefined;
+  /** The warning about undeclared variables, and those of them that may stand for a declared one (T14.9). */
+  ignored?: { message: string; variables: string[] } | undefined;
   /** The git host was silent, so the files are those of the last apply (T14.7). */
   fromLastApply?: string | undefined;
 }
-
-export type VariableNotes = Pick<SourceNotes, 'declared' | 'renamed'>;
 
 /** A run from git that has started an apply, or found that the state matches its commit. */
 export interface ReachedCommit {
@@ -48,8 +46,8 @@ export interface EarlierRuns {
   reached: ReachedCommit[];
   /** The last run that made the state match its files, if these came from git. An apply of release 0.2.0 has no notes. */
   lastApply?: { notes?: SourceNotes | undefined } | undefined;
-  /** What the files of the last apply declared, wherever they came from. */
-  variables?: VariableNotes | undefined;
+  /** The targets of the run that cover a resource in the state. */
+  targetsInState?: string[] | undefined;
   /** The secrets of earlier applies that the state still contains. */
   secrets: string[];
   /** Further fields of those secrets, which withhold no output. */

@@ -111,6 +111,14 @@ export function terraformRunOutcome(run: TerraformRun): NestedOutcome {
         outputs,
         effect: 'None',
       };
+    if (ignoresAllVariables(run) && doubt !== undefined)
+      return {
+        phase: 'Failed',
+        reason: doubt.reason,
+        message: `${formatTerraformRun(run)} has changes, but none comes from the action's variables: ${doubt.message}`,
+        outputs,
+        effect: mayHaveChangedResources(run) ? 'Done' : 'None',
+      };
     const notes = [
       ...warnings.map(({ message }) => message),
       ...describeKeptVariableUses(keptVariables.filter(({ use }) => use !== 'Undone')).map(
@@ -142,9 +150,28 @@ function hasChanges({ status }: TerraformRun): boolean {
   return phase === 'applied' || changesAdd + changesChange + changesDestroy > 0;
 }
 
-/** The warning also covers the variables that the workspace keeps from other actions. */
-const findIgnoredVariables = ({ spec, status }: TerraformRun): Refusal | undefined =>
-  status?.warnings?.find(({ variables }) => spec.variables?.some(({ key }) => variables?.includes(key)));
+/** Whether the run of an action, not of an undo, is meant to build something. */
+function isBuilding(run: TerraformRun): boolean {
+  const origin = readRunOrigin(run);
+  return origin?.kind === 'action' && origin.recovery?.role === 'apply' && run.spec.isDestroy !== true;
+}
+
+/** An action without variables relies on those of the workspace. */
+function findIgnoredVariables(run: TerraformRun): Refusal | undefined {
+  const { variables: own = [] } = run.spec;
+  return run.status?.warnings?.find(({ variables = [] }) =>
+    own.length === 0
+      ? variables.length > 0 && isBuilding(run)
+      : own.some(({ key }) => variables.includes(key)),
+  );
+}
+
+/** The changes of such a run were pending anyway, so they do not show that the action has done its job (T14.9). */
+function ignoresAllVariables(run: TerraformRun): boolean {
+  const { variables: own = [] } = run.spec;
+  const ignored = (run.status?.warnings ?? []).flatMap(({ variables = [] }) => variables);
+  return own.length > 0 && isBuilding(run) && own.every(({ key }) => ignored.includes(key));
+}
 
 /** If the plan of an action without variables has changes, a user has acknowledged these values. */
 function findInheritedVariables(run: TerraformRun): Refusal | undefined {

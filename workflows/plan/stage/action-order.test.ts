@@ -54,3 +54,13 @@ it('reads each of 2,000 statuses only a few times in a pass', () => {
   expect([...items.keys()].filter((index) => findBlock(index) === undefined)).toEqual([0]);
   expect(reads).toBeLessThan(5 * items.length);
 });
+
+it('waits for the actions that it follows, however they end [S4.6]', () => {
+  const rest = [item('drain', { ...skipped, follows: ['fence'] }), item('promote', { follows: ['drain'] })];
+  const verify = item('verify', { dependsOn: ['promote'] });
+  expect(check([item('fence'), ...rest, verify])(2)).toBe('wait');
+  expect(check([item('fence', { phase: 'Failed' }), ...rest, verify])(2)).toBeUndefined();
+  expect(
+    check([item('promote', { phase: 'Failed' }), verify, item('tell', { follows: ['verify'] })])(1),
+  ).toMatchObject({ reason: 'DependencyFailed' });
+});

@@ -15,10 +15,15 @@ type Block = ReturnType<typeof checkDependencies>;
  */
 export function createDependencyCheck(
   statuses: readonly ActionStatus[],
-  { graph, needs }: ActionDependencies,
+  { graph, needs, required }: ActionDependencies,
   order: readonly number[],
   inherits: () => boolean,
 ): (index: number) => Block {
+  if (required !== undefined) {
+    const findUnmet = createDependencyCheck(statuses, { graph, needs: required }, order, inherits);
+    const findUnfinished = createDependencyCheck(statuses, { graph: false, needs }, order, inherits);
+    return (index) => findUnmet(index) ?? findUnfinished(index);
+  }
   const options = { graph, what: 'action' };
   const passedOn = new Map<number, Block>();
   const findDirect = (index: number): Block => checkDependencies(needs[index] ?? [], statuses, options);

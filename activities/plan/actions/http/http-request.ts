@@ -6,9 +6,12 @@ import {
   renderHeaderValue,
   renderString,
 } from '../../../../api/plan/template/render.js';
+import { checkJsonBody } from '../../../../api/plan/template/render-body.js';
+import { parseTemplate } from '../../../../api/plan/template/render-scope.js';
 import type { HTTPAction } from '../../../../api/plan/types.js';
 import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
+import { refusesMistakes } from '../../attempt/mistakes.js';
 import { checkHeaderName } from '../../../core/header-names.js';
 import { readSecretKey } from '../../../core/secrets.js';
 import type { SecretKey } from '../../../core/secrets.js';
@@ -74,6 +77,11 @@ export async function buildHttpRequest(
     http.body === undefined || http.body === ''
       ? undefined
       : renderBody(http.body, withSecrets, headers.get('content-type'), http.escape);
+  // Rendering has checked a body with placeholders.
+  if (body !== undefined && body === http.body && refusesMistakes(attempt)) {
+    const notJson = checkJsonBody(parseTemplate(body, withSecrets), headers.get('content-type'));
+    if (notJson !== undefined) return refuseAction('InvalidBody', `the body ${notJson}`);
+  }
   const plain = {
     method,
     url,

@@ -3,7 +3,10 @@ import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from 'node:
 import { afterEach, describe, expect, it } from 'vitest';
 import type { HTTPAction } from '../../../../api/plan/types.js';
 import { parseRetryAfter } from './http-response.js';
-import { closeServers, listen, send, serve, serveTls } from './testing/requests.js';
+import { dispatchToHandler } from '../../attempt/prepare.js';
+import { createEgressPolicy } from '../../../core/egress.js';
+import { createHttpHandler } from './http.js';
+import { closeServers, createHttpAttempt, listen, send, serve, serveTls } from './testing/requests.js';
 
 afterEach(closeServers);
 
@@ -28,6 +31,22 @@ describe('requests', () => {
       'x-site': 'a"b/c',
       'idempotency-key': 'uid/s0/w0/a0/forward/0',
     });
+  });
+
+  it.each([
+    ['Planned', '{"a": 1,}', 'failed'],
+    ['Planned', '{"a": 1}', 'succeeded'],
+    ['Emergency', '{"a": 1,}', 'succeeded'],
+  ])('in a %s run, the JSON body %s has %s [S8.11]', async (runMode, body, kind) => {
+    const { url, seen } = await serve((_request, response) => response.end());
+    const attempt = createHttpAttempt(
+      { url, method: 'POST', headers: { 'Content-Type': 'application/json' }, body },
+      {},
+    );
+    Object.assign(attempt.task.run, { runMode, revision: 5 });
+    const handler = createHttpHandler(createEgressPolicy({ allowLoopback: true }));
+    expect(await dispatchToHandler(handler, 'act', attempt)).toMatchObject({ kind });
+    expect(seen).toHaveLength(kind === 'failed' ? 0 : 1);
   });
 
   it("keeps an action's own idempotency key", async () => {

@@ -11,6 +11,7 @@ import { effectOwnerOf } from '../../../../workflows/plan/contract.js';
 import { hookId } from '../../attempt/clean-up.js';
 import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
+import { refusesMistakes } from '../../attempt/mistakes.js';
 import { withMarks } from '../../objects/marks.js';
 import { withDrillMark } from '../objects/drill-objects.js';
 
@@ -50,6 +51,7 @@ export function planJob(block: JobAction, attempt: Attempt, user?: ScriptUser): 
       : buildScriptTemplate(block.script, attempt.scope, {
           secret: { name, keys: listSecretVariables(attempt.action) },
           user,
+          needsOwnShell: refusesMistakes(attempt),
         });
   if (template.kind !== undefined && template.kind !== 'Job') {
     return invalid(`job.template is a ${text(template.kind)}; give the metadata and spec of a batch/v1 Job`);

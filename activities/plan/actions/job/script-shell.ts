@@ -2,16 +2,18 @@
 import { findOptionalShell, SHELL_MISSING_NOTICE } from '../../../../api/plan/actions/script-interpreter.js';
 import { createPodReader, describeFailedRead, readLogStart } from '../../../core/pod-diagnosis.js';
 import type { Attempt } from '../../attempt/handler.js';
+import { refusesMistakes } from '../../attempt/mistakes.js';
 import { listJobPods } from './job-state.js';
 import type { Job } from './job-state.js';
 
 /** `note` continues the action's message. It is empty if there is nothing to report. Never throws. */
 export async function checkScriptShell(
   job: Job,
-  { action, kube, simulatesPods }: Attempt,
+  attempt: Attempt,
 ): Promise<{ note: string; reason?: 'ShellMissing' }> {
+  const { action, kube, simulatesPods } = attempt;
   const shell = action.job?.script && findOptionalShell(action.job.script);
-  if (shell === undefined || simulatesPods === true) return { note: '' };
+  if (shell === undefined || simulatesPods === true || refusesMistakes(attempt)) return { note: '' };
   const reader = createPodReader(kube, job.metadata.namespace);
   const notChecked = (why: string) => ({ note: `; it is not checked that the image has ${shell}: ${why}` });
   let what: 'pods' | 'log' = 'pods';

@@ -19,7 +19,7 @@ import { acceptedFinding, problemFinding } from '../../../core/finding.js';
 import type { PreflightFinding } from '../../../core/finding.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } from './ownership.js';
-import { checkWriteDoesSomething, reviewWrite } from './write-review.js';
+import { checkSelectorKept, checkWriteDoesSomething, reviewWrite } from './write-review.js';
 import type { ReviewedWrite } from './write-review.js';
 import { readSubresourcePart, writeSubresource } from './subresource.js';
 import type { SubresourceTask } from './subresource.js';
@@ -32,6 +32,7 @@ export interface DryRunOptions {
   signal: AbortSignal;
   /** Whether Replace deletes and recreates the object, as for a Subscription, instead of sending a PUT. */
   replaceDeletes: boolean;
+  refusesMistakes?: boolean;
 }
 
 /** Dry-runs one write. The object must already have its marks. */
@@ -179,6 +180,9 @@ async function tryApply(task: ObjectTask, options: DryRunOptions): Promise<Findi
   const key = keyOf(object);
   const shown = describeKey(key);
   const current = await kube.get(key, { signal });
+  const mistake = checkSelectorKept({ task, manager, before: current });
+  if (mistake !== undefined && options.refusesMistakes === true)
+    return [problemFinding({ ...mistake, message: `${shown} would not be applied: ${mistake.message}` })];
   const what = `${shown} ${current === undefined ? 'would be created' : 'would be changed'}`;
   const apply = (force: boolean): Promise<KubeObject> =>
     kube.patch(key, object, { kind: 'apply', force, ...writeOptions(task, options) });

@@ -11,6 +11,7 @@ import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { Attempt } from '../../attempt/handler.js';
+import { refusesMistakes } from '../../attempt/mistakes.js';
 import { describeRemovedFields, findRemovedFields } from './managed-fields.js';
 import { isMarkedBy, withMarks } from '../../objects/marks.js';
 import { patchBody, buildReplaceBody, withoutManagedFields, withResourceVersion } from './object-body.js';
@@ -28,7 +29,7 @@ import {
   withNotes,
 } from './object-effect.js';
 import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } from './ownership.js';
-import { checkWriteDoesSomething, mayDoNothing, reviewWrite } from './write-review.js';
+import { checkSelectorKept, checkWriteDoesSomething, mayDoNothing, reviewWrite } from './write-review.js';
 import { partOf, readIfKeptRunning, writeSubresource } from './subresource.js';
 import type { SubresourceTask } from './subresource.js';
 import { releaseDrillClaim } from './drill-claim.js';
@@ -208,6 +209,9 @@ async function apply(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): 
     return replaceDrillObject(before.object, task, attempt, bounds);
   if (mayCreate && before.object?.metadata.deletionTimestamp !== undefined)
     return (await waitForDeletion(before.object, 'None', attempt)) ?? apply(task, attempt, bounds);
+  const mistake = checkSelectorKept({ task, manager, before: before.object });
+  if (mistake !== undefined && refusesMistakes(attempt))
+    return refuseAction(mistake.reason, `${describeKey(key)} was not applied: ${mistake.message}`);
   const wanted = withoutManagedFields(task.object);
   const body = withMarks(before.existed ? wanted : withDrillMark(wanted, attempt), attempt);
   const send = (force: boolean): Promise<Written> =>

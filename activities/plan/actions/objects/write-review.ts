@@ -13,7 +13,7 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { withoutMarks } from '../../objects/marks.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { withoutServerFields } from '../../objects/objects.js';
-import { findAtomicValues } from './managed-fields.js';
+import { findAtomicValues, isAppliedBy, valueAt } from './managed-fields.js';
 import { patchBody } from './object-body.js';
 
 /** One write and its result, real or from a dry run. */
@@ -45,6 +45,26 @@ export function mayDoNothing({ operation, object }: ReviewedWrite['task']): bool
 export function checkWriteDoesSomething(write: ReviewedWrite): Refusal | undefined {
   const creates = write.task.operation === 'Apply' && write.before === undefined;
   return !creates && mayDoNothing(write.task) ? findIgnoredParts(write)[0] : undefined;
+}
+
+/**
+ * A Service's selector is replaced as a whole, and with fewer keys it selects the pods of other applications (S3.65). An
+ * action may still drop the keys of a selector that it has applied itself.
+ */
+export function checkSelectorKept({
+  task,
+  manager,
+  before,
+}: Omit<ReviewedWrite, 'stored'>): Refusal<'DropsSelectorKeys'> | undefined {
+  if (task.object.apiVersion !== 'v1' || task.object.kind !== 'Service') return undefined;
+  const selectorOf = (object: unknown): unknown => valueAt(valueAt(object, 'f:spec'), 'f:selector');
+  const [was, wanted] = [selectorOf(before), selectorOf(task.object)];
+  if (!isObject(was) || !isObject(wanted)) return undefined;
+  const owned = before?.metadata.managedFields?.find(isAppliedBy(manager))?.fieldsV1?.['f:spec'];
+  const lost = Object.keys(was).filter((key) => !Object.hasOwn(wanted, key));
+  if (lost.length === 0 || (isObject(owned) && 'f:selector' in owned)) return undefined;
+  const message = `an Apply replaces spec.selector as a whole, and the manifest lacks ${formatTruncatedList(lost, NAMED_FIELDS)}; list every key, or use operation Patch, in which null removes a key`;
+  return { reason: 'DropsSelectorKeys', message };
 }
 
 /** A manifest's fields, except its identity, its status and the metadata that exports and empty keys leave behind. */

@@ -44,7 +44,7 @@ export const stepFields = {
     .max(2000)
     .optional()
     .describe(
-      'Actions in this workflow that must finish first. If any action sets it, the actions form a graph.',
+      'Actions in this workflow that must finish first. If any action names one, the actions form a graph. There, [] starts at once, and an action that omits it and that no other names keeps its place in the list.',
     ),
   when: z.string().max(4096).optional().describe('CEL condition; the action is Skipped when it is false.'),
   outputs: z

@@ -6,6 +6,7 @@ import { findGitOps, type LiveWorkload } from './gitops.js';
 import { generateFiles } from './manifests.js';
 import { nameSites } from './open-sites.js';
 import { describeApplication, listWarnings } from './summary.js';
+import { resolveListOrder } from '../../../../api/plan/order/list-order.js';
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
 import type { Site } from './site.js';
 
@@ -56,6 +57,9 @@ async function generate(east: Promise<Site>, west: Promise<Site>, exclude: strin
   const objects = generateFiles(app, sites, settings).flatMap(({ content }) =>
     parseAllDocuments(content).map((one) => one.toJSON() as DRPlan & DRWorkflow),
   );
+  // A generated graph mentions each of its actions, so list order takes no concurrency from it.
+  for (const { spec } of objects.filter(({ spec }) => spec?.actions !== undefined))
+    expect(resolveListOrder(spec.actions)).toBeUndefined();
   const specOf = (name) => objects.find(({ metadata }) => metadata.name === name).spec;
   const plan = specOf('shop-to-west');
   const actions = plan.stages.flatMap(({ workflows }) => specOf(workflows[0].workflowRef.name).actions);

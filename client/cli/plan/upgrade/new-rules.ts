@@ -3,6 +3,8 @@
  * that each rule affects, so that users can prepare them. An affected object does not make the upgrade unsafe.
  */
 import { rollbackOf } from '../../../../api/plan/actions/action-defaults.js';
+import { resolveListOrder } from '../../../../api/plan/order/list-order.js';
+import { escapesXmlByDefault, runsOnceByDefault } from '../../../../api/plan/snapshot/recorded-defaults.js';
 import type { Action, DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import { listRevertStoppers } from '../../../../api/plan/undo/refused-revert.js';
 
@@ -60,6 +62,22 @@ export const NEW_RULES: readonly NewRule[] = [
     id: 'kept-claims',
     step: 'a Delete no longer takes bound claims along with their Namespace or owner, or by a selector; if it should, set resource.keepClaims: false, and in any case run "drover rbac" again',
     findAffected: findWorkflowsWith(mayDeleteUnnamedClaims),
+  },
+  {
+    id: 'list-order',
+    step: 'an action that has no dependsOn and that no other names now keeps its place in the list; to start it at once, give it dependsOn: []',
+    findAffected: ({ workflows }) =>
+      workflows.filter(({ spec }) => resolveListOrder(spec?.actions ?? []) !== undefined),
+  },
+  {
+    id: 'job-runs-once',
+    step: 'a Job template without backoffLimit now runs once, and not up to seven times; if it may repeat its work, set backoffLimit',
+    findAffected: findWorkflowsWith(runsOnceByDefault),
+  },
+  {
+    id: 'escaped-xml',
+    step: 'values in an XML body are now escaped; if a parameter holds an XML fragment, set http.escape: None',
+    findAffected: findWorkflowsWith(escapesXmlByDefault),
   },
   {
     id: 'merged-lists',

@@ -179,7 +179,7 @@ async function findInState(
   return texts.filter((text) => !missing.has(text));
 }
 
-async function visitResources(
+export async function visitResources(
   { versions }: StateStore,
   workspace: string,
   visit: (resource: StateResource) => void,

@@ -1,10 +1,11 @@
 /** Records which commits the state has reached, and tells a fetch about the runs before it (T24.11). */
+import { isUnderTarget } from '../../../../api/terraform/plans/destroy-guard.js';
 import type { RunPin } from '../../../../api/terraform/run-pin.js';
 import type { EarlierRuns, ReachedCommit } from '../../../../api/terraform/source/notes.js';
 import { isSuccessfulRunPhase } from '../../../../api/terraform/run-ends.js';
 import type { StateStore } from '../../store/state-store.js';
 import { findRunOutcome } from '../inventory/record.js';
-import { listFormerSecrets } from '../review/secrets.js';
+import { listFormerSecrets, visitResources } from '../review/secrets.js';
 import { findRunArtefact, readPinnedRun, readRunSnapshot } from './plans.js';
 
 /** Call it before the run's slot is released. */
@@ -35,8 +36,7 @@ export async function describeEarlierRuns(store: StateStore, pin: RunPin): Promi
     (snapshot && run !== undefined && (await isAcceptedDrift(store, run)) ? recorded.at(-1)?.run : run);
   const newest = pin.specs?.isEmergency === true ? await findNewest() : undefined;
   const standIn = newest === undefined ? undefined : await describeStandIn(store, newest, pin);
-  const variables = { declared: snapshot?.notes?.declared, renamed: snapshot?.notes?.renamed };
-  const ofAnySource = { ...secrets, standIn, variables };
+  const ofAnySource = { ...secrets, standIn, targetsInState: await listTargetsInState(store, pin) };
   if (run === undefined || snapshot?.commit === undefined) return { reached: recorded, ...ofAnySource };
   const { commit, notes, at } = snapshot;
   // It has no record if release 0.2.0 ran it, or if a user freed its slot.
@@ -46,6 +46,15 @@ export async function describeEarlierRuns(store: StateStore, pin: RunPin): Promi
   // A plan without changes shows that converting is harmless, and an apply with targets does not.
   const matched = unrecorded.length === 0 ? recorded.findLast(({ isComplete }) => isComplete) : undefined;
   return { reached: [...recorded, ...unrecorded], lastApply: matched ?? { notes }, ...ofAnySource };
+}
+
+async function listTargetsInState(store: StateStore, { workspace, targets }: RunPin): Promise<string[]> {
+  if (targets.length === 0) return [];
+  const found = new Set<string>();
+  await visitResources(store, workspace, ({ address }) => {
+    for (const target of targets) if (isUnderTarget(address, [target])) found.add(target);
+  });
+  return [...found];
 }
 
 /** Such an apply changes the state, but no resource, so the files of the apply before it still match. */

@@ -158,15 +158,15 @@ export function testScripts({ namespace, target }: Place): void {
     expect(outputs?.values, message).toEqual({ text: TEXT });
   });
 
-  it('obeys its #! line, and warns if the image lacks that shell', async ({ expect }) => {
+  it('obeys its #! line, and fails if the image lacks that shell', async ({ expect }) => {
     const source = "#!/bin/bash\nif [[ 500 -gt 10 ]]; then echo 'the replica lags'; exit 1; fi";
     expect(await run({ source, image: PRODUCTS_IMAGE })).toMatchObject({
       phase: 'Failed',
       message: expect.stringMatching(/last log lines: the replica lags$/),
     });
     expect(await run({ source: '#!/bin/bash\ntrue' })).toMatchObject({
-      phase: 'Succeeded',
-      reason: 'ShellMissing',
+      phase: 'Failed',
+      message: expect.stringContaining('the image lacks /bin/bash'),
     });
   });
 
