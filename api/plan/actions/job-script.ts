@@ -97,10 +97,12 @@ export function buildScriptTemplate(
     secret,
     user = DEFAULT_USER,
     lacksPipefail = false,
+    needsOwnShell,
   }: {
     secret?: { name: string; keys: readonly string[] };
     user?: ScriptUser | undefined;
     lacksPipefail?: boolean;
+    needsOwnShell?: boolean;
   } = {},
 ): Record<string, unknown> {
   const { image, source, serviceAccountName, runAsUser, runAsGroup } = script;
@@ -110,7 +112,7 @@ export function buildScriptTemplate(
       ? { name, valueFrom: { secretKeyRef: { name: secret.name, key: name } } }
       : { name, value: withoutExpansion(renderString(value, scope)) },
   );
-  const command = buildScriptCommand(script);
+  const command = buildScriptCommand(script, { needsOwnShell });
   const container = {
     name: 'script',
     image: renderString(image, scope),
