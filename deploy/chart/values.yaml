@@ -72,7 +72,7 @@ journal:
   # Whether runs go on (BestEffort) or wait (Required) while the bucket does not answer.
   mode: BestEffort
   # Which open runs wait if the whole site was off and cannot read the bucket: NonEmergency, All or None.
-  hold: NonEmergency
+  hold: All
   # Secret with the keys that encrypt the journal. Every site needs the same.
   keysSecret: ''
   # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. If empty, the pods' AWS identity is used.

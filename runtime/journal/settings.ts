@@ -18,7 +18,7 @@ export const JOURNAL_OPTIONS = group(JOURNAL_GROUP, {
   'journal-mode': setting(oneOf('BestEffort', 'Required'), 'BestEffort', {
     description: 'whether runs go on (BestEffort) or wait (Required) while the bucket does not answer',
   }),
-  'journal-hold': setting(oneOf('NonEmergency', 'All', 'None'), 'NonEmergency', {
+  'journal-hold': setting(oneOf('NonEmergency', 'All', 'None'), 'All', {
     description: 'which open runs wait if the whole site was off and cannot read the bucket',
     see: 'dev/contracts/plans/10-journal.md#held-runs',
   }),

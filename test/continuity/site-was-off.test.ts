@@ -47,7 +47,7 @@ it('holds no run after the bridge and then the worker have restarted [S10.12]', 
 });
 
 it(
-  'holds the open runs until a release, which uses up no timeout, but no Emergency run and no new one [S10.12]',
+  'holds the open runs until a release, which uses up no timeout, but no new one [S10.12]',
   { timeout: 400_000 },
   async () => {
     const limit = '60s';
@@ -66,24 +66,35 @@ it(
     release('open-1', 'inner-1', 'calm-1', 'cancelled-1');
     await a.boot();
 
-    expect([await phaseOf('urgent'), (await a.run('new')).status.phase]).toEqual(['Succeeded', 'Succeeded']);
-    await Promise.all([isHeld('open'), isHeld('outer'), isHeld('cancelled'), expiry]);
-    expect((await a.cli('doctor')).out).toMatch(/4 open runs held[^]*--release-runs/);
+    expect((await a.run('new')).status.phase).toBe('Succeeded');
+    await Promise.all([isHeld('open'), isHeld('outer'), isHeld('urgent'), isHeld('cancelled'), expiry]);
+    expect((await a.cli('doctor')).out).toMatch(/6 open runs held[^]*--release-runs/);
     expect((await a.cli('cancel', 'cancelled', '--yes')).code).toBe(0);
     expect(await phaseOf('cancelled')).toBe('Cancelled');
     const shown = await a.cli('describe', 'open');
     expect(shown.out + shown.err).toContain('drover takeover --release-runs');
-    expect(['open-1', 'open-2', 'inner-1'].map(count)).toEqual([1, 0, 1]);
+    expect(['open-1', 'open-2', 'inner-1', 'calm-2'].map(count)).toEqual([1, 0, 1, 0]);
 
     const released = await a.cli('takeover', '--release-runs', '--yes');
     expect(released.err).toMatch(/open before .*default\/open/);
-    expect(await Promise.all(['open', 'outer'].map(phaseOf))).toEqual(['Succeeded', 'Succeeded']);
+    expect(await Promise.all(['open', 'outer', 'urgent'].map(phaseOf))).toEqual(Array(3).fill('Succeeded'));
     expect([recorder.effects('/open-1'), recorder.effects('/inner-1'), count('cancelled-1')]).toEqual([
       1, 1, 1,
     ]);
     expect((await a.cli('takeover', '--release-runs', '--yes')).out).toContain('no run is held');
   },
 );
+
+it('lets an Emergency run and its nested runs go on with the scope NonEmergency [S10.12]', async () => {
+  await a.plan('part', [[step('part-1', 'held'), step('part-2')]]);
+  await a.plan('exempt', [[{ name: 'nested', type: 'Plan', plan: { name: 'part', runMode: 'Planned' } }]]);
+  await a.start('exempt', { runMode: 'Emergency' }, 'exempt');
+  await arrived('part-1');
+  await a.kill();
+  release('part-1');
+  await a.boot({ DROVER_JOURNAL_HOLD: 'NonEmergency' });
+  expect(await phaseOf('exempt')).toBe('Succeeded');
+});
 
 it('goes on by itself once it reads its own claim [S10.12]', async () => {
   await a.plan('resumes', [[step('resumes-1', 'held'), step('resumes-2')]]);
@@ -100,7 +111,7 @@ it('goes on by itself once it reads its own claim [S10.12]', async () => {
 it('does not finish a run that the other site has reverted [S10.12]', async () => {
   await a.plan('orders', [[step('freeze'), step('catch-up', 'held'), step('promote')]]);
   await poll(a.state, ({ report }) => report.problem === undefined && report.lagSeconds === 0);
-  await a.start('orders', {}, 'orders');
+  await a.start('orders', { runMode: 'Emergency' }, 'orders');
   await arrived('catch-up');
   await a.kill();
   await takeOver(b);
