@@ -138,7 +138,13 @@ export const hasNoHistory = (status: DRPlanStatus | undefined): boolean =>
 
 /** A site that has not been active for a while still has the state from before. */
 export function withoutRuns(status: DRPlanStatus = {}): DRPlanStatus {
-  const { executedBy: _by, currentExecution: _run, currentDrill: _drill, ...rest } = status;
+  const {
+    executedBy: _by,
+    currentExecution: _run,
+    currentDrill: _drill,
+    oppositeRuns: _opposite,
+    ...rest
+  } = status;
   return rest.phase === 'Executed' ? { ...rest, phase: 'Ready' } : rest;
 }
 

@@ -20,7 +20,7 @@ jobs:
           - test:soak -- mutations-unit mutations-servers mutations-faults
           - test:soak -- --seed ${{ github.run_number }} long-plans long-replicas long-terraform long-admission
           - test:soak -- --seed ${{ github.run_number }} long-placement long-evacuation long-task-flow long-migration long-kafka
-          - test:soak -- --seed ${{ github.run_number }} long-models long-git-models long-plan-model long-shared-cluster long-two-sites
+          - test:soak -- --seed ${{ github.run_number }} long-models long-git-models long-plan-model long-shared-cluster long-two-sites long-opposite-runs
           - test:soak -- long-load
           - bench -- flow flow-hour
           - bench -- placement placement-idle migration migration-large

@@ -65,6 +65,7 @@ import { trimExecution } from './status/stub.js';
 import { createUnfinishedActivity } from './status/unfinished.js';
 import { createTriggerController } from './triggers/controller.js';
 import type { CachedExecution, DrDeps } from './types.js';
+import { watchOppositeHolders } from './lock/opposite-release.js';
 import { watchReversals } from './reversal/reverse.js';
 
 /** At most ten finished executions are deleted per second. */
@@ -201,6 +202,7 @@ function planWatchHandlers(
   return [
     ...watchEffects({ caches }),
     watchReversals({ caches }),
+    watchOppositeHolders({ caches }),
     enqueueOn(caches.workflows, (change) => {
       const { namespace = '', name, generation } = change.object.metadata;
       const isSame = change.kind === 'set' && change.previous?.metadata.generation === generation;

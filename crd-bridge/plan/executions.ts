@@ -3,7 +3,8 @@ import { API_VERSION } from '../../api/core/group.js';
 import { awaitsDeletion } from './deleted/copies.js';
 import { nameCopyOf } from '../../api/plan/runs/copy-name.js';
 import { createWriteIndex } from '../../api/plan/effects/write-index.js';
-import { createRunGraph } from '../../api/plan/runs/graph.js';
+import { askLive, createRunGraph } from '../../api/plan/runs/graph.js';
+import { listNestingLevels } from '../../api/plan/runs/relations.js';
 import type { Informer } from '../../kube/informer.js';
 import type { CachedExecution, DrDeps } from './types.js';
 
@@ -35,3 +36,25 @@ export const readLiveExecution = (
   name: string,
 ): Promise<CachedExecution | undefined> =>
   kube.get({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name });
+
+/** Reads from the API server, and brings the cache up to date. */
+export async function learnExecution(
+  { kube, caches }: Pick<DrDeps, 'kube' | 'caches'>,
+  namespace: string | undefined,
+  name: string,
+): Promise<CachedExecution | undefined> {
+  const live = await readLiveExecution(kube, namespace, name);
+  if (live !== undefined) caches.executions.learn(live);
+  return live;
+}
+
+/** The same for the executions that one is nested in, innermost first. */
+export const learnOuterRuns = (
+  deps: Pick<DrDeps, 'kube' | 'caches'>,
+  namespace: string | undefined,
+  run: CachedExecution,
+): Promise<CachedExecution[]> =>
+  askLive(
+    (name) => learnExecution(deps, namespace, name),
+    (runs) => listNestingLevels(runs, run).flatMap(({ outer }) => outer ?? []),
+  );

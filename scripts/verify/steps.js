@@ -170,6 +170,12 @@ function planSoak(seed) {
           DROVER_MODEL_SEED: String(seed),
         }),
       ),
+      taking(
+        4,
+        onServers('long-opposite-runs', ['test/round-trip/opposite-runs.test.ts'], {
+          DROVER_MODEL_CASES: '200',
+        }),
+      ),
       models('long-models', 4, '3000'),
       taking(22, onServers('long-load', filesOf('load'), alone)),
     ),

@@ -5,7 +5,7 @@ import { restartDeadComponents, stop } from '../support/stack-processes.js';
 import { condition, openStack, poll, unique, type Stack } from '../support/stack.js';
 import { addUser, awaitEvent, awaitTrigger, createTrigger, keyIn } from '../triggers/support.js';
 import { checkNow } from './support.js';
-import { untilWaiting } from '../support/steering.js';
+import { annotate, untilWaiting } from '../support/steering.js';
 
 let stack: Stack;
 beforeAll(async () => {
@@ -153,6 +153,30 @@ describe.concurrent('spec.reversedBy', () => {
     expect([failover.status.phase, (await read()).data.site]).toEqual(['Succeeded', 'west']);
     await poll(async () => (await stack.getPlan(home)).status.currentExecution === undefined);
     expect([await phaseOf(away), await phaseOf(home)]).toEqual(['Executed', 'Ready']);
+  });
+
+  it('refuses a revert beside a run of the other plan, and accepts it afterwards [S5.67]', async ({
+    expect,
+  }) => {
+    const approval = { message: 'Go?', approvers: { users: ['bob'] } };
+    const { away, home } = await createPair({ moreAtHome: [{ name: 'ask', type: 'Approval', approval }] });
+    const failover = await run(away);
+    const failback = await untilWaiting(stack, await stack.execute(home), 'Approval');
+    await expect(stack.revert(failover)).rejects.toThrow('moves the other way and has not ended');
+    await annotate(stack.kube, failback, 'cancel', 'true');
+    await stack.ended(await stack.revert(await stack.ended(failback)));
+    expect((await stack.ended(await stack.revert(failover))).status.phase).toBe('Succeeded');
+  });
+
+  it('lets a plan run its opposite plan as a step, and revert it [S5.67]', async ({ expect }) => {
+    const { home } = await createPair({ linked: false });
+    const outer = unique('outer');
+    await stack.simplePlan(outer, [{ name: 'inner', type: 'Plan', plan: { name: home } }], {
+      plan: { reversedBy: [home] },
+    });
+    const execution = await run(outer);
+    expect(execution.status.phase).toBe('Succeeded');
+    expect((await stack.ended(await stack.revert(execution))).status.phase).toBe('Succeeded');
   });
 
   it('refuses to continue a run after the other plan has had an effect [S5.67]', async ({ expect }) => {

@@ -75,7 +75,7 @@ export const NOT_STARTED = {
     ],
     NotAuthorized: ['The user lacks a permission.', 'Grant the RBAC verb that the message names.'],
     PlanBusy: [
-      'Another execution holds the lock of the plan.',
+      'Another execution holds the lock of the plan, or runs the plan for the other direction.',
       'Wait for that execution or cancel it, then create a new one. An Emergency run can take the plan with `--preempt`.',
     ],
     PreemptionRefused: [

@@ -204,6 +204,20 @@ export const planStatusSchema = z
     currentExecution: objectReferenceSchema
       .optional()
       .describe('The running execution, which locks the plan.'),
+    oppositeRuns: z
+      .array(
+        z
+          .object({
+            name: z.string().describe('Name of the execution.'),
+            uid: z.string().describe('UID of the execution.'),
+            plan: z.string().describe('The plan that it runs.'),
+          })
+          .describe('An execution of a plan for the other direction.'),
+      )
+      .optional()
+      .describe(
+        'Executions of plans that reversedBy links to this one. Each locks this plan too, until it ends.',
+      ),
     lastProcessedTrigger: z.string().optional().describe('Deprecated, never written.'),
     executionHistory: z
       .array(executionRecordSchema)

@@ -15,6 +15,7 @@ import { endedAt } from '../../../api/plan/effects/write-index.js';
 import type { ActionStatus, DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { classifyEffect } from '../../../api/plan/undo/action-effect.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
+import { positionOf } from '../../../api/plan/undo/undo.js';
 import { readSnapshot } from '../effects/load.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import {
@@ -82,12 +83,32 @@ export async function giveWayToOtherPlans(
     if (!isOpenRun(real) && endedAt(real) < since) continue;
     const overlaps = await findOtherPlanOverlaps(deps, drill.snapshot, drill.writes, real, since);
     // The drill skips what it knew of at its start, but its status shows that only once it has reached the action.
-    const wasKnown = real.metadata.namespace === metadata.namespace && startedAt(real) < since;
+    const mayBeKnown = real.metadata.namespace === metadata.namespace && startedAt(real) < since;
     const hasBegun = ({ position }: Overlap): boolean => drill.statuses.get(position)?.phase !== 'Pending';
-    if (wasKnown && !overlaps.some(hasBegun)) continue;
+    if (mayBeKnown && !overlaps.some(hasBegun) && (await willSkip(deps, drill, overlaps))) continue;
     if ((await stopDrill(deps, drill, real, overlaps)) === 'notRunning') delay = RECHECK_MS.notRunning;
   }
   return delay;
+}
+
+/** A real run can start between the drill's checks and its start, so only the drill's input shows what it knew. */
+async function willSkip(
+  { runs }: Deps,
+  { execution }: OpenDrill,
+  overlaps: readonly Overlap[],
+): Promise<boolean> {
+  const { workflowId, runId } = execution.status?.temporal ?? {};
+  if (overlaps.length === 0 || workflowId === undefined || execution.spec.operationType === 'Revert')
+    return true;
+  const { stages = [] } = (await runs.input(workflowId, runId)) ?? {};
+  const performed = stages.flatMap(({ index: stage, workflows }) =>
+    workflows.flatMap(({ actions }, workflow) =>
+      actions.flatMap(({ skip }, action) =>
+        skip === undefined ? positionOf({ stage, workflow, action }) : [],
+      ),
+    ),
+  );
+  return !overlaps.some(({ position }) => performed.includes(position));
 }
 
 /** The fenced drills that are running, and the reverts of their leftovers. */

@@ -6,7 +6,8 @@ import { labelValue } from '../../../api/plan/naming.js';
 import type { DRPlan, DRPlanStatus } from '../../../api/plan/types.js';
 import { findCondition, setCondition } from '../../core/status/conditions.js';
 import { refOf } from '../../core/object-ref.js';
-import { releaseFinishedHolder } from '../lock/rules.js';
+import { releaseOppositeLocks } from '../lock/opposite-release.js';
+import { releaseFinishedHolder, type LockHolderState } from '../lock/rules.js';
 import { lockHolderLogFields } from '../log-fields.js';
 import { inspectLockHolder } from '../lock/lock-holder.js';
 import { EXECUTED_CONDITION, isPlanExecuted } from '../lock/plan-state.js';
@@ -107,9 +108,13 @@ async function reconcileLocks(
   const delays = [await preemptions.reconcile(latest())];
   for (const holder of listLockHolders(latest().status))
     delays.push(await releaseStaleLock(deps, latest(), holder));
+  delays.push(...(await releaseOppositeLocks(deps, latest())).map(recheckDelayOf));
   delays.push(await preemptDrill(deps, latest()), await giveWayToOtherPlans(deps, latest()));
   return earliest(delays);
 }
+
+const recheckDelayOf = (state: LockHolderState): number =>
+  state.kind === 'live' && state.isGone === true ? ORPHANED_LOCK_CHECK_MS : LOCK_CHECK_MS;
 
 function earliest(delays: readonly (number | undefined)[]): number | undefined {
   const due = delays.filter((ms) => ms !== undefined);
@@ -127,7 +132,7 @@ async function releaseStaleLock(
   holder: ObjectReference,
 ): Promise<number | undefined> {
   const state = await inspectLockHolder(deps, plan, holder, { isActing: true });
-  if (state.kind === 'live') return state.isGone === true ? ORPHANED_LOCK_CHECK_MS : LOCK_CHECK_MS;
+  if (state.kind === 'live') return recheckDelayOf(state);
   deps.log.warn({ ...lockHolderLogFields(plan, holder), why: state.why }, 'releasing a stale plan lock');
   await deps.writer.status(
     deps.caches.plans,

@@ -9,14 +9,17 @@ const heldBy = (name: string) => ({
 
 function decide(status: object, { spec = {}, isFenced = false, ...request } = {}) {
   const execution = { metadata: link('new'), spec: { planRef: 'p', operationType: 'Execute', ...spec } };
+  const plan = { metadata: { name: 'p', generation: 1 }, spec: {}, status: { phase: 'Ready', ...status } };
+  const identity = { ...link('new'), operation: 'Execute', isFenced };
   return decideLock(
-    { metadata: { name: 'p', generation: 1 }, spec: {}, status: { phase: 'Ready', ...status } },
-    { execution, identity: { ...link('new'), operation: 'Execute', isFenced }, generation: 1, ...request },
+    plan,
+    { execution, identity, seen: plan, passed: new Set(), ...request },
     { now: '2026-01-01T00:00:00Z', temporal: {} },
   );
 }
 
 const TAKEN = { kind: 'take', status: { currentExecution: link('new') } };
+const OPPOSED = { oppositeRuns: [{ ...link('old'), plan: 'q' }] };
 const BUSY = { kind: 'busy', holder: link('old') };
 
 it.each([
@@ -28,7 +31,23 @@ it.each([
   ['a plan with a drill', { currentDrill: link('old') }, {}, TAKEN],
   ['a drill, as a drill', { currentDrill: link('old') }, { isFenced: true }, BUSY],
   ['a real run, as a drill', heldBy('old'), { isFenced: true }, BUSY],
-  ['a plan that was edited meanwhile', {}, { generation: 0 }, { kind: 'planEdited' }],
+  ['a plan that was edited meanwhile', {}, { seen: { metadata: { generation: 0 } } }, { kind: 'outdated' }],
+  [
+    'a plan that has run meanwhile',
+    { executionHistory: [{ ...link('old'), phase: 'Failed' }] },
+    { seen: { metadata: { generation: 1 } } },
+    { kind: 'outdated' },
+  ],
+  ['an opposite run', OPPOSED, {}, { kind: 'opposed', holders: [link('old')] }],
+  ['an opposite run that it has passed', OPPOSED, { passed: new Set(['old']) }, TAKEN],
+  ['an opposite run, as a drill', OPPOSED, { isFenced: true }, { kind: 'take' }],
+  ['an opposite run, as a revert', OPPOSED, { spec: { operationType: 'Revert' } }, { kind: 'opposed' }],
+  [
+    'an opposite run, as a revert that skips all',
+    OPPOSED,
+    { spec: { operationType: 'Revert', skipActions: ['*'] } },
+    TAKEN,
+  ],
   ['an Executed plan', { phase: 'Executed' }, {}, { refusal: { reason: 'PlanExecuted' } }],
   ['an Executed plan, with rerun', { phase: 'Executed' }, { spec: { rerun: 'Allowed' } }, TAKEN],
   ['an Invalid plan', { phase: 'Invalid' }, {}, { refusal: { reason: 'PlanInvalid' } }],

@@ -6,13 +6,22 @@ import type { ObjectReference } from '../../../api/core/schema.js';
 import { drillRecordOf } from '../drill/result.js';
 import { executionIdentityOf } from '../start/identity.js';
 import { checkPlanPhase } from '../start/plan-checks.js';
+import { hasHistoryChanged } from '../start/recent-runs.js';
 import type { DrDeps } from '../types.js';
 import { listLockHolders, updateLockOf } from './drill-lock.js';
+import {
+  acquireOppositeLock,
+  excludesOppositeRuns,
+  holdsOppositeLock,
+  listOppositeHolders,
+  type HolderLink,
+} from './opposite-lock.js';
 import {
   acquirePlanLock,
   clearPlanLock,
   displaceHolder,
   findBlockingHolder,
+  holdsPlanLock,
   recordEndOnPlan,
   type ExecutionEnd,
   type ExecutionIdentity,
@@ -21,8 +30,10 @@ import {
 export interface LockRequest {
   execution: DRPlanExecution;
   identity: ExecutionIdentity;
-  /** Of the plan as it was compiled. */
-  generation: number | undefined;
+  /** The plan as the checks of the start have seen it. */
+  seen: DRPlan;
+  /** The UIDs of the opposite holders that have ended, that it is part of, or that it will stop. */
+  passed: ReadonlySet<string | undefined>;
   /** The holder that this execution may displace. */
   preemptedUid?: string | undefined;
 }
@@ -30,24 +41,49 @@ export interface LockRequest {
 export type LockDecision =
   | { kind: 'take'; status: DRPlanStatus | undefined }
   | { kind: 'busy'; holder: ObjectReference }
+  | { kind: 'opposed'; holders: HolderLink[] }
   | { kind: 'refuse'; refusal: PlanRefusal }
-  | { kind: 'planEdited' };
+  | { kind: 'outdated' };
 
 export function decideLock(
   plan: DRPlan,
-  { execution, identity, generation, preemptedUid }: LockRequest,
+  request: LockRequest,
   { now, temporal }: { now: string; temporal: DrDeps['temporal'] },
 ): LockDecision {
-  if (plan.metadata.generation !== generation) return { kind: 'planEdited' };
+  const { execution, identity, seen, preemptedUid } = request;
+  if (plan.metadata.generation !== seen.metadata.generation) return { kind: 'outdated' };
   const refusal = checkPlanPhase(execution, plan, identity);
   if (refusal !== undefined) return { kind: 'refuse', refusal };
   const { status: held = {} } = plan;
   const displaces = preemptedUid !== undefined && held.currentExecution?.uid === preemptedUid;
   const status = displaces ? displaceHolder(held, identity) : held;
   const holder = findBlockingHolder(status, identity);
-  return holder === undefined
-    ? { kind: 'take', status: acquirePlanLock(status, identity, now, temporal) }
-    : { kind: 'busy', holder };
+  if (holder !== undefined) return { kind: 'busy', holder };
+  const obstacle = holdsPlanLock(held, identity) ? undefined : findObstacle(plan, request);
+  return obstacle ?? { kind: 'take', status: acquirePlanLock(status, identity, now, temporal) };
+}
+
+/** @param plan one that `reversedBy` links to the execution's own */
+export function decideOppositeLock(plan: DRPlan, request: LockRequest): LockDecision {
+  const { execution, identity } = request;
+  if (holdsOppositeLock(plan.status, identity)) return { kind: 'take', status: undefined };
+  return (
+    findObstacle(plan, request) ?? {
+      kind: 'take',
+      status: acquireOppositeLock(plan.status, identity, execution.spec.planRef),
+    }
+  );
+}
+
+function findObstacle(
+  plan: DRPlan,
+  { execution, identity, seen, passed }: LockRequest,
+): LockDecision | undefined {
+  const holders = excludesOppositeRuns(execution, identity.isFenced === true)
+    ? listOppositeHolders(plan, execution.spec.planRef).filter(({ uid }) => !passed.has(uid))
+    : [];
+  if (holders.length > 0) return { kind: 'opposed', holders };
+  return hasHistoryChanged(seen, plan) ? { kind: 'outdated' } : undefined;
 }
 
 /** Whether the holder of a plan lock still needs the lock. */

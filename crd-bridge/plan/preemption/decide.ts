@@ -16,6 +16,10 @@ export type PreemptionDecision =
   | { kind: 'holderIsStarting' }
   | { kind: 'allowed' };
 
+/** When a user last asked for the run. Undefined during admission. */
+export const requestedAt = ({ metadata, status }: DRPlanExecution): number | undefined =>
+  Date.parse(status?.approval?.decisionTime ?? metadata.creationTimestamp ?? '') || undefined;
+
 export function decidePreemption(
   { caches, kube, temporal }: Pick<DrDeps, 'caches' | 'kube' | 'temporal'>,
   execution: DRPlanExecution,
@@ -48,13 +52,11 @@ export function decidePreemption(
     return refuse(
       `it is part of execution "${outer.metadata.name}", which would then fail and may roll back; preempt plan "${outer.spec.planRef}" instead, or first run "drover cancel ${outer.metadata.name} --force"`,
     );
-  const requestedAt =
-    Date.parse(execution.status?.approval?.decisionTime ?? execution.metadata.creationTimestamp ?? '') ||
-    kube.now();
+  const requested = requestedAt(execution) ?? kube.now();
   const hasPreempted =
     holder?.spec.preempt === true ||
     status?.executionHistory?.some((one) => one.preemptedBy?.uid === uid) === true;
-  if (!isCovered && hasPreempted && requestedAt - Date.parse(entry.startTime ?? '') < AT_ONCE_MS)
+  if (!isCovered && hasPreempted && requested - Date.parse(entry.startTime ?? '') < AT_ONCE_MS)
     return refuse(
       `that is itself a preemption, from ${entry.startTime ?? ''}; follow it, or to replace it too, try again ${AT_ONCE_MS / 1000}s after that time`,
     );

@@ -7,7 +7,7 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { STOP_GRACE_MS } from '../../../api/plan/outage.js';
-import { isOpenRun } from '../../../api/plan/runs/links.js';
+import { isOpenRun, type RunLink } from '../../../api/plan/runs/links.js';
 import { listFamily } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution, ExecutionRecord, Intervention } from '../../../api/plan/types.js';
 import { refOf } from '../../core/object-ref.js';
@@ -33,7 +33,7 @@ export interface PreemptionStopper {
   /** For the new run, before it starts. Gives the old run a moment to end, so that on healthy targets they do not overlap. */
   takeOver: (execution: CachedExecution) => Promise<void>;
   /** The same for runs of other plans, which keep their locks until they have ended. */
-  displace: (execution: CachedExecution, others: readonly CachedExecution[]) => Promise<void>;
+  displace: (execution: CachedExecution, others: readonly RunLink[]) => Promise<void>;
   /** @returns the requeue delay in milliseconds, or undefined for no requeue */
   reconcile: (plan: DRPlan) => Promise<number | undefined>;
 }
@@ -72,6 +72,8 @@ export function createPreemptionStopper(deps: DrDeps): PreemptionStopper {
     await stop(handover);
     const until = Date.now() + graceMs;
     while (isOpen(handover) && Date.now() < until) await sleep(POLL_MS);
+    // The cache may have lacked a nested run.
+    await stop(handover);
   }
 
   return {
@@ -83,9 +85,12 @@ export function createPreemptionStopper(deps: DrDeps): PreemptionStopper {
     },
     async displace({ metadata }, others) {
       const { namespace = 'default' } = metadata;
-      const toNamed = ({ name, uid = '' }: typeof metadata): Named => ({ name, uid });
-      for (const other of others)
-        await stopAndWait({ namespace, from: toNamed(other.metadata), to: toNamed(metadata) }, STOP_GRACE_MS);
+      const toNamed = ({ name, uid = '' }: RunLink): Named => ({ name, uid });
+      await Promise.all(
+        others.map((other) =>
+          stopAndWait({ namespace, from: toNamed(other), to: toNamed(metadata) }, STOP_GRACE_MS),
+        ),
+      );
     },
     async reconcile(plan) {
       const open = listHandovers(plan).filter(isOpen);

@@ -1,11 +1,14 @@
 /** A failover and its failback must not run at the same time, because each starts what the other stops (S5.67). */
-import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 import { isRealRun } from '../../../api/plan/effects/recorded.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
-import { isOpenRun, startedAt } from '../../../api/plan/runs/links.js';
-import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
-import { findRoot } from '../../../api/plan/runs/relations.js';
+import { hasStarted, isOpenRun, startedAt } from '../../../api/plan/runs/links.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
+import { readLiveExecution } from '../executions.js';
+import { excludesOppositeRuns, listOppositeHolders, type HolderLink } from '../lock/opposite-lock.js';
+import type { HolderDeps } from '../lock/opposite-release.js';
+import { executionLogFields } from '../log-fields.js';
+import { findPlan } from '../start/find-plan.js';
+import { meetOppositeHolders, type OppositeDecision } from './opposite-holders.js';
 import { mayHaveActed } from '../status/stub.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { findEffectsHold } from '../../../api/plan/read-back/names.js';
@@ -30,22 +33,45 @@ export const describeOwedByOpposite = ({ plans }: Pick<Caches, 'plans'>, plan: D
       : [];
   });
 
-/** The real runs that hold a plan for the other direction. */
-export function listOppositeRuns(
-  { graph, plans }: Caches,
+/** Also finds a plan that this one names and that the cache lacks. */
+export async function readOppositePlans(
+  deps: Pick<DrDeps, 'caches' | 'kube'>,
+  plan: DRPlan,
+): Promise<DRPlan[]> {
+  const { namespace = 'default' } = plan.metadata;
+  await Promise.all((plan.spec.reversedBy ?? []).map((name) => findPlan(deps, namespace, name)));
+  return listOppositePlans(deps.caches.plans, plan);
+}
+
+function meetCachedHolders(
+  deps: HolderDeps,
   execution: DRPlanExecution,
   plan: DRPlan,
-): CachedExecution[] {
-  const { operationType, runMode } = execution.spec;
-  if (operationType !== 'Execute' || runMode === 'Preview' || drillSpecOf({ plan, runMode }) !== undefined)
-    return [];
-  const { namespace } = plan.metadata;
-  const rootOf = (run: DRPlanExecution): string | undefined => findRoot(graph, run).metadata.uid;
-  return listOppositePlans(plans, plan)
-    .flatMap(
-      ({ status }) => (status?.currentExecution && graph.find(namespace, status.currentExecution)) ?? [],
-    )
-    .filter((run) => isOpenRun(run) && isRealRun(run) && rootOf(run) !== rootOf(execution));
+): Promise<OppositeDecision> {
+  const { name, namespace } = plan.metadata;
+  const own = deps.caches.plans.get(namespace, name) ?? plan;
+  const holders = [own, ...listOppositePlans(deps.caches.plans, own)].flatMap((one) =>
+    listOppositeHolders(one, name),
+  );
+  return meetOppositeHolders(deps, execution, plan, [
+    ...new Map(holders.map((one) => [one.uid, one])).values(),
+  ]);
+}
+
+/** The runs that an Emergency execution has passed when it took its locks. Those writes have left them in the cache. */
+export async function listRunsToStop(
+  deps: HolderDeps,
+  execution: DRPlanExecution,
+  plan: DRPlan,
+): Promise<HolderLink[]> {
+  const decision = await meetCachedHolders(deps, execution, plan);
+  if (decision.kind === 'refuse' || decision.toStop.length === 0) return [];
+  // If another replica has started it, these may be the runs that have preempted it since.
+  const { namespace, name, uid } = execution.metadata;
+  const live = await readLiveExecution(deps.kube, namespace, name);
+  return live !== undefined && live.metadata.uid === uid && isOpenRun(live) && !hasStarted(live)
+    ? decision.toStop
+    : [];
 }
 
 const findLaterOppositeRun = (
@@ -55,37 +81,47 @@ const findLaterOppositeRun = (
 ): CachedExecution | undefined =>
   listOppositePlans(plans, plan)
     .flatMap(({ metadata }) => graph.unrevertedOfPlan(metadata.namespace, metadata.name))
-    .find((run) => isRealRun(run) && startedAt(run) > startedAt(earlier) && mayHaveActed(run));
+    .filter((run) => isRealRun(run) && (hasStarted(run) || !isOpenRun(run)))
+    .find((run) => startedAt(run) > startedAt(earlier) && mayHaveActed(run));
 
-/** An Emergency run stops such runs instead. A catch-up has that mode too, but is no emergency. */
-export function checkOppositeRuns(
+export function checkLaterOppositeRun(
   caches: Caches,
-  execution: DRPlanExecution,
+  { spec }: DRPlanExecution,
   plan: DRPlan,
 ): PlanRefusal | undefined {
-  const { metadata, spec } = execution;
-  const predecessor = caches.executions.get(metadata.namespace, spec.continueExecutionRef ?? '');
+  const predecessor = caches.executions.get(plan.metadata.namespace, spec.continueExecutionRef ?? '');
   const later = predecessor && findLaterOppositeRun(caches, predecessor, plan);
-  if (later !== undefined)
-    return {
+  return (
+    later && {
       reason: 'NotNewest',
       message: `execution "${later.metadata.name}" of plan "${later.spec.planRef}" has since moved the other way, so the finished steps may no longer hold; run the plan again`,
-    };
-  if (spec.runMode === 'Emergency' && (predecessor === undefined || !hasRecovered(predecessor)))
-    return undefined;
-  const [other] = listOppositeRuns(caches, execution, plan);
-  return (
-    other && {
-      reason: 'PlanBusy',
-      message: `execution "${other.metadata.name}" of plan "${other.spec.planRef}" moves the other way and has not ended; wait for it, cancel it, or start an Emergency run, which stops it`,
     }
   );
 }
 
-export const warnAboutOppositeRuns = (caches: Caches, execution: DRPlanExecution, plan: DRPlan): string[] => [
-  ...listOppositeRuns(caches, execution, plan).map(
-    ({ metadata, spec }) =>
-      `execution "${metadata.name}" of plan "${spec.planRef}" moves the other way; an Emergency run stops it without a rollback`,
-  ),
-  ...describeOwedByOpposite(caches, plan),
-];
+/** For admission, which only spares the user an execution that would fail. The lock decides. */
+export async function reviewOppositeRuns(
+  deps: HolderDeps,
+  execution: DRPlanExecution,
+  plan: DRPlan,
+  isFenced: boolean,
+): Promise<{ refusal?: PlanRefusal | undefined; warnings: string[] }> {
+  const later = checkLaterOppositeRun(deps.caches, execution, plan);
+  const decision = excludesOppositeRuns(execution, isFenced)
+    ? await meetCachedHolders(deps, execution, plan).catch((error: unknown) => {
+        deps.log.warn({ ...executionLogFields(execution), err: error }, 'could not read the opposite runs');
+        return undefined;
+      })
+    : undefined;
+  const toStop = decision === undefined || decision.kind === 'refuse' ? [] : decision.toStop;
+  return {
+    refusal: later ?? (decision?.kind === 'refuse' ? decision.refusal : undefined),
+    warnings: [
+      ...toStop.map(
+        (run) =>
+          `execution "${run.name}" of plan "${run.plan}" moves the other way; an Emergency run stops it without a rollback`,
+      ),
+      ...describeOwedByOpposite(deps.caches, plan),
+    ],
+  };
+}

@@ -62,7 +62,7 @@ import { decidePreemption } from '../preemption/decide.js';
 import { listForEachWarnings } from '../../../api/plan/snapshot/copies.js';
 import { checkRunInputSize } from '../start/work.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
-import { checkOppositeRuns, warnAboutOppositeRuns } from '../reversal/opposite-runs.js';
+import { reviewOppositeRuns } from '../reversal/opposite-runs.js';
 
 export interface ExecutionReviewDeps {
   dr: Pick<
@@ -164,12 +164,11 @@ async function reviewStart(
 
   const plan = await awaitStatus(deps, known);
   if (plan === undefined) return forbiddenResponse(planNotFound(namespace, planName), warnings);
+  const opposite = await reviewOppositeRuns(deps.dr, execution, plan, isFencedRun(deps, execution, plan));
   const refusal =
     checkPlan(deps, execution, plan) ??
     (await checkBusy(deps, execution, plan)) ??
-    (execution.spec.approval === undefined
-      ? checkOppositeRuns(deps.dr.caches, execution, plan)
-      : undefined) ??
+    (execution.spec.approval === undefined ? opposite.refusal : undefined) ??
     (await checkRunMode(deps.dr, execution, plan));
   if (refusal !== undefined) return forbiddenResponse(refusal, warnings);
   if (execution.spec.operationType === 'Revert') {
@@ -194,7 +193,7 @@ async function reviewStart(
     ...response,
     warnings: [
       ...warnAboutUnfencedDrill(execution, plan),
-      ...warnAboutOppositeRuns(deps.dr.caches, execution, plan),
+      ...opposite.warnings,
       ...warnAboutAttempts(execution, plan),
       ...response.warnings,
       ...warnings,
@@ -265,6 +264,13 @@ function checkPlan(deps: ExecutionReviewDeps, execution: DRPlanExecution, plan: 
   return error && planInvalid(plan.metadata.name, error.reason, `${error.path}: ${error.message}`);
 }
 
+function isFencedRun({ dr }: ExecutionReviewDeps, { spec }: DRPlanExecution, plan: DRPlan): boolean {
+  const { operationType, runMode, revertExecutionRef = '' } = spec;
+  return operationType === 'Execute'
+    ? drillSpecOf({ plan, runMode }) !== undefined
+    : isFencedDrill(dr.caches.executions.get(plan.metadata.namespace, revertExecutionRef)?.status);
+}
+
 async function checkBusy(
   deps: ExecutionReviewDeps,
   execution: DRPlanExecution,
@@ -272,12 +278,8 @@ async function checkBusy(
 ): Promise<Refusal | undefined> {
   // A proposal needs the lock only after it has been approved (O8.4).
   if (execution.spec.approval !== undefined) return undefined;
-  const { operationType, runMode, revertExecutionRef = '' } = execution.spec;
-  if (runMode === 'Preview') return undefined;
-  const isFenced =
-    operationType === 'Execute'
-      ? drillSpecOf({ plan, runMode }) !== undefined
-      : isFencedDrill(deps.dr.caches.executions.get(plan.metadata.namespace, revertExecutionRef)?.status);
+  if (execution.spec.runMode === 'Preview') return undefined;
+  const isFenced = isFencedRun(deps, execution, plan);
   const holder = findBlockingHolder(plan.status, {
     ...executionIdentityOf(execution),
     ...(isFenced && { isFenced }),

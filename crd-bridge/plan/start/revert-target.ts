@@ -196,8 +196,7 @@ export function checkTargetIsNewest(
       (other) =>
         other.metadata.uid !== target.metadata.uid &&
         !(siblings?.isContinued === true && siblings.uids.has(other.metadata.uid)) &&
-        isTerminalExecution(other.status?.phase) &&
-        (other.stub?.hasEffects ?? false),
+        hasEndedWithEffects(other, history),
     )
     .map((other) => ({ name: other.metadata.name, at: startedAt(other), why: PRESENT }));
   const deleted = history
@@ -214,6 +213,16 @@ export function checkTargetIsNewest(
   // Report the newest one, which must be reverted first.
   const [newest] = [...present, ...deleted].filter(({ at }) => at > since).sort((a, b) => b.at - a.at);
   return newest && notNewest(newest.name, newest.why);
+}
+
+/** The plan records the end of a run, and frees its lock, before the run's own status shows it. */
+function hasEndedWithEffects(
+  { metadata, status, stub }: CachedExecution,
+  history: readonly ExecutionRecord[],
+): boolean {
+  if (isTerminalExecution(status?.phase)) return stub?.hasEffects ?? false;
+  const phase = history.find(({ uid }) => uid === metadata.uid)?.phase;
+  return phase === 'Succeeded' || (isTerminalExecution(phase) && hasEffects(status ?? {}));
 }
 
 /** The revert of the outer run has needed `force`, if that run is reversed too. */

@@ -55,7 +55,9 @@ import { takesAllAttempts } from '../../../api/plan/effects/attempts.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { readAttemptsToRevert, readExecutions } from '../effects/attempts.js';
 import { findRepairedRuns, recordRepairedAttempts } from '../read-back/repaired-attempts.js';
-import { checkOppositeRuns, listOppositeRuns } from '../reversal/opposite-runs.js';
+import { excludesOppositeRuns } from '../lock/opposite-lock.js';
+import { checkLaterOppositeRun, listRunsToStop, readOppositePlans } from '../reversal/opposite-runs.js';
+import { learnRecentRuns, learnStartedRuns } from './recent-runs.js';
 import type { ReadBackDeps } from '../read-back/request.js';
 import { checkStartRisks, isUndoFollowed } from './risks.js';
 
@@ -84,6 +86,8 @@ interface Candidate {
 /** A candidate with everything that is resolved before the lock is acquired. */
 interface ResolvedCandidate extends Candidate, WorkSource {
   account: string | undefined;
+  /** The plans for the other direction. A run that exists has their locks already. */
+  opposite?: DRPlan[];
 }
 
 interface StartContext {
@@ -150,6 +154,8 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const wait = (await awaitAdmission(deps, execution)) ?? (await planWait.check(execution, plan));
   if (wait !== undefined) return wait;
   if (isPreview(execution)) await relayReadinessRequest(deps.kube, execution, plan);
+  const opposite = await readOppositePlans(deps, plan);
+  await Promise.all([plan, ...opposite].map((one) => learnRecentRuns(deps, one)));
   throwIfRejected(checkPlanPhase(execution, plan, identity, deps.caches.graph));
   throwIfRejected(await checkRunMode(deps, execution, plan));
   const source = await findWorkSource(deps, execution, plan, undefined);
@@ -165,7 +171,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const held =
     (await awaitApproval(deps, execution, found)) ?? (await awaitHolderStart(deps, execution, plan));
   if (held !== undefined) return held;
-  if (!isHolder) throwIfRejected(checkOppositeRuns(deps.caches, execution, plan));
+  throwIfRejected(checkLaterOppositeRun(deps.caches, execution, plan));
   if (source.target !== undefined && !isSkipAllRevert(execution.spec)) {
     await recordRepairedAttempts(deps, source.target, source.attempts ?? [], identity.uid);
     source.attempts = await readAttemptsToRevert(deps, execution, source.target);
@@ -177,7 +183,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   );
   const prepared = await lockAndPrepare(
     context,
-    { ...candidate, ...source, snapshot, account },
+    { ...candidate, ...source, snapshot, account, opposite },
     !usesRecordedSnapshot(execution),
   );
   if (prepared.kind !== 'locked') return prepared;
@@ -186,7 +192,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   if (execution.spec.preempt !== true) throwIfRejected(checkDeadline(execution, serverNow(deps)));
   await context.preemptions.takeOver(execution);
   if (execution.spec.runMode === 'Emergency')
-    await context.preemptions.displace(execution, listOppositeRuns(deps.caches, execution, plan));
+    await context.preemptions.displace(execution, await listRunsToStop(deps, execution, plan));
   const verdict = await recordStart(deps, prepared.toStart, snapshot);
   const latest = deps.caches.executions.get(execution.metadata.namespace, identity.name);
   if (wasWithdrawn(execution, latest)) {
@@ -230,7 +236,17 @@ async function resumeStart(
  */
 async function lockAndPrepare(
   { deps, plans }: StartContext,
-  { execution, plan, identity, snapshot, target, attempts, predecessor, account }: ResolvedCandidate,
+  {
+    execution,
+    plan,
+    identity,
+    snapshot,
+    target,
+    attempts,
+    predecessor,
+    account,
+    opposite = [],
+  }: ResolvedCandidate,
   mayBeOutdated: boolean,
   existingMemo?: RunMemo,
 ): Promise<StartDecision | { kind: 'locked'; toStart: RunToStart }> {
@@ -270,6 +286,7 @@ async function lockAndPrepare(
   const waiting =
     mustYield && target !== undefined ? await awaitOuterRealRun(deps, execution, snapshot) : undefined;
   if (waiting !== undefined) return waiting;
+  if (mustYield) await learnStartedRuns(deps, identity.namespace);
   const work = mustYield ? await avoidRealRuns(deps, plan, own, compiled) : compiled;
   if (work === undefined) return { kind: 'wait', ms: REAL_START_POLL_MS };
   throwIfRejected(checkRunInputSize(work));
@@ -297,10 +314,13 @@ async function lockAndPrepare(
   const storing = located.write();
   // A preemption cannot be taken back, so nothing that can fail comes after it.
   if (execution.spec.preempt === true) await storing;
-  const locking = isPreview(execution) ? Promise.resolve(true) : plans.take(execution, plan, holder);
-  const [locked] = await Promise.all([locking, storing]);
-  // The plan was edited between the snapshot and the lock. Retry with the edited plan.
-  if (!locked) return { kind: 'wait', ms: 0 };
+  const checked = {
+    plan,
+    opposite: excludesOppositeRuns(execution, work.fence !== undefined) ? opposite : [],
+  };
+  const locking = isPreview(execution) ? Promise.resolve(undefined) : plans.take(execution, checked, holder);
+  const [unlocked] = await Promise.all([locking, storing]);
+  if (unlocked !== undefined) return unlocked;
   const locks = deps.caches.plans.get(plan.metadata.namespace, plan.metadata.name) ?? plan;
   if (work.fence === undefined && !isPreview(execution))
     await Promise.all([

@@ -86,11 +86,19 @@ export async function awaitHolderStart(
   plan: DRPlan,
 ): Promise<StartDecision | undefined> {
   if (decidePreemption(deps, execution, plan).kind !== 'holderIsStarting') return undefined;
-  return holdExecutionAndRequeue(deps, HOLDER_POLL_MS, execution, {
-    reason: 'PlanBusy',
-    message: `execution "${plan.status?.currentExecution?.name ?? ''}" is still starting, and is preempted as soon as it runs`,
-  });
+  return awaitOtherStart(
+    deps,
+    execution,
+    `execution "${plan.status?.currentExecution?.name ?? ''}" is still starting, and is preempted as soon as it runs`,
+  );
 }
+
+export const awaitOtherStart = (
+  deps: DrDeps,
+  execution: CachedExecution,
+  message: string,
+): Promise<StartDecision> =>
+  holdExecutionAndRequeue(deps, HOLDER_POLL_MS, execution, { reason: 'PlanBusy', message });
 
 /** Both runs mark their effects alike, so the old one would stop the Jobs of the new one (S9.2). */
 export const awaitPredecessorEnd = (
