@@ -77,7 +77,8 @@ function listRunningSites({ id }: Pair): string[] {
 }
 
 async function playTogether(pairs: Pair[]): Promise<void> {
-  await Promise.all(pairs.flatMap((pair) => SITES.map((site) => createPlans(pair, site))));
+  // Only the executions must arrive together. A burst of definitions makes admission time out on a busy machine.
+  for (const pair of pairs) await Promise.all(SITES.map((site) => createPlans(pair, site)));
   const admitted = await Promise.all(
     pairs.map((pair) => Promise.all(SITES.map((site) => create(pair, site)))),
   );
