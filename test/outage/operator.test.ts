@@ -59,7 +59,8 @@ async function openSite() {
   return { ...relay, name, host: new URL(relay.url).host, target: { kubeconfigSecretRef: { name } } };
 }
 
-const revert = async (run: DRPlanExecution) => stack.ended(await stack.revert(await stack.ended(run)));
+const revert = async (run: DRPlanExecution) =>
+  stack.ended(await stack.revert(await stack.ended(run), { allAttempts: false }));
 
 /** Reverts a run, and then the one that it preempted. Only the last revert restores the original state. */
 async function expectReverted(...runs: DRPlanExecution[]) {
