@@ -66,6 +66,8 @@ export async function readStageHistory(client: Client, stage: StageRef): Promise
       if (!plans.has(keyOf(task))) plans.set(keyOf(task), takeIfFits(task));
     } else if (EFFECTS.has(type) || type === SETTLE) {
       const task = input as ActionTask;
+      // Its position may be in another stage, and its status keeps the first result.
+      if (task.repeatedBy !== undefined) continue;
       if (type !== SETTLE) begun.push({ workflow: task.at.workflow, action: task.at.action });
       // A later activity of the same action concerns the same effect: it is a settle or a manual retry.
       if (actions.has(keyOf(task))) continue;

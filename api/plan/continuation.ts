@@ -30,7 +30,7 @@ export function checkRunRelease({ metadata, status }: DRPlanExecution): PlanRefu
 }
 
 /** Admission returns the outline of a continuation as warnings that begin with these words and a colon. */
-export const OUTLINE_LABELS = ['kept', 'runs', 'unknown', 'repeats', 'skips', 'checked'] as const;
+export const OUTLINE_LABELS = ['kept', 'runs', 'unknown', 'repeats', 'skips', 'checked', 'undone'] as const;
 
 /** Separates the outline from the other warnings of admission. */
 export function splitOutline(answers: readonly string[]): {

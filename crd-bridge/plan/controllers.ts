@@ -43,6 +43,7 @@ import { createUndeliveredActivity } from './notifications/undelivered.js';
 import { createObjectiveTimers } from './objectives/controller.js';
 import { withObjectives } from './objectives/measuring-writer.js';
 import { createFinishReader } from './read-back/at-finish.js';
+import { createWriteCheckActivity } from './read-back/open-run.js';
 import { createEffectsController } from './read-back/plan-controller.js';
 import { createRevertPreviewController } from './read-back/preview-controller.js';
 import { createReadinessController } from './readiness/controller.js';
@@ -247,6 +248,7 @@ function createActivities(
     ...createUndeliveredActivity(deps),
     ...createContentsActivity({ ...deps, verifier }),
     ...createReturnActivity({ ...deps, verifier }),
+    ...createWriteCheckActivity({ ...deps, verifier }),
     ...createNestedPlans({ ...deps, verifier, authority, actionRuns }),
     ...createAttemptActivity({ ...deps, verifier, authority, actionRuns }),
   };

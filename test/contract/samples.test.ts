@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Kind } from '../../api/core/group.js';
 import { submitObject } from '../admission/submit-object.js';
+import { createFeed } from '../support/feeds.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { openStack, poll } from '../support/stack.js';
@@ -13,6 +14,7 @@ import { expectConsistentFinalStatus } from './final-status.js';
 let stack: Stack;
 let recorder: Recorder;
 let sites: string[];
+let feedDeletions: (() => Promise<unknown>)[];
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('samples'), startRecorder()]);
   sites = ['a', 'b'].map((site) => `${stack.namespace}-${site}`);
@@ -25,8 +27,21 @@ beforeAll(async () => {
       spec: { clusterId: `00000000-0000-4000-8000-00000000000${n}`, syncMode: 'Dual' },
     });
   }
+  // What the release has installed by the time that its plan runs.
+  const feeds = [
+    ['v1', 'ConfigMap', 'default', 'shop'],
+    ['v1', 'ConfigMap', stack.namespace, 'web-config'],
+    ['v1', 'Service', stack.namespace, 'web'],
+    ['apps/v1', 'Deployment', stack.namespace, 'web'],
+  ];
+  feedDeletions = await Promise.all(
+    feeds.map(([apiVersion, kind, namespace, name]) =>
+      createFeed(stack.kube, { apiVersion, kind, metadata: { namespace, name } }),
+    ),
+  );
 });
 afterAll(async () => {
+  for (const remove of feedDeletions) await remove();
   await recorder.close();
   for (const name of sites) await stack.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name });
   await stack.close();

@@ -4,6 +4,7 @@ import type { Action } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { actionAt, http, openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
+import { createFeed } from '../support/feeds.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 
@@ -92,7 +93,7 @@ describe('a mode', () => {
         namespace: stack.namespace,
         spec: {
           schedulingStrategy: 'Replication',
-          feeds: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'none', namespace: 'default' }],
+          feeds: [{ apiVersion: 'v1', kind: 'ConfigMap', name: prefix, namespace: stack.namespace }],
           subscribers: [{ clusterAffinity: { matchLabels: { test: prefix } } }],
         },
       },
@@ -110,6 +111,8 @@ describe('a mode', () => {
       metadata: { name: prefix, namespace: stack.namespace, labels: { test: prefix } },
       spec: { clusterId: randomUUID(), syncMode: 'Dual' },
     });
+    const metadata = { name: prefix, namespace: stack.namespace };
+    await createFeed(stack.kube, { apiVersion: 'v1', kind: 'ConfigMap', metadata });
     await stack.simplePlan(prefix, [subscription('db'), call(prefix, 'switch'), subscription('web')]);
     const installed = await stack.ended(await stack.execute(prefix, { mode: 'Install' }));
     expect(installed.status).toMatchObject({ phase: 'Succeeded' });

@@ -100,7 +100,7 @@ describe.concurrent('a run that has recovered', () => {
     await put(mapKey(name));
 
     const ended = await stack.ended(started);
-    expect(ended.status.phase).toBe('Succeeded');
+    expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'RecoveryUndone' });
     expect(holdOf(ended)).toMatchObject({
       status: 'False',
       reason: 'RecoveryUndone',

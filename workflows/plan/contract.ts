@@ -191,12 +191,16 @@ export interface SteeringRules {
    * which would reorder the commands in the histories of earlier releases.
    */
   skipsWaits?: true;
+  /** The run may write objects, and reads them back after a wait for a person and before a `finally` stage (S14.12). */
+  readsBack?: true | undefined;
 }
 
 /** The state of steering when a stage starts. */
 export interface StageSteering extends SteeringRules {
   /** Like `skipsWaits`, for every action, so that a user can give it up. Set by the run, not by the bridge. */
   givesUp?: true;
+  /** The run has waited for a person since its writes were last read back. */
+  hasWaited?: true;
   /** IDs of the requests that the run has handled. The stage ignores them. */
   handled?: string[];
   /** The actions that a user has skipped in advance, with their messages, by position. */
@@ -288,6 +292,8 @@ export interface StageResult {
   pace?: MirrorPace;
   /** In a run that rolls back on failure: the workers' seals over the stage's effects. */
   vouchers?: StageSeals;
+  /** The next stage must read the run's writes back before its first effect. */
+  hasWaited?: true;
   /** The results of the requests that the stage handled. */
   interventions?: Intervention[];
 }

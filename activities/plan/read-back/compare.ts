@@ -40,6 +40,18 @@ export function compareWithWritten(
   });
 }
 
+/** Whether running the write again would overwrite a later one, or do nothing: a repeated Delete spares a new object. */
+export function isUnrepeatable(write: RecordedWrite, later: readonly RecordedWrite[]): boolean {
+  if (write.kind !== 'Changed') return write.kind === 'Deleted' || later.length > 0;
+  const listFields = (one: WriteOf<'Changed'>): string[] =>
+    listRequested(one, { object: one.prior.object }).map(({ field }) => field);
+  const own = listFields(write);
+  return (
+    own.some((field) => hasEnded(write, field)) ||
+    later.some((one) => one.kind !== 'Changed' || listFields(one).some((field) => own.includes(field)))
+  );
+}
+
 /**
  * Shows whether each run's writes still held when a newer run changed the object, or else whether they hold now. A write
  * that may not have happened is no evidence of a repair.
@@ -76,7 +88,7 @@ function hasEnded({ kind, key, source: { ends = [], at } }: RecordedWrite, field
 }
 
 /** Whether the write is not meant to last, or may not have happened. */
-function isTransient({ key, source, action, ...write }: RecordedWrite): boolean {
+export function isTransient({ key, source, action, ...write }: RecordedWrite): boolean {
   return (
     (source.isUnfinished ?? source.isUndone) === true ||
     action.hookType !== undefined ||
@@ -87,7 +99,7 @@ function isTransient({ key, source, action, ...write }: RecordedWrite): boolean 
   );
 }
 
-const replicasOf = (object: KubeObject | undefined): unknown =>
+export const replicasOf = (object: KubeObject | undefined): unknown =>
   isObject(object?.spec) ? object.spec.replicas : undefined;
 const isPositive = (count: unknown): boolean => typeof count === 'number' && count > 0;
 
@@ -130,11 +142,16 @@ function compareCreated(
     : { result: 'Changed', detail: 'another object has its name' };
 }
 
-const stopped = (live: LiveObject): Comparison => ({
-  result: 'Undone',
-  detail: `it was started, and has no replicas${setBy(live, REPLICAS)}`,
-  endsRecovery: true,
-});
+function stopped(live: LiveObject): Comparison {
+  const manager = findFieldManager(live.object, REPLICAS);
+  if (manager === undefined ? live.scalesToZero === true : manager === AUTOSCALER || /^keda\b/.test(manager))
+    return { result: 'Changed', detail: 'an autoscaler has scaled it to zero' };
+  return {
+    result: 'Undone',
+    detail: `it was started, and has no replicas${setBy(live, REPLICAS)}`,
+    endsRecovery: true,
+  };
+}
 
 function setBy({ object }: LiveObject, field: string): string {
   const manager = findFieldManager(object, field);

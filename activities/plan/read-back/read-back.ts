@@ -5,7 +5,7 @@ import { truncateWithEllipsis } from '../../../api/core/text.js';
 import { resolveActionScope } from '../../../api/plan/actions/action-scope.js';
 import { renderString } from '../../../api/plan/template/render.js';
 import { notChecked, toReadings } from '../../../api/plan/read-back/readings.js';
-import type { Reading, WritingAction } from '../../../api/plan/read-back/types.js';
+import type { Comparison, Reading, WritingAction } from '../../../api/plan/read-back/types.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
 import { writesToOwnCluster } from '../../../api/plan/undo/other-cluster.js';
@@ -18,7 +18,16 @@ import type { LossCheck } from '../actions/objects/losses/check.js';
 import type { SnapshotStore } from '../attempt/snapshots.js';
 import { getObjectIfServed } from '../objects/objects.js';
 import type { PriorStore } from '../objects/prior.js';
-import { compareWithFound, compareWithPrior, compareWithWritten } from './compare.js';
+import { mayScaleToZero } from './autoscalers.js';
+import {
+  compareWithFound,
+  compareWithPrior,
+  compareWithWritten,
+  isTransient,
+  isUnrepeatable,
+  replicasOf,
+} from './compare.js';
+import { findUndeployedCause, isSubscription } from './undeployed.js';
 import { listRecordedWrites } from './recorded-write.js';
 import type { LiveObject, RecordedWrite } from './recorded-write.js';
 import { createClusterOpener, NotReadable } from './targets.js';
@@ -197,6 +206,45 @@ function describeConsent(
   };
 }
 
+/** Adds what only other objects can show: that a zero is an autoscaler's, or that a Subscription is not deployed. */
+async function compareInEffect(
+  { cluster, writes }: ObjectWrites,
+  live: LiveObject | undefined,
+  { signal, explain }: Context,
+): Promise<Comparison[]> {
+  let comparisons = compareWithWritten(writes, live);
+  const isUndone = comparisons.some(({ result }) => result === 'Undone');
+  if (live !== undefined && isUndone && (replicasOf(live.scale ?? live.object) ?? 0) === 0) {
+    const scalesToZero =
+      comparisons.some(({ endsRecovery }) => endsRecovery) &&
+      (await cluster.read((kube, bounded) => mayScaleToZero(kube, live.object, bounded)));
+    if (scalesToZero) comparisons = compareWithWritten(writes, { ...live, scalesToZero });
+  }
+  const last = writes.at(-1) ?? writes[0];
+  const isMeantToRun = !isUndone && last.kind !== 'Deleted' && !isTransient(last);
+  if (live !== undefined && isSubscription(live.object) && isMeantToRun) {
+    const finding = await findUndeployedCause(cluster, live.object, signal).then(
+      (cause): Comparison | undefined =>
+        cause === undefined
+          ? undefined
+          : {
+              result: 'Undone',
+              detail: truncateWithEllipsis(`it is not deployed, because ${cause}`, MAX_CAUSE_CHARACTERS),
+              endsRecovery: true,
+              isUndeployed: true,
+              isPartial: true,
+            },
+      (error: unknown): Comparison => ({ result: 'NotChecked', detail: explain(error) }),
+    );
+    if (finding !== undefined) comparisons[writes.length - 1] = finding;
+  }
+  return writes.map((write, index) => ({
+    result: 'Ignored',
+    ...comparisons[index],
+    isUnrepeatable: isUnrepeatable(write, writes.slice(index + 1)) || undefined,
+  }));
+}
+
 async function readObject({ cluster, writes }: ObjectWrites, context: Context): Promise<Reading[]> {
   const [{ key }] = writes;
   const object = `${describeKey(key)}${cluster.host === '' ? '' : ` in cluster ${cluster.host}`}`;
@@ -211,7 +259,10 @@ async function readObject({ cluster, writes }: ObjectWrites, context: Context): 
       return { object: found, scale: await kube.get(served, { subresource: 'scale', signal }) };
     });
     const { expects } = context.input;
-    const comparisons = COMPARE[expects](writes, live);
+    const comparisons =
+      expects === 'written' && context.input.isPreview !== true
+        ? await compareInEffect({ cluster, writes }, live, context)
+        : COMPARE[expects](writes, live);
     const undos = expects === 'written' ? forecastUndos(writes, live) : [];
     if (context.input.isPreview === true && live !== undefined)
       for (const [index, write] of writes.entries())

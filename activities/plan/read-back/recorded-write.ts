@@ -22,6 +22,8 @@ export interface LiveObject {
   object: KubeObject;
   /** Read if an action has written it, because a custom resource can keep its count in any field. */
   scale?: KubeObject | undefined;
+  /** An autoscaler may take it to zero. Read only if a started workload is there. */
+  scalesToZero?: boolean;
 }
 
 export const REPLICAS = 'spec.replicas';

@@ -6,7 +6,7 @@ import { withoutFinally } from '../progress.js';
 import { isPassive } from '../undo/action-effect.js';
 import { findEffectsHold } from '../read-back/names.js';
 import { hasTestedNoPlacement, isIncompleteDrill } from '../drill/incomplete.js';
-import { TOLERATED } from '../reasons/properties.js';
+import { RECOVERY_UNDONE, TOLERATED } from '../reasons/properties.js';
 
 export type Recovery =
   /** `at` is in Unix milliseconds. */
@@ -19,7 +19,7 @@ export type Recovery =
 const HIDDEN_FAILURES: ReadonlySet<string | undefined> = new Set(['SkippedByUser', 'ToleratedInEmergency']);
 
 export function findRecovery(
-  { stageStatuses = [], conditions = [], objectives }: DRPlanExecutionStatus,
+  { stageStatuses = [], conditions = [], objectives, continues, startTime }: DRPlanExecutionStatus,
   recoveredAfter?: string,
 ): Recovery {
   const stages = withoutFinally(stageStatuses);
@@ -41,7 +41,10 @@ export function findRecovery(
   if (skippedCheck !== undefined) return { kind: 'nothingRan', skippedCheck };
   if (showsNothing && listActionStatuses(needed).some(({ reason }) => HIDDEN_FAILURES.has(reason)))
     return { kind: 'nothingRan' };
-  return hasDoneWork(earlier) ? { kind: 'recovered', at } : { kind: 'nothingRan' };
+  if (!hasDoneWork(earlier)) return { kind: 'nothingRan' };
+  // After a repair by hand, no action runs again, and the times of the kept ones are too early.
+  const wasUndone = continues?.parts.some(({ reason }) => reason === RECOVERY_UNDONE) === true;
+  return { kind: 'recovered', at: wasUndone ? Math.max(at, Date.parse(startTime ?? '') || at) : at };
 }
 
 /** Whether {@link findSkippedCheck} needs the positions of the health checks. */

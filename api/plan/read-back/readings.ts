@@ -2,8 +2,9 @@
 import { MAX_READINGS } from '../schema/read-back.js';
 import { UNDO_FORECASTS, type Reading, type Readings, type WritingAction } from './types.js';
 
-function rankOf({ result, endsRecovery, undo }: Reading): number {
-  if (result === 'Undone') return endsRecovery === true ? -2 : -1;
+function rankOf({ result, endsRecovery, isUnrepeatable, undo }: Reading): number {
+  if (result === 'Undone') return endsRecovery === true ? -3 : -2;
+  if (isUnrepeatable === true && result === 'Ignored') return -1;
   return UNDO_FORECASTS.indexOf(undo?.forecast ?? (result === 'Holds' ? 'Conflict' : 'Nothing'));
 }
 

@@ -45,8 +45,12 @@ export interface Comparison {
   result: 'Holds' | 'Undone' | 'Changed' | 'NotChecked' | 'Ignored';
   /** Follows the object's name, or gives the cause of `NotChecked`. */
   detail?: string | undefined;
-  /** A started workload is at zero, a stopped one runs, or a created object is lost. */
+  /** A started workload is at zero, a stopped one runs, a created object is lost, or a Subscription is not deployed. */
   endsRecovery?: true | undefined;
+  /** The object has the write, so repeating it would not help, and a later action still can. */
+  isUndeployed?: true | undefined;
+  /** Running the action again would overwrite a later write, or would spare this object. */
+  isUnrepeatable?: true | undefined;
   /** `Undone` is true of only some of the fields. */
   isPartial?: true | undefined;
   undo?:
@@ -69,6 +73,14 @@ export interface Readings {
   listed: Reading[];
   /** Of all. */
   counts: Partial<Record<Comparison['result'], number>>;
+}
+
+/** A successful action whose writes, or those of its nested runs, are no longer in effect. */
+export interface UndoneAction extends Pick<WritingAction, 'execution' | 'at'> {
+  /** Names the object, and what has happened to it. */
+  detail: string;
+  /** Whether a run may repeat it without a user's decision. */
+  isRepeatable: boolean;
 }
 
 /** The part of a condition that depends on the readings. */

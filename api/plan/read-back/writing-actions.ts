@@ -13,6 +13,8 @@ const OBJECT_TYPES: ReadonlySet<string | undefined> = new Set([
   'Subscription',
 ]);
 
+export const isObjectType = (type: string | undefined): boolean => OBJECT_TYPES.has(type);
+
 export const writesObjects = (action: ActionStatus): boolean =>
   OBJECT_TYPES.has(action.type) && mayHaveEffect(action);
 

@@ -65,10 +65,6 @@ export const CONDITIONS = {
       'Suspend that client or correct its source, then run the plan again. If it is intended, set `resource.readBack: false`.',
     ],
     NothingToCompare: ['The run changed no object, or later runs have written all its fields again.'],
-    RecoveryUndone: [
-      'A workload that the run started is at zero, one that it stopped runs, or an object that it created is lost.',
-      'Suspend the client that did this, usually GitOps, then run the plan again. If it is intended, set `resource.readBack: false`.',
-    ],
     RevertWouldConflict: [
       'Fields that the run wrote have other values now, so its revert would stop.',
       '`drover revert NAME --dry-run` lists them.',

@@ -31,6 +31,7 @@ const ENDS = {
   Preempted: 'Reported',
   PreflightFailed: 'Reported',
   PreviewProblems: 'Reported',
+  RecoveryUndone: 'Reported',
   Refused: 'Reported',
   RestoredCopy: 'Incomplete',
   Reverted: 'Reported',
@@ -83,6 +84,9 @@ export const isBlockedByFailure = isOneOf(SKIP_CAUSES, 'Blocked');
 
 /** The reason of a start or an action that needs `--repeat` or `--skip`. */
 export const DECISION_NEEDED = 'DecisionNeeded';
+
+/** The reason of a run whose targets no longer have what it recovered, and of its condition `EffectsHold`. */
+export const RECOVERY_UNDONE = 'RecoveryUndone';
 
 /** The reason of an action that a lost run went past without a record of why (S10.6). */
 export const PASSED_OVER = 'PassedOver';

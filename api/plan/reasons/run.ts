@@ -109,6 +109,10 @@ export const RUN_ENDED = {
       'The preview found actions that would fail.',
       'Fix the problems in `status.preflight`.',
     ],
+    RecoveryUndone: [
+      'A workload that the run started is at zero, one that it stopped runs, an object that it created is lost, or a Subscription is not deployed. The condition EffectsHold has this reason too.',
+      'Remove the cause, usually GitOps, then continue the failed run with `--repeat`, or run an Executed plan again. If it is intended, set `resource.readBack: false`.',
+    ],
     Refused: [
       'The check before the first write found a step that needs consent, or an entry of `accept` that matches nothing.',
       'Remove the cause, or run the plan again with the `--accept` entries that the message lists.',

@@ -20,7 +20,7 @@ export const NOT_STARTED = {
       'Continue or revert the last execution of the chain.',
     ],
     DecisionNeeded: [
-      'A continuation has an action that has taken effect, or may have.',
+      'An action to continue has taken effect, or may have, or another client has undone an earlier write.',
       'Check its target, then continue with `--repeat` or `--skip`.',
     ],
     DrillNotFenced: [

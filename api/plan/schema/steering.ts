@@ -27,7 +27,7 @@ export const interventionSchema = z
     verb: z
       .string()
       .describe(
-        'pause, resume, retry, skip, abort, clean-up, force-cancel, preempt, continue, accept, or a late approve or reject.',
+        'pause, resume, retry, skip, abort, clean-up, force-cancel, preempt, continue, accept, repeat, or a late approve or reject.',
       ),
     at: z.string().optional().describe('Position of the workflow or action, such as 1/0/2.'),
     user: z.string().describe('Who requested it.'),

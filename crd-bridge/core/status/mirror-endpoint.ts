@@ -18,7 +18,7 @@ export interface MirrorHandler {
   /** Merges an update into the status. Returns the response for the sender, such as its update interval. */
   mirror(message: MirrorEnvelope): Promise<unknown>;
   /** Writes the final status. Absent if runs do not write a final status for this kind. */
-  finish?(message: MirrorEnvelope): Promise<void>;
+  finish?(message: MirrorEnvelope): Promise<unknown>;
   /** Writes metadata and status, and resolves only once they are stored. */
   record?(message: MirrorEnvelope): Promise<void>;
   /** Removes the finalizer. */

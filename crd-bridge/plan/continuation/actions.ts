@@ -1,4 +1,5 @@
 /** The actions of an execution, as its continuation sees them. */
+import type { UndoneAction } from '../../../api/plan/read-back/types.js';
 import { hasUnknownEnd, mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import type { ActionAddress, StageInput } from '../../../api/plan/snapshot/run.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
@@ -21,6 +22,8 @@ export interface ContinuationRequest {
   cluster: string;
   /** By the position of the Plan action. */
   nested?: ReadonlyMap<string, NestedRun>;
+  /** The predecessor's writes that no longer hold. Admission has no time to read them back. */
+  undone?: readonly UndoneAction[];
   /** The plans that it may nest. */
   definitions?: Definitions;
 }
@@ -37,7 +40,7 @@ export const isReopened = ({ treatment }: OutlinedAction): boolean =>
   treatment !== 'keep' && treatment !== 'skip';
 
 export const locateActions = (
-  { predecessor, snapshot, cluster, nested }: ContinuationRequest,
+  { predecessor, snapshot, cluster, nested, undone }: ContinuationRequest,
   stages: readonly StageInput[],
 ): LocatedAction[] =>
   listPlacedActions(locateEffects(predecessor, snapshot, cluster)).map((placed) => {
@@ -60,6 +63,7 @@ export const locateActions = (
           input,
           mayBeRetried,
           nested: nested?.get(placed.position),
+          undone: undone?.find(({ at }) => at === placed.position),
           isInFinally: stages[stage]?.finally,
           at: { stage, workflow, action },
         }

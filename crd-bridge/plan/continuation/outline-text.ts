@@ -1,10 +1,12 @@
 /** What admission reports to the user before a continuation starts (S9.7). Pure. */
 import { OUTLINE_LABELS } from '../../../api/plan/continuation.js';
+import { writesObjects } from '../../../api/plan/read-back/writing-actions.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import { describePause, describeResultAges } from '../../../api/plan/steering/kept-results.js';
 import { findActivePause } from '../../../api/plan/steering/waiting.js';
 import { findPlacedAction, formatActions } from '../../../api/plan/undo/revert-choices.js';
 import type { ContinuationRequest, OutlinedAction } from './actions.js';
+import { catchesUp } from './catch-up.js';
 import { describeFinally, listStartedInFinally } from './finally.js';
 import { isChanged } from './outline.js';
 import { effectOf, isHarmless } from './treatment.js';
@@ -44,7 +46,16 @@ export function describeOutline(
     ...(started.length === 0 ? [] : [describeFinally(started)]),
     ...lines,
     ...(ages === undefined ? [] : [`checked: ${ages}`]),
+    ...describeReadBack(request, kept),
   ];
+}
+
+function describeReadBack(request: ContinuationRequest, kept: readonly OutlinedAction[]): string[] {
+  const hasWrite = kept.some(({ status }) => status.phase === 'Succeeded' && writesObjects(status));
+  if (!hasWrite || catchesUp(request)) return [];
+  const result =
+    request.snapshot.runMode === 'Emergency' ? 'is repeated without a question' : 'needs your decision';
+  return [`undone: the kept writes are read back first, and one that is undone ${result}`];
 }
 
 /** A check, an approval or a login. A message and a timer have no result. */

@@ -50,7 +50,8 @@ export function outlineContinuation(
     stages,
     actions.filter(hasMovedRunOn).map(({ at }) => at),
   );
-  const common = { isChanged: isChanged(request), requester: request.requester };
+  const isEmergency = request.snapshot.runMode === 'Emergency';
+  const common = { isChanged: isChanged(request), requester: request.requester, isEmergency };
   const outline = actions.map((action) => ({
     ...action,
     treatment: decideTreatment(action, {
@@ -178,6 +179,7 @@ const DOUBTS = {
 };
 
 function describeDoubt(action: OutlinedAction): string {
+  if (action.undone !== undefined) return `is no longer in effect (${action.undone.detail})`;
   const cluster = findClusterToDecide(action);
   if (cluster === undefined) return DOUBTS[effectOf(action)];
   return `${effectOf(action) === 'Done' ? 'took effect' : DOUBTS.Unknown} in cluster ${cluster}, where Drover ran before`;

@@ -1,6 +1,8 @@
 /** Decides what a continuation does with one action, by its recorded outcome (S9.3). Pure. */
 import { traitsOf } from '../../../api/plan/actions/traits.js';
-import { DECISION_NEEDED, PASSED_OVER } from '../../../api/plan/reasons/properties.js';
+import type { UndoneAction } from '../../../api/plan/read-back/types.js';
+import { isObjectType } from '../../../api/plan/read-back/writing-actions.js';
+import { DECISION_NEEDED, PASSED_OVER, RECOVERY_UNDONE } from '../../../api/plan/reasons/properties.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import { isHarmlessInput, refuseRepeat } from '../../../api/plan/steering/repeats.js';
 import type { ActionStatus } from '../../../api/plan/types.js';
@@ -31,6 +33,7 @@ export interface RecordedAction {
   mayBeRetried?: boolean;
   isInFinally?: boolean;
   nested?: NestedRun | undefined;
+  undone?: UndoneAction | undefined;
 }
 
 export interface Circumstances {
@@ -40,6 +43,7 @@ export interface Circumstances {
   /** Whether the run mode or a parameter changes. */
   isChanged: boolean;
   requester: string | undefined;
+  isEmergency?: boolean;
 }
 
 /** An action that the snapshot skips cannot have run, whatever a loss has marked. */
@@ -72,6 +76,11 @@ export function decideTreatment(action: RecordedAction, circumstances: Circumsta
   if (circumstances.choice !== undefined) return circumstances.choice;
   if (action.isInFinally === true) return 'run';
   if (input.skip === undefined && findClusterToDecide(action) !== undefined) return 'undecided';
+  // An Emergency run has gone past the end of this nested run, whose own continuation repeats what is undone.
+  if (input.type === 'Plan' && status.reason === RECOVERY_UNDONE) return 'resume';
+  // A person may have restarted that site on purpose (S14.14).
+  if (action.undone !== undefined && circumstances.isEmergency !== true) return 'undecided';
+  if (action.undone?.isRepeatable === true) return 'repeat';
   if (isFinished(status) && staysValid(action, circumstances)) return 'keep';
   if (status.reason === PASSED_OVER) return 'undecided';
   const effect = effectOf(action);
@@ -111,6 +120,9 @@ export function refuseChoice(
   if ((action.status.ranIn ?? action.nested?.ranIn) !== undefined) return undefined;
   if (action.nested?.approvals.some((one) => isOwnApproval(one, requester)) === true) return undefined;
   if (action.isInFinally === true || action.status.phase !== 'Succeeded') return undefined;
+  // A skip accepts that its writes have been undone.
+  const isReadBack = action.input.type === 'Plan' || isObjectType(action.input.type);
+  if (choice === 'skip' && mayRepeatWrite && isReadBack) return undefined;
   return choice === 'repeat' && (mayRepeatWrite || isHarmless(action))
     ? refuseRepeat(action.input)
     : 'which has succeeded and is kept; leave it out';

@@ -5,6 +5,8 @@ import { isCatchUp } from '../../../api/plan/runs/owed-steps.js';
 import type { Intervention } from '../../../api/plan/schema/steering.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import type { StageInput } from '../../../api/plan/snapshot/run.js';
+import { StartRejectedError } from '../start/start-rejected.js';
 import { compileWork, type RunWork } from '../start/work.js';
 import type { DrDeps } from '../types.js';
 import type { ContinuationRequest, OutlinedAction } from './actions.js';
@@ -17,7 +19,7 @@ import { describeOutline } from './outline-text.js';
 /** @throws StartRejectedError */
 export function compileContinuation(request: ContinuationRequest): RunWork & { warnings: string[] } {
   const fresh = compileWork(request.snapshot, undefined);
-  const outline = outlineContinuation(request, fresh.input.stages);
+  const outline = outlineOrKeepUndone(request, fresh.input.stages);
   const stages = carryStages(request, fresh.input.stages, outline);
   // That check would also refuse steps that are done or skipped.
   const { checksRisks: _, ...input } = fresh.input;
@@ -31,14 +33,28 @@ export function compileContinuation(request: ContinuationRequest): RunWork & { w
   };
 }
 
+/** An Emergency run is not refused for a repeat that its user has not asked for. */
+function outlineOrKeepUndone(request: ContinuationRequest, stages: readonly StageInput[]): OutlinedAction[] {
+  try {
+    return outlineContinuation(request, stages);
+  } catch (error) {
+    const hasOwnRepeats = request.snapshot.runMode === 'Emergency' && (request.undone ?? []).length > 0;
+    if (!hasOwnRepeats || !(error instanceof StartRejectedError)) throw error;
+    return outlineContinuation({ ...request, undone: [] }, stages);
+  }
+}
+
 function buildAuditEntry(
-  { spec, requester, predecessor }: ContinuationRequest,
+  { spec, requester, predecessor, undone }: ContinuationRequest,
   outline: readonly OutlinedAction[],
 ): Intervention {
   const choices = (['repeat', 'skip'] as const).flatMap((choice) => {
     const chosen = outline.filter(({ treatment }) => treatment === choice);
     return chosen.length === 0 ? [] : `${choice}s ${formatActions(chosen)}`;
   });
+  const left = outline.filter(
+    ({ treatment, position }) => treatment === 'keep' && undone?.some(({ at }) => at === position),
+  );
   return {
     id: 'continue',
     verb: 'continue',
@@ -51,6 +67,7 @@ function buildAuditEntry(
     message: [
       `continues execution "${predecessor.metadata.name}"${spec.inThisCluster === true ? ' in this cluster' : ''}`,
       ...choices,
+      ...(left.length === 0 ? [] : [`keeps ${formatActions(left)}, which is no longer in effect`]),
     ].join('; '),
   };
 }

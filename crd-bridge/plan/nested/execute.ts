@@ -113,7 +113,11 @@ async function followExecution(
   if (isTerminalExecution(execution.status?.phase))
     return {
       kind: 'ended',
-      outcome: nestedExecuteOutcome(execution, await objects.findSkippedCheck(execution)),
+      outcome: nestedExecuteOutcome(
+        execution,
+        await objects.findSkippedCheck(execution),
+        run.operation === 'Execute' && run.runMode === 'Emergency',
+      ),
     };
   if (stopOptions.stop) await objects.cancel(run, execution, stopOptions);
   return nestedWaitingState(execution);

@@ -1,5 +1,5 @@
 /** Maps the state of a nested execution to the state of the action that created it. */
-import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
+import { DECISION_NEEDED, RECOVERY_UNDONE } from '../../../api/plan/reasons/properties.js';
 import { hasEffects, mayCommandRun, mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
@@ -62,8 +62,16 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
   };
 }
 
-/** Builds the action outcome for a finished Execute. */
-export function nestedExecuteOutcome(execution: DRPlanExecution, skippedCheck?: string): NestedOutcome {
+/**
+ * Builds the action outcome for a finished Execute.
+ *
+ * @param goesOn the outer run is an Emergency run, which reads an undone recovery back at its own end (S14.10)
+ */
+export function nestedExecuteOutcome(
+  execution: DRPlanExecution,
+  skippedCheck?: string,
+  goesOn = false,
+): NestedOutcome {
   const { status, metadata, spec } = execution;
   const unanswered = summarizeUnanswered(status?.stageStatuses, spec.runMode);
   const planExecutionRef = {
@@ -79,6 +87,11 @@ export function nestedExecuteOutcome(execution: DRPlanExecution, skippedCheck?: 
   if (status?.phase === 'Succeeded') {
     return { phase: 'Succeeded', message: `${formatNestedExecution(execution)} succeeded`, outputs };
   }
+  const isUndone = status?.reason === RECOVERY_UNDONE;
+  if (isUndone && goesOn) {
+    const message = `${formatNestedExecution(execution)} has run, but ${status.message ?? ''}`;
+    return { phase: 'Succeeded', reason: RECOVERY_UNDONE, message, outputs };
+  }
   const cancelled = status?.phase !== 'Failed';
   const why = [status?.reason, status?.message]
     .filter((part) => part !== undefined && part !== '')
@@ -88,7 +101,9 @@ export function nestedExecuteOutcome(execution: DRPlanExecution, skippedCheck?: 
   const neverRan = status?.temporal === undefined;
   // The user can still continue the nested execution directly.
   const asks =
-    status?.reason === DECISION_NEEDED || (neverRan && execution.spec.continueExecutionRef !== undefined);
+    status?.reason === DECISION_NEEDED ||
+    isUndone ||
+    (neverRan && execution.spec.continueExecutionRef !== undefined);
   const failure = neverRan ? (status?.reason ?? 'PlanFailed') : 'PlanFailed';
   return {
     phase: 'Failed',

@@ -1,29 +1,28 @@
-/** Compares the result of a run with its targets, before the bridge records that result (S14.3, S14.4). */
+/** Compares the result of a run with its targets, before the bridge records that result (S14.3, S14.4, S14.10). */
 import { findRecovery } from '../../../api/plan/objectives/recovery.js';
 import type { ReadBackVerdict } from '../../../api/plan/read-back/types.js';
 import { decideEffectsHold, decideUndoHolds } from '../../../api/plan/read-back/verdicts.js';
-import { writesObjects } from '../../../api/plan/read-back/writing-actions.js';
-import { flatMapActions, listActionStatuses } from '../../../api/plan/status-actions.js';
+import { RECOVERY_UNDONE } from '../../../api/plan/reasons/properties.js';
+import { isCatchUp } from '../../../api/plan/runs/owed-steps.js';
+import { flatMapActions } from '../../../api/plan/status-actions.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
+import type { FinishUpdate, RunEnd } from '../../../workflows/plan/contract/updates.js';
 import { readExecutions } from '../effects/attempts.js';
 import { readLiveExecution } from '../executions.js';
 import { applyFinish } from '../status/projection.js';
 import { readBack } from './request.js';
-import type { ReadBackDeps, ReadBackRequest, Subject } from './request.js';
-import { describeSubjects, listWithNested, withOtherRuns } from './subjects.js';
+import type { ReadBackDeps, ReadBackRequest } from './request.js';
+import { describeSubjects, hasWrites, listSilent, listWithNested, withOtherRuns } from './subjects.js';
+import { describeUndoneActions, LIMIT_MS, listUndoneActions } from './undone-actions.js';
 import { errorMessage } from '../../../api/core/errors.js';
 import { skipsAll } from '../../../api/plan/effects/skip-all.js';
 import { listWhollyUndone } from '../../../api/plan/read-back/readings.js';
 import { LEFT_TO_ATTEMPT } from '../../../api/plan/undo/undo.js';
 
-/** The end of the run is recorded that much later at most, if a target has just become silent. */
-const LIMIT_MS = 4000;
-
 /** Returns the fields that it adds to the update, or replaces. */
 export type FinishReader = (execution: DRPlanExecution, update: FinishUpdate) => Promise<Finding>;
 
-type Finding = Pick<FinishUpdate, 'readBack' | 'undone'>;
+type Finding = Pick<FinishUpdate, 'readBack' | 'undone'> & Partial<RunEnd>;
 
 /** No error of the check keeps a run from ending. */
 export const createFinishReader =
@@ -32,7 +31,7 @@ export const createFinishReader =
     try {
       return skipsAll(update.run.target?.skip)
         ? await findUndoneByHand(deps, update)
-        : { readBack: await readAtFinish(deps, running, update) };
+        : await readAtFinish(deps, running, update);
     } catch (error) {
       const message = `not read back: ${errorMessage(error)}`;
       return { readBack: { status: 'Unknown', reason: 'EffectsNotChecked', message } };
@@ -60,11 +59,11 @@ async function readAtFinish(
   deps: ReadBackDeps,
   running: DRPlanExecution,
   update: FinishUpdate,
-): Promise<ReadBackVerdict | undefined> {
+): Promise<Finding> {
   const { run, rolledBack, phase } = update;
-  if (run.fence !== undefined || run.runMode === 'Preview' || phase === 'Cancelled') return undefined;
+  if (run.fence !== undefined || run.runMode === 'Preview' || phase === 'Cancelled') return {};
   const status = applyFinish(running.status ?? {}, { ...update, readBack: undefined });
-  if (status === undefined) return undefined;
+  if (status === undefined) return {};
   const execution = { ...running, status };
   const options = {
     occasion: `${run.uid} ${update.runId}`,
@@ -72,40 +71,55 @@ async function readAtFinish(
     silent: listSilent(execution),
   };
   if (run.operation === 'Revert')
-    return phase === 'Succeeded' ? readRevert(deps, execution, update, options) : undefined;
+    return phase === 'Succeeded' ? { readBack: await readRevert(deps, execution, update, options) } : {};
   if (rolledBack !== undefined)
     return rolledBack.complete || rolledBack.leavesOnlyWork === true
-      ? readUndone(deps, [execution], options)
-      : undefined;
+      ? { readBack: await readUndone(deps, [execution], options) }
+      : {};
   const hasRecovered =
     phase === 'Succeeded' ||
     findRecovery(status, status.objectives?.rto?.recoveredAfter).kind === 'recovered';
-  return hasRecovered ? readRecovered(deps, execution, options) : undefined;
+  if (!hasRecovered) return {};
+  const { verdict, failure } = await readRecovery(deps, execution, options.occasion);
+  return phase === 'Succeeded' && failure !== undefined
+    ? { readBack: verdict, phase: 'Failed', reason: RECOVERY_UNDONE, message: failure }
+    : { readBack: verdict };
 }
 
 type Options = Pick<ReadBackRequest, 'occasion' | 'limitMs' | 'silent'>;
 
-export const listSilent = ({ status }: DRPlanExecution): Options['silent'] =>
-  listActionStatuses(status?.stageStatuses).flatMap(({ unreachable }) =>
-    unreachable === undefined ? [] : { kind: unreachable.kind, name: unreachable.name },
-  );
-
-const hasWrites = ({ execution }: Subject): boolean =>
-  listActionStatuses(execution.status?.stageStatuses).some(writesObjects);
-
-async function readRecovered(
+/** `failure` is set if the run must not succeed (S14.10). */
+export async function readRecovery(
   deps: ReadBackDeps,
   execution: DRPlanExecution,
-  options: Options,
-): Promise<ReadBackVerdict | undefined> {
+  occasion: string,
+): Promise<{ verdict?: ReadBackVerdict; failure?: string | undefined }> {
   const own = await listWithNested(deps, execution);
   const facts = describeSubjects(own);
-  if (!own.some(hasWrites) && facts.owed.length === 0) return undefined;
+  if (!own.some(hasWrites) && facts.owed.length === 0) return {};
   const subjects = await withOtherRuns(deps, own);
-  return decideEffectsHold({
-    ...facts,
-    readings: await readBack(deps, { ...options, subjects, expects: 'written' }),
+  const silent = listSilent(execution);
+  const readings = await readBack(deps, {
+    subjects,
+    occasion,
+    expects: 'written',
+    limitMs: LIMIT_MS,
+    silent,
   });
+  // A catch-up answers only for its own steps.
+  const carried = isCatchUp(execution.status)
+    ? flatMapActions(execution.status?.stageStatuses ?? [], ({ carriedOver }, at) => (carriedOver ? at : []))
+    : [];
+  const undone = listUndoneActions(
+    deps,
+    execution,
+    { subjects, readings },
+    (one) => one.endsRecovery === true,
+  ).filter(({ at }) => !carried.includes(at));
+  return {
+    verdict: decideEffectsHold({ ...facts, readings }),
+    failure: undone.length === 0 ? undefined : `the recovery is ${describeUndoneActions(undone)}`,
+  };
 }
 
 async function readRevert(

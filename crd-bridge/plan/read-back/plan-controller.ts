@@ -1,6 +1,6 @@
 /** Keeps `EffectsHold` up to date on an Executed plan (S14.6). It has its own queue, so it never delays a run. */
 import { EFFECTS_HOLD, findEffectsHold } from '../../../api/plan/read-back/names.js';
-import { toReadings } from '../../../api/plan/read-back/readings.js';
+import { isOpenRun } from '../../../api/plan/runs/links.js';
 import type { ReadBackVerdict } from '../../../api/plan/read-back/types.js';
 import { decideEffectsHold } from '../../../api/plan/read-back/verdicts.js';
 import { readinessIntervalMs } from '../../../api/plan/readiness/interval.js';
@@ -16,10 +16,11 @@ import { readLiveExecution } from '../executions.js';
 import { isStandby } from '../journal/standby.js';
 import { findExecutionInEffect } from '../lock/plan-state.js';
 import { readRequest } from '../readiness/schedule.js';
-import type { DrDeps } from '../types.js';
+import { listObjectKeys } from '../effects/attempts.js';
+import type { CachedExecution, DrDeps } from '../types.js';
 import { createEffectsMetrics } from './metrics.js';
 import { readBack, type ReadBackDeps } from './request.js';
-import { describeSubjects, listWithNested, withOtherRuns } from './subjects.js';
+import { describeSubjects, hasWrites, listWithNested, withOtherRuns } from './subjects.js';
 import { countOf } from '../../../api/core/text.js';
 
 type Deps = ReadBackDeps & Pick<DrDeps, 'events' | 'journal' | 'writer'>;
@@ -27,6 +28,8 @@ type Deps = ReadBackDeps & Pick<DrDeps, 'events' | 'journal' | 'writer'>;
 const LIMIT_MS = 20_000;
 /** The plan is written before the run's own final status. */
 const AFTER_RUN_MS = 500;
+/** For that long, the read-back at the end of a run also counts for its plan. */
+const FRESH_MS = 10_000;
 /** Keeps a delay within the range of a timer. */
 const MAX_DELAY_MS = 3_600_000;
 
@@ -52,24 +55,31 @@ export function createEffectsController(
   };
 }
 
-/** Without `spec.readiness` no target is read, but an Emergency run can still owe steps. */
-function isChecked({ spec, status }: DRPlan): boolean {
-  const inEffect = findExecutionInEffect(status);
-  if (inEffect === undefined) return false;
-  const row = status?.executionHistory?.find(({ uid }) => uid === inEffect.uid);
-  return spec.readiness !== undefined || row === undefined || row.runMode === 'Emergency';
-}
+const isChecked = ({ status }: DRPlan): boolean => findExecutionInEffect(status) !== undefined;
 
-/** Changes with every run of the plan, and when the checks are switched on or off. */
+/** Changes with every run of the plan, and when its readiness checks are switched on or off. */
 const describeInputs = ({ spec, status }: DRPlan): string =>
-  `${status?.executionHistory?.[0]?.uid} ${spec.readiness === undefined ? 'steps' : 'targets'}`;
+  `${status?.executionHistory?.[0]?.uid} ${spec.readiness === undefined ? 'writes' : 'targets'}`;
+
+/** The cache shows that the run in effect has written no object and owes no step, so its plan costs no request. */
+function hasNothingToCheck({ caches }: Deps, plan: DRPlan, run: CachedExecution): boolean {
+  const { readiness } = plan.spec;
+  const { effectsCheck, executionHistory } = plan.status ?? {};
+  const row = executionHistory?.find(({ uid }) => uid === run.metadata.uid);
+  return (
+    (readiness ?? effectsCheck ?? readRequest(plan) ?? run.status?.continuedBy) === undefined &&
+    row !== undefined &&
+    row.runMode !== 'Emergency' &&
+    listObjectKeys(caches, run).length === 0
+  );
+}
 
 function findDueTime(plan: DRPlan): number {
   const { checkedAt = '', inputs, request } = plan.status?.effectsCheck ?? {};
   if (inputs !== describeInputs(plan) || request !== readRequest(plan)) return 0;
-  return plan.spec.readiness === undefined
+  return (plan.spec.readiness ?? findEffectsHold(plan.status)) === undefined
     ? Infinity
-    : Date.parse(checkedAt) + readinessIntervalMs(plan.spec.readiness);
+    : Date.parse(checkedAt) + readinessIntervalMs(plan.spec.readiness ?? {});
 }
 
 /** @returns the requeue delay in milliseconds */
@@ -85,6 +95,12 @@ async function reconcilePlan(deps: Deps, plan: DRPlan): Promise<number | undefin
   // A run or a revert changes the targets, and its end enqueues the plan.
   if (plan.status?.currentExecution !== undefined || waitMs === Infinity) return undefined;
   if (waitMs > 0) return Math.min(waitMs, MAX_DELAY_MS);
+  const cached = caches.executions.get(
+    plan.metadata.namespace,
+    findExecutionInEffect(plan.status)?.name ?? '',
+  );
+  if (cached !== undefined && isOpenRun(cached)) return AFTER_RUN_MS;
+  if (cached !== undefined && hasNothingToCheck(deps, plan, cached)) return undefined;
   const execution = await readRunInEffect(deps, plan);
   if (execution !== undefined && execution.status?.completionTime === undefined) return AFTER_RUN_MS;
 
@@ -137,17 +153,25 @@ async function checkPlan(
   const { spec, status } = plan;
   if (execution === undefined) {
     const message = `not checked: execution "${findExecutionInEffect(status)?.name}" has been deleted, and with it the record of its writes`;
-    return spec.readiness && { status: 'Unknown', reason: 'EffectsNotChecked', message };
+    return { status: 'Unknown', reason: 'EffectsNotChecked', message };
   }
   const { undone = [] } = execution.status ?? {};
-  if (undone.length > 0 && spec.readiness !== undefined) {
+  if (undone.length > 0) {
     const message = `a revert has undone ${countOf(undone.length, 'action')} and has not finished; to go on, run: drover revert ${execution.metadata.name}`;
     return { status: 'False', reason: 'EffectsUndone', message };
   }
+  const atEnd = findEffectsHold(execution.status);
+  const isFresh = deps.kube.now() - Date.parse(execution.status?.completionTime ?? '') < FRESH_MS;
+  const isUnasked = spec.readiness === undefined && readRequest(plan) === status?.effectsCheck?.request;
+  if (atEnd !== undefined && isFresh && isUnasked)
+    return {
+      status: atEnd.status,
+      reason: atEnd.reason,
+      message: atEnd.message,
+    };
   const own = await listWithNested(deps, execution);
   const facts = describeSubjects(own);
-  if (spec.readiness === undefined)
-    return facts.owed.length === 0 ? undefined : decideEffectsHold({ ...facts, readings: toReadings([]) });
+  if (spec.readiness === undefined && facts.owed.length === 0 && !own.some(hasWrites)) return undefined;
   const readings = await readBack(deps, {
     subjects: await withOtherRuns(deps, own),
     occasion: `${describeInputs(plan)} ${readRequest(plan)} ${status?.effectsCheck?.checkedAt}`,

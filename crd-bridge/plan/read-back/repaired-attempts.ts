@@ -7,9 +7,8 @@ import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/pla
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { refOf } from '../../core/object-ref.js';
 import type { DrDeps } from '../types.js';
-import { listSilent } from './at-finish.js';
 import { readBack, type ReadBackDeps } from './request.js';
-import { listWithNested } from './subjects.js';
+import { listSilent, listWithNested } from './subjects.js';
 
 /** A revert starts that much later at most, if a target is silent. */
 const LIMIT_MS = 4000;

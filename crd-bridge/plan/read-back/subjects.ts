@@ -1,7 +1,9 @@
 /** Finds the executions whose writes make up one recovery. */
 import { isFencedDrill } from '../drill/result.js';
-import { hasUnreadableEffect } from '../../../api/plan/read-back/writing-actions.js';
+import { hasUnreadableEffect, writesObjects } from '../../../api/plan/read-back/writing-actions.js';
 import type { HoldFacts } from '../../../api/plan/read-back/verdicts.js';
+import { MAX_NESTING, type Nesting } from '../../../api/plan/order/nesting.js';
+import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { isOpenRun, listPartLinks, nestingOf } from '../../../api/plan/runs/links.js';
 import { listOwedSteps } from '../../../api/plan/runs/owed-steps.js';
 import { followChain, listFamily } from '../../../api/plan/runs/relations.js';
@@ -10,7 +12,7 @@ import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { readLiveExecution } from '../executions.js';
 import type { DrDeps } from '../types.js';
-import type { Subject } from './request.js';
+import type { ReadBackRequest, Subject } from './request.js';
 import { listEndedWrites } from '../effects/query.js';
 import { listRepeatedRuns, listUnrevertedFamily } from '../effects/attempts.js';
 import { isRevertedOrReversed } from '../../../api/plan/runs/reversal.js';
@@ -39,14 +41,43 @@ export async function listWithNested(deps: SubjectDeps, execution: DRPlanExecuti
   return [execution, ...inEffect].map((one) => ({ execution: one }));
 }
 
+/** The Plan action of a run that contains another run, at any depth. */
+export function findPlanAction(
+  { caches: { graph } }: Pick<DrDeps, 'caches'>,
+  outer: DRPlanExecution,
+  run: DRPlanExecution,
+): PlacedAction | undefined {
+  const { namespace } = outer.metadata;
+  let current: DRPlanExecution | undefined = run;
+  for (let depth = 0; current !== undefined && depth <= MAX_NESTING; depth += 1) {
+    // A user's continuation of a nested run is not annotated.
+    const nesting: Nesting | undefined = listPartLinks(current)
+      .flatMap((part) => graph.find(namespace, part) ?? [])
+      .flatMap((part) => nestingOf(part) ?? [])[0];
+    if (nesting === undefined) return undefined;
+    if (listPartLinks(outer).some(({ name }) => name === nesting.parent.name))
+      return listPlacedActions(outer.status?.stageStatuses ?? []).find(
+        ({ position }) => position === nesting.at,
+      );
+    current = graph.find(namespace, { name: nesting.parent.name });
+  }
+  return undefined;
+}
+
 /** A run that repeats an attempt finds that attempt's values, so only the attempt has recorded a change. */
-async function listEarlierAttempts(deps: SubjectDeps, execution: DRPlanExecution): Promise<Subject[]> {
+export async function listEarlierAttempts(deps: SubjectDeps, execution: DRPlanExecution): Promise<Subject[]> {
   const attempts = listRepeatedRuns(deps, execution).flatMap((run) => listUnrevertedFamily(deps.caches, run));
   return (await readAll(deps, attempts)).map((attempt) => ({ execution: attempt, isEarlierAttempt: true }));
 }
 
 /** Adds what decides whether the writes of a recovery should still hold. The first subject is the outermost. */
-export async function withOtherRuns(deps: SubjectDeps, own: readonly Subject[]): Promise<Subject[]> {
+export async function withOtherRuns(deps: SubjectDeps, all: readonly Subject[]): Promise<Subject[]> {
+  const [outer] = all;
+  // With a skip, a user has accepted the state of a nested run's targets.
+  const own = all.filter(
+    ({ execution }) =>
+      outer && findPlanAction(deps, outer.execution, execution)?.status.reason !== 'SkippedByUser',
+  );
   const names = new Set(own.map(({ execution }) => execution.metadata.name));
   const subjects: Subject[] = [];
   for (const { execution } of own) {
@@ -56,6 +87,14 @@ export async function withOtherRuns(deps: SubjectDeps, own: readonly Subject[]):
   }
   return [...subjects, ...(own[0] === undefined ? [] : await listEarlierAttempts(deps, own[0].execution))];
 }
+
+export const hasWrites = ({ execution }: Subject): boolean =>
+  listActionStatuses(execution.status?.stageStatuses).some(writesObjects);
+
+export const listSilent = ({ status }: DRPlanExecution): ReadBackRequest['silent'] =>
+  listActionStatuses(status?.stageStatuses).flatMap(({ unreachable }) =>
+    unreachable === undefined ? [] : { kind: unreachable.kind, name: unreachable.name },
+  );
 
 export const describeSubjects = (subjects: readonly Subject[]): Omit<HoldFacts, 'readings'> => ({
   unreadable: subjects

@@ -1,7 +1,15 @@
 import { parseDuration } from '../../../api/core/duration.js';
 import { DEFAULT_DRILL_TIMEOUT_MS, drillSpecOf } from '../../../api/plan/drill/fenced.js';
+import { isObjectType } from '../../../api/plan/read-back/writing-actions.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
+
+/** Other runs start no activity for read-back. */
+const mayWriteObjects = ({ runMode, workflows }: Snapshot): boolean =>
+  (runMode === 'Planned' || runMode === 'Emergency') &&
+  Object.values(workflows).some(({ spec }) =>
+    spec.actions.some(({ type }) => type === 'Plan' || isObjectType(type)),
+  );
 
 /** Compiles a plan's settings for steering and fenced drills. */
 export function compileRunControls(
@@ -10,6 +18,7 @@ export function compileRunControls(
   const { requireAuthorization } = snapshot.plan.spec.steering ?? {};
   const steering = {
     skipsWaits: true,
+    ...(mayWriteObjects(snapshot) && { readsBack: true as const }),
     ...(requireAuthorization === true && { requireAuthorization }),
   } as const;
   const drill = drillSpecOf(snapshot);

@@ -54,6 +54,7 @@ import { groupRepeats, listActionsLeftTo, withPodsOf } from '../effects/left-by-
 import { takesAllAttempts } from '../../../api/plan/effects/attempts.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { readAttemptsToRevert, readExecutions } from '../effects/attempts.js';
+import { readUndoneBeforeContinuation } from '../read-back/undone-actions.js';
 import { findRepairedRuns, recordRepairedAttempts } from '../read-back/repaired-attempts.js';
 import { checkOppositeRuns, listOppositeRuns } from '../reversal/opposite-runs.js';
 import type { ReadBackDeps } from '../read-back/request.js';
@@ -255,6 +256,7 @@ async function lockAndPrepare(
           cluster: deps.cluster,
           definitions: deps.caches,
           nested: await readNestedRuns(deps, predecessor),
+          undone: await readUndoneBeforeContinuation(deps, execution, predecessor),
         });
   const rollsBack =
     target === undefined && compiled.fence === undefined && compiled.input.onFailure === 'Rollback';

@@ -1,7 +1,7 @@
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
+import type { FinishUpdate, RunEnd } from '../../../workflows/plan/contract/updates.js';
 import { withWhatUndoLeaves } from '../effects/undo-result.js';
 import { readLiveExecution } from '../executions.js';
 import { recordEndOnPlan, holdsPlanLock } from '../lock/plan-state.js';
@@ -25,12 +25,14 @@ import { reverseAtFinish } from '../reversal/reverse.js';
  * Records the end of a run: first on the plan, then on the runs that it reverts or reverses, then on the execution itself, so that a
  * terminal phase implies that everything else is done. After a crash between two steps, the run is still waiting for
  * this activity. Temporal retries it, and each step is idempotent.
+ *
+ * @returns the end that was recorded, if read-back has changed it
  */
 export async function finishRun(
   deps: MirrorDeps,
   reported: FinishUpdate,
   readBack?: FinishReader,
-): Promise<void> {
+): Promise<RunEnd | undefined> {
   const sent = await withWhatUndoLeaves(deps, reported);
   const { caches, mutex, writer } = deps;
   const { run } = sent;
@@ -65,11 +67,16 @@ export async function finishRun(
     assertNoNewRequests(found, metadata);
     return applyFinish(status, answered);
   });
-  if (result.kind === 'gone') return;
-  await releaseFinalizers(deps, update, result.object);
-  if (result.kind !== 'written') return;
+  if (result.kind !== 'gone') await releaseFinalizers(deps, update, result.object);
+  if (result.kind === 'written') announceEnd(deps, result.object, update);
+  const { phase, reason, message } = update;
+  return phase === sent.phase ? undefined : { phase, reason, message };
+}
+
+function announceEnd(deps: MirrorDeps, execution: CachedExecution, update: FinishUpdate): void {
+  const { run } = update;
   deps.log.info({ ...planRunLogFields(run), phase: update.phase, reason: update.reason }, 'run ended');
-  deps.events.record(result.object, {
+  deps.events.record(execution, {
     type: update.phase === 'Failed' ? 'Warning' : 'Normal',
     reason: `${run.operation === 'Revert' ? 'Revert' : 'Execution'}${update.phase}`,
     action: 'Finish',
@@ -77,7 +84,7 @@ export async function finishRun(
   });
   if (update.readBack?.status !== 'False') return;
   const { reason, message } = update.readBack;
-  deps.events.record(result.object, { type: 'Warning', reason, action: 'Check', message });
+  deps.events.record(execution, { type: 'Warning', reason, action: 'Check', message });
 }
 
 /** The end as the plan records it. For a fenced drill, it includes what the execution's status will show. */

@@ -39,7 +39,7 @@ export function createPlanMirrorHandler(options: {
           `the final update for ${envelope.object.name} was sent by one of its stages`,
           'NotSealed',
         );
-      await mirror.finish(unwrapFinishUpdate(envelope));
+      return mirror.finish(unwrapFinishUpdate(envelope));
     },
   };
 }

@@ -4,7 +4,7 @@ import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/t
 import type { MirrorPace } from '../../../workflows/core/contract.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
+import type { FinishUpdate, MirrorUpdate, RunEnd } from '../../../workflows/plan/contract/updates.js';
 import { createWriteBatcher } from '../../core/status/batches.js';
 import { finishRun } from './finish-run.js';
 import type { MirrorDeps } from './mirror-deps.js';
@@ -16,7 +16,8 @@ import type { FinishReader } from '../read-back/at-finish.js';
 export interface PlanMirror {
   /** @returns how often the run may send updates from now on */
   mirror(update: MirrorUpdate): Promise<MirrorPace>;
-  finish(update: FinishUpdate): Promise<void>;
+  /** @returns the end that was recorded, if it is not the reported one */
+  finish(update: FinishUpdate): Promise<RunEnd | undefined>;
 }
 
 /**
@@ -33,7 +34,7 @@ export function createPlanMirror(deps: MirrorDeps, readBack?: FinishReader): Pla
     },
     async finish(update) {
       const known = await addInterruptedActions(deps, update);
-      await mutex.run(executionMutexKey(update.run), () => finishRun(deps, known, readBack));
+      return mutex.run(executionMutexKey(update.run), () => finishRun(deps, known, readBack));
     },
   };
 }

@@ -134,9 +134,11 @@ async function runPlan(scene: Scene, command: RunCommand) {
       repeatActions: ['login'],
       reason: 'expired',
     };
-    run.execution = (await operator.start(plan, 'continue', again, skips)) ?? run.execution;
+    const next = await operator.start(plan, 'continue', again, skips);
+    // It is refused if a neighbor has undone a write that it would keep.
+    if (next?.status.temporal !== undefined) run.execution = next;
   }
-  if (run.execution.status.phase === 'Succeeded') run.reached = listSteps(history);
+  if (['Completed', 'RecoveryUndone'].includes(run.execution.status.reason)) run.reached = listSteps(history);
   run.endedAt = await scene.observe({ run });
   scene.runs.push(run);
   await yieldTurn(scene, run);

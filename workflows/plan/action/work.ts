@@ -23,6 +23,7 @@ import { applyOutcome, isLeftOut, tolerateFailure, withLostCommand } from './out
 import type { SealStore } from '../seals/seal-store.js';
 import type { ActionControls } from './series.js';
 import type { ActionSteering } from '../stage/steering.js';
+import type { WriteGuard } from '../stage/write-guard.js';
 
 /** The context for running one of a stage's workflows. */
 export interface WorkflowRunner extends Pick<ActionControls, 'shield' | 'sites'> {
@@ -39,6 +40,7 @@ export interface WorkflowRunner extends Pick<ActionControls, 'shield' | 'sites'>
   changed: (action?: number) => void;
   approvals: Approvals;
   steering: ActionSteering;
+  guard: WriteGuard;
   refreshes: RefreshSignals;
   vouchers: SealStore;
   /** How many more actions the run can gain from clusters that are not resolved yet. */
@@ -117,6 +119,13 @@ async function runBatch(
   controls: ActionControls,
   interruption: () => Cause,
 ): Promise<void> {
+  const begun = batch.map((index) => ({ index, ...beginAction(runner, index) }));
+  const isHeld = begun.some(({ action }) => runner.guard.holds(action));
+  const refusal = isHeld ? await runner.guard.check(controls) : undefined;
+  if (refusal !== undefined) {
+    for (const { index, task } of begun) finishAction(runner, index, notStarted(task, refusal), interruption);
+    return;
+  }
   await runClusterBatch({
     controls,
     bounds: runner.bounds,
@@ -125,18 +134,23 @@ async function runBatch(
     failFast: runner.input.failurePolicy === 'FailFast',
     interruption,
     gate: runner.steering.gate,
-    actions: batch.map((index) => {
-      const { action, own, task } = beginAction(runner, index);
-      return {
-        input: action,
-        status: own,
-        task,
-        changed: () => runner.changed(index),
-        ended: (outcome) => finishAction(runner, index, outcome, interruption),
-      };
-    }),
+    actions: begun.map(({ index, action, own, task }) => ({
+      input: action,
+      status: own,
+      task,
+      changed: () => runner.changed(index),
+      ended: (outcome) => finishAction(runner, index, outcome, interruption),
+    })),
   });
 }
+
+const notStarted = ({ round }: ActionTask, cause: Cause): ActionOutcome => ({
+  phase: 'Failed',
+  ...cause,
+  effect: 'None',
+  round,
+  retryCount: 0,
+});
 
 async function runAction(
   runner: WorkflowRunner,
@@ -145,6 +159,10 @@ async function runAction(
   interruption: () => Cause,
 ): Promise<void> {
   const { action, own, task } = beginAction(runner, index);
+  const refusal = runner.guard.holds(action) ? await runner.guard.check(controls) : undefined;
+  if (refusal !== undefined) return finishAction(runner, index, notStarted(task, refusal), interruption);
+  // The client that undid a repeated write may do so again.
+  let expiresWrites = action.resume?.repeats === true && action.capture;
   const outcome = await executeAction({
     input: action,
     task,
@@ -155,9 +173,11 @@ async function runAction(
     report: (message, outputs, unreachable) => {
       Object.assign(own, { message, unreachable });
       if (outputs !== undefined) own.outputs = outputs;
+      expiresWrites ||= (outputs?.approval ?? outputs?.planExecutionRef?.waitingFor) !== undefined;
       runner.changed(index);
     },
   });
+  if (expiresWrites) runner.guard.expire();
   if (runner.status.actionStatuses?.[index] === own) runner.vouchers.addEffectSeal(task.at, outcome);
   finishAction(runner, index, outcome, interruption);
 }

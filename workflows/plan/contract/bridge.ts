@@ -1,12 +1,13 @@
 /** The bridge's activities for plan runs. Part of the plan contract. */
 import type { AwaitedStep } from '../../../api/plan/undo/awaited-failovers.js';
+import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionOutputs, Unreachable } from '../../../api/plan/types.js';
 import type { RecordedContents } from '../../../api/plan/undo/contents.js';
 import type { RevertReport } from '../../../api/plan/undo/report.js';
 import type { MirrorEnvelope, SharedBridgeActivities } from '../../core/contract.js';
 import type { RunIdentity } from '../contract.js';
 import type { ActionOutcome, ActionTask } from './tasks.js';
-import type { FinishUpdate, MirrorUpdate, RunMessage } from './updates.js';
+import type { FinishUpdate, MirrorUpdate, RunEnd, RunMessage } from './updates.js';
 
 /** The last observed state of a nested plan's execution. */
 export type NestedRef = NonNullable<ActionOutputs['planExecutionRef']>;
@@ -60,11 +61,32 @@ export interface UnfinishedWork {
   plans: ActionTask[];
 }
 
+/** A finished action that an Emergency run repeats. */
+export interface Repeat {
+  /** Without its body, which the worker reads from the snapshot. */
+  input: ActionInput;
+  task: Pick<ActionTask, 'at' | 'round' | 'overrides' | 'outputs' | 'phases' | 'packedPhases' | 'repeatedBy'>;
+  /** What was undone. */
+  detail: string;
+}
+
+/** What a run must do about its earlier writes. Empty if they hold, or cannot be read. */
+export interface WriteCheck {
+  /** Why it must not go on. */
+  failure?: string | undefined;
+  /** In the order in which they first ran. */
+  repeats?: Repeat[];
+}
+
 /** Activities that the bridge offers to runs of plans. */
-export interface BridgeActivities extends SharedBridgeActivities<
-  MirrorEnvelope<RunMessage<MirrorUpdate>>,
-  MirrorEnvelope<RunMessage<FinishUpdate>>
+export interface BridgeActivities extends Pick<
+  SharedBridgeActivities<MirrorEnvelope<RunMessage<MirrorUpdate>>, never>,
+  'mirror'
 > {
+  /** Records the run's end, and returns it if read-back has changed it (S14.10). Idempotent. */
+  finish: (end: MirrorEnvelope<RunMessage<FinishUpdate>>) => Promise<RunEnd | undefined>;
+  /** Reads back a run's writes for a stage that has waited for a person or, without a stage, before `finally`. */
+  checkWrites: (request: { run: RunIdentity; stage?: number | undefined }) => Promise<WriteCheck>;
   /**
    * Reads the unfinished work from the history of a stage or its rollback. It uses `runId` if given, and otherwise the
    * latest Temporal run that the calling run started.

@@ -65,6 +65,8 @@ export interface ActionTask {
    */
   lean?: true;
   resume?: Resume | undefined;
+  /** The stage that runs this finished action again, with the bridge's seal over that (S14.13). */
+  repeatedBy?: { stage: number; seal: string };
   /** What `capture` recorded. */
   prior?: PriorRef;
   /** For an undo: what the forward run recorded. */

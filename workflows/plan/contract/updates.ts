@@ -127,6 +127,9 @@ export interface FinishUpdate {
   };
 }
 
+/** How a run has ended. */
+export type RunEnd = Pick<FinishUpdate, 'phase' | 'reason' | 'message'>;
+
 /** The payload of a run's envelope: an update without the fields that the envelope itself has. */
 export type RunMessage<U extends MirrorUpdate | FinishUpdate> = Omit<U, 'from' | 'sequence'>;
 

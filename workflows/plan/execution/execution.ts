@@ -110,9 +110,7 @@ async function finishRun(
   mirror.close();
   runStatus.phase = phase;
   const completionTime = now();
-  if (input.searchAttributes) {
-    upsertSearchAttributes([{ key: defineSearchAttributeKey('DrPhase', 'KEYWORD'), value: phase }]);
-  }
+  indexPhase(input, phase);
   while (outbox.hasUnsent() && outbox.isTooLarge()) await mirror.flush({ stages: outbox.take() });
   const end: Omit<FinishUpdate, 'run' | 'sequence'> = {
     runId: workflowInfo().runId,
@@ -129,6 +127,14 @@ async function finishRun(
     ...undoResults,
   };
   const { finish: sendFinish } = bridgeActivities<BridgeActivities>(run, 'finish');
-  await sendFinish(buildRunEnvelope(run, 'run', mirror.nextSequence(), end));
-  return { phase, reason, message, startTime, completionTime };
+  const changed = await sendFinish(buildRunEnvelope(run, 'run', mirror.nextSequence(), end));
+  if (changed?.phase === undefined) return { phase, reason, message, startTime, completionTime };
+  runStatus.phase = changed.phase;
+  indexPhase(input, changed.phase);
+  return { ...changed, startTime, completionTime };
+}
+
+function indexPhase({ searchAttributes }: RunInput, phase: RunResult['phase']): void {
+  if (searchAttributes)
+    upsertSearchAttributes([{ key: defineSearchAttributeKey('DrPhase', 'KEYWORD'), value: phase }]);
 }

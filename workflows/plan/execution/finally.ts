@@ -1,5 +1,8 @@
 /** Runs the `finally` stages of a plan (S12.6). */
 import { withoutFinally } from '../../../api/plan/progress.js';
+import { RECOVERY_UNDONE } from '../../../api/plan/reasons/properties.js';
+import { checkWrites } from '../check-writes.js';
+import type { WriteCheck } from '../contract/bridge.js';
 import { concludeAfterFinally } from './run-conclusion.js';
 import type { RunConclusion, RunContext } from './run-context.js';
 import { runStage } from './stage-scheduler.js';
@@ -9,13 +12,15 @@ export const hasPendingFinally = ({ stages }: RunContext): boolean =>
   stages.some((stage) => stage.finally === true && stage.phase === 'Pending');
 
 /** Runs each in list order, even if the one before it failed. */
-export async function runFinallyStages(
-  context: RunContext,
-  conclusion: RunConclusion,
-): Promise<RunConclusion> {
-  const { stages, steering, closing } = context;
+export async function runFinallyStages(context: RunContext, ofStages: RunConclusion): Promise<RunConclusion> {
+  const { input, stages, steering, closing } = context;
   while (steering.gate.isClosed()) await steering.gate.opened();
   steering.beginFinally();
+  // A finally stage must not announce a success that the bridge then denies (S14.10).
+  const mustCheck = ofStages.phase === 'Succeeded' && input.steering?.readsBack === true;
+  const { failure }: WriteCheck = mustCheck ? await closing.run(() => checkWrites(input.run)) : {};
+  const conclusion: RunConclusion =
+    failure === undefined ? ofStages : { phase: 'Failed', reason: RECOVERY_UNDONE, message: failure };
   for (const [index, status] of stages.entries()) {
     if (status.finally !== true || status.phase !== 'Pending') continue;
     if (closing.consideredCancelled) {

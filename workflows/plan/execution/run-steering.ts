@@ -9,10 +9,10 @@ import {
 } from '../../../api/plan/steering/request.js';
 import type { SteerRequest, SteerResult } from '../../../api/plan/steering/request.js';
 import { findSteerTarget, NOT_WHILE_UNDOING } from '../../../api/plan/steering/targets.js';
-import type { Intervention, StageStatus } from '../../../api/plan/types.js';
+import type { StageStatus } from '../../../api/plan/types.js';
 import type { StartGate } from '../../core/concurrency.js';
 import type { AuditTrail } from '../audit-trail.js';
-import type { RunInput, StageSteering } from '../contract.js';
+import type { RunInput, StageResult, StageSteering } from '../contract.js';
 import { describeUserSkip } from '../stage/failure-decision.js';
 import { isPauseOrResume, listenForRequests } from '../steer-requests.js';
 import type { RequestListener } from '../steer-requests.js';
@@ -33,7 +33,7 @@ export interface RunSteering {
   /** The fields for the input of a stage that starts now. */
   inputFor: (stage: number) => { steering: StageSteering };
   /** Records the results that a stage returned, and refuses the requests that it left without one. */
-  stageEnded: (stage: number, results?: readonly Intervention[]) => void;
+  stageEnded: (stage: number, result?: Pick<StageResult, 'interventions' | 'hasWaited'>) => void;
   /** The hold of a drill has begun. Returns whether a user has asked to end it. */
   beginHold: () => () => boolean;
   /** A rollback or the clean-up of a drill has begun. */
@@ -50,6 +50,8 @@ interface SteeringState extends RunSteeringSetup {
   skips: Map<number, Record<string, string>>;
   /** The requests that a stage has to answer, by stage. */
   forwarded: Map<number, SteerRequest[]>;
+  /** Counts the waits for a person, and how many of them a read-back has followed (S14.12). */
+  waits: { total: number; checked: number; atStart: Map<number, number> };
   /** Keeps the signals to the stages in order. */
   signals: Promise<void>;
 }
@@ -67,6 +69,7 @@ export function createRunSteering(setup: RunSteeringSetup): RunSteering {
     pausedAt: undefined,
     skips: new Map(),
     forwarded: new Map(),
+    waits: { total: 0, checked: 0, atStart: new Map() },
     signals: Promise.resolve(),
   };
   return {
@@ -74,10 +77,15 @@ export function createRunSteering(setup: RunSteeringSetup): RunSteering {
     inputFor(stage) {
       const [handled, skips] = [state.listener.handledIds(), state.skips.get(stage)];
       const steering = { ...input.steering, ...(handled.length > 0 && { handled }), ...(skips && { skips }) };
-      return { steering: { ...steering, givesUp: true } };
+      const { total, checked, atStart } = state.waits;
+      atStart.set(stage, total);
+      return { steering: { ...steering, givesUp: true, ...(checked < total && { hasWaited: true }) } };
     },
-    stageEnded(stage, results = []) {
-      for (const entry of results) trail.record(entry);
+    stageEnded(stage, result) {
+      const { waits } = state;
+      if (result?.hasWaited === true) waits.total += 1;
+      else if (result !== undefined) waits.checked = Math.max(waits.checked, waits.atStart.get(stage) ?? 0);
+      for (const entry of result?.interventions ?? []) trail.record(entry);
       for (const request of state.forwarded.get(stage) ?? [])
         trail.record(
           buildIntervention(request, stateChanged('the stage ended before it received the request')),
@@ -146,6 +154,7 @@ function switchPause(state: SteeringState, { verb, time }: SteerRequest): SteerR
     const message = pausedAt === undefined ? 'no further action starts' : UNCHANGED_MESSAGES.pause;
     return { result: 'Applied', message };
   }
+  if (pausedAt !== undefined) state.waits.total += 1;
   return pausedAt === undefined
     ? { result: 'Applied', message: UNCHANGED_MESSAGES.resume }
     : { result: 'Applied', message: 'the run continues', waitingSince: pausedAt };

@@ -67,7 +67,7 @@ export async function runStage(context: RunContext, index: number): Promise<void
       },
     }),
   );
-  context.steering.stageEnded(index, 'interrupted' in outcome ? [] : outcome.interventions);
+  context.steering.stageEnded(index, 'interrupted' in outcome ? undefined : outcome);
   if ('interrupted' in outcome) {
     const completionTime = now();
     const ended: StageStatus = {

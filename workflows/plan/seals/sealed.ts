@@ -44,6 +44,13 @@ export const sealedBody = (part: {
   body: ActionBody;
 }): unknown => ({ ...part, at: withoutCluster(part.at) });
 
+/** The value of the seal that lets a stage repeat an action of another one. It has the purpose of a body's. */
+export const sealedRepeat = (uid: string, at: ActionAddress, stage: number): unknown => ({
+  uid,
+  at,
+  repeatedBy: stage,
+});
+
 /** The value that the seal of a revert step covers. `clusterId` is set for a step in one cluster. */
 export const sealedStep = (step: {
   uid: string;
@@ -180,7 +187,7 @@ export async function verifyTaskSeals(
   check: SealCheck,
 ): Promise<TaskVerification> {
   const { run, at } = task;
-  const verification = await verifyRunSeal(run, { caller, stage: at.stage }, check);
+  const verification = await verifyRunSeal(run, { caller, stage: (task.repeatedBy ?? at).stage }, check);
   if (verification.kind !== 'vouched') return verification;
   if (run.runMode === 'Preview') return refused('an action in a preview');
   const isUndo = task.direction === 'undo';
@@ -213,6 +220,11 @@ function collectClaims(task: ActionTask | CleanupTask): Claim[] {
     const given = run.operation === 'Execute' ? 'forward' : direction;
     const value = sealedBody({ uid, at, direction: given, body });
     claims.push({ purpose: 'body', what: 'the action body', value, seal: seals.body });
+  }
+  if (task.repeatedBy !== undefined) {
+    const { stage, seal } = task.repeatedBy;
+    const value = direction === 'forward' ? sealedRepeat(uid, at, stage) : {};
+    claims.push({ purpose: 'body', what: 'the repeat of an action', value, seal });
   }
   const isUndoneByRevert = run.operation === 'Revert' && direction === 'undo';
   if (run.operation === 'Revert') {

@@ -23,6 +23,7 @@ import type { StageContext } from './workflow.js';
 import { createSealStore } from '../seals/seal-store.js';
 import { createAuditTrail } from '../audit-trail.js';
 import { createActionSteering } from './steering.js';
+import { createWriteGuard } from './write-guard.js';
 
 /**
  * Runs one stage: it runs the workflows sequentially or in parallel, applies the failure policy and mirrors the stage's
@@ -42,6 +43,7 @@ export async function drStage(input: StageRunInput): Promise<StageResult> {
       ...(await buildStageResult(status, changes, mirror)),
       ...(seals !== undefined && { vouchers: seals }),
       ...stage.trail.all(),
+      ...(stage.guard.isExpired() && { hasWaited: true }),
       ...(cancellation.record !== undefined &&
         wasStageInterrupted(status) && { cancelled: cancellation.record }),
     };
@@ -69,6 +71,11 @@ function openStage(input: StageRunInput): StageContext {
   });
   const trail = createAuditTrail(mirror.touch);
   const pauses = createPauses({ input, status, trail, scope: forward, touch: mirror.touch });
+  const guard = createWriteGuard({
+    input,
+    trail,
+    flush: () => mirror.runExclusive(() => mirror.flush({ stages: [changes.take()] })),
+  });
   const approvals = createApprovals({ run, stage: stage.index });
   const refreshes = listenForRefresh();
   listenForNotes(status, ({ workflow, action }) => {
@@ -85,7 +92,8 @@ function openStage(input: StageRunInput): StageContext {
     mirror,
     pauses,
     trail,
-    steering: createActionSteering({ input, status, scope: forward, pauses, trail }),
+    guard,
+    steering: createActionSteering({ input, status, scope: forward, pauses, trail, onResume: guard.expire }),
     approvals,
     refreshes,
     vouchers: createSealStore(input.vouchers),

@@ -41,6 +41,7 @@ export interface StageSteeringSetup {
   scope: CancellationScope;
   pauses: Pauses;
   trail: AuditTrail;
+  onResume: () => void;
 }
 
 export function createActionSteering({
@@ -49,6 +50,7 @@ export function createActionSteering({
   scope,
   pauses,
   trail,
+  onResume,
 }: StageSteeringSetup): ActionSteering {
   const { run, stage, steering = {} } = input;
   const skips = new Map(Object.entries(steering.skips ?? {}));
@@ -102,6 +104,7 @@ export function createActionSteering({
       // The run has refused these, so they did not come from it.
       const isRefused = request.refusal !== undefined || isOutdated;
       if (isRefused) return;
+      if (request.verb === 'resume') onResume();
       if (isPauseOrResume(request)) listener.setPaused(request.verb === 'pause');
       else if (parsePosition(request.at)?.stage === stage.index)
         trail.record(buildIntervention(request, apply(request)));

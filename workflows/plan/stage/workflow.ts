@@ -18,6 +18,7 @@ import { runActions } from './workflow-runner.js';
 import type { WorkflowRunner } from '../action/work.js';
 import type { AuditTrail } from '../audit-trail.js';
 import type { ActionSteering } from './steering.js';
+import type { WriteGuard } from './write-guard.js';
 
 const SIBLING_FAILED: Cause = {
   reason: 'StageFailed',
@@ -37,6 +38,7 @@ export interface StageContext {
   mirror: RunMirror;
   pauses: Pauses;
   steering: ActionSteering;
+  guard: WriteGuard;
   trail: AuditTrail;
   approvals: Approvals;
   refreshes: RefreshSignals;
@@ -83,6 +85,7 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
         sites: stage.sites,
         approvals: stage.approvals,
         steering: stage.steering,
+        guard: stage.guard,
         refreshes: stage.refreshes,
         vouchers: stage.vouchers,
         clustersLeft: () =>
@@ -98,6 +101,7 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
     closeWorkflow(workflow);
     if (!shouldPause(stage, workflow)) break;
     const decision = await pauses.wait(workflow);
+    stage.guard.expire();
     // A user's decision can change any action.
     markActions();
     if (decision === 'end') {

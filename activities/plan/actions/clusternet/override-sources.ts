@@ -59,7 +59,7 @@ export async function readOverrideSources(
   };
 }
 
-async function findManifest(
+export async function findManifest(
   kube: KubeClient,
   feed: Record<string, unknown>,
   signal: AbortSignal,

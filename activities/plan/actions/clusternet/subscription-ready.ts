@@ -187,7 +187,7 @@ interface Feed {
   name: string;
 }
 
-function feedsOf(spec: Record<string, unknown>): Feed[] {
+export function feedsOf(spec: Record<string, unknown>): Feed[] {
   const feeds = Array.isArray(spec.feeds) ? (spec.feeds as unknown[]) : [];
   return feeds
     .filter(isObject)
@@ -208,7 +208,7 @@ export function listDeployedObjects(description: KubeObject): KubeObject[] {
 }
 
 /** Whether a Description deploys a feed, either as a chart or as a raw object. */
-function deploysFeed(description: KubeObject, feed: Feed): boolean {
+export function deploysFeed(description: KubeObject, feed: Feed): boolean {
   const spec = isObject(description.spec) ? description.spec : {};
   const charts = Array.isArray(spec.charts) ? (spec.charts as unknown[]) : [];
   if (feed.kind === 'HelmChart') {

@@ -34,6 +34,7 @@ const VERBS: Record<ObjectOperation, { forward: string[]; undo: string[] }> = {
 /** A Subscription is replaced by a dry-run apply, a deletion and a creation. */
 const RECREATE_VERBS = ['get', 'patch', 'delete', 'create'];
 
+const AUTOSCALERS = { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler' };
 const MANAGED_CLUSTERS = { apiVersion: CLUSTERS, kind: 'ManagedCluster' };
 
 export function listWriteNeeds(write: Write, action: Action): Need[] {
@@ -47,6 +48,9 @@ export function listWriteNeeds(write: Write, action: Action): Need[] {
         ];
   if (action.resource?.selector !== undefined)
     needs.push({ verbs: ['list'], on: { ...on, name: undefined } });
+  // Read-back tells an autoscaler's zero from an undone start.
+  if (subresource === 'scale')
+    needs.push(optionalNeed(['list'], { ...AUTOSCALERS, namespace: on.namespace }));
   needs.push(...listLossNeeds(write, action));
   if (action.type === 'Subscription') needs.push(...listSubscriptionNeeds(write, action));
   if (action.type === 'Localization' || action.type === 'Globalization')
@@ -107,6 +111,12 @@ function listLossNeeds(
 function listSubscriptionNeeds({ operation, on }: Write, action: Action): Need[] {
   const descriptions = { apiVersion: APPS, kind: 'Description' };
   const needs = [optionalNeed(['list'], MANAGED_CLUSTERS), optionalNeed(['get', 'list'], descriptions)];
+  // Read-back looks for the feeds that no cluster has.
+  if (operation !== 'Delete')
+    needs.push(
+      optionalNeed(['list'], { apiVersion: APPS, kind: 'Manifest', namespace: MANIFESTS }),
+      optionalNeed(['get'], { apiVersion: APPS, kind: 'HelmChart' }),
+    );
   if (resolvePerClusterOptions(action) !== undefined)
     needs.push(optionalNeed(['get'], MANAGED_CLUSTERS), optionalNeed(['list'], { ...on, name: undefined }));
   const isForUndo = operation === 'Delete';

@@ -71,6 +71,15 @@ export const NEW_RULES: readonly NewRule[] = [
         resource.subresource !== 'scale',
     ),
   },
+  {
+    id: 'undone-writes',
+    step: 'a run now fails if another client undoes its start or stop of a workload, or if its Subscription is not deployed; set resource.readBack: false where that is intended, and run "drover rbac" again',
+    findAffected: findWorkflowsWith(
+      ({ type, resource, waitReady }) =>
+        (type === 'Subscription' && waitReady !== true) ||
+        (resource?.readBack !== false && /\breplicas\b/.test(resource?.manifest ?? '')),
+    ),
+  },
 ];
 
 export interface AffectedObjects extends Pick<NewRule, 'id' | 'step'> {

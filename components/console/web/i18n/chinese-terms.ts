@@ -249,6 +249,7 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   unknown: '结果未知',
   repeats: '重复',
   skips: '跳过',
+  undone: '已被撤销',
   string: '字符串',
   number: '数字',
   boolean: '布尔值',

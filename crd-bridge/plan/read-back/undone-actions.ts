@@ -1,0 +1,137 @@
+/** Finds the successful actions of a run whose writes another client has undone (S14.10, S14.12, S14.14). */
+import { formatTruncatedList } from '../../../api/core/text.js';
+import { findOverwrites, type RunWrites } from '../../../api/plan/effects/ends.js';
+import type { Reading, Readings, UndoneAction } from '../../../api/plan/read-back/types.js';
+import { isOpenRun, listPartLinks } from '../../../api/plan/runs/links.js';
+import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
+import { listFamily } from '../../../api/plan/runs/relations.js';
+import type { DRPlanExecution } from '../../../api/plan/types.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
+import { describeRun, readSnapshot } from '../effects/load.js';
+import { readBack, type ReadBackDeps, type Subject } from './request.js';
+import { findPlanAction, hasWrites, listEarlierAttempts, listSilent, listWithNested } from './subjects.js';
+
+/** A run goes on that much later at most, if a target has just become silent. */
+export const LIMIT_MS = 4000;
+const MAX_NAMED = 3;
+
+/** The runs that were read, and what was found. */
+export interface Findings {
+  subjects: readonly Subject[];
+  readings: Readings;
+}
+
+/** Attributes the readings that count to the run's own actions. What a nested run wrote belongs to its Plan action. */
+export function listUndoneActions(
+  deps: Pick<ReadBackDeps, 'caches'>,
+  run: DRPlanExecution,
+  { subjects, readings: { listed } }: Findings,
+  counts: (reading: Reading) => boolean,
+): UndoneAction[] {
+  const undone = listed.filter((reading) => reading.result === 'Undone' && counts(reading));
+  if (undone.length === 0) return [];
+  const { name } = run.metadata;
+  const nested = new Map(
+    subjects
+      .filter(({ isEarlierAttempt }) => isEarlierAttempt !== true)
+      .map(({ execution }) => [execution.metadata.name, findPlanAction(deps, run, execution)?.position]),
+  );
+  const locate = (reading: Reading): string | undefined => {
+    // An earlier attempt has made the change, and the run has found it done.
+    const own = nested.has(reading.execution)
+      ? reading
+      : listed.findLast(({ execution, object }) => nested.has(execution) && object === reading.object);
+    return own?.execution === name ? own.at : nested.get(own?.execution ?? '');
+  };
+  const positions = undone.map(locate);
+  return listPlacedActions(run.status?.stageStatuses ?? []).flatMap(({ position: at, type, status }) => {
+    const found = undone[positions.indexOf(at)];
+    if (found === undefined || status.phase !== 'Succeeded') return [];
+    const isRepeatable =
+      type !== 'Plan' &&
+      status.clusterStatuses === undefined &&
+      !listed.some((one) => one.execution === name && one.at === at && one.isUnrepeatable === true);
+    return { execution: name, at, detail: `${found.object}: ${found.detail}`, isRepeatable };
+  });
+}
+
+/** Names the actions, and the command that leads on. They belong to one execution. */
+export function describeUndoneActions(actions: readonly UndoneAction[]): string {
+  const found = formatTruncatedList(
+    actions.map(({ at, detail }) => `${at} (${detail})`),
+    MAX_NAMED,
+  );
+  const choice = (flag: string): string => actions.map(({ at }) => `${flag} ${at}`).join(' ');
+  return `no longer in effect: ${found}; check the targets, then run "drover continue ${actions[0]?.execution} --reason TEXT" with ${choice('--repeat')} to write again, or with ${choice('--skip')} to accept that`;
+}
+
+/**
+ * Reads back what the remaining actions rely on. Unlike at the end of a run, the write of an unrelated run counts as an
+ * undo, because a person may have restarted a site with another plan.
+ *
+ * @param runs a run, and then those around it
+ * @returns the actions of each run
+ */
+export async function readUndoneActions(
+  deps: ReadBackDeps,
+  runs: readonly [DRPlanExecution, ...DRPlanExecution[]],
+  options: { occasion: string; isEmergency: boolean },
+): Promise<UndoneAction[][]> {
+  const families = await Promise.all(runs.map((run) => listWithNested(deps, run)));
+  const own = [...new Map(families.flat().map((one) => [one.execution.metadata.name, one])).values()];
+  if (!own.some(hasWrites)) return [];
+  const running = await listRunningWrites(deps, runs);
+  const subjects = await Promise.all(
+    own.map(async ({ execution }): Promise<Subject> => {
+      if (running.length === 0) return { execution };
+      const written = describeRun(execution, await readSnapshot(deps, execution));
+      return { execution, ends: findOverwrites(written, running) };
+    }),
+  );
+  subjects.push(...(await listEarlierAttempts(deps, runs[0])));
+  const readings = await readBack(deps, {
+    subjects,
+    occasion: options.occasion,
+    expects: 'written',
+    limitMs: LIMIT_MS,
+    silent: options.isEmergency ? runs.flatMap((run) => listSilent(run) ?? []) : [],
+  });
+  return runs.map((run) =>
+    listUndoneActions(deps, run, { subjects, readings }, ({ isUndeployed }) => isUndeployed !== true),
+  );
+}
+
+/** The recovery's own writes that have no record to compare yet, as if they had just been made. */
+async function listRunningWrites(deps: ReadBackDeps, runs: readonly DRPlanExecution[]): Promise<RunWrites[]> {
+  const open = runs.filter(isOpenRun);
+  const nested = listFamily(
+    deps.caches.graph,
+    runs[0]?.metadata.namespace,
+    open.flatMap(listPartLinks),
+    'chain',
+  )
+    .filter(isOpenRun)
+    .filter(({ metadata }) => runs.every((run) => run.metadata.uid !== metadata.uid));
+  return Promise.all(
+    [...open, ...nested].map(async (run) => ({
+      run,
+      writes: describeRun(run, await readSnapshot(deps, run))
+        .writes.filter(({ effect }) => effect === 'Unknown' || (effect === 'Done' && !open.includes(run)))
+        .map((write) => ({ ...write, effect: 'Done' as const, at: Number.MAX_SAFE_INTEGER })),
+    })),
+  );
+}
+
+/**
+ * A catch-up comes weeks later, and does only what it is asked for. A preempted run is read once it has ended. Every attempt
+ * to start the continuation gets the same answer, because they share one workflow.
+ */
+export async function readUndoneBeforeContinuation(
+  deps: ReadBackDeps,
+  { metadata, spec }: DRPlanExecution,
+  predecessor: DRPlanExecution,
+): Promise<UndoneAction[]> {
+  if (hasRecovered(predecessor) || isOpenRun(predecessor)) return [];
+  const options = { occasion: `continue ${metadata.uid}`, isEmergency: spec.runMode === 'Emergency' };
+  return (await readUndoneActions(deps, [predecessor], options)).flat();
+}
