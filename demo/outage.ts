@@ -1,4 +1,4 @@
-/** The primary site goes silent. An Emergency run meets its RTO without it, and is reverted once the site is back. */
+/** The primary site goes silent. An Emergency run meets its RTO without it, and Drover catches up once the site is back. */
 import { readFile } from 'node:fs/promises';
 import type { ObjectAddress } from '../api/core/console-path.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../api/plan/types.js';
@@ -74,8 +74,13 @@ async function failOverAndBack(
     ),
   ]);
 
-  heading('5. The primary returns. The revert finds the write and undoes it');
+  heading('5. The primary returns. Drover checks the standby, and does the owed step by itself');
   await relay.restore();
+  await waitUntil('the catch-up', readStatus, ({ continuedBy }) => continuedBy !== undefined);
+  await expectExit(0, 'continue', RUN, '--owed', '--reason', 'the primary is back', '--yes');
+  report([checkEqual('only the standby is active', await readRoles(), ['standby', 'active'])]);
+
+  heading('6. The revert undoes the run and its catch-up');
   await expectExit(0, 'revert', RUN, '--watch', '--yes');
   report([checkEqual('both sites have their old roles', await readRoles(), ['active', 'standby'])]);
 }

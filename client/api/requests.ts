@@ -9,6 +9,7 @@ import {
 } from '../../api/plan/actions/approval-answers.js';
 import { checkContinuable } from '../../api/plan/continuation.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
+import { followCatchUps, isCaughtUpBy } from '../shared/catch-ups.js';
 import { generateExecutionName } from '../shared/execution-name.js';
 import {
   buildRevertSpec,
@@ -132,7 +133,8 @@ export async function revertExecution(
 ): Promise<Execution> {
   const target = resolveRef(connection, ref);
   return runCall(`the revert request for ${describeTarget(target)}`, options, async (call) => {
-    const execution = await readExecution(connection, target, call);
+    const named = await readExecution(connection, target, call);
+    const execution = await followCatchUps(connection.kube, named, { call });
     const mayResume = execution.status?.revertedBy !== undefined && options.allAttempts !== false;
     const plan = mayResume ? await readPlanStatus(connection.kube, execution, call) : undefined;
     const obstacle = findRevertObstacle(execution, options, listAttemptsBefore(plan, execution));
@@ -153,7 +155,9 @@ export async function continueExecution(
   const target = resolveRef(connection, ref);
   const params = Object.entries(options.params ?? {}).map(([name, value]) => ({ name, value }));
   return runCall(`the continuation of ${describeTarget(target)}`, options, async (call) => {
-    const execution = await readExecution(connection, target, call);
+    const named = await readExecution(connection, target, call);
+    const execution = await followCatchUps(connection.kube, named, { call });
+    if (isCaughtUpBy(named, execution)) return toExecution(execution);
     const spec = buildContinueSpec(execution, options, params);
     const obstacle = checkContinuable(execution, spec);
     if (obstacle !== undefined) throw new DroverError('InvalidState', obstacle.message);

@@ -18,6 +18,7 @@ import { createRunController } from '../core/run/controller.js';
 import type { Services } from '../core/services.js';
 import { createStatusController } from '../core/status/controller.js';
 import type { ActionRuns } from '../terraform/action-runs.js';
+import { createCatchUpController } from './catch-up/controller.js';
 import { watchEffects } from './effects/watches.js';
 import { withRunGraph } from './executions.js';
 import { createJournalSweeps } from './journal/controller.js';
@@ -151,6 +152,7 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
     triggers,
     createReadinessController(services, deps, policies),
     createEffectsController(services, readDeps),
+    createCatchUpController(services, readDeps),
     createRevertPreviewController(services, readDeps),
     createObjectiveTimers(services, deps),
     createReportController(services, deps),

@@ -36,6 +36,8 @@ export interface ExecutionStub {
   hasEffects: boolean;
   /** What a real run has written and not undone. */
   writes?: WriteSummary;
+  /** `stops` if an owed step may have left its site running. */
+  owes?: 'stops' | 'others';
   /** Whether a revert or a rollback has undone any of its changes. */
   isTouched?: true;
   /** Also set if no undo has finished. */

@@ -16,6 +16,12 @@ spec:
       resource:
         operation: Apply
         manifest: '{ apiVersion: v1, kind: ConfigMap, metadata: { name: ledger }, data: { role: active } }'
+    # When the old site returns, Drover demotes it only if this check still passes.
+    - name: standby-is-active
+      type: Wait
+      wait:
+        for: { apiVersion: v1, kind: ConfigMap, name: ledger }
+        condition: object.data.role == "active"
 ---
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRPlan

@@ -437,7 +437,10 @@ tests:
         values: '2x60'
       - series: 'drover_bridge_plans_by_effects{status="True", reason="RevertWouldConflict", instance="b1"}'
         values: '1x60'
+      - series: 'drover_bridge_plans_by_catch_up{status="Unknown", reason="TargetSilent", instance="b1"}'
+        values: '1x60'
     alert_rule_test:
+      - { alertname: DroverOldSiteNotStopped, eval_time: 40m }
       - { alertname: DroverRecoveryNotInEffect, eval_time: 40m }
       - { alertname: DroverPlanNotReady, eval_time: 40m }
       - { alertname: DroverReadinessUnknown, eval_time: 40m }
@@ -461,7 +464,17 @@ tests:
         values: '0x9 1x50'
       - series: 'drover_bridge_plans_by_effects{status="False", reason="StepsOwed", instance="b1"}'
         values: '2x60'
+      - series: 'drover_bridge_plans_by_catch_up{status="False", reason="NewSiteNotProven", instance="b1"}'
+        values: '1x60'
     alert_rule_test:
+      - alertname: DroverOldSiteNotStopped
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, reason: NewSiteNotProven }
+            exp_annotations:
+              summary: 'A site has returned after a failover and is not stopped: NewSiteNotProven'
+              description: Both sites may take writes for 1 of the plans. The CaughtUp condition of each has the cause and the command.
+              runbook_url: docs/operate/runbooks.md#droveroldsitenotstopped
       - alertname: DroverRecoveryNotInEffect
         eval_time: 6m
         exp_alerts:

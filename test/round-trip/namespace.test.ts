@@ -140,7 +140,7 @@ const readAll = async (dir: string) =>
   (await Promise.all((await readdir(dir)).map((file) => readFile(join(dir, file), 'utf8')))).join('');
 
 it(
-  'fails over without the primary, fences it, fails back and fails over again [O12.15] [O12.16] [S5.66] [S9.1]',
+  'fails over without the primary, fences it, fails back and fails over again [O12.15] [O12.16] [S5.66] [S9.1] [S9.20]',
   { timeout: 600_000 },
   async () => {
     const { stack, app, dir, away, home, protect, run, readStates } = await deploy(listShop);
@@ -167,14 +167,18 @@ it(
       const accepted = await stack.ended(await stack.revert(failover, { accept: unaccepted }));
       expect(accepted.status.message).toContain('old-site-answers');
       const early = await stack.execute(home);
-      await stack.until(early, ({ status }) => status?.unreachable !== undefined);
+      await stack.until(early, (now) => condition(now, 'Progressing')?.reason === 'StepsOwed');
       await succeed('cancel', early.metadata.name, '--yes', '-n', stack.namespace);
       await stack.ended(early);
       expect(await readState(sites.b, app)).toEqual(RUNNING);
+      expect((await checkNow(stack, home)).checks.OldStepsDone).toContain('drover continue failover --owed');
     } finally {
       await sites.restart();
     }
-    expect((await checkNow(stack, home)).checks.OldStepsDone).toContain('drover continue failover --owed');
+    await poll(
+      () => readState(sites.a, app),
+      ({ web, db }) => web === 0 && db === 0,
+    );
     await succeed(
       'continue',
       'failover',

@@ -15,7 +15,11 @@ beforeAll(async () => {
 afterAll(() => second.close());
 
 const target = { kubeconfigSecretRef: { name: 'primary' } };
-const AT_PRIMARY = { target, emergency: { timeout: '3s', retryLimit: 0, tolerateFailure: true } };
+// These tests catch up by hand.
+const AT_PRIMARY = {
+  target,
+  emergency: { timeout: '3s', retryLimit: 0, tolerateFailure: true, catchUp: false },
+};
 const WEB = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' };
 const UP = { name: 'up', type: 'Wait', timeout: '60s', wait: { for: WEB, ready: true } };
 const MOVE = [scale('web', 0, AT_PRIMARY), scale('web', 2), UP];

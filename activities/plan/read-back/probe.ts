@@ -26,8 +26,7 @@ export async function probeTarget(
   cluster: ActionCluster,
   { egress, signal }: { egress: EgressPolicy; signal: AbortSignal },
 ): Promise<void> {
-  const { http, target, site, accept } = body.action;
-  if (accept?.includes('TargetGivenUp') === true) return;
+  const { http, target, site } = body.action;
   if (moves !== undefined) {
     const obstacle = await cluster.read((kube, bounded) =>
       findReturnObstacle(moves, { kube, signal: bounded }),

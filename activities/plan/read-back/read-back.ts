@@ -26,6 +26,7 @@ import type { ActionCluster, OpenCluster, TargetDeps } from './targets.js';
 import { forecastLosses, forecastUndos } from './undo-forecast.js';
 import { isNamespace } from '../../../api/plan/undo/contents.js';
 import type { EgressPolicy } from '../../core/egress.js';
+import { compareWithLive, repeatCheck } from './live-site.js';
 import { probeTarget } from './probe.js';
 
 export interface ReadBackDeps extends TargetDeps {
@@ -36,11 +37,16 @@ export interface ReadBackDeps extends TargetDeps {
 
 /** An action with its records. One of another site has no cluster, because only that site's workers may connect. */
 type LoadedAction = { source: WritingAction; site: string | undefined } & (
-  | { cluster: ActionCluster; writes: RecordedWrite[] }
+  | { cluster: ActionCluster; writes: RecordedWrite[]; reading?: Reading | undefined }
   | { cause: string }
 );
 
-const COMPARE = { written: compareWithWritten, prior: compareWithPrior, found: compareWithFound };
+const COMPARE = {
+  written: compareWithWritten,
+  prior: compareWithPrior,
+  found: compareWithFound,
+  live: compareWithLive,
+};
 const CONCURRENCY = 8;
 const MAX_CAUSE_CHARACTERS = 300;
 
@@ -77,7 +83,7 @@ export async function readBack(
         : [],
     );
 
-  const readings = listUnread(site);
+  const readings = [...listUnread(site), ...actions.flatMap((one) => ('writes' in one && one.reading) || [])];
   const deletesNamespace = actions.some(
     (one) => 'writes' in one && one.writes.some(({ kind, key }) => kind === 'Deleted' && isNamespace(key)),
   );
@@ -123,10 +129,21 @@ async function loadAction(source: WritingAction, context: Context): Promise<Load
     const owner = { namespace: run.namespace, execution: { name, uid }, at };
     const found = source.priorRef && (await context.priors.find(owner, source.priorRef, { byDigest: true }));
     if (found?.ok === false) throw new NotReadable(`its prior state cannot be read (${found.reason})`);
-    if (source.isProbe === true) {
+    if (source.isProbe === true || source.isCheck === true) {
       const cluster = await context.open(run, source, body);
-      await probeTarget({ run, source, body, moves: found?.state }, cluster, context);
-      return { source, site, writes: [], cluster };
+      const isLive = context.input.expects === 'live';
+      const isAccepted = !isLive && body.action.accept?.includes('TargetGivenUp') === true;
+      if (source.isProbe === true && !isAccepted)
+        await probeTarget({ run, source, body, moves: found?.state }, cluster, context);
+      const reading: Reading = {
+        execution: source.execution,
+        at: source.at,
+        name: source.name,
+        result: 'Holds',
+        cluster: cluster.host || undefined,
+        ...(source.isCheck && (await repeatCheck({ run, source, body }, cluster, context))),
+      };
+      return { source, site, writes: [], cluster, reading: isLive ? reading : undefined };
     }
     if (context.input.isPreview === true && body.action.accept !== undefined) {
       const view = {
@@ -228,6 +245,7 @@ async function readObject({ cluster, writes }: ObjectWrites, context: Context): 
       name,
       object,
       result: 'Ignored',
+      ...(expects === 'live' && cluster.host !== '' && { cluster: cluster.host }),
       ...comparisons[index],
       undo: undos[index],
     }));

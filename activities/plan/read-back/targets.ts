@@ -1,6 +1,7 @@
 /** Reads objects as a run's actions would, and gives up on a cluster at its first silence. */
 import { formatDuration } from '../../../api/core/duration.js';
 import { resolveActionScope } from '../../../api/plan/actions/action-scope.js';
+import type { Policy } from '../../../api/plan/policy.js';
 import type { WritingAction } from '../../../api/plan/read-back/types.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import type { KubeClient } from '../../../kube/client.js';
@@ -27,6 +28,7 @@ export class NotReadable extends Error {
 export interface ActionCluster {
   /** Empty for Drover's own cluster. */
   host: string;
+  policy: Policy;
   /** @throws NotReadable, KubeError */
   read<T>(request: (kube: KubeClient, signal: AbortSignal) => Promise<T>): Promise<T>;
 }
@@ -47,8 +49,9 @@ export function createClusterOpener(
   const silentHosts = new Set(silent.filter(({ kind }) => kind === 'Cluster').map(({ name }) => name));
   const accounts = new Map<string, ReturnType<typeof openPlanAccount>>();
 
-  const toCluster = (kube: KubeClient, host: string): ActionCluster => ({
+  const toCluster = (kube: KubeClient, host: string, policy: Policy): ActionCluster => ({
     host,
+    policy,
     async read(request) {
       const cluster = host === '' ? 'the API server' : `cluster ${host}`;
       if (silentHosts.has(host)) throw new NotReadable(`${cluster} does not answer`);
@@ -69,7 +72,7 @@ export function createClusterOpener(
     const account = await opening;
     if ('reason' in account) throw new NotReadable(account.message);
     const { kube, policy } = account;
-    if (body.action.target === undefined) return toCluster(kube, '');
+    if (body.action.target === undefined) return toCluster(kube, '', policy);
     const view = { run, direction: 'forward', outputs: {}, phases: {}, overrides } as const;
     const { scope } = resolveActionScope(view, { ...body, passed: undefined });
     const reader = { kube, namespace: run.plan.namespace, signal };
@@ -80,6 +83,6 @@ export function createClusterOpener(
     if ('kind' in target) throw new NotReadable(target.message);
     const refused = policy.refuseCluster(target.server.hostname, Number(target.server.port) || 443);
     if (refused !== undefined) throw new NotReadable(refused);
-    return toCluster(withPolicyGuard(target.kube, policy), target.peer.name);
+    return toCluster(withPolicyGuard(target.kube, policy), target.peer.name, policy);
   };
 }

@@ -19,6 +19,8 @@ export interface WritingAction extends Pick<ActionOutputs, 'priorRef' | 'created
   isUndone?: true | undefined;
   /** Only ask whether its target answers or, with `priorRef`, whether its applications can return. It has a reading only if not. */
   isProbe?: true | undefined;
+  /** A check that has passed, and is evaluated once more. */
+  isCheck?: true | undefined;
   /** The cluster that Drover was in when the action ran, if it has moved since. */
   ranIn?: string | undefined;
   /** Its writes that other runs have ended. */
@@ -47,6 +49,8 @@ export interface Comparison {
   detail?: string | undefined;
   /** A started workload is at zero, a stopped one runs, or a created object is lost. */
   endsRecovery?: true | undefined;
+  /** For a catch-up: why `Holds` is evidence that the new site serves. */
+  shows?: 'readyWorkload' | 'passedCheck' | undefined;
   /** `Undone` is true of only some of the fields. */
   isPartial?: true | undefined;
   undo?:
@@ -62,6 +66,8 @@ export interface Comparison {
 export interface Reading extends Comparison, Pick<WritingAction, 'execution' | 'at' | 'name'> {
   /** Absent if the action's objects are unknown. */
   object?: string | undefined;
+  /** For a catch-up: the host of the action's `target`. */
+  cluster?: string | undefined;
 }
 
 export interface Readings {

@@ -75,7 +75,25 @@ export const CONDITIONS = {
     ],
     StepsOwed: [
       'An Emergency run has tolerated steps that are still not done.',
-      'When their target is back, run `drover continue NAME --repeat ACTION`.',
+      "The plan's condition `CaughtUp` shows whether Drover does them. Otherwise run `drover continue NAME --owed`.",
+    ],
+    TargetSilent: ['The target of an owed step does not answer yet. Drover asks it every 15 s.'],
+    CatchingUp: ['Drover is doing the owed steps whose target answers again.'],
+    CatchUpManual: [
+      'Drover cannot tell when an owed step can be done.',
+      'When it can, run `drover continue NAME --owed`.',
+    ],
+    CatchUpHeld: [
+      'The old site answers and may be running, but Drover may not do its owed steps by itself.',
+      'Check which site is live, then run `drover continue NAME --owed`.',
+    ],
+    CatchUpFailed: [
+      'An automatic catch-up has not done an owed step.',
+      'Fix the cause in the message, then wait for the next attempt or run `drover continue NAME --owed`.',
+    ],
+    NewSiteNotProven: [
+      'The old site answers, and is left alone because the new one is not known to be live.',
+      'If it is, run `drover continue NAME --owed`. If you have moved back, run `drover revert NAME --skip-all`.',
     ],
     NameTaken: [
       'Something that Drover did not create has the name that it needs.',

@@ -1,8 +1,9 @@
 /** The steps that an Emergency run has tolerated, and that are still to be done (S9.9). */
 import { hasUndoBegun } from '../continuation.js';
+import { withoutFinally } from '../progress.js';
 import { TOLERATED } from '../reasons/properties.js';
 import type { ActionStatus, DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
-import { isFinished } from '../undo/action-effect.js';
+import { isFinished, isPassive } from '../undo/action-effect.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
 
 export interface OwedStep {
@@ -39,6 +40,15 @@ export function listOwedSteps(execution: DRPlanExecution): OwedStep[] {
       position,
       reason: message ?? reason ?? `it is ${phase}`,
     }));
+}
+
+/** A Wait, a message, a clean-up and a deletion that lacked consent are no stops (S9.24). */
+export function summarizeOwedSteps(execution: DRPlanExecution): 'stops' | 'others' | undefined {
+  if (listOwedSteps(execution).length === 0) return undefined;
+  const hasStop = listPlacedActions(withoutFinally(execution.status?.stageStatuses ?? [])).some(
+    ({ status }) => isOwed(status) && !isPassive(status) && status.outputs?.unaccepted === undefined,
+  );
+  return hasStop ? 'stops' : 'others';
 }
 
 /** In a recovery that has succeeded, only a catch-up leaves an action unfinished. */

@@ -62,6 +62,12 @@ export const runModeStepFields = {
         .boolean()
         .optional()
         .describe('If the action fails, it is Skipped and the run continues (default false).'),
+      catchUp: z
+        .boolean()
+        .optional()
+        .describe(
+          'Whether Drover does the tolerated action by itself once its target answers again. Default: true for HTTP, Exec, Wait and changes to existing objects.',
+        ),
     })
     .optional()
     .describe('Settings for an Emergency run, so that it does not wait for a site that is down.'),

@@ -15,6 +15,8 @@ export interface ContinuationRequest {
   spec: DRPlanExecutionSpec;
   /** Undefined unless admission has verified the user. */
   requester: string | undefined;
+  /** The bridge has created it, so it runs only the steps that it names, with their emergency settings (S9.22). */
+  isAutomatic?: boolean;
   predecessor: DRPlanExecution;
   snapshot: Snapshot;
   /** The ID of the cluster in which it will run. */

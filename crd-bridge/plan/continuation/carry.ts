@@ -28,7 +28,7 @@ export function carryStages(
   const byPosition = new Map(outline.map((action) => [action.position, action]));
   const toInput = (action: OutlinedAction): ActionInput => {
     const input = withResume(request, action, outline);
-    return catchesUp(request) ? withNormalLimits(input, action) : input;
+    return catchesUp(request) && request.isAutomatic !== true ? withNormalLimits(input, action) : input;
   };
   const carried = stages.map((input, stage) => {
     const recorded = predecessor.status?.stageStatuses?.[stage];

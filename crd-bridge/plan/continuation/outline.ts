@@ -50,7 +50,11 @@ export function outlineContinuation(
     stages,
     actions.filter(hasMovedRunOn).map(({ at }) => at),
   );
-  const common = { isChanged: isChanged(request), requester: request.requester };
+  const common = {
+    isChanged: isChanged(request),
+    requester: request.requester,
+    isAutomatic: request.isAutomatic,
+  };
   const outline = actions.map((action) => ({
     ...action,
     treatment: decideTreatment(action, {

@@ -40,6 +40,7 @@ export interface Circumstances {
   /** Whether the run mode or a parameter changes. */
   isChanged: boolean;
   requester: string | undefined;
+  isAutomatic?: boolean | undefined;
 }
 
 /** An action that the snapshot skips cannot have run, whatever a loss has marked. */
@@ -70,6 +71,7 @@ export function findClusterToDecide({
 export function decideTreatment(action: RecordedAction, circumstances: Circumstances): Treatment {
   const { input, status } = action;
   if (circumstances.choice !== undefined) return circumstances.choice;
+  if (circumstances.isAutomatic === true && isFinished(status)) return 'keep';
   if (action.isInFinally === true) return 'run';
   if (input.skip === undefined && findClusterToDecide(action) !== undefined) return 'undecided';
   if (isFinished(status) && staysValid(action, circumstances)) return 'keep';

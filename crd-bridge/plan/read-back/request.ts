@@ -33,6 +33,8 @@ export interface Subject {
   execution: DRPlanExecution;
   isEarlierAttempt?: true;
   ends?: readonly WriteEnd[];
+  /** The positions of the actions that are not read. */
+  omits?: readonly string[];
   /** By position. */
   contents?: ReadonlyMap<string, RecordedContents>;
 }
@@ -50,7 +52,9 @@ const MAX_INPUT_BYTES = 200_000;
 
 export async function readBack(deps: ReadBackDeps, request: ReadBackRequest): Promise<Readings> {
   const all = request.subjects
-    .flatMap((subject) => listActions(subject, deps.cluster))
+    .flatMap((subject) =>
+      listActions(subject, deps.cluster).filter(({ action }) => subject.omits?.includes(action.at) !== true),
+    )
     .sort((a, b) => a.endedAt - b.endedAt);
   // An object's last writes decide whether it holds, and its first whether it is restored.
   let bytes = 0;
@@ -78,6 +82,12 @@ export const probeTargets = (
 ): Promise<Readings> =>
   runWorkflow(deps, { ...request, expects: 'written' }, probes).catch((error: unknown) =>
     withoutResult(deps, probes, error),
+  );
+
+/** Has a reading for each probe or check (S9.21). */
+export const repeatChecks: typeof probeTargets = (deps, request, checks) =>
+  runWorkflow(deps, { ...request, expects: 'live' }, checks).catch((error: unknown) =>
+    withoutResult(deps, checks, error),
   );
 
 function withoutResult({ log }: ReadBackDeps, actions: readonly WritingAction[], error: unknown): Readings {

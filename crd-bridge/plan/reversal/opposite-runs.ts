@@ -2,7 +2,7 @@
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 import { isRealRun } from '../../../api/plan/effects/recorded.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
-import { isOpenRun, startedAt } from '../../../api/plan/runs/links.js';
+import { hasStarted, isOpenRun, startedAt } from '../../../api/plan/runs/links.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
 import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
@@ -55,6 +55,8 @@ const findLaterOppositeRun = (
 ): CachedExecution | undefined =>
   listOppositePlans(plans, plan)
     .flatMap(({ metadata }) => graph.unrevertedOfPlan(metadata.namespace, metadata.name))
+    // A failback that waits for the owed stops has moved nothing.
+    .filter((run) => !isOpenRun(run) || hasStarted(run))
     .find((run) => isRealRun(run) && startedAt(run) > startedAt(earlier) && mayHaveActed(run));
 
 /** An Emergency run stops such runs instead. A catch-up has that mode too, but is no emergency. */

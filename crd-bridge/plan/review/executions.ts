@@ -11,6 +11,7 @@ import { takeSnapshot, valuePlanOf } from '../../../api/plan/snapshot/snapshot.j
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateNewExecutionSpec } from '../../../api/plan/validate/index.js';
 import { readAttemptsToRevert, warnAboutAttempts } from '../effects/attempts.js';
+import { findOwedStopsWait } from '../catch-up/failback-wait.js';
 import { compileContinuation } from '../continuation/work.js';
 import { checkSiteRole } from '../journal/standby.js';
 import { executionStamps } from '../start/admission-stamp.js';
@@ -167,7 +168,7 @@ async function reviewStart(
   const refusal =
     checkPlan(deps, execution, plan) ??
     (await checkBusy(deps, execution, plan)) ??
-    (execution.spec.approval === undefined
+    (execution.spec.approval === undefined && findOwedStopsWait(deps.dr.caches, execution, plan) === undefined
       ? checkOppositeRuns(deps.dr.caches, execution, plan)
       : undefined) ??
     (await checkRunMode(deps.dr, execution, plan));

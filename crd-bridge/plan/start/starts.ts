@@ -2,11 +2,13 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { accountUser } from '../../../api/core/service-account.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
+import { isAutomaticCatchUp } from '../../../api/plan/runs/automatic-catch-up.js';
 import { isPreview } from '../../../api/plan/runs/links.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunMemo } from '../../../temporal/runs.js';
 import type { StartDecision } from '../../core/kind.js';
+import { awaitOwedStops } from '../catch-up/failback-wait.js';
 import { compileContinuation } from '../continuation/work.js';
 import { recordStart } from '../journal/run-records.js';
 import { checkSiteRole, findJournalTerms, rejectOnStandby } from '../journal/standby.js';
@@ -163,7 +165,9 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const { namespace = identity.namespace } = plan.metadata;
   throwIfRejected(checkAuthorizedAs(execution, accountUser(namespace, account)));
   const held =
-    (await awaitApproval(deps, execution, found)) ?? (await awaitHolderStart(deps, execution, plan));
+    (await awaitApproval(deps, execution, found)) ??
+    (isHolder ? undefined : await awaitOwedStops(deps, execution, plan)) ??
+    (await awaitHolderStart(deps, execution, plan));
   if (held !== undefined) return held;
   if (!isHolder) throwIfRejected(checkOppositeRuns(deps.caches, execution, plan));
   if (source.target !== undefined && !isSkipAllRevert(execution.spec)) {
@@ -252,6 +256,7 @@ async function lockAndPrepare(
           predecessor,
           spec: execution.spec,
           requester: findRequester(deps, execution),
+          isAutomatic: isAutomaticCatchUp(execution),
           cluster: deps.cluster,
           definitions: deps.caches,
           nested: await readNestedRuns(deps, predecessor),

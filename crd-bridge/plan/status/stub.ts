@@ -4,6 +4,7 @@
 import { summarizeWrites } from '../../../api/plan/effects/recorded.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
+import { summarizeOwedSteps } from '../../../api/plan/runs/owed-steps.js';
 import { listEffectPositions, hasEffects, listUnobservedPositions } from '../../../api/plan/undo/effects.js';
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
@@ -55,6 +56,7 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
   // What a fenced drill leaves behind is no part of the plan's state.
   const isInEffect = !isFencedDrill(status) && hasEffects(status);
   const writes = isInEffect || spec?.mode === 'Delete' ? summarizeWrites(execution) : undefined;
+  const owes = summarizeOwedSteps(execution);
   return {
     ...(apiVersion !== undefined && { apiVersion }),
     ...(kind !== undefined && { kind }),
@@ -64,6 +66,7 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
     stub: {
       hasEffects: isInEffect,
       ...(writes !== undefined && { writes }),
+      ...(owes !== undefined && { owes }),
       ...((status.undone?.length ?? 0) > 0 && { isTouched: true as const }),
       ...(spec?.operationType === 'Revert' &&
         wasHeldBack(status.stageStatuses) && { wasHeldBack: true as const }),

@@ -16,9 +16,10 @@ export interface ReadBackInput {
   notAfter: string;
   /**
    * What the objects should have: the values that the actions wrote, or those from before. `found` compares the writes of
-   * each run with what the next run found, or else with the object.
+   * each run with what the next run found, or else with the object. `live` also needs the started workloads to be ready,
+   * and gives a reading for every probe.
    */
-  expects: 'written' | 'prior' | 'found';
+  expects: 'written' | 'prior' | 'found' | 'live';
   /** Also finds out what a revert would leave in place, which takes lists. */
   isPreview?: true | undefined;
   /** They have no seals of their own, so no action accepts them. An account in their snapshot replaces theirs. */

@@ -24,7 +24,7 @@ export function addContinue(program: Command, perform: CommandRunner): void {
     )
     .option(
       '--owed',
-      'repeat every step that a successful Emergency run has tolerated, unless --skip names it',
+      'repeat every step that a successful Emergency run has tolerated, unless --skip names it or Drover has caught up on it',
     )
     .option(
       '--in-this-cluster',

@@ -52,6 +52,8 @@ export function outcomeLines(
   const canBeReverted = spec.operationType === 'Execute' && cleanedUp === undefined && hasEffects(status);
   const next = [`details: ${formatCommand(`describe ${metadata.name}`)}`];
   if (phase !== 'Succeeded') next.push(`timeline: ${formatCommand(`logs ${metadata.name}`)}`);
+  if (status?.continuedBy !== undefined)
+    next.push(`it was continued: ${formatCommand(`describe ${status.continuedBy.name}`)}`);
   const consent = adviseOnConsent(execution);
   if (consent !== undefined) {
     for (const entry of listOpenRisks(execution))

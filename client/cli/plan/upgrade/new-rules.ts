@@ -71,6 +71,14 @@ export const NEW_RULES: readonly NewRule[] = [
         resource.subresource !== 'scale',
     ),
   },
+  {
+    id: 'automatic-catch-up',
+    step: 'Drover now repeats a tolerated request, command or change by itself once its target answers again; set emergency.catchUp: false on one that is no stop or fence, or whose address can lead to the new site',
+    findAffected: findWorkflowsWith(
+      ({ type, emergency }) =>
+        emergency?.tolerateFailure === true && ['HTTP', 'Exec', 'KubernetesResource'].includes(type),
+    ),
+  },
 ];
 
 export interface AffectedObjects extends Pick<NewRule, 'id' | 'step'> {

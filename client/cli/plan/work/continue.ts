@@ -3,11 +3,16 @@ import { checkContinuable, needsOverride, splitOutline } from '../../../../api/p
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../../api/plan/undo/revert-choices.js';
+import { isCaughtUpBy } from '../../../shared/catch-ups.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
 import { buildContinueSpec, type ContinueRequest } from '../../../shared/executions.js';
 import { CliError, usageError } from '../../core/cli-error.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction, type ConfirmationPrompt } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { printValue, withoutManagedFields } from '../../core/output.js';
+import { resolveCaughtUpRun } from '../caught-up-run.js';
 import type { NewExecutionOptions } from '../commands/shared.js';
 import { parseExecutionArgument } from '../name-argument.js';
 import { parseParams } from '../params.js';
@@ -33,10 +38,36 @@ export async function runContinueCommand(
   const accept = parseAccept(options.accept, 'Execute');
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const predecessor = await getObject(kube, 'DRPlanExecution', namespace, earlier, context.formatCommand);
+  const named = await getObject(kube, 'DRPlanExecution', namespace, earlier, context.formatCommand);
+  const proceed = async (predecessor: DRPlanExecution): Promise<number> => {
+    if (!isCaughtUpBy(named, predecessor))
+      return continueRun(context, cluster, predecessor, { ...options, accept, params });
+    context.terminal.note(`execution ${earlier} owes no more steps, so no execution was created`);
+    if (options.output !== undefined)
+      await printValue(context.terminal, withoutManagedFields(predecessor), options.output);
+    return EXIT.ok;
+  };
+  const first = await resolveCaughtUpRun(context, kube, named);
+  const [result] = await Promise.allSettled([proceed(first)]);
+  if (result.status === 'fulfilled' && result.value !== EXIT.runFailed) return result.value;
+  // The bridge may have begun its own catch-up in the meantime, which has taken the plan.
+  const latest = await resolveCaughtUpRun(context, kube, first).catch(() => first);
+  if (isCaughtUpBy(first, latest)) return proceed(latest);
+  if (result.status === 'rejected') throw result.reason;
+  return result.value;
+}
+
+async function continueRun(
+  context: CommandContext,
+  cluster: ClusterConnection,
+  predecessor: DRPlanExecution,
+  { params, ...options }: ContinueOptions & { params: DRPlanExecution['spec']['params'] },
+): Promise<number> {
+  const { kube, namespace } = cluster;
+  const earlier = predecessor.metadata.name;
   const spec = buildContinueSpec(
     predecessor,
-    { ...options, accept, repeat: listRepeated(predecessor, options) },
+    { ...options, repeat: listRepeated(predecessor, options) },
     params,
   );
   const obstacle = checkContinuable(predecessor, spec);

@@ -14,6 +14,7 @@ import { inspectRestoredExecution } from '../backup/restored-from.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
 import { age } from '../../core/render/time.js';
 import type { NewExecutionOptions } from '../commands/shared.js';
+import { resolveCaughtUpRun } from '../caught-up-run.js';
 import { listAcceptFacts, parseAccept } from '../consent.js';
 import { getRunOrCopy } from '../deleted-run.js';
 import { keyFor } from '../resources.js';
@@ -49,7 +50,7 @@ export async function runRevertCommand(
     );
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const target = await getRunOrCopy(context, cluster, givenName);
+  const target = await resolveCaughtUpRun(context, kube, await getRunOrCopy(context, cluster, givenName));
   const targetName = target.metadata.name;
   const plan = await readPlanStatus(kube, target);
   const names = takesAttempts ? listAttemptsBefore(plan, target) : [];

@@ -1,0 +1,80 @@
+import { describe, expect, it } from 'vitest';
+import { ANNOTATIONS } from '../../../api/core/group.js';
+import { toReadings } from '../../../api/plan/read-back/readings.js';
+import type { Reading } from '../../../api/plan/read-back/types.js';
+import { listCatchUpNames } from '../../../api/plan/runs/automatic-catch-up.js';
+import type { Action, DRPlanExecution } from '../../../api/plan/types.js';
+import { decideEvidence } from './evidence.js';
+import { findRunObstacle, findStepObstacle, type Step } from './steps.js';
+
+const UID = '11111111-2222-3333-4444-555555555555';
+const runOf = (status: object, metadata = {}) =>
+  ({ metadata: { name: 'failover', uid: UID, ...metadata }, spec: {}, status }) as DRPlanExecution;
+const stepOf = (action: Partial<Action>, more: Partial<Step> = {}) =>
+  ({
+    action,
+    status: { name: 'stop', phase: 'Skipped', completionTime: '2027-01-01T00:00:00Z' },
+    ...more,
+  }) as Step;
+const write = (operation: string, kind: string): Partial<Action> => ({
+  type: 'KubernetesResource',
+  resource: { operation, manifest: `{ apiVersion: v1, kind: ${kind} }` },
+});
+
+describe('the steps of an automatic catch-up [S9.20]', () => {
+  it.each([
+    write('Patch', 'Namespace'),
+    write('Delete', 'Service'),
+    { type: 'HTTP', accept: ['NoRollback'] },
+    { type: 'Exec' },
+    { type: 'Job', emergency: { catchUp: true } },
+  ])('include %j', (action) => {
+    expect(findStepObstacle(stepOf(action), [])).toBeUndefined();
+  });
+
+  it.each([
+    [stepOf(write('Delete', 'PersistentVolumeClaim')), 'may delete data'],
+    [stepOf({ ...write('Delete', 'Namespace'), emergency: { catchUp: true } }), 'may delete data'],
+    [stepOf({ ...write('Delete', 'StatefulSet'), accept: ['DeletesData:shop/db'] }), 'destructive'],
+    [
+      stepOf({ type: 'Exec' }, { status: { name: 'x', outputs: { unaccepted: ['DeletesData:a/b'] } } }),
+      'destructive',
+    ],
+    [stepOf({ type: 'HTTP' }, { isInFinally: true }), 'finally'],
+    [stepOf(write('Create', 'Backup')), 'catchUp: true'],
+    [stepOf({ type: 'Job' }), 'catchUp: true'],
+  ])('exclude case %#', (step, why) => {
+    expect(findStepObstacle(step, [])).toContain(why);
+  });
+
+  it('exclude a request whose host answered a later step, but not an earlier one', () => {
+    const fence = stepOf({ type: 'HTTP' }, { host: 'db' });
+    const answered = (completionTime: string) =>
+      stepOf({}, { host: 'db', status: { name: 'check', phase: 'Succeeded', completionTime } });
+    expect(findStepObstacle(fence, [answered('2027-01-01T00:00:09Z')])).toContain('new site');
+    expect(findStepObstacle(fence, [answered('2026-12-31T23:59:59Z')])).toBeUndefined();
+  });
+
+  it('exclude those of an earlier release and of a copy', () => {
+    const status = { phase: 'Succeeded', temporal: { revision: 5, workflowId: `dr/${UID.slice(0, 8)}` } };
+    expect(findRunObstacle(runOf(status))).toBeUndefined();
+    expect(findRunObstacle(runOf({ ...status, continues: { parts: [] } }))).toContain('earlier release');
+    const copy = { uid: 'other', annotations: { [ANNOTATIONS.stamp]: UID } };
+    expect(findRunObstacle(runOf(status, copy))).toContain('a copy');
+  });
+});
+
+it('takes a passed check as evidence only beside a write that holds [S9.21]', () => {
+  const holds: Reading = { execution: 'failover', at: '0/0/0', name: 'promote', result: 'Holds' };
+  const checks = toReadings([{ ...holds, shows: 'passedCheck' }]);
+  expect(decideEvidence(toReadings([]), checks)).toMatchObject({ kind: 'doubt', isFinal: true });
+  expect(decideEvidence(toReadings([holds]), toReadings([]))).toMatchObject({ kind: 'doubt', isFinal: true });
+  expect(decideEvidence(toReadings([holds]), checks).kind).toBe('live');
+});
+
+it('gives all parts of a chain the same names, which are valid label values [S9.22]', () => {
+  const first = runOf({}, { name: 'x'.repeat(200) });
+  const next = runOf({ continues: { parts: [first.metadata] } }, { uid: 'other' });
+  expect(listCatchUpNames(next)).toEqual(listCatchUpNames(first));
+  expect(listCatchUpNames(first).map(({ length }) => length)).toEqual([63, 63, 63, 63, 63]);
+});

@@ -1,0 +1,86 @@
+/** Has the workers read the targets of a recovery for a catch-up (S9.21). */
+import type { Reading, Readings } from '../../../api/plan/read-back/types.js';
+import { readBack, repeatChecks, type ReadBackDeps, type Subject } from '../read-back/request.js';
+import { withOtherRuns } from '../read-back/subjects.js';
+import { listRepeatableChecks, wasCaughtUp, type Step } from './steps.js';
+
+export const PROBE_INTERVAL_MS = 15_000;
+const LIMIT_MS = 10_000;
+const MAX_NAMED = 3;
+
+/** A reading that holds names the cluster that has answered. Any other has the cause of the silence. */
+export type Prober = (step: Step) => Promise<Reading | undefined>;
+
+/** All steps and plans with the same address share one probe in each interval. */
+export function createProber(deps: ReadBackDeps): Prober {
+  const probes = new Map<string | undefined, ReturnType<Prober>>();
+  let current = 0;
+  return ({ address, run, source }) => {
+    const interval = Math.floor(Date.now() / PROBE_INTERVAL_MS);
+    if (interval !== current) probes.clear();
+    current = interval;
+    const occasion = `catch-up ${source.at} ${interval}`;
+    const probe =
+      probes.get(address) ??
+      repeatChecks(deps, { subjects: [{ execution: run }], occasion, limitMs: LIMIT_MS }, [
+        { ...source, isProbe: true },
+      ]).then(({ listed }) => listed[0]);
+    probes.set(address, probe);
+    return probe;
+  };
+}
+
+export type Evidence =
+  /** `clusters` run the new site. */
+  | { kind: 'live'; clusters: ReadonlySet<string | undefined> }
+  /** Another read cannot change a doubt that `isFinal`. */
+  | { kind: 'doubt'; cause: string; isFinal: boolean };
+
+/** @param subjects the outermost first */
+export async function readNewSite(
+  deps: ReadBackDeps,
+  subjects: readonly Subject[],
+  steps: readonly Step[],
+): Promise<Evidence> {
+  const request = { occasion: `catch-up ${Date.now()}`, limitMs: LIMIT_MS };
+  const checks = listRepeatableChecks(steps).map(({ source }) => ({ ...source, isCheck: true as const }));
+  const omitted = (name: string): string[] =>
+    steps.flatMap((step) =>
+      step.run.metadata.name === name && (step.isOwed || wasCaughtUp(step)) ? step.position : [],
+    );
+  // A later run that has written the same fields may have moved back, so its writes end nothing here.
+  const written = (await withOtherRuns(deps, subjects)).map((subject) => ({
+    ...subject,
+    ends: [],
+    omits: omitted(subject.execution.metadata.name),
+  }));
+  const [writes, checked] = await Promise.all([
+    readBack(deps, { ...request, subjects: written, expects: 'live' }),
+    checks.length === 0
+      ? { listed: [], counts: {} }
+      : repeatChecks(deps, { ...request, subjects, occasion: `${request.occasion} checks` }, checks),
+  ]);
+  return decideEvidence(writes, checked);
+}
+
+/** A standby may pass its checks before and after a move, so they count only beside a write that a move back would undo. */
+export function decideEvidence(writes: Readings, checks: Readings): Evidence {
+  const listed = [...writes.listed, ...checks.listed];
+  const count = (result: Reading['result']): number =>
+    (writes.counts[result] ?? 0) + (checks.counts[result] ?? 0);
+  const doubts = count('Undone') + count('Changed') + count('NotChecked');
+  if (doubts > 0) {
+    const named = listed
+      .filter(({ result }) => result !== 'Holds' && result !== 'Ignored')
+      .slice(0, MAX_NAMED)
+      .map(({ object, name, detail }) => `${object ?? `action "${name}"`}: ${detail}`);
+    const more = doubts > named.length ? [`${doubts - named.length} more findings`] : [];
+    return { kind: 'doubt', cause: [...named, ...more].join('; '), isFinal: count('Undone') > 0 };
+  }
+  const proofs = listed.filter(
+    ({ shows }) => shows === 'readyWorkload' || (shows === 'passedCheck' && (writes.counts.Holds ?? 0) > 0),
+  );
+  if (proofs.length > 0) return { kind: 'live', clusters: new Set(proofs.map(({ cluster }) => cluster)) };
+  const cause = 'the run has started no workload, and has no check beside a write that can be read back';
+  return { kind: 'doubt', cause, isFinal: true };
+}

@@ -1,0 +1,158 @@
+/** Decides which owed steps the bridge may do by itself, and which checks show that the new site serves (S9.20, S9.21). Pure. */
+import { SHARED_REVISION } from '../../../api/core/release.js';
+import { changesNothing, operationOf } from '../../../api/plan/actions/action-defaults.js';
+import { isUndoRisk } from '../../../api/plan/consent.js';
+import type { WritingAction } from '../../../api/plan/read-back/types.js';
+import { TOLERATED } from '../../../api/plan/reasons/properties.js';
+import { isAutomaticCatchUp } from '../../../api/plan/runs/automatic-catch-up.js';
+import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
+import { listOwedSteps } from '../../../api/plan/runs/owed-steps.js';
+import type { ActionBody } from '../../../api/plan/snapshot/run.js';
+import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { parsePosition } from '../../../api/plan/steering/request.js';
+import { findPlaceholders } from '../../../api/plan/template/placeholders.js';
+import { tryRenderWithParams } from '../../../api/plan/template/render-known.js';
+import type { Action, DRPlanExecution } from '../../../api/plan/types.js';
+import { isPassive } from '../../../api/plan/undo/action-effect.js';
+import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
+import { expandStages } from '../status/size-guard.js';
+
+export interface Step extends PlacedAction {
+  /** The whole object. */
+  run: DRPlanExecution;
+  action: Action;
+  /** How the read-back addresses it. */
+  source: WritingAction;
+  /** The same for the steps that one probe stands for. Undefined without a `target` or a known host. */
+  address: string | undefined;
+  host: string | undefined;
+  isRead: boolean;
+  isInFinally: boolean;
+  isOwed: boolean;
+}
+
+export function listSteps(run: DRPlanExecution, snapshot: Snapshot): Step[] {
+  const stages = expandStages(run);
+  const owed = new Set(listOwedSteps(run).map(({ position }) => position));
+  return listPlacedActions(stages).map((placed) => {
+    const { position, name, status } = placed;
+    const at = { stage: 0, workflow: 0, action: 0, ...parsePosition(position) };
+    const body = resolveBody(snapshot, at);
+    const { action } = body;
+    const stage = stages[at.stage];
+    const overrides = stage?.workflowExecutions?.[at.workflow]?.paramOverrides?.slice(
+      0,
+      status.overrides ?? 0,
+    );
+    const host = findHost(body);
+    const written = JSON.stringify(action.target);
+    const place = host ?? (action.target && (tryRenderWithParams(written, body.params) ?? written));
+    const account = [run.metadata.namespace, snapshot.plan.spec.serviceAccountName];
+    return {
+      ...placed,
+      run,
+      action,
+      source: { execution: run.metadata.name, at: position, name, overrides },
+      address: place && JSON.stringify([...account, action.site?.name, place, overrides ?? []]),
+      host,
+      isRead: isPassive(status) || changesNothing(action),
+      isInFinally: stage?.finally === true,
+      isOwed: owed.has(position),
+    };
+  });
+}
+
+function findHost({ action, params }: ActionBody): string | undefined {
+  const [start = ''] = (action.http?.url ?? '').split(/\{\{\s*\.(?!params)/);
+  const url = tryRenderWithParams(start, params) ?? '';
+  return URL.canParse(url) ? new URL(url).host : undefined;
+}
+
+/** Whether the last automatic catch-up has tried the step without success. */
+export const wasTried = ({ run, position }: Step): boolean =>
+  isAutomaticCatchUp(run) && run.spec.repeatActions?.includes(position) === true;
+
+/** Only a target that did not answer can return. */
+export const canProbe = (step: Step): boolean =>
+  step.address !== undefined && (step.status.unreachable !== undefined || wasTried(step));
+
+/** Reads the text of the manifest, which may have placeholders and so need not parse. */
+const mayDeleteData = (action: Action): boolean =>
+  !['Patch', 'Apply'].includes(operationOf(action) ?? 'Patch') &&
+  /\bkind["']?:\s*["']?(PersistentVolume|Namespace|VolumeSnapshot|CustomResourceDefinition|[{$])/.test(
+    action.resource?.manifest ?? '',
+  );
+
+/** A Job, a new object or a Terraform run may well copy the old site's data over the new site's. */
+const mayBeStop = (action: Action): boolean =>
+  action.type === 'KubernetesResource'
+    ? operationOf(action) !== 'Create'
+    : action.type === 'HTTP' || action.type === 'Exec';
+
+/**
+ * @param all the steps of the whole recovery
+ * @returns why only a user may do the step, as a phrase
+ */
+export function findStepObstacle(step: Step, all: readonly Step[]): string | undefined {
+  const { action, status, host, isRead } = step;
+  const { catchUp } = action.emergency ?? {};
+  if (catchUp === false) return 'it has emergency.catchUp: false';
+  if (step.isInFinally) return 'it is in a finally stage';
+  const hasConsent = action.accept?.some((entry) => !isUndoRisk(entry)) === true;
+  if (status.outputs?.unaccepted !== undefined || hasConsent || action.resource?.keepClaims === false)
+    return 'it is destructive';
+  if (mayDeleteData(action)) return 'it may delete data';
+  if (action.type === 'Plan') return 'it runs a whole plan';
+  if (!isRead && !mayBeStop(action) && catchUp !== true)
+    return 'it may do more than stop the site, and lacks emergency.catchUp: true';
+  const isTakenOver = (other: Step): boolean =>
+    other.host === host &&
+    other.status.phase === 'Succeeded' &&
+    !wasCaughtUp(other) &&
+    endOf(other) > endOf(step);
+  return host !== undefined && all.some(isTakenOver)
+    ? `host ${host} answered a later step, so it may belong to the new site`
+    : undefined;
+}
+
+const endOf = ({ status }: Step): number => Date.parse(status.completionTime ?? '');
+
+/** @returns why only a user may continue the run, as a phrase */
+export function findRunObstacle(run: DRPlanExecution): string | undefined {
+  const { metadata, status: { phase, continues, temporal } = {} } = run;
+  if (phase !== 'Succeeded') return `execution "${metadata.name}" is ${phase}`;
+  if (((continues ?? temporal)?.revision ?? SHARED_REVISION) <= SHARED_REVISION)
+    return `an earlier release started the run of execution "${metadata.name}"`;
+  return findOriginalExecutionUid(run) === undefined
+    ? undefined
+    : `execution "${metadata.name}" is a copy, which may not know of later runs`;
+}
+
+const NOT_PLAIN = ['service', 'headers', 'headersFrom', 'auth', 'tls', 'body'] as const;
+
+/** The read-back has neither outputs nor credentials. */
+function canRepeat({ action: { wait, http } }: Step): boolean {
+  const text = JSON.stringify(wait ?? http ?? {});
+  const { placeholders } = findPlaceholders(text);
+  if (/\b(outputs|phases)\b/.test(text) || placeholders.some(({ reference }) => reference.kind !== 'param'))
+    return false;
+  if (http === undefined) return wait?.for !== undefined;
+  return (http.method || 'GET') === 'GET' && NOT_PLAIN.every((field) => http[field] === undefined);
+}
+
+/** A check before the last write may describe a state that the run has ended, such as that the standby is a replica. */
+export function listRepeatableChecks(all: readonly Step[]): Step[] {
+  const old = new Set(all.flatMap(({ isOwed, address }) => (isOwed ? (address ?? []) : [])));
+  const done = all.filter(
+    (step) => step.status.phase === 'Succeeded' && !step.isInFinally && !wasCaughtUp(step),
+  );
+  const lastWrite = Math.max(...done.filter(({ isRead, type }) => !isRead && type !== 'Plan').map(endOf));
+  return done
+    .filter((step) => step.isRead && canRepeat(step) && !old.has(step.address ?? ''))
+    .filter((step) => step.action.wait?.ready === true || endOf(step) >= lastWrite);
+}
+
+/** Such a step belongs to the old site, and so shows nothing about the new one. */
+export const wasCaughtUp = ({ status }: Step): boolean =>
+  status.earlierAttempts?.some(({ reason }) => reason === TOLERATED) === true;
