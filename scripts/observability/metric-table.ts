@@ -5,6 +5,7 @@ import { createPlacementMetrics } from '../../crd-bridge/placement/metrics.js';
 import { createJournalMetrics } from '../../crd-bridge/plan/journal/metrics.js';
 import { createPlanMetrics } from '../../crd-bridge/plan/metrics/plan-metrics.js';
 import { createObjectiveMetrics } from '../../crd-bridge/plan/objectives/metrics.js';
+import { createCatchUpMetrics } from '../../crd-bridge/plan/catch-up/condition.js';
 import { createEffectsMetrics } from '../../crd-bridge/plan/read-back/metrics.js';
 import { createReadinessMetrics } from '../../crd-bridge/plan/readiness/metrics.js';
 import { createComponentMetrics } from '../../runtime/metrics/program-metrics.js';
@@ -57,6 +58,7 @@ export function collectMetrics(): MetricTable {
   createJournalMetrics(bridge);
   createReadinessMetrics(bridge, () => []);
   createEffectsMetrics(bridge, () => []);
+  createCatchUpMetrics(bridge, () => []);
   createObjectiveMetrics(bridge, () => []);
   const server = new Registry();
   createServerMetrics(server);

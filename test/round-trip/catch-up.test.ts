@@ -127,11 +127,10 @@ describe.concurrent('a site that returns', () => {
       { verb: 'continue', user: 'system:drover:catch-up' },
     ]);
     expect(actionAt(catchUp, 1, 0, 0).carriedOver).toBe('failover');
-    for (const command of ['watch', 'describe'])
-      expect(await cli(command, 'failover')).toMatchObject({
-        code: 0,
-        out: expect.stringContaining(catchUp.metadata.name),
-      });
+    for (const command of ['watch', 'describe']) {
+      const { code, out, err } = await cli(command, 'failover');
+      expect([code, out + err]).toEqual([0, expect.stringContaining(catchUp.metadata.name)]);
+    }
     const reverted = await cli('revert', 'failover', '--yes', '--watch');
     expect(reverted.code, reverted.out + reverted.err).toBe(0);
     expect(await readStates()).toEqual([{ web: 2 }, { web: 0 }]);

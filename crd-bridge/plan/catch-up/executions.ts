@@ -111,8 +111,10 @@ export async function createCatchUp(
   { caches, kube, sealer }: Pick<DrDeps, 'caches' | 'kube' | 'sealer'>,
   execution: DRPlanExecution,
 ): Promise<void> {
+  const { managedFields: _, ...metadata } = execution.metadata;
+  const stamped = addAdmissionStamp(sealer, { ...execution, metadata });
   try {
-    caches.executions.learn(await kube.create<CachedExecution>(addAdmissionStamp(sealer, execution)));
+    caches.executions.learn(await kube.create<CachedExecution>(stamped));
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
   }
