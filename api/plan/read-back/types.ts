@@ -19,6 +19,8 @@ export interface WritingAction extends Pick<ActionOutputs, 'priorRef' | 'created
   isUndone?: true | undefined;
   /** Only ask whether its target answers or, with `priorRef`, whether its applications can return. It has a reading only if not. */
   isProbe?: true | undefined;
+  /** A check that has passed, and is evaluated once more. */
+  isCheck?: true | undefined;
   /** The cluster that Drover was in when the action ran, if it has moved since. */
   ranIn?: string | undefined;
   /** Its writes that other runs have ended. */
@@ -51,6 +53,8 @@ export interface Comparison {
   isUndeployed?: true | undefined;
   /** Running the action again would overwrite a later write, or would spare this object. */
   isUnrepeatable?: true | undefined;
+  /** For a catch-up: why `Holds` is evidence that the new site serves. */
+  shows?: 'readyWorkload' | 'passedCheck' | undefined;
   /** `Undone` is true of only some of the fields. */
   isPartial?: true | undefined;
   undo?:
@@ -66,6 +70,8 @@ export interface Comparison {
 export interface Reading extends Comparison, Pick<WritingAction, 'execution' | 'at' | 'name'> {
   /** Absent if the action's objects are unknown. */
   object?: string | undefined;
+  /** For a catch-up: the host of the action's `target`. */
+  cluster?: string | undefined;
 }
 
 export interface Readings {

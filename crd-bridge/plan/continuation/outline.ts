@@ -50,8 +50,9 @@ export function outlineContinuation(
     stages,
     actions.filter(hasMovedRunOn).map(({ at }) => at),
   );
-  const isEmergency = request.snapshot.runMode === 'Emergency';
-  const common = { isChanged: isChanged(request), requester: request.requester, isEmergency };
+  const { requester, isAutomatic, snapshot } = request;
+  const isEmergency = snapshot.runMode === 'Emergency';
+  const common = { isChanged: isChanged(request), requester, isEmergency, isAutomatic };
   const outline = actions.map((action) => ({
     ...action,
     treatment: decideTreatment(action, {

@@ -44,6 +44,7 @@ export interface Circumstances {
   isChanged: boolean;
   requester: string | undefined;
   isEmergency?: boolean;
+  isAutomatic?: boolean | undefined;
 }
 
 /** An action that the snapshot skips cannot have run, whatever a loss has marked. */
@@ -74,6 +75,7 @@ export function findClusterToDecide({
 export function decideTreatment(action: RecordedAction, circumstances: Circumstances): Treatment {
   const { input, status } = action;
   if (circumstances.choice !== undefined) return circumstances.choice;
+  if (circumstances.isAutomatic === true && isFinished(status)) return 'keep';
   if (action.isInFinally === true) return 'run';
   if (input.skip === undefined && findClusterToDecide(action) !== undefined) return 'undecided';
   // An Emergency run has gone past the end of this nested run, whose own continuation repeats what is undone.

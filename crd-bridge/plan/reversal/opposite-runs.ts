@@ -81,6 +81,7 @@ const findLaterOppositeRun = (
 ): CachedExecution | undefined =>
   listOppositePlans(plans, plan)
     .flatMap(({ metadata }) => graph.unrevertedOfPlan(metadata.namespace, metadata.name))
+    // A failback that waits for the owed stops has moved nothing.
     .filter((run) => isRealRun(run) && (hasStarted(run) || !isOpenRun(run)))
     .find((run) => startedAt(run) > startedAt(earlier) && mayHaveActed(run));
 
