@@ -1,5 +1,5 @@
 /** Pure functions that prepare archived objects for creation in another cluster. */
-import { ANNOTATIONS, GROUP } from '../api/core/group.js';
+import { ANNOTATIONS, FIELD_MANAGER, GROUP, RESTORE_FIELD_MANAGER } from '../api/core/group.js';
 import { isTerminalExecution } from '../api/core/phase.js';
 import { findOriginalExecutionUid } from '../api/plan/runs/links.js';
 import { TRIGGER_KIND_NAME } from '../api/plan/triggers/names.js';
@@ -8,6 +8,10 @@ import type { KubeMeta, KubeObject } from '../kube/object.js';
 
 /** Maps the archived UID of an execution to its UID in the target cluster. */
 export type RestoredUidMap = ReadonlyMap<string, string>;
+
+/** Admission accepts a restored definition with the mistakes that it was stored with. */
+export const restoreManagerOf = ({ kind = '' }: KubeObject): string =>
+  ['DRPlan', 'DRWorkflow', TRIGGER_KIND_NAME].includes(kind) ? RESTORE_FIELD_MANAGER : FIELD_MANAGER;
 
 /** Returns the user-authored part of an object, without its status and server-set metadata. */
 export function stripServerFields(object: KubeObject, owners?: KubeMeta['ownerReferences']): KubeObject {

@@ -9,6 +9,8 @@ export const API_VERSION = `${GROUP}/${VERSION}`;
  * removes a field.
  */
 export const FIELD_MANAGER = 'drover';
+/** Tells admission that a plan, a workflow or a trigger was stored before (S17.1). */
+export const RESTORE_FIELD_MANAGER = 'drover-restore';
 
 /** Resource (plural) names by kind. */
 export const PLURALS = {

@@ -9,7 +9,35 @@ export interface Problem {
   message: string;
   /** A warning about what earlier releases accepted without one, so it does not fail `validate --strict`. */
   isAdvice?: true;
+  /** See {@link mistake}. */
+  isMistake?: true;
 }
+
+/**
+ * Something that the author cannot have meant. It is an error in a new definition and for a planned run. It has the
+ * severity of a warning, because a stored object must stay valid, so that its recovery can start.
+ */
+export const mistake = (path: string, reason: string, message: string): Problem => ({
+  severity: 'warning',
+  path,
+  reason,
+  message,
+  isMistake: true,
+});
+
+export const mistakesOf = (problems: readonly Problem[]): Problem[] =>
+  problems.filter(({ isMistake }) => isMistake === true);
+
+/** The reason of a stored object that has mistakes, and of the mistake that another object inherits by using it. */
+export const HAS_MISTAKES = 'HasMistakes';
+
+/** Turns an object's own mistakes into errors. Those of an object that it uses are corrected there. */
+export const rejectMistakes = (problems: readonly Problem[]): Problem[] =>
+  problems.map((problem) =>
+    problem.isMistake === true && problem.reason !== HAS_MISTAKES
+      ? { ...problem, severity: 'error' }
+      : problem,
+  );
 
 export const errorsOf = (problems: readonly Problem[]): Problem[] =>
   problems.filter((problem) => problem.severity === 'error');

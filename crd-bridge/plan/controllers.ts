@@ -96,7 +96,10 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
   const readDeps = { ...deps, workflows: services.workflows };
   const workflows = createWorkflowKind(deps);
   const plans = createPlanKind(deps, workflows);
-  const executions = createExecutionKind(deps, createExecutionStarts(readDeps));
+  const executions = createExecutionKind(
+    deps,
+    createExecutionStarts({ ...readDeps, checkPlan: plans.check }),
+  );
   const verifier = createCallerVerifier({
     ...deps,
     caller: () => activityInfo().workflowExecution,

@@ -1,11 +1,10 @@
 /** Tries what a takeover needs, without changing anything that lasts (S10.11). */
 import { errorMessage } from '../../api/core/errors.js';
-import { FIELD_MANAGER } from '../../api/core/group.js';
 import type { KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import { forEachWithLimit } from '../../runtime/concurrency.js';
-import { stripServerFields, suspendIfTrigger } from '../restorable.js';
+import { restoreManagerOf, stripServerFields, suspendIfTrigger } from '../restorable.js';
 import { TAKEOVER_CONCURRENCY } from './catalog.js';
 import { describeObject } from './restore-definitions.js';
 import type { Survey } from './survey.js';
@@ -33,7 +32,7 @@ export async function findRejections(
     try {
       await kube.create(stripServerFields(object), {
         dryRun: true,
-        fieldManager: FIELD_MANAGER,
+        fieldManager: restoreManagerOf(object),
         fieldValidation: 'Strict',
       });
     } catch (error) {

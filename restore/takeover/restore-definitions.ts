@@ -10,6 +10,7 @@ import {
   buildRestoredPlanStatus,
   hasNoHistory,
   isSuspendedByRestore,
+  restoreManagerOf,
   stripServerFields,
   suspendIfTrigger,
   withNewUids,
@@ -69,7 +70,7 @@ export async function restoreDefinitions(
     await restorer.each(plural, select(replaces ? differing : []), (one) =>
       restorer.kube.patch(keyOf(one), [{ op: 'add', path: '/spec', value: one.spec }], {
         kind: 'json',
-        fieldManager: FIELD_MANAGER,
+        fieldManager: restoreManagerOf(one),
       }),
     );
   }

@@ -1,11 +1,11 @@
 /** Writes many objects at once, and goes on past those that the cluster rejects. */
-import { FIELD_MANAGER } from '../../api/core/group.js';
 import type { KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../kube/error.js';
 import { describeKey, type KubeObject } from '../../kube/object.js';
 import { forEachWithLimit } from '../../runtime/concurrency.js';
 import { objectRecordId } from '../../runtime/journal/names.js';
 import { sleepUnlessAborted } from '../../runtime/poll.js';
+import { restoreManagerOf } from '../restorable.js';
 import { TAKEOVER_CONCURRENCY } from './catalog.js';
 
 export interface Restorer {
@@ -45,7 +45,7 @@ export function createRestorer(
     try {
       // Without strict validation, an older CRD would silently drop fields.
       return await kube.create<KubeObject>(object, {
-        fieldManager: FIELD_MANAGER,
+        fieldManager: restoreManagerOf(object),
         fieldValidation: 'Strict',
       });
     } catch (error) {

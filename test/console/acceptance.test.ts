@@ -137,7 +137,7 @@ it(
     const page = await openAs('first', pathOf(await createPlan('drilled')));
     await operate(page, 'Drill');
     await see(page, 'promote', '.decision');
-    expect((await executionIn(page)).spec).toMatchObject({ runMode: 'Drill', requireFence: true });
+    expect((await executionIn(page)).spec).toMatchObject({ runMode: 'Drill' });
     await operate(page, 'Retry with other parameters', {
       Reason: 'wrong status',
       Parameter: 'status',
@@ -253,21 +253,15 @@ it(
   },
 );
 
-it('starts a run with a misspelled parameter only after a warning [O10.8]', async () => {
+it('starts no run with a misspelled parameter [O10.8]', async () => {
   const page = await openAs('first', pathOf(await createPlan('misspelled')));
   await button(page, 'Run').click();
   const dialog = page.getByRole('dialog');
-  const send = dialog.getByRole('button', { name: 'Run', exact: true });
   await button(page, 'Add a parameter').click();
   await dialog.getByLabel('Parameter', { exact: true }).fill('statsu');
-  await see(page, 'parameter "statsu" is not used; did you mean "status"?', 'dialog');
-  expect(await send.isDisabled()).toBe(true);
+  await see(page, 'declares or uses; did you mean "status"?', 'dialog');
+  expect(await dialog.getByLabel('Continue anyway').count()).toBe(0);
   expect((await stack.getPlan('misspelled')).status?.currentExecution).toBeUndefined();
-
-  await dialog.getByLabel('Continue anyway').check();
-  await send.click();
-  await see(page, 'promote', '.decision');
-  expect((await executionIn(page)).spec.params).toMatchObject([{ name: 'statsu' }]);
 });
 
 it("a token gets only its own permissions, not the kubeconfig's, and a foreign one is rejected [O10.1]", async () => {

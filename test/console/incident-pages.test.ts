@@ -129,7 +129,7 @@ it('runs again with the earlier values, and names those that it cannot copy [O10
   await page.getByLabel('Start without the earlier values of apiToken').check();
   await confirmButton(page).click();
   await page.waitForURL(/drplanexecutions/);
-  expect(createdSpecs()).toMatchObject([{ runMode: 'Drill', requireFence: true, params: [params[0]] }]);
+  expect(createdSpecs()).toMatchObject([{ runMode: 'Drill', params: [params[0]] }]);
 });
 
 it('keeps the selected step and the filter in the address, and the timeline in view [O10.16]', async () => {

@@ -276,7 +276,7 @@ describe('parameters', () => {
       'params.promote == true',
       'params.promote == "true"',
       'params.count > 9 && params.count in [10]',
-      'params.label == true',
+      'params.label == "True"',
     ];
     await stack.workflow('untyped', {
       parameters: [
@@ -315,7 +315,7 @@ describe('parameters', () => {
     await expect(stack.execute('empty')).rejects.toThrow(/"site" is required/);
   });
 
-  it('that are undeclared or unused are accepted with a warning [S2.5]', async () => {
+  it('are rejected if nothing declares them, and accepted with a warning if nothing uses them [S2.5]', async () => {
     await stack.workflow('unused', {
       parameters: [{ name: 'used', default: 'a' }],
       actions: [http('a', `${recorder.url}/{{ .params.used }}`)],
@@ -324,7 +324,7 @@ describe('parameters', () => {
       globalParams: [{ name: 'nobody', value: 'x' }],
       stages: [{ name: 's', workflows: [{ workflowRef: { name: 'unused' } }] }],
     });
-    expect(plan).toMatchObject({ status: 201, warnings: [expect.stringMatching(/nobody/)] });
+    expect(plan).toMatchObject({ status: 422, message: expect.stringMatching(/nobody/) as string });
     const workflow = await submitObject(stack.namespace, 'DRWorkflow', unique('unused'), {
       parameters: [{ name: 'never', default: 'a' }],
       actions: [http('a', `${recorder.url}/`)],

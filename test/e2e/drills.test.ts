@@ -10,9 +10,6 @@ import { kill, repairStack, restartDeadComponents } from '../support/stack-proce
 import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { annotate, createDrillNamespace, eventMessages, steer, untilWaiting } from '../support/steering.js';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
 import { crashBridgeAt } from '../faults/bridge-crash.js';
 
 let stack: Stack;
@@ -313,28 +310,15 @@ describe('a real run', () => {
 });
 
 describe('a drill without a fence', () => {
-  it('executes the plan as before, unless it requires a fence [O3.3]', async () => {
+  it('is refused, also with the field of earlier releases [O3.3] [S17.9]', async () => {
     const plan = (await stack.simplePlan(unique('plan'), [call('unfenced')])).metadata.name;
-    await expect(startDrill(plan, { requireFence: true })).rejects.toThrow('has no spec.drill');
+    for (const more of [{}, { requireFence: false }])
+      await expect(startDrill(plan, more)).rejects.toThrow('has no spec.drill');
     expect(await cli('drill', plan, '--yes')).toMatchObject({
       code: 3,
       err: expect.stringContaining('has no spec.drill'),
     });
-    const manifest = {
-      apiVersion: API_VERSION,
-      kind: 'DRPlanExecution',
-      metadata: { name: plan },
-      spec: { planRef: plan, operationType: 'Execute', runMode: 'Drill' },
-    };
-    const file = join(await mkdtemp(join(tmpdir(), 'drover-drill-')), 'run.json');
-    onTestFinished(() => rm(dirname(file), { recursive: true }));
-    await writeFile(file, JSON.stringify(manifest));
-    expect((await drover('kubectl', 'create', '-n', stack.namespace, '-f', file)).err).toContain(
-      'Warning: DrillNotFenced',
-    );
-    await stack.ended(manifest as DRPlanExecution);
-    expect((await stack.getPlan(plan)).status.phase).toBe('Executed');
-    expect(sandbox.of('/unfenced')[0].headers['drover-run-mode']).toBeUndefined();
+    expect([(await stack.getPlan(plan)).status.phase, sandbox.of('/unfenced')]).toEqual(['Ready', []]);
   });
 });
 

@@ -31,7 +31,7 @@ describe('without a mode', () => {
     await stack.simplePlan(prefix, [
       call(prefix, 'install', { when: 'mode == "install"' }),
       call(prefix, 'upgrade', { when: 'mode == upgrade' }),
-      call(prefix, 'either', { when: 'mode == "delete" || mode == "rollback"' }),
+      call(prefix, 'either', { when: 'mode == "delete" || mode == "upgrade"' }),
     ]);
     const ended = await stack.ended(await stack.execute(prefix));
     expect(ended.status).toMatchObject({ phase: 'Succeeded' });

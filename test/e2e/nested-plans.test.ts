@@ -96,7 +96,7 @@ describe('a nested plan', () => {
       apiVersion: API_VERSION,
       kind: 'DRPlanExecution',
       metadata: { name: `${prefix}-run`, namespace: stack.namespace },
-      spec: { planRef: `${prefix}-outer`, operationType: 'Execute', runMode: 'Drill' },
+      spec: { planRef: `${prefix}-outer`, operationType: 'Execute', runMode: 'Emergency' },
     });
     const ended = await stack.ended(outer);
     expect(ended.status?.phase).toBe('Succeeded');
@@ -111,7 +111,7 @@ describe('a nested plan', () => {
       spec: {
         planRef: `${prefix}-inner`,
         operationType: 'Execute',
-        runMode: 'Drill',
+        runMode: 'Emergency',
         params: [{ name: 'site', value: 'to-b' }],
       },
       status: { phase: 'Succeeded' },

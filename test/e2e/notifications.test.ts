@@ -54,6 +54,7 @@ describe('notifications [O8.6]', () => {
       'shop',
       [http('promote', url, { http: { url, method: 'POST', headersFrom }, retryPolicy: { limit: 0 } })],
       {
+        workflow: { parameters: [{ name: 'apiToken' }] },
         plan: {
           onFailure: 'Pause',
           globalParams: [{ name: 'apiToken', value: 'canary-param' }],

@@ -85,7 +85,7 @@ describe('a value from an object', () => {
     await configMap(`${name}-1`, 'first', labels);
     await new Promise((resolve) => setTimeout(resolve, 1100));
     await configMap(`${name}-2`, 'last', labels);
-    await plan(name, [from('site', { labelSelector: 'app={{ .planName }}' })]);
+    await plan(name, [from('site', { labelSelector: 'app={{ .planName }}', select: 'Last' })]);
     const run = async (spec: object = {}) => {
       const ended = await stack.ended(await stack.execute(name, { rerun: 'Allowed', ...spec }));
       expect(ended.status).toMatchObject({ phase: 'Succeeded' });

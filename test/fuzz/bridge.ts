@@ -47,7 +47,7 @@ export async function runAdmissionScenario(scenario: AdmissionScenario): Promise
   const workflows = createWorkflowKind(deps);
   const plans = createPlanKind(deps, workflows);
   const rules = createPlanAdmissionRules(deps, { workflows, plans });
-  const starts = createExecutionStarts(deps);
+  const starts = createExecutionStarts(Object.assign(deps, { checkPlan: plans.check }));
   const mirror = createLegacyMirror(deps);
   const outcomes: AdmissionOutcome[] = [];
 

@@ -85,10 +85,13 @@ describe('"run"', () => {
   afterEach(repairStack);
 
   it('reports a misspelled parameter and a missing ServiceAccount before it prompts [S2.5]', async () => {
-    const { code, err } = await runInStack('run', 'plain', '-p', 'targe=c');
+    expect(await runInStack('run', 'plain', '-p', 'targe=c')).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('declares or uses; did you mean "target"?') as string,
+    });
+    const { code, err } = await runInStack('run', 'plain', '-p', 'target=c');
     // There is no terminal to prompt on.
     expect(code).toBe(4);
-    expect(err).toContain('parameter "targe" is not used; did you mean "target"?');
     expect(err).toMatch(/ServiceAccount "nobody-made-it", which the plan runs as, does not exist/);
   });
 

@@ -118,13 +118,17 @@ describe('a plan', () => {
   });
 
   it('requires separate verbs for a drill and for a real execution [S5.58]', async () => {
-    const name = await plan([pause('10ms')]);
+    const name = unique('plan');
+    await stack.simplePlan(name, [pause('10ms')], {
+      plan: { serviceAccountName: 'acts', drill: { fence: {} } },
+    });
     await expect(create('driller', name)).rejects.toThrow('may not execute');
     await expect(create('runner', name, { runMode: 'Drill' })).rejects.toThrow('may not drill');
     const drill = await stack.ended(await create('driller', name, { runMode: 'Drill' }));
     expect(drill.status?.phase).toBe('Succeeded');
     const undo = { operationType: 'Revert', revertExecutionRef: drill.metadata.name } as const;
-    expect((await stack.ended(await create('driller', name, undo))).status?.phase).not.toBe('Failed');
+    // The driller is authorized, and only then learns that the drill has left nothing.
+    await expect(create('driller', name, undo)).rejects.toThrow('a fenced drill that has cleaned up');
   });
 
   it('can specify only an account that its author may use [SEC2] [S5.58]', async () => {

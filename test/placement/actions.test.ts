@@ -139,7 +139,7 @@ it(
 );
 
 it(
-  'runs a test failover and skips a relocate in a Drill, and ends the test on revert [P15.1] [P15.3]',
+  'runs a test failover and skips a relocate in a Drill, and ends the test in its clean-up [P15.1] [P15.3]',
   LONG_TIMEOUT,
   async () => {
     const [tested, left] = await Promise.all([
@@ -148,13 +148,24 @@ it(
     ]);
     const plan = await createPlan([tested, left], [move('Failover', tested), move('Relocate', left)]);
     await tested.allowLossOfLinesNotOn('east');
+    const fence = { placements: [`${tested.namespace}/app`] };
+    await env.hub.patch(
+      { apiVersion: API_VERSION, kind: 'DRPlan', namespace: tested.namespace, name: 'plan' },
+      { spec: { drill: { fence, default: 'Run', holdFor: '1h' } } },
+      { kind: 'merge' },
+    );
     await plan.run({ runMode: 'Drill' });
+    await poll(
+      () => plan.read('run'),
+      (execution) => execution?.status?.waitingFor === 'Hold',
+      300_000,
+    );
+    expect((await tested.get())?.status?.progression).toBe('TestingFailover');
+    expect(await plan.cli('clean-up', 'run', '--yes')).toMatchObject({ code: 0 });
     expect(await plan.ended('run')).toMatchObject([
       { phase: 'Succeeded' },
       { reason: 'NothingTested', message: 'a Drill does not relocate' },
     ]);
-    expect((await tested.get())?.status?.progression).toBe('TestingFailover');
-    await plan.revert();
     expect((await tested.waitUntilIdleOn('east')).status?.phase).toBe('Deployed');
     expect((await left.get())?.metadata.generation).toBe(1);
     await Promise.all([tested.remove(), left.remove()]);

@@ -261,12 +261,15 @@ describe('a site built by a Terraform action', () => {
     const of = await workspace();
     const variables = [{ key: 'site', value: 'west' }];
     const ended = await stack.ended(
-      await execute([terraformAction(of, { variables, undo: 'Destroy' })], { runMode: 'Drill' }),
+      await execute(
+        [terraformAction(of, { variables, undo: 'Destroy' })],
+        { runMode: 'Drill' },
+        { plan: { drill: { fence: {}, default: 'Run' } } },
+      ),
     );
     expect(site(ended)).toMatchObject({ phase: 'Succeeded', outputs: { counts: { add: 1 } } });
     expect((await waitForRun(ended)).spec.type).toBe('plan_only');
-    const revert = await stack.ended(await stack.revert(ended));
-    expect(site(revert)).toMatchObject({ phase: 'Skipped', reason: 'NothingToUndo' });
+    expect(condition(ended, 'CleanedUp')?.status).toBe('True');
     expect(await getResourceCount(of)).toBeUndefined();
   });
 });
@@ -342,7 +345,7 @@ describe('a run created by an action', () => {
     const of = await workspace();
     const name = unique('plan');
     await stack.simplePlan(name, [terraformAction(of, { variables: [{ key: 'site', value: 'x' }] })], {
-      plan: { serviceAccountName: 'default' },
+      plan: { serviceAccountName: 'default', drill: { fence: {}, default: 'Run' } },
     });
     const { kube, namespace } = stack;
     const user = unique('user');

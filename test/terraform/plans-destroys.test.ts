@@ -88,7 +88,15 @@ describe.concurrent('a destroy that is pending without the action [T14.10]', { t
 
   it('is reported by a drill, and has the consent of maxAutoDestroy', async () => {
     const site = await createSite(STANDBY + resource('orders'), STANDBY);
-    expect(first(await dr.run([failover(site)], { runMode: 'Drill' })).reason).toBe('DestroysResource');
+    expect(
+      first(
+        await dr.run(
+          [failover(site)],
+          { runMode: 'Drill' },
+          { plan: { drill: { fence: {}, default: 'Run' } } },
+        ),
+      ).reason,
+    ).toBe('DestroysResource');
     await tf.change('Workspace', site, { maxAutoDestroy: 1 });
     await dr.run([failover(site)]);
     expect(await dr.listResources(site)).toEqual(['db', 'net']);

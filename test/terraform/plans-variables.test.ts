@@ -171,14 +171,17 @@ describe.concurrent('kept variables [T14.5]', () => {
 });
 
 describe.concurrent('a Terraform action', () => {
-  it('returns the outputs without changes and in a drill, whose revert applies nothing [T14.1] [T14.6]', async () => {
+  it('returns the outputs without changes and in a drill, whose clean-up applies nothing [T14.1] [T14.6]', async () => {
     const site = await tf.workspace(`${STANDBY}\noutput "db" { value = "db.south" }`);
     await apply(site);
     const action = terraform(site, {}, { rollback: terraform(site, { isDestroy: true }) });
     expect(actionAt(await dr.run([action]), 0, 0, 0)?.outputs?.tf).toEqual({ db: 'db.south' });
-    const drill = await dr.run([action], { runMode: 'Drill' });
+    const drill = await dr.run(
+      [action],
+      { runMode: 'Drill' },
+      { plan: { drill: { fence: {}, default: 'Run' } } },
+    );
     expect(actionAt(drill, 0, 0, 0)?.outputs?.tf).toEqual({ db: 'db.south' });
-    await dr.revert(drill);
     expect(await dr.listResources(site)).toEqual(['net']);
   });
 

@@ -114,14 +114,15 @@ describe.concurrent('guards', () => {
     });
   });
 
-  it('forEach takes every match with select: All, and warns without it [S8.17]', async ({ expect }) => {
+  it('forEach takes every match with select: All, and is refused without it [S8.17]', async ({ expect }) => {
     for (const name of ['one', 'two']) await putMap(name, {}, { each: 'yes' });
     const from = (select?) => ({
       valueFrom: { manifestRef: { ...MAP, labelSelector: 'each=yes', jsonPath: '{.metadata.name}', select } },
     });
     await run(await repeated('all', from('All')));
     expect(queries('all')).toEqual(['?one', '?two']);
-    expect((await cli('run', await repeated('newest', from()), '--yes')).err).toContain('select: All');
+    const refused = await stack.ended(await stack.execute(await repeated('newest', from())));
+    expect([refused.status.reason, queries('newest')]).toEqual(['ValueAmbiguous', []]);
   });
 
   it('forEach keeps digits, and a drill replaces its items [S8.17] [O4.1]', async ({ expect }) => {

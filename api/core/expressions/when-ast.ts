@@ -51,7 +51,7 @@ export function usesMode(ast: ASTNode): boolean {
 const isMode = (node: ASTNode): boolean => node.op === 'id' && node.args === 'mode';
 
 /** In bcs-drplan-controller, `operation == "install"` tests the mode. No Drover operation is named like a mode. */
-function isLegacyMode(node: ASTNode): boolean {
+export function isLegacyMode(node: ASTNode): boolean {
   if (node.op !== '==' && node.op !== '!=') return false;
   const [left, right] = node.args;
   const [name, value] = left.op === 'id' ? [left, right] : [right, left];

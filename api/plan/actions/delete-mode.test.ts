@@ -165,9 +165,6 @@ describe('a snapshot', () => {
       ['b', 'OtherMode'],
       ['c', undefined],
     ]);
-    expect(modeWarnings(take(undefined, actions)).map((problem) => problem.reason)).toEqual(['ModeNotSet']);
-    expect(modeWarnings(take(undefined, [http('c')]))).toEqual([]);
-    expect(modeWarnings(take(undefined, [http('c'), http('d', { hookType: 'pre-rollback' })]))).toEqual([]);
     expect(modeWarnings(take('Install', actions))).toEqual([]);
   });
 

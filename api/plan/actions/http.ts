@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { oneOfOrPlaceholder } from '../schema/common.js';
 import { headerFromSchema } from '../schema/actions/secret-key.js';
-import type { Problem } from '../../core/problem.js';
+import { mistake, type Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { isHostOf, renderHeaderValue, userInfoProblem, withoutUserInfo } from '../template/render.js';
 import { SECRET_NAME } from '../template/secret-names.js';
@@ -48,7 +48,7 @@ const httpActionSchema = z
       .optional()
       .meta(oneOfOrPlaceholder(HTTP_METHODS, { anyCase: true }))
       .describe(
-        `Request method (default GET): ${HTTP_METHODS.join(', ')}; case-insensitive. May be a placeholder.`,
+        `Request method (default GET; required with body): ${HTTP_METHODS.join(', ')}; case-insensitive. May be a placeholder.`,
       ),
     headers: z.record(z.string(), z.string()).optional().describe('Request headers.'),
     headersFrom: z
@@ -180,12 +180,15 @@ function checkHttp(block: HTTPAction, step: StepFields, path: string): Problem[]
     problems.push(error(`${path}.method`, 'InvalidField', message));
   }
   if ((method === 'GET' || method === 'HEAD') && (block.body ?? '') !== '') {
+    const ignored = `most servers ignore the body of a ${method} request`;
     problems.push(
-      warning(
-        `${path}.body`,
-        'SuspectField',
-        `most servers ignore the body of a ${method} request; set method`,
-      ),
+      block.method
+        ? warning(`${path}.body`, 'SuspectField', `${ignored}; check method`)
+        : mistake(
+            `${path}.method`,
+            'MissingMethod',
+            `is missing although the request has a body, and ${ignored}; did you mean method: POST? For a GET with a body, set method: GET`,
+          ),
     );
   }
   const headerNames = [

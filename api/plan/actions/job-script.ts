@@ -6,6 +6,7 @@ import { PRESERVE } from '../../core/schema.js';
 import { jobPodFields } from '../../core/schemas/pod-fields.js';
 import { childPath, error, formatFieldValue } from '../../core/schemas/fields.js';
 import { findPlaceholders } from '../template/placeholders.js';
+import { removeEscapes } from '../template/near-miss.js';
 import type { RenderScope } from '../template/render-scope.js';
 import { renderString, renderValue } from '../template/render.js';
 import { checkName } from '../validate/names.js';
@@ -106,7 +107,7 @@ export function buildScriptTemplate(
   const container = {
     name: 'script',
     image: renderString(image, scope),
-    command: buildScriptCommand(script).map(withoutExpansion),
+    command: buildScriptCommand(script).map(removeEscapes).map(withoutExpansion),
     env,
     ...(resources !== undefined && { resources }),
     workingDir: '/tmp',
@@ -138,7 +139,7 @@ export function buildScriptTemplate(
   };
   const metadata = {
     ...(labels && { labels }),
-    annotations: { ...annotations, [SOURCE_ANNOTATION]: source },
+    annotations: { ...annotations, [SOURCE_ANNOTATION]: removeEscapes(source) },
   };
   return {
     metadata: { ...(labels && { labels }), ...(annotations && { annotations }) },

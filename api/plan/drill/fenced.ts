@@ -18,6 +18,12 @@ export const drillSpecOf = (run: {
   runMode?: string | undefined;
 }): DrillSpec | undefined => (run.runMode === 'Drill' ? run.plan.spec.drill : undefined);
 
+/** Why a plan without `spec.drill` cannot be drilled (S17.9). */
+export const describeUnfencedDrill = (plan: string): { reason: 'DrillNotFenced'; message: string } => ({
+  reason: 'DrillNotFenced',
+  message: `plan "${plan}" has no spec.drill, so a drill would change its real targets; add spec.drill with a fence, or check the plan with runMode Preview`,
+});
+
 /** These types write nothing to Kubernetes themselves, and a nested plan has a fence of its own. */
 const runsByDefault = ({ type, wait }: Action): boolean =>
   type === 'Approval' ||

@@ -15,6 +15,8 @@ export interface NestedPlanUse {
   fixed: boolean;
   /** Field path of the name. */
   path: string;
+  /** The action's block. */
+  block: NonNullable<Action['plan']>;
 }
 
 /** Returns the spec of a usable workflow, or undefined if there is none. */
@@ -52,22 +54,22 @@ export function findNestedPlansInSpec(
       const inside = `spec.stages[${stage}].workflows[${use}].workflowRef(${at}/${workflowRef.name}).spec.actions`;
       return workflow.actions
         .flatMap((action, index) => planStepsOf(action, `${inside}[${index}]`))
-        .flatMap(({ name: text, path }) => {
+        .flatMap(({ name: text, path, block }) => {
           const names = new Set(copies.flatMap((values) => tryRenderPlanName(text, planName, values) || []));
-          return [...names].map((name) => ({ name, fixed: isFixed(text), path }));
+          return [...names].map((name) => ({ name, fixed: isFixed(text), path, block }));
         });
     }),
   );
 }
 
-function planStepsOf(action: Action, path: string): { name: string; path: string }[] {
+function planStepsOf(action: Action, path: string): Omit<NestedPlanUse, 'fixed'>[] {
   const rollback = rollbackOf(action);
   return [
     { step: action, at: path },
     ...(rollback === undefined ? [] : [{ step: rollback, at: `${path}.rollback` }]),
   ].flatMap(({ step, at }) =>
     step.type === 'Plan' && typeof step.plan?.name === 'string'
-      ? [{ name: step.plan.name, path: `${at}.plan.name` }]
+      ? [{ name: step.plan.name, path: `${at}.plan.name`, block: step.plan }]
       : [],
   );
 }

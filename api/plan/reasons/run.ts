@@ -143,7 +143,7 @@ export const SKIPS = {
       'A notification could not be delivered. The run was not affected.',
       'Check the receiver and its credentials.',
     ],
-    OtherMode: ['The hook belongs to another mode.'],
+    OtherMode: ['The hook or the action belongs to another mode.'],
     PassedOver: [
       'A run whose site was lost had gone past the action, which a user may have skipped.',
       'Continue with `--skip` or `--repeat`.',

@@ -24,7 +24,7 @@ export const NOT_STARTED = {
       'Check its target, then continue with `--repeat` or `--skip`.',
     ],
     DrillNotFenced: [
-      'A fenced drill is required, but the plan has no fence, a nested plan is not run as a drill, or the reverted run was real.',
+      'The plan of a drill has no fence, a nested plan is not run as a drill, or the reverted run was real.',
       'Add `spec.drill` to the plan, and remove `runMode` from its Plan actions or the Revert.',
     ],
     DrillTargetNotAllowed: [
@@ -34,6 +34,10 @@ export const NOT_STARTED = {
     FinallyHasRun: [
       'A `finally` stage may have ended what the remaining steps rely on.',
       'Continue with `--repeat` of the action that began it, or with `--force`.',
+    ],
+    HasMistakes: [
+      'The plan, one of its workflows or a nested plan has something that cannot be meant.',
+      "Correct what the plan's Ready condition reports. An Emergency run starts anyway.",
     ],
     InvalidField: ['A field has a value that is not allowed.', 'Correct the field that the message names.'],
     InvalidParameter: [
@@ -52,6 +56,14 @@ export const NOT_STARTED = {
     MissingParameter: [
       'A required parameter has no value.',
       'Set it in the plan, or pass it with `-p NAME=VALUE`.',
+    ],
+    ModeNotSet: [
+      'The execution sets no mode, and the plan has an action that is meant only for Delete or Rollback.',
+      'Pass `--mode Install`, or the mode that you mean.',
+    ],
+    UnknownParameter: [
+      'The request sets a parameter that the plan and its workflows neither declare nor use.',
+      'Correct its name, or remove it.',
     ],
     NotContinuable: [
       'The execution succeeded and owes no step, is no real run, or has been undone in part.',

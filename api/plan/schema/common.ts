@@ -91,7 +91,7 @@ export const parameterSchema = z
               .enum(['Last', 'First', 'Single', 'Any', 'All'])
               .optional()
               .describe(
-                'Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array.',
+                'Which match to use, by creation time: Last, First, Single (fails on several), Any, or All as a JSON array. If unset, all matches must have the same value.',
               ),
           })
           .optional()

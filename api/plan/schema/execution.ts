@@ -43,7 +43,7 @@ export const executionSpecSchema = z
       .enum(MODES)
       .optional()
       .describe(
-        'Install, Upgrade, Delete (removes what the plan writes) or Rollback. Selects which hooks run, and is available to conditions and placeholders as mode. If unset, comparisons on mode are true. A Revert uses Rollback.',
+        'Install, Upgrade, Delete (removes what the plan writes) or Rollback. Selects which hooks run, and is available to conditions and placeholders as mode. If unset, comparisons on mode are true, but an action that is only for Delete or Rollback never runs. A Revert uses Rollback.',
       ),
     runMode: z
       .enum(['Planned', 'Emergency', 'Drill', 'Preview'])
@@ -56,10 +56,7 @@ export const executionSpecSchema = z
       .enum(['Planned', 'Emergency'])
       .optional()
       .describe('Preview: the run mode to check (default Planned).'),
-    requireFence: z
-      .boolean()
-      .optional()
-      .describe('Drill: never start unless the plan has spec.drill, which fences it (default false).'),
+    requireFence: z.boolean().optional().describe('Has no effect: every drill needs spec.drill in its plan.'),
     assumeDown: assumeDownSchema
       .optional()
       .describe('Preview of an Emergency run: hosts, kubeconfig Secrets and sites to treat as down.'),

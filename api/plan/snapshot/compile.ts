@@ -163,11 +163,13 @@ function compileUse(
   const mentions = actions.map((action, index) => collectActionReferences(action, `${where}[${index}]`));
   const declared = new Set(parameters.map((parameter) => parameter.name));
   const isEmpty = reference !== undefined && hasNoItems(reference);
-  const skips = actions.map((action) =>
-    isEmpty ? NO_ITEMS : findModeSkip(action, snapshot, found.skipped ?? []),
-  );
+  const skips = actions.map((action) => {
+    if (reference?.removals?.includes(action.name) === true && !isEmpty) return REMOVAL;
+    return isEmpty ? NO_ITEMS : findModeSkip(action, snapshot, found.skipped ?? []);
+  });
   // Actions that can never run do not need their parameters or outputs to exist.
-  const isLeftOut = (index: number): boolean => isEmpty || skips[index]?.reason === 'NoDelete';
+  const isLeftOut = (index: number): boolean =>
+    isEmpty || skips[index] === REMOVAL || skips[index]?.reason === 'NoDelete';
   const item = reference?.copy?.item;
   const needed = mentions.map((places, index) => (isLeftOut(index) ? [] : places));
   problems.push(
@@ -259,6 +261,10 @@ function compilePassedSources(
 }
 
 const NO_ITEMS = { reason: 'NoItems', message: 'the list of forEach is empty' };
+const REMOVAL = {
+  reason: 'OtherMode',
+  message: 'this action is meant for mode Delete or Rollback, but the execution sets no mode',
+};
 
 /** Returns the reason why an action is skipped in the run's mode, or undefined if it runs. */
 export function findModeSkip(

@@ -1,7 +1,7 @@
 /** Expands each `forEach` of a snapshot into ordinary references, one per item (S8.17, S8.18). */
 import { error } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
-import { resolveForEachItems, warnAboutSingleMatch } from '../template/for-each.js';
+import { resolveForEachItems } from '../template/for-each.js';
 import type { ForEachItems } from '../template/for-each.js';
 import { MAX_ACTIONS } from './parts.js';
 import { parameterLevelsOf, referencePathAt, workflowSpecOf } from './references.js';
@@ -47,19 +47,6 @@ export function checkForEach(snapshot: Snapshot, at: { stage: number; workflow: 
   const message = `has ${found.items.length} items, which add ${countActions(snapshot, reference, found.items)} actions, but the limit for a whole run is ${MAX_ACTIONS}: shorten the list, or split the plan`;
   return [error(path, 'PlanTooLarge', message)];
 }
-
-export const listForEachWarnings = (snapshot: Snapshot): Problem[] =>
-  snapshot.plan.spec.stages.flatMap(({ workflows }, stage) =>
-    workflows.flatMap((reference, workflow) =>
-      reference.forEach === undefined || !isUnexpanded(reference)
-        ? []
-        : warnAboutSingleMatch(
-            reference.forEach,
-            parameterLevelsOf(snapshot, reference),
-            `${referencePathAt(snapshot, { stage, workflow })}.forEach`,
-          ),
-    ),
-  );
 
 const isUnexpanded = ({ forEach, copy }: SnapshotReference): boolean =>
   forEach !== undefined && copy === undefined;

@@ -6,6 +6,8 @@ import type { DRPlanSpec, DRWorkflowSpec, Parameter, Scalar, Stage, WorkflowRefe
 export interface SnapshotReference extends WorkflowReference {
   /** Set once `forEach` is expanded. An empty list leaves one copy without an item, which is skipped. */
   copy?: { index: number; item?: Scalar };
+  /** In a run without a mode: the actions that are meant solely for Delete or Rollback, and are skipped. */
+  removals?: string[];
 }
 
 export interface SnapshotStage extends Stage {

@@ -23,6 +23,7 @@ import { planKeptBodies } from './kept-bodies.js';
 import type { ActionAddress, ActionBody, KeptBody } from './run.js';
 import type { Action, DRPlan, DRPlanExecution, DRWorkflow, DRWorkflowSpec } from '../types.js';
 import { expandForEach } from './copies.js';
+import { markRemovals } from './removals.js';
 import { planKeptValues } from './kept-values.js';
 import type { ValuePlan } from './kept-values.js';
 import { listWrittenReferences, parameterLevelsOf, referencePathAt, workflowKey } from './references.js';
@@ -92,7 +93,7 @@ export function takeSnapshot(input: {
     runMode: runMode === 'Preview' ? previewOf : runMode,
     ...(assumeDown !== undefined && { assumeDown }),
   };
-  return { snapshot: expandForEach(snapshot), missing: [...missing] };
+  return { snapshot: markRemovals(expandForEach(snapshot)), missing: [...missing] };
 }
 
 function specForDeleteMode(spec: DRWorkflowSpec): Pick<WorkflowSnapshot, 'spec' | 'skipped'> {
@@ -195,7 +196,6 @@ export function parametersAt(snapshot: Snapshot, at: { stage: number; workflow: 
     reference === undefined ? { workflow: [] } : parameterLevelsOf(snapshot, reference),
     {
       at: 'start',
-      itemsFrom: reference?.forEach?.itemsFrom,
       paths: {
         workflow: `${use}.workflowRef(${key}).spec.parameters`,
         plan: 'plan.spec.globalParams',

@@ -1,11 +1,10 @@
 /** Determines the items over which a workflow reference is repeated (S8.17). */
 import { STRING_OR_NUMBER } from '../../core/expressions/cel-json.js';
-import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
+import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
-import type { Action, Scalar, WorkflowReference } from '../types.js';
+import type { Scalar, WorkflowReference } from '../types.js';
 import { mergeParameters } from './parameters.js';
 import type { ItemParameter, ParameterLevels } from './parameters.js';
-import { findPlaceholders } from './placeholders.js';
 
 type ForEach = NonNullable<WorkflowReference['forEach']>;
 
@@ -63,43 +62,6 @@ export function listCopyLevels({ forEach }: WorkflowReference, levels: Parameter
   const name = forEach.param;
   const items: ItemParameter[] = found.kind === 'known' ? found.items.map((value) => ({ name, value })) : [];
   return (items.length > 0 ? items : [{ name }]).map((item) => ({ ...levels, item }));
-}
-
-/** Warns if the items come from a selector of which only the newest match is read. */
-export function warnAboutSingleMatch(
-  { itemsFrom }: ForEach,
-  levels: ParameterLevels,
-  path: string,
-): Problem[] {
-  const kind = findSinglyReadKind(itemsFrom, levels);
-  if (kind === undefined) return [];
-  const message = `reads parameter "${itemsFrom}" from only the newest ${kind} that matches; set select: All in its manifestRef for one item per match, or select: Last`;
-  return [warning(`${path}.itemsFrom`, 'SingleMatch', message)];
-}
-
-/** The nested plan sees only a value, so its own `forEach` cannot warn. */
-export function warnAboutPassedMatch(
-  actions: readonly Action[],
-  levels: ParameterLevels,
-  path: string,
-): Problem[] {
-  const passed = actions
-    .flatMap(({ plan }) => plan?.params ?? [])
-    .flatMap(({ value }) => findPlaceholders(String(value)).placeholders)
-    .flatMap(({ reference }) => (reference.kind === 'param' ? reference.name : []));
-  return [...new Set(passed)].flatMap((name) => {
-    const kind = findSinglyReadKind(name, levels);
-    const message = `passes parameter "${name}" to a nested plan, and reads it from only the newest ${kind} that matches; set select: All or Last in its manifestRef`;
-    return kind === undefined ? [] : [warning(path, 'SingleMatch', message)];
-  });
-}
-
-function findSinglyReadKind(param: string | undefined, levels: ParameterLevels): string | undefined {
-  const ref = [levels.plan, levels.stage, levels.execution]
-    .flatMap((level) => level ?? [])
-    .findLast(({ name, value, valueFrom }) => name === param && (value ?? valueFrom) !== undefined)
-    ?.valueFrom?.manifestRef;
-  return ref === undefined || Boolean(ref.name) || ref.select !== undefined ? undefined : ref.kind;
 }
 
 /** @returns the items, or why the text is not a list */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { warnAboutLiteralPlaceholders, mergeParameters, warnAboutUnknownParameters } from './parameters.js';
+import { warnAboutLiteralPlaceholders, mergeParameters } from './parameters.js';
 import type { Parameter } from '../types.js';
 
 const at = 'start' as const;
@@ -161,13 +161,13 @@ describe('mergeParameters', () => {
     });
   });
 
-  test('an undeclared stage parameter causes a warning, but its value is still set', () => {
+  test('an undeclared stage parameter is set, because the workflow may use it', () => {
     const { values, problems } = mergeParameters(
       { workflow: [{ name: 'region' }], stage: [{ name: 'regoin', value: 'b' }] },
       { at },
     );
     expect(values).toEqual({ regoin: 'b' });
-    expect(reasons(problems)).toEqual(['warning UnknownParameter params[0]']);
+    expect(reasons(problems)).toEqual([]);
   });
 
   test('a duplicate name causes a warning, and the last entry wins', () => {
@@ -199,15 +199,6 @@ describe('mergeParameters', () => {
     expect(values['__proto__']).toBe('p');
     expect('toString' in values).toBe(false);
   });
-});
-
-test('unknownParameters reports only parameters that no workflow knows', () => {
-  const problems = warnAboutUnknownParameters(
-    [{ name: 'a' }, { name: 'b', value: '1' }],
-    new Set(['a']),
-    'spec.params',
-  );
-  expect(reasons(problems)).toEqual(['warning UnknownParameter spec.params[1]']);
 });
 
 test('literalPlaceholders reports only values and defaults that contain a placeholder [S2.6]', () => {

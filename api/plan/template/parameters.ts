@@ -33,8 +33,6 @@ export interface MergeOptions {
   at: 'plan' | 'start';
   /** The field path of each list, for reporting problems. Defaults to each field's path in its own object. */
   paths?: Partial<Record<keyof ParameterLevels, string>>;
-  /** The parameter that holds the items of the reference's `forEach`. The workflow need not declare it. */
-  itemsFrom?: string | undefined;
 }
 
 export interface MergedParameters {
@@ -80,9 +78,7 @@ interface Candidate {
  * and without any the value is a string. An empty string is a value but does not satisfy `required`.
  *
  * Never throws. `problems` contains the errors `MissingParameter`, `InvalidParameter`, `UnsupportedField` and those of
- * `checkValueFrom`, and the warnings `UnknownParameter` (a stage sets a parameter that the workflow does not declare)
- * and `DuplicateParameter`. Plan and execution parameters are checked by {@link warnAboutUnknownParameters}, because that
- * requires all workflows of the plan.
+ * `checkValueFrom`, and the warning `DuplicateParameter`.
  */
 export function mergeParameters(levels: ParameterLevels, options: MergeOptions): MergedParameters {
   const problems: Problem[] = [];
@@ -111,8 +107,6 @@ export function mergeParameters(levels: ParameterLevels, options: MergeOptions):
             : checkValueFrom(entry, path, level === 'stage')),
         );
       }
-      if (level === 'stage' && !declared.has(name) && name !== options.itemsFrom)
-        problems.push(unknownParameterProblem(name, path));
       applyEntry(candidates, entry, path, level === 'workflow' || !declared.has(name));
     }
   }
@@ -156,20 +150,6 @@ function resolveCandidates(
     }
   }
   return { values, types, pending, passed, problems };
-}
-
-/**
- * Warns about parameters that no workflow of the plan knows, which are most likely typos (S2.5). `known` contains the
- * names that the workflows declare or use. `path` is the field path of the list.
- */
-export function warnAboutUnknownParameters(
-  entries: readonly Parameter[],
-  known: ReadonlySet<string>,
-  path: string,
-): Problem[] {
-  return entries.flatMap((entry, index) =>
-    known.has(entry.name) ? [] : [unknownParameterProblem(entry.name, `${path}[${index}]`)],
-  );
 }
 
 /**
@@ -262,14 +242,5 @@ function missingParameterProblem(name: string, candidate: Candidate, at: MergeOp
     path: candidate.path,
     reason: 'MissingParameter',
     message: `parameter "${name}" is required, but ${empty}; set it in the plan, the stage or spec.params of the execution`,
-  };
-}
-
-function unknownParameterProblem(name: string, path: string): Problem {
-  return {
-    severity: 'warning',
-    path,
-    reason: 'UnknownParameter',
-    message: `parameter "${name}" is not declared by the workflow; check the spelling, or declare it in spec.parameters of the workflow`,
   };
 }

@@ -81,10 +81,10 @@ describe('findPlaceholders', () => {
     ['{{.output.a.values.id}}', '{{ .outputs.a.values.id }}'],
     ['{{ params.site }}', '{{ .params.site }}'],
     ['{{ .param.site }}', '{{ .params.site }}'],
-  ])('%s stays literal, with a warning that suggests %s', (text, meant) => {
+  ])('%s is a mistake that suggests %s', (text, meant) => {
     expect(findPlaceholders(text)).toMatchObject({
       placeholders: [],
-      problems: [{ severity: 'warning', message: expect.stringContaining(`did you mean ${meant}?`) }],
+      problems: [{ isMistake: true, message: expect.stringContaining(`did you mean ${meant}?`) }],
     });
   });
 

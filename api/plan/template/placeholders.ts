@@ -1,5 +1,6 @@
-import type { Problem } from '../../core/problem.js';
+import { mistake, type Problem } from '../../core/problem.js';
 import type { Scalar } from '../schema/common.js';
+import { ESCAPE, findIntendedPlaceholder } from './near-miss.js';
 
 /** The names other than `params` and `outputs` that a placeholder may use (S2.7). */
 export type BuiltIn = 'planName' | 'executionName' | 'operation' | 'mode' | 'runPhase';
@@ -31,7 +32,7 @@ export interface FoundPlaceholders {
   /** In source order. They never overlap. */
   placeholders: Placeholder[];
   /**
-   * The error `InvalidPlaceholder` or the warning `SuspectPlaceholder`. Paths are empty, because only the caller knows
+   * The error `InvalidPlaceholder` or the mistake `SuspectPlaceholder`. Paths are empty, because only the caller knows
    * the field.
    */
   problems: Problem[];
@@ -58,11 +59,6 @@ const BEGINS_LIKE_OURS = new RegExp(String.raw`\{\{-?[ \t]*\.(?:${ROOTS})(?![A-Z
 // `.Values.params` and `$x.mode` belong to other template languages. A Drover reference has nothing before its leading
 // dot.
 const NAMES_OURS = new RegExp(String.raw`(?<![\w)\]$.-])\.(?:${ROOTS})(?![\w-])`);
-/** A reference without its leading dot, as a condition has it, or with a singular root. */
-const NEAR_MISS = new RegExp(
-  String.raw`\{\{[ \t]*(?:(params|outputs)|\.?(param|output))((?:\.${NAME})+)[ \t]*\}\}`,
-  'y',
-);
 /** Limits the problems reported per string. More would not be read, and each requires counting lines. */
 const MAX_PROBLEMS = 50;
 const QUOTED = /"(?:[^"\\]|\\.)*"|`[^`]*`/g;
@@ -90,6 +86,7 @@ export function findPlaceholders(text: string, secrets?: object): FoundPlacehold
   for (let found = opener.exec(text); found !== null; found = opener.exec(text)) {
     if (problems.length >= MAX_PROBLEMS) break;
     const start = found.index;
+    if (text.startsWith(ESCAPE, start + 2)) continue;
     const pattern = found[0] === '{{' ? BRACES : PARENTHESES;
     pattern.lastIndex = start;
     const match = pattern.exec(text) ?? matchSecret(text, start, secrets);
@@ -100,13 +97,9 @@ export function findPlaceholders(text: string, secrets?: object): FoundPlacehold
       opener.lastIndex = start + match[0].length;
       continue;
     }
-    if (found[0] === '$(') {
-      if (text.startsWith('params.', start + 2)) warn(() => suspectPlaceholderProblem(text, start));
-      continue;
-    }
-    NEAR_MISS.lastIndex = start;
-    const nearMiss = NEAR_MISS.exec(text);
-    if (nearMiss !== null) warn(() => nearMissProblem(text, nearMiss));
+    const nearMiss = findIntendedPlaceholder(text, start);
+    if (nearMiss !== undefined) warn(() => nearMissProblem(text, start, nearMiss));
+    if (found[0] === '$(') continue;
     if (text[start + 2] === '{') {
       opener.lastIndex = start + 1;
       continue;
@@ -240,23 +233,12 @@ function invalidPlaceholderProblem(text: string, start: number, written: string)
   };
 }
 
-function nearMissProblem(text: string, match: RegExpExecArray): Problem {
-  const [shown, plural, singular, path] = match;
-  return {
-    severity: 'warning',
-    path: '',
-    reason: 'SuspectPlaceholder',
-    message: `line ${positionOf(text, match.index).line}: ${shown} is left as literal text; did you mean {{ .${plural ?? `${singular}s`}${path} }}?`,
-  };
-}
-
-function suspectPlaceholderProblem(text: string, start: number): Problem {
-  const { line } = positionOf(text, start);
-  const shown = text.slice(start, start + 40).split(/[\n)]/, 1)[0] ?? '';
-  return {
-    severity: 'warning',
-    path: '',
-    reason: 'SuspectPlaceholder',
-    message: `line ${line}: ${shown}… looks like a placeholder but is left as literal text; use $(params.NAME), with a name of letters, digits, "_" and "-"`,
-  };
+function nearMissProblem(
+  text: string,
+  start: number,
+  { written, intended }: { written: string; intended: string },
+): Problem {
+  const escaped = `${written.slice(0, 2)}${ESCAPE}${written.slice(2)}`;
+  const message = `line ${positionOf(text, start).line}: ${written} is not a placeholder; did you mean ${intended}? To keep it as text, write ${escaped}`;
+  return mistake('', 'SuspectPlaceholder', message);
 }

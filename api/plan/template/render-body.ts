@@ -30,7 +30,7 @@ import { renderYamlText } from './render-yaml.js';
  */
 export function renderBody(text: string, scope: RenderScope, contentType = '', escape?: 'XML'): string {
   const template = parseTemplate(text, scope);
-  if (template.placeholders.length === 0) return text;
+  if (template.placeholders.length === 0) return template.texts.join('');
   if (escape === 'XML' || isXmlBody(text, contentType)) return fillXml(template, scope, escape === 'XML');
   const mediaType = mediaTypeOf(contentType);
   const isJsonType = JSON_TYPE.test(mediaType);

@@ -1,4 +1,5 @@
 import { formatTruncatedList } from '../../core/text.js';
+import { removeEscapes } from './near-miss.js';
 import { findPlaceholders, positionOf } from './placeholders.js';
 import type { Placeholder } from './placeholders.js';
 import type { Scalar } from '../schema/common.js';
@@ -81,10 +82,10 @@ export function parseTemplate(
   const texts: string[] = [];
   let at = 0;
   for (const placeholder of placeholders) {
-    texts.push(source.slice(at, placeholder.start));
+    texts.push(removeEscapes(source.slice(at, placeholder.start)));
     at = placeholder.end;
   }
-  texts.push(source.slice(at));
+  texts.push(removeEscapes(source.slice(at)));
   return { source, texts, placeholders };
 }
 

@@ -17,8 +17,6 @@ export function buildTriggeredSpec(
     planRef,
     operationType: 'Execute',
     runMode,
-    // If spec.drill is removed from the plan, an unattended drill must fail instead of moving production.
-    ...(runMode === 'Drill' && { requireFence: true }),
     ...(params.length > 0 && { params }),
     ...(approval !== undefined && { approval }),
     ...(reason !== undefined && { reason }),

@@ -107,11 +107,12 @@ describe('a trigger', () => {
 
   it('gets a warning for a missing or unfenced plan [O8.5]', () => {
     const reasons = (plan: object | undefined, isComplete: boolean): string[] =>
-      validateTriggerWithPlan({ spec: drill }, { find: () => plan as DRPlan | undefined, isComplete }).map(
-        ({ severity, reason }) => `${severity} ${reason}`,
-      );
-    expect(reasons({ spec: { drill: { fence: {} } } }, true)).toEqual([]);
-    expect(reasons({ spec: {} }, false)).toEqual(['warning DrillNotFenced']);
+      validateTriggerWithPlan(
+        { spec: drill },
+        { find: () => plan as DRPlan | undefined, isComplete, workflow: () => undefined },
+      ).map(({ severity, reason }) => `${severity} ${reason}`);
+    expect(reasons({ metadata: { name: 'shop' }, spec: { drill: { fence: {} } } }, true)).toEqual([]);
+    expect(reasons({ metadata: { name: 'shop' }, spec: {} }, false)).toEqual(['warning DrillNotFenced']);
     expect(reasons(undefined, true)).toEqual(['warning PlanNotFound']);
     expect(reasons(undefined, false)).toEqual([]);
   });

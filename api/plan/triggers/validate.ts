@@ -2,6 +2,10 @@ import { childPath, error, formatFieldValue, warning } from '../../core/schemas/
 import { errorsOf } from '../../core/problem.js';
 import type { Problem } from '../../core/problem.js';
 import type { Refusal } from '../../core/refusal.js';
+import { describeUnfencedDrill } from '../drill/fenced.js';
+import { readPlanDefinition } from '../mistakes/definition.js';
+import { checkRunParameters } from '../mistakes/parameter-names.js';
+import type { WorkflowSpecLookup } from '../order/nested-plans.js';
 import { triggerSpecSchema } from '../schema/trigger.js';
 import type { DRTrigger, DRTriggerSpec, TriggerAlarm } from '../schema/trigger.js';
 import type { DRPlan } from '../types.js';
@@ -33,7 +37,7 @@ export function validateTriggerSpec(trigger: unknown, now: number = Date.now()):
  */
 export function validateTriggerWithPlan(
   trigger: unknown,
-  plans: { find: (name: string) => DRPlan | undefined; isComplete: boolean },
+  plans: { find: (name: string) => DRPlan | undefined; isComplete: boolean; workflow: WorkflowSpecLookup },
 ): Problem[] {
   const problems = validateTriggerSpec(trigger);
   if (errorsOf(problems).length > 0) return problems;
@@ -41,9 +45,25 @@ export function validateTriggerWithPlan(
   const plan = plans.find(spec.planRef);
   if (plan === undefined && !plans.isComplete) return problems;
   const refusal = plan === undefined ? triggerPlanNotFound(spec) : checkDrillIsFenced(spec, plan);
-  return refusal === undefined
-    ? problems
-    : [...problems, warning('spec.planRef', refusal.reason, refusal.message)];
+  return [
+    ...problems,
+    ...(plan === undefined ? [] : checkTriggerParameters(spec, plan, plans.workflow)),
+    ...(refusal === undefined ? [] : [warning('spec.planRef', refusal.reason, refusal.message)]),
+  ];
+}
+
+/** Finds the parameters of a trigger that its plan does not know (S17.4). */
+export function checkTriggerParameters(
+  { params, alarm }: DRTriggerSpec,
+  plan: DRPlan,
+  lookup: WorkflowSpecLookup,
+): Problem[] {
+  const definition = readPlanDefinition(plan, lookup);
+  if (definition === undefined) return [];
+  return [
+    ...checkRunParameters(params, 'spec.params', definition),
+    ...checkRunParameters(alarm?.paramsFrom, 'spec.alarm.paramsFrom', definition),
+  ];
 }
 
 export const triggerPlanNotFound = ({ planRef }: DRTriggerSpec): Refusal => ({
@@ -52,9 +72,7 @@ export const triggerPlanNotFound = ({ planRef }: DRTriggerSpec): Refusal => ({
 });
 
 export function checkDrillIsFenced({ planRef, runMode }: DRTriggerSpec, plan: DRPlan): Refusal | undefined {
-  if (runMode !== 'Drill' || plan.spec?.drill !== undefined) return undefined;
-  const message = `plan "${planRef}" has no spec.drill, so a drill would change production; add a fence to the plan`;
-  return { reason: 'DrillNotFenced', message };
+  return runMode === 'Drill' && plan.spec?.drill === undefined ? describeUnfencedDrill(planRef) : undefined;
 }
 
 function checkSource({ schedule, alarm, approval, runMode }: DRTriggerSpec): Problem[] {

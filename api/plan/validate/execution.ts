@@ -97,7 +97,6 @@ function checkRunMode({
   operationType,
   runMode = 'Planned',
   previewOf,
-  requireFence,
   preempt,
   assumeDown,
 }: DRPlanExecutionSpec): Problem[] {
@@ -113,7 +112,6 @@ function checkRunMode({
       ? [error('spec.runMode', 'InvalidField', 'is Preview, but only an Execute can be previewed')]
       : []),
     ...(previewOf !== undefined && runMode !== 'Preview' ? [needs('previewOf', 'Preview')] : []),
-    ...(requireFence === true && (runMode !== 'Drill' || !isExecute) ? [needs('requireFence', 'Drill')] : []),
     ...(assumeDown !== undefined && previewOf !== 'Emergency'
       ? [needs('assumeDown', 'Preview and previewOf Emergency')]
       : []),

@@ -41,7 +41,7 @@ describe('spec.drill', () => {
     [{ fence: {}, timeout: '0s' }, /^error spec.drill.timeout: is "0s"/],
     [
       { fence: {}, params: [{ name: 'sit', value: 'b' }] },
-      /^warning spec.drill.params\[0\]: parameter "sit" is not declared/,
+      /^warning spec.drill.params\[0\].name: is "sit".*did you mean "site"/,
     ],
     [
       {
@@ -106,7 +106,6 @@ it('rejects emergency settings on an Approval [O3.4]', () => {
 });
 
 it.each([
-  [{ requireFence: true }, 'spec.requireFence'],
   [{ runMode: 'Drill', previewOf: 'Planned' }, 'spec.previewOf'],
   [{ operationType: 'Revert', revertExecutionRef: 'a', runMode: 'Preview' }, 'spec.runMode'],
 ])('rejects the execution %j, which would change something real [O3.3] [O4.9]', (spec, path) => {

@@ -168,7 +168,7 @@ describe('parameters', () => {
 
   it('that no workflow knows are reported as likely typos [S2.5]', () => {
     expect(one([], { globalParams: [{ name: 'sitte', value: 'b' }] })).toEqual([
-      'warning UnknownParameter spec.globalParams[0]',
+      'warning UnknownParameter spec.globalParams[0].name',
     ]);
     const stages = [stage('a', { when: 'params.go == "1"' })];
     expect(one([], { stages, globalParams: [{ name: 'go', value: '1' }] })).toEqual([]);

@@ -1,13 +1,16 @@
 import { isAccountName } from '../../core/service-account.js';
 import { MAX_ACTIONS } from '../snapshot/parts.js';
 import { isObject } from '../../core/json.js';
-import {
-  warnAboutLiteralPlaceholders,
-  mergeParameters,
-  warnAboutUnknownParameters,
-} from '../template/parameters.js';
+import { warnAboutLiteralPlaceholders, mergeParameters } from '../template/parameters.js';
 import type { MergedParameters, ParameterLevels } from '../template/parameters.js';
-import { dedupeProblems, describeProblems, errorsOf } from '../../core/problem.js';
+import {
+  dedupeProblems,
+  describeProblems,
+  errorsOf,
+  HAS_MISTAKES,
+  mistake,
+  mistakesOf,
+} from '../../core/problem.js';
 import type { WorkflowSpecLookup } from '../order/nested-plans.js';
 import type { Problem } from '../../core/problem.js';
 import {
@@ -27,7 +30,7 @@ import type {
   Stage,
   WorkflowReference,
 } from '../types.js';
-import { warnAboutTypeMismatches } from '../when/when.js';
+import { checkComparedTypes } from '../when/when.js';
 import { checkCondition } from './action.js';
 import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkDependencies } from './graph.js';
@@ -44,12 +47,7 @@ import { validateSpecLeniently } from './lenient-spec.js';
 import type { LenientSpecSchema } from './lenient-spec.js';
 import { checkRenderedNames } from './rendered-names.js';
 import { checkComparisons, validateWorkflow } from './workflow.js';
-import {
-  listCopyLevels,
-  resolveForEachItems,
-  warnAboutPassedMatch,
-  warnAboutSingleMatch,
-} from '../template/for-each.js';
+import { listCopyLevels, resolveForEachItems } from '../template/for-each.js';
 import { planKeptValues } from '../snapshot/kept-values.js';
 import { checkDrill, warnAboutOverlap } from './drill.js';
 import { checkChangeableParams } from './steering.js';
@@ -60,6 +58,13 @@ import type { PlanOutline } from '../snapshot/passed-sources.js';
 import type { Snapshot } from '../snapshot/snapshot-types.js';
 import { usesStageOutputs } from '../snapshot/passed-sources.js';
 import { checkReversedBy } from './reversed-by.js';
+import { findNestedMistakes } from '../mistakes/nested.js';
+import {
+  checkParameterName,
+  checkParameterNames,
+  listPlanNames,
+  listReferenceNames,
+} from '../mistakes/parameter-names.js';
 
 export type WorkflowLookup = (namespace: string, name: string) => DRWorkflow | undefined;
 
@@ -111,7 +116,15 @@ function checkPlanSpec(
     return found === undefined || errorsOf(workflowProblems(found)).length > 0 ? undefined : found.spec;
   };
   const nesting = checkNesting({ namespace, name, spec }, { workflow, plan: options.plan });
-  return dedupeProblems([...problems, ...nesting]);
+  const inherited = findNestedMistakes(
+    { namespace, name, spec },
+    {
+      workflow,
+      plan: options.plan,
+      validate: (nested) => validatePlan(nested, lookup, { workflowProblems }),
+    },
+  );
+  return dedupeProblems([...problems, ...nesting, ...inherited]);
 }
 
 /**
@@ -137,8 +150,6 @@ class PlanCheck {
   readonly #named = new Set<string>();
   /** The Localization actions, once for each distinct set of values. */
   readonly #localizations: ActionUse[] = [];
-  /** Parameters that any workflow declares or uses, or that any condition reads. */
-  readonly #known = new Set<string>();
 
   constructor(
     spec: DRPlanSpec,
@@ -187,24 +198,28 @@ class PlanCheck {
       ...this.#checkAcrossStages(),
       ...checkDrill(this.#spec.drill, this.#namespace, actionsByWorkflow),
       ...checkChangeableParams(this.#spec, [...actionsByWorkflow.values()].flat()),
+      ...this.#checkPlanParameters(),
     );
-    // If a workflow is missing, the parameters that it would declare are unknown.
-    if (![...this.#workflows.values()].includes(undefined)) {
-      const changeable = (this.#spec.steering?.changeableParams ?? []).map((name) => ({ name }));
-      this.#problems.push(
-        ...warnAboutUnknownParameters(globalParams, this.#known, 'spec.globalParams'),
-        ...warnAboutUnknownParameters(this.#spec.drill?.params ?? [], this.#known, 'spec.drill.params'),
-        ...warnAboutUnknownParameters(
-          this.#spec.readiness?.params ?? [],
-          this.#known,
-          'spec.readiness.params',
-        ),
-        ...warnAboutUnknownParameters(changeable, this.#known, 'spec.steering.changeableParams'),
-      );
-    }
     if (this.#spec.drill !== undefined && errorsOf(this.#problems).length === 0)
       this.#problems.push(...warnAboutOverlap((runMode) => this.#takeSnapshot(runMode)));
     return dedupeProblems(this.#problems);
+  }
+
+  #checkPlanParameters(): Problem[] {
+    const workflows = [...this.#workflows.values()].map((found) => found?.spec);
+    // If a workflow is missing, the parameters that it would declare are unknown.
+    if (!workflows.every((one) => one !== undefined)) return [];
+    const { globalParams, drill, readiness, steering } = this.#spec;
+    const known = listPlanNames({ spec: this.#spec, workflows });
+    const owner = 'the plan';
+    return [
+      ...checkParameterNames(globalParams, 'spec.globalParams', known, owner),
+      ...checkParameterNames(drill?.params, 'spec.drill.params', known, owner),
+      ...checkParameterNames(readiness?.params, 'spec.readiness.params', known, owner),
+      ...(steering?.changeableParams ?? []).flatMap((name, index) =>
+        checkParameterName(name, `spec.steering.changeableParams[${index}]`, known, owner),
+      ),
+    ];
   }
 
   #checkAcrossStages(): Problem[] {
@@ -239,12 +254,11 @@ class PlanCheck {
     const where = `${path}.when`;
     this.#problems.push(...checkCondition(stage.when, where));
     const mention = collectWhenReferences(stage.when, where);
-    for (const name of mention.params) this.#known.add(name);
     const merged = mergeParameters(
       { workflow: [], plan: this.#spec.globalParams ?? [] },
       { at: 'plan', paths: { plan: 'spec.globalParams' } },
     );
-    this.#problems.push(...warnAboutTypeMismatches(stage.when, merged.types, where));
+    this.#problems.push(...checkComparedTypes(stage.when, merged.types, where));
     for (const name of findUndefinedParams(mention, merged)) {
       const message = `uses parameter "${name}", which globalParams does not set, so an execution must; add it, or correct the name`;
       this.#problems.push(warning(where, 'MissingParameter', message));
@@ -276,50 +290,39 @@ class PlanCheck {
       plan: this.#spec.globalParams ?? [],
       stage: use.params ?? [],
     };
-    this.#checkForEach(use, levels, workflow?.mentions, `${path}.forEach`);
+    this.#checkForEach(use, levels, `${path}.forEach`);
     if (workflow === undefined) return [];
     const { actions } = workflow.spec;
     const copies = listCopyLevels(use, levels);
     // A plan that is too large is rejected anyway, and checking each copy would take long.
     const checked = copies.length * actions.length > MAX_ACTIONS ? copies.slice(0, 1) : copies;
-    for (const copy of checked) this.#checkCopy({ use, path, key }, workflow, copy);
-    this.#problems.push(...warnAboutPassedMatch(actions, levels, path));
+    for (const copy of checked) this.#checkCopy({ path, key }, workflow, copy);
+    const [known, owner] = [listReferenceNames(use, workflow.spec), `workflow "${key}"`];
+    this.#problems.push(...checkParameterNames(use.params, `${path}.params`, known, owner));
+    if (use.forEach !== undefined)
+      this.#problems.push(...checkParameterName(use.forEach.param, `${path}.forEach.param`, known, owner));
     return copies.map(() => actions);
   }
 
-  #checkForEach(
-    { forEach }: WorkflowReference,
-    levels: ParameterLevels,
-    mentions: readonly FieldReferences[] | undefined,
-    path: string,
-  ): void {
+  #checkForEach({ forEach }: WorkflowReference, levels: ParameterLevels, path: string): void {
     if (forEach === undefined) return;
-    if (forEach.itemsFrom !== undefined) this.#known.add(forEach.itemsFrom);
     const found = resolveForEachItems(forEach, levels, path);
     if (found.kind === 'invalid') this.#problems.push(found.problem);
     // An execution may still provide the value.
     if (found.kind === 'missing') this.#problems.push({ ...found.problem, severity: 'warning' });
-    this.#problems.push(...warnAboutSingleMatch(forEach, levels, path));
-    const { param } = forEach;
-    const isRead = mentions?.some(({ params, dynamic }) => params.has(param) || dynamic.has('params'));
-    if (isRead !== false) return;
-    const message = `is "${param}", which the workflow does not use, so every copy does the same; correct the name`;
-    this.#problems.push(warning(`${path}.param`, 'UnknownParameter', message));
   }
 
   /** Checks the parameters of one use of a workflow, or of one of its `forEach` copies. */
   #checkCopy(
-    { use, path, key }: { use: WorkflowReference; path: string; key: string },
+    { path, key }: { path: string; key: string },
     workflow: { spec: DRWorkflowSpec; mentions: FieldReferences[] },
     levels: ParameterLevels,
   ): void {
     const { parameters = [], actions } = workflow.spec;
     const declared = new Set(parameters.map((parameter) => parameter.name));
-    for (const name of declared) this.#known.add(name);
     const inside = `${path}.workflowRef(${key})`;
     const merged = mergeParameters(levels, {
       at: 'plan',
-      itemsFrom: use.forEach?.itemsFrom,
       paths: {
         workflow: `${inside}.spec.parameters`,
         plan: 'spec.globalParams',
@@ -337,7 +340,6 @@ class PlanCheck {
       parameters.filter((parameter) => parameter.required === true).map((parameter) => parameter.name),
     );
     for (const mention of workflow.mentions) {
-      for (const name of mention.params) this.#known.add(name);
       for (const name of findUndefinedParams(mention, merged)) {
         // The merge has already reported a missing `required` value.
         if (!missing.has(name))
@@ -371,7 +373,8 @@ class PlanCheck {
       this.#problems.push(error(where, 'WorkflowNotFound', message));
       return undefined;
     }
-    const errors = errorsOf(this.#workflowProblems(found));
+    const problems = this.#workflowProblems(found);
+    const errors = errorsOf(problems);
     if (errors.length > 0) {
       const shown = describeProblems(errors.slice(0, 3));
       const more = errors.length > 3 ? `; and ${errors.length - 3} more` : '';
@@ -379,6 +382,8 @@ class PlanCheck {
       this.#problems.push(error(where, 'WorkflowInvalid', message));
       return undefined;
     }
+    for (const { path: inside, message } of mistakesOf(problems))
+      this.#problems.push(mistake(`${where}(${namespace}/${name}).${inside}`, HAS_MISTAKES, message));
     const mentions = found.spec.actions.flatMap((action, index) =>
       collectActionReferences(action, `spec.actions[${index}]`),
     );

@@ -1,5 +1,5 @@
 import { resolveDependencies, isGraph } from '../../core/graph.js';
-import type { Problem } from '../../core/problem.js';
+import { mistake, type Problem } from '../../core/problem.js';
 import type { DRPlanSpec, Stage } from '../types.js';
 import { evaluateWhen, whenReferences } from '../when/when.js';
 import { warning } from '../../core/schemas/fields.js';
@@ -57,7 +57,8 @@ function unreachableStageProblem(
     seen.length === 0
       ? ''
       : ` when this stage is due, ${seen.join(', ')}, because a failure skips later stages;`;
-  return warning(
+  // A constant such as `false` switches a stage off on purpose.
+  return (names.length === 0 ? warning : mistake)(
     path,
     'UnreachableStage',
     `is always false:${why} the stage never runs; correct the condition`,

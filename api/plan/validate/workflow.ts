@@ -9,7 +9,7 @@ import { checkOutputs, collectActionReferences } from '../template/references.js
 import type { FieldReferences } from '../template/references.js';
 import { workflowSpecSchema } from '../schema/workflow.js';
 import type { Action, DRWorkflowSpec, Parameter } from '../types.js';
-import { warnAboutTypeMismatches } from '../when/when.js';
+import { checkComparedTypes } from '../when/when.js';
 import { checkAction } from './action.js';
 import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkDependencies } from './graph.js';
@@ -69,14 +69,14 @@ function checkWorkflowSpec(spec: DRWorkflowSpec, { supplied }: WorkflowCheckOpti
   ]);
 }
 
-/** Warns about conditions that compare a typed parameter with a value of another type. `path` is that of the list. */
+/** Finds conditions that compare a typed parameter with a value of another type. `path` is that of the list. */
 export const checkComparisons = (
   actions: readonly Action[],
   types: MergedParameters['types'],
   path: string,
 ): Problem[] =>
   actions.flatMap(({ when }, index) =>
-    when === undefined ? [] : warnAboutTypeMismatches(when, types, `${path}[${index}].when`),
+    when === undefined ? [] : checkComparedTypes(when, types, `${path}[${index}].when`),
   );
 
 /** Reason for a parameter that is used and not declared. */

@@ -130,7 +130,7 @@ describe('the operations of a plan', () => {
     const specs = operationIds(view).map((id) => writtenBy(view, id, inputs));
     expect(specs).toEqual([
       base,
-      { ...base, runMode: 'Drill', requireFence: true },
+      { ...base, runMode: 'Drill' },
       { ...base, runMode: 'Preview' },
       { ...base, approval: { approvers: { groups: ['on-duty', 'leads'] } } },
       { ...base, runMode: 'Emergency' },

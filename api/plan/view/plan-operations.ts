@@ -51,7 +51,7 @@ const DRILL: Start = {
   isDangerous: false,
   isReal: false,
   // The plan may lose its fence after the user has seen it.
-  fields: { runMode: 'Drill', requireFence: true },
+  fields: { runMode: 'Drill' },
 };
 
 const PREVIEW: Start = {

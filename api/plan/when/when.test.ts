@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { errorsOf } from '../../core/problem.js';
 import { checkWhen, evaluateWhen, whenReferences } from './when.js';
 import type { WhenScope } from './when.js';
 
@@ -15,7 +16,7 @@ const scope: WhenScope = {
 };
 
 const evaluate = (expression: string, over: Partial<WhenScope> = {}) => {
-  expect(checkWhen(expression)).toEqual([]);
+  expect(errorsOf(checkWhen(expression))).toEqual([]);
   return evaluateWhen(expression, { ...scope, ...over });
 };
 

@@ -9,7 +9,7 @@ import {
   quoteCondition,
   toCel,
 } from '../../core/expressions/cel.js';
-import type { Problem } from '../../core/problem.js';
+import { mistake, type Problem } from '../../core/problem.js';
 import type { OutputViews } from '../snapshot/run.js';
 import type { ParameterType, Scalar } from '../schema/common.js';
 import { adaptMode, normalizeMode, usesMode, nodesOf } from '../../core/expressions/when-ast.js';
@@ -17,7 +17,7 @@ import { toCelOutputs, TruncatedBodyError } from './cel-outputs.js';
 import { findCelReferences } from './when-references.js';
 import type { WhenReferences } from './when-references.js';
 import { normalizeWhen } from './when-syntax.js';
-import { findTypeMismatches, listComparedStrings } from './when-types.js';
+import { findImpossibleValues, findTypeMismatches, listComparedStrings } from './when-types.js';
 import { adaptUntyped, registerUntyped, REWRITE_GROWTH, toCelParams } from './when-untyped.js';
 
 /** The variables available to a condition. */
@@ -56,7 +56,9 @@ const ALLOWED =
 export function checkWhen(expression: string): Problem[] {
   const compiled = compile(expression);
   const message = 'ast' in compiled ? describeUnknownRunPhase(compiled.ast) : compiled.error;
-  return message === undefined ? [] : [{ severity: 'error', path: '', reason: 'InvalidWhen', message }];
+  if (message !== undefined) return [{ severity: 'error', path: '', reason: 'InvalidWhen', message }];
+  const impossible = 'ast' in compiled ? findImpossibleValues(compiled.ast) : [];
+  return impossible.map((text) => mistake('', 'ImpossibleValue', text));
 }
 
 const RUN_PHASES = ['Succeeded', 'Failed', 'Cancelled'];
@@ -107,8 +109,8 @@ function parseWithUntyped(text: string): ReturnType<Environment['parse']> {
   return extended.parse(adaptUntyped(extended.parse(text).ast));
 }
 
-/** Warns about comparisons of a typed parameter with a value of another type (S2.16). */
-export function warnAboutTypeMismatches(
+/** Finds comparisons of a typed parameter with a value of another type (S2.16). */
+export function checkComparedTypes(
   expression: string,
   types: ReadonlyMap<string, ParameterType>,
   path: string,
@@ -116,7 +118,7 @@ export function warnAboutTypeMismatches(
   if (types.size === 0) return [];
   const compiled = compile(expression);
   const messages = 'ast' in compiled ? findTypeMismatches(compiled.ast, types) : [];
-  return messages.map((message) => ({ severity: 'warning', path, reason: 'TypeMismatch', message }));
+  return messages.map((message) => mistake(path, 'TypeMismatch', message));
 }
 
 /** CEL cannot order a string and a number. */

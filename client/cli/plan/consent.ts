@@ -111,8 +111,5 @@ function listCommandWords(spec: DRPlanExecutionSpec): string[] | undefined {
     ...toFlags('--approver', approval?.approvers.users),
     ...toFlags('--approver-group', approval?.approvers.groups),
   ];
-  // Unlike `run`, `drill` refuses a plan that has lost its fence.
-  if (spec.requireFence === true)
-    return flags.length === 0 ? ['drill', spec.planRef, ...values, ...common] : undefined;
   return ['run', spec.planRef, ...values, ...toFlags('--run-mode', [runMode]), ...flags, ...common];
 }

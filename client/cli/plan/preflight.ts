@@ -13,6 +13,7 @@ import { runsControlPlane, type ClusterConnection } from '../core/cluster.js';
 import { EXIT } from '../core/exit-codes.js';
 import { keyFor } from './resources.js';
 import { describeProblems } from '../../../api/core/problem.js';
+import { checkRunParameters } from '../../../api/plan/mistakes/parameter-names.js';
 import { checkForEach } from '../../../api/plan/snapshot/copies.js';
 import type { OutageForecast } from '../../../api/plan/schema/outage.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
@@ -147,6 +148,12 @@ async function snapshotRequest(
   const unusable = snapshot.plan.spec.stages.flatMap(({ workflows }, stage) =>
     workflows.flatMap((_, workflow) => checkForEach(snapshot, { stage, workflow })),
   );
+  const definition = {
+    name: plan.metadata.name,
+    spec: plan.spec,
+    workflows: [...found.values()].map(({ spec }) => spec),
+  };
+  unusable.push(...checkRunParameters(request.params, 'spec.params', definition));
   if (unusable.length > 0)
     throw new CliError(describeProblems(unusable.slice(0, 1)), { exitCode: EXIT.invalid });
   return snapshot;

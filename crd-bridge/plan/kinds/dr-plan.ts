@@ -25,7 +25,7 @@ import { createPreemptionStopper, type PreemptionStopper } from '../preemption/s
 import { reconcileReversal, warnAboutUnknownFailbacks } from '../reversal/reverse.js';
 
 /** Validates plans and releases stale plan locks. */
-export interface PlanKind extends Omit<PlanChecks, 'check' | 'learnMissing'> {
+export interface PlanKind extends Omit<PlanChecks, 'learnMissing'> {
   /** @returns the requeue delay in milliseconds, or undefined for no requeue */
   reconcile(plan: DRPlan): Promise<number | undefined>;
 }
@@ -59,6 +59,7 @@ export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind 
 
   return {
     ...checks,
+    check,
     async reconcile(plan) {
       if (plan.metadata.deletionTimestamp !== undefined) return undefined;
       await learnMissing(plan);

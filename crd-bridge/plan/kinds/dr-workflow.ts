@@ -1,5 +1,5 @@
 import { isObject } from '../../../api/core/json.js';
-import { describeProblems, errorsOf } from '../../../api/core/problem.js';
+import { describeProblems, errorsOf, HAS_MISTAKES, mistakesOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
 import type { Condition } from '../../../api/core/schema.js';
 import type { DRPlan, DRWorkflow, DRWorkflowStatus } from '../../../api/plan/types.js';
@@ -116,22 +116,33 @@ export function setReadyFromProblems(
   generation: number | undefined,
   now: string,
 ): Condition[] {
-  const errors = errorsOf(problems);
-  const warnings = problems.filter((problem) => problem.severity === 'warning');
   return setCondition(
     conditions,
     {
       type: 'Ready',
-      status: errors.length > 0 ? 'False' : 'True',
-      reason: errors[0]?.reason ?? (warnings.length > 0 ? 'ValidWithWarnings' : 'Valid'),
-      message:
-        errors.length > 0
-          ? describeProblems(errors)
-          : warnings.length > 0
-            ? `valid; warnings: ${describeProblems(warnings)}`
-            : 'valid',
+      ...describeValidity(problems),
       ...(generation !== undefined && { observedGeneration: generation }),
     },
     now,
   );
+}
+
+function describeValidity(problems: readonly Problem[]): Pick<Condition, 'status' | 'reason' | 'message'> {
+  const errors = errorsOf(problems);
+  if (errors[0] !== undefined)
+    return { status: 'False', reason: errors[0].reason, message: describeProblems(errors) };
+  const mistakes = mistakesOf(problems);
+  if (mistakes.length > 0)
+    return {
+      status: 'True',
+      reason: HAS_MISTAKES,
+      message: `only Emergency runs start until this is corrected: ${describeProblems(mistakes)}`,
+    };
+  return problems.length > 0
+    ? {
+        status: 'True',
+        reason: 'ValidWithWarnings',
+        message: `valid; warnings: ${describeProblems(problems)}`,
+      }
+    : { status: 'True', reason: 'Valid', message: 'valid' };
 }

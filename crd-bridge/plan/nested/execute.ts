@@ -156,7 +156,6 @@ function buildExecutionSpec(
       })),
     }),
     ...modeOf(task),
-    ...(task.run.fence !== undefined && { requireFence: true }),
     runMode: runMode ?? (task.run.runMode as NonNullable<DRPlanExecutionSpec['runMode']>),
   };
 }

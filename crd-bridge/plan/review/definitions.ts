@@ -19,6 +19,7 @@ import type { DrDeps, DrSettings } from '../types.js';
 import { subjectOf } from '../../core/admission/access.js';
 import type { PlanAuthorizer } from './authorizer.js';
 import type { ReviewLookups } from './lookups.js';
+import { rejectNewMistakes } from './mistakes.js';
 import { findOverrideWarnings } from './override-warnings.js';
 import {
   forbiddenResponse,
@@ -74,7 +75,7 @@ export async function reviewWorkflow(
   request: ReviewRequest,
   object: ReviewedObject,
 ): Promise<ReviewResponse> {
-  const problems = validateWorkflow(object);
+  const problems = rejectNewMistakes(request, validateWorkflow(object));
   // An unchanged spec is not revalidated against schemas that may have changed since it was stored.
   const shouldCheckFields =
     errorsOf(problems).length === 0 && !isDeepStrictEqual(request.oldObject?.spec, object.spec);
@@ -110,14 +111,19 @@ export async function reviewPlan(
   // Only the spec is new. The status belongs to the stored object.
   const plan = object as unknown as DRPlan;
   await deps.lookups.learnWorkflows(plan, false);
-  let problems = findAdmissionProblems(deps, plan);
-  if (errorsOf(problems).some((problem) => problem.path.includes('workflow'))) {
+  let problems = findAdmissionProblems(deps, request, plan);
+  if (errorsOf(problems).some(({ path, isMistake }) => path.includes('workflow') || isMistake === true)) {
     await deps.lookups.learnWorkflows(plan, true);
-    problems = findAdmissionProblems(deps, plan);
+    problems = findAdmissionProblems(deps, request, plan);
   }
-  if (problems.some(({ reason }) => NESTED_PLAN_REASONS.has(reason))) {
+  if (
+    problems.some(
+      ({ reason, path, isMistake }) =>
+        NESTED_PLAN_REASONS.has(reason) || (isMistake === true && path.includes('.plan.')),
+    )
+  ) {
     await deps.lookups.learnNestedPlans(plan);
-    problems = findAdmissionProblems(deps, plan);
+    problems = findAdmissionProblems(deps, request, plan);
   }
   const tooLarge = errorsOf(problems).length === 0 ? checkPlanFits(deps, plan) : undefined;
   if (tooLarge !== undefined) return forbiddenResponse(tooLarge, warningsOf(problems));
@@ -195,9 +201,8 @@ async function checkForeignWorkflows(
   return refusals.find((refusal) => refusal !== undefined);
 }
 
-const findAdmissionProblems = (deps: DefinitionDeps, plan: DRPlan): Problem[] =>
-  deps.plans
-    .problems(plan)
+const findAdmissionProblems = (deps: DefinitionDeps, request: ReviewRequest, plan: DRPlan): Problem[] =>
+  rejectNewMistakes(request, deps.plans.problems(plan))
     // Two plans usually name each other, so the first that is applied cannot find the second.
     .filter(({ reason }) => reason !== REVERSING_PLAN_NOT_FOUND)
     .map((problem) =>

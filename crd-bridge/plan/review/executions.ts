@@ -56,10 +56,10 @@ import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';
 import { problemsToRefusal, StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
 import { isFencedDrill } from '../drill/result.js';
 import { listLockHolders } from '../lock/drill-lock.js';
-import { checkRunMode, warnAboutUnfencedDrill } from '../start/run-mode-checks.js';
+import { checkRunMode } from '../start/run-mode-checks.js';
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 import { decidePreemption } from '../preemption/decide.js';
-import { listForEachWarnings } from '../../../api/plan/snapshot/copies.js';
+import { findRunMistakes } from '../start/mistakes.js';
 import { checkRunInputSize } from '../start/work.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
 import { checkOppositeRuns, warnAboutOppositeRuns } from '../reversal/opposite-runs.js';
@@ -188,12 +188,11 @@ async function reviewStart(
   }
   const response =
     execution.spec.continueExecutionRef === undefined
-      ? checkRun(deps, execution, plan)
+      ? await checkRunAfresh(deps, execution, plan)
       : await checkContinuation(deps, execution, plan);
   return {
     ...response,
     warnings: [
-      ...warnAboutUnfencedDrill(execution, plan),
       ...warnAboutOppositeRuns(deps.dr.caches, execution, plan),
       ...warnAboutAttempts(execution, plan),
       ...response.warnings,
@@ -344,8 +343,24 @@ async function checkContinuation(
   }
 }
 
+/** The cache may lack a workflow's correction that the user has just applied. */
+async function checkRunAfresh(
+  deps: ExecutionReviewDeps,
+  execution: DRPlanExecution,
+  plan: DRPlan,
+): Promise<ReviewResponse> {
+  const response = checkRun(deps, execution, plan);
+  if (response.allowed) return response;
+  await deps.lookups.learnWorkflows(plan, true);
+  return checkRun(deps, execution, plan);
+}
+
 /** Compiles the run as the start will, so that missing or invalid parameters are reported at admission. */
-function checkRun({ dr }: ExecutionReviewDeps, execution: DRPlanExecution, plan: DRPlan): ReviewResponse {
+function checkRun(
+  { dr, plans }: ExecutionReviewDeps,
+  execution: DRPlanExecution,
+  plan: DRPlan,
+): ReviewResponse {
   const { snapshot, missing } = takeSnapshot({
     plan,
     execution,
@@ -353,14 +368,11 @@ function checkRun({ dr }: ExecutionReviewDeps, execution: DRPlanExecution, plan:
   });
   if (missing.length > 0) return allowedResponse();
   const compiled = compileRun({ snapshot });
-  if (!compiled.ok) return responseForProblems(compiled.problems);
+  const mistakes = findRunMistakes({ caches: dr.caches, checkPlan: plans.check }, execution, plan, snapshot);
+  if (!compiled.ok) return responseForProblems([...errorsOf(mistakes), ...compiled.problems]);
   const tooLarge = checkRunFitsPayloadLimit(snapshot);
   if (tooLarge !== undefined) return forbiddenResponse(tooLarge);
   const located = dr.snapshots.locate(snapshot);
   if (!located.ok) return forbiddenResponse(located.refusal);
-  return responseForProblems([
-    ...modeWarnings(snapshot),
-    ...listForEachWarnings(snapshot),
-    ...valuePlanOf(snapshot).problems,
-  ]);
+  return responseForProblems([...modeWarnings(snapshot), ...mistakes, ...valuePlanOf(snapshot).problems]);
 }

@@ -34,6 +34,8 @@ export interface LookupContext {
 export interface FoundValue {
   value: Scalar;
   source: Pick<ResolvedValue, 'from' | 'uid' | 'resourceVersion'>;
+  /** Set if the reference has no `select` and its matches differ. The value is then that of the newest. */
+  ambiguity?: string | undefined;
 }
 
 /**
@@ -50,7 +52,7 @@ export async function lookUpValue(
   paramLabel: string,
 ): Promise<FoundValue> {
   if (ref.select === 'All') return toList(await lookUpEveryValue(ref, context, paramLabel), ref, paramLabel);
-  const object = await selectByAge(findObjects(ref, context, paramLabel), ref, paramLabel);
+  const { object, ambiguity } = await selectByAge(findObjects(ref, context, paramLabel), ref, paramLabel);
   const found = readValues(object, ref, paramLabel);
   // Several values are joined as kubectl prints them.
   const value = found.length === 1 ? (found[0] as Scalar) : found.join(' ');
@@ -60,7 +62,7 @@ export async function lookUpValue(
       `${paramLabel}: ${describeObject(object, ref)} has ${String(value).length} characters at ${ref.jsonPath}; the maximum is ${MAX_VALUE_CHARACTERS}`,
     );
   }
-  return { value, source: sourceOf(object, ref) };
+  return { value, source: sourceOf(object, ref), ambiguity };
 }
 
 /** Reads every value of every match, in the order of their names. It throws if one of them has no value. */
@@ -182,26 +184,35 @@ async function selectByAge(
   pages: AsyncIterable<KubeObject[]>,
   ref: ManifestRef,
   paramLabel: string,
-): Promise<KubeObject> {
+): Promise<{ object: KubeObject; ambiguity: string | undefined }> {
   const { select = 'Last' } = ref;
   const created = ({ metadata }: KubeObject): number => Date.parse(metadata.creationTimestamp ?? '') || 0;
   const sign = select === 'Last' ? -1 : 1;
   let first: KubeObject[] = [];
   let count = 0;
+  const values = new Set<string>();
   for await (const items of pages) {
     count += items.length;
+    if (ref.select === undefined && values.size < 2)
+      for (const value of items.flatMap((item) => peekValue(item, ref))) values.add(value);
     first = [...first, ...items]
       .sort((a, b) => sign * (created(a) - created(b) || (a.metadata.name < b.metadata.name ? -1 : 1)))
       .slice(0, MAX_LISTED_MATCHES);
   }
   const [chosen] = first;
   if (chosen === undefined) return rejectNoMatch(ref, paramLabel);
-  if (select === 'Single' && count > 1) {
-    const names = first.map(({ metadata }) => metadata.name);
-    return rejectStart(
-      'ValueAmbiguous',
-      `${paramLabel}: ${describeSelection(ref)}: select is Single, but there are ${count}: ${names.join(', ')}${count > names.length ? ', …' : ''}`,
-    );
-  }
-  return chosen;
+  const names = first.map(({ metadata }) => metadata.name);
+  const matches = `${count}: ${names.join(', ')}${count > names.length ? ', …' : ''}`;
+  const subject = `${paramLabel}: ${describeSelection(ref)}`;
+  if (select === 'Single' && count > 1)
+    return rejectStart('ValueAmbiguous', `${subject}: select is Single, but there are ${matches}`);
+  const ambiguity = `${subject}: select is not set, but the matches differ at ${ref.jsonPath}, and there are ${matches}; set select: All for every value, or select: Last for the newest`;
+  return { object: chosen, ambiguity: values.size > 1 ? ambiguity : undefined };
+}
+
+/** The value of a match, only for comparing it with others. A match without one contradicts none. */
+function peekValue(object: KubeObject, { jsonPath }: ManifestRef): string[] {
+  const path = readJsonPath(jsonPath);
+  const found = (path.ok ? findByPath(path.steps, object) : []).filter((value) => (value ?? '') !== '');
+  return found.length === 0 ? [] : [JSON.stringify(found)];
 }

@@ -19,6 +19,9 @@ export interface ResolveContext extends LookupContext {
   executionName: string;
 }
 
+/** Decides whether a run takes the newest of several different matches, although the lookup has no `select`. */
+export type ToleratesAmbiguity = (lookup: { message: string; isOfExecution: boolean }) => boolean;
+
 type Values = Record<string, Scalar>;
 
 /**
@@ -29,12 +32,16 @@ type Values = Record<string, Scalar>;
  * @throws StartRejectedError `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid` or `ValueForbidden`; `KubeError` if a retry
  *   may succeed
  */
-export async function resolveParameterValues(snapshot: Snapshot, context: ResolveContext): Promise<Snapshot> {
+export async function resolveParameterValues(
+  snapshot: Snapshot,
+  context: ResolveContext,
+  tolerates?: ToleratesAmbiguity,
+): Promise<Snapshot> {
   if (!hasUnresolvedValues(snapshot)) return snapshot;
   const { spec } = snapshot.plan;
   const { globalParams = [] } = spec;
   const given = new Set(snapshot.params.filter(suppliesValue).map(({ name }) => name));
-  const resolver = createResolver(snapshot, context);
+  const resolver = createResolver(snapshot, context, tolerates);
 
   const global = await resolver.resolveLevel(globalParams, {
     path: 'plan.spec.globalParams',
@@ -98,7 +105,11 @@ interface Resolver {
 }
 
 /** Creates a resolver that looks up each distinct reference only once. */
-function createResolver(snapshot: Snapshot, context: ResolveContext): Resolver {
+function createResolver(
+  snapshot: Snapshot,
+  context: ResolveContext,
+  tolerates?: ToleratesAmbiguity,
+): Resolver {
   const { plan, operation, mode } = snapshot;
   const scope = {
     planName: plan.name,
@@ -146,7 +157,10 @@ function createResolver(snapshot: Snapshot, context: ResolveContext): Resolver {
         }
         const at = `${path}[${index}]`;
         const wanted = render(ref, values, `parameter "${name}" (${at}.valueFrom.manifestRef)`);
-        const { value, source } = await lookUp(wanted, `parameter "${name}" (${at})`);
+        const { value, source, ambiguity: message } = await lookUp(wanted, `parameter "${name}" (${at})`);
+        const isOfExecution = path.startsWith('execution.');
+        if (message !== undefined && tolerates?.({ message, isOfExecution }) !== true)
+          rejectStart('ValueAmbiguous', message);
         result.push({ ...rest, value });
         sources.push({ path: at, name, ...source });
       }

@@ -1,6 +1,7 @@
 /** The checks that depend on the run mode. Admission and the start share them. */
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { refuseUnlabelledNamespace } from '../../../api/plan/drill/fence.js';
+import { describeUnfencedDrill } from '../../../api/plan/drill/fenced.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { DrillFence, DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
@@ -17,7 +18,7 @@ export async function checkRunMode(
   execution: DRPlanExecution,
   plan: DRPlan,
 ): Promise<PlanRefusal | undefined> {
-  const { runMode, requireFence } = execution.spec;
+  const { runMode } = execution.spec;
   if (usesRecordedSnapshot(execution)) return undefined;
   const { graph } = deps.caches;
   const listOthers = (): CachedExecution[] =>
@@ -30,25 +31,12 @@ export async function checkRunMode(
   if (runMode === 'Preview') return checkPreviewCount(execution, listOthers());
   if (runMode !== 'Drill') return checkReadinessGate(execution, plan);
   const { drill } = plan.spec;
-  if (drill === undefined) return requireFence === true ? drillNotFenced(plan) : undefined;
+  if (drill === undefined) return describeUnfencedDrill(plan.metadata.name);
   // One drill can run a nested plan several times before it cleans up.
   const root = findRoot(graph, execution).metadata.uid;
   const others = listOthers().filter((one) => findRoot(graph, one).metadata.uid !== root);
   return checkNoLeftovers(plan, others) ?? checkDrillTargets(deps, drill.fence);
 }
-
-/** The warning for a drill that really executes its actions (O3.3). */
-export function warnAboutUnfencedDrill({ spec }: DRPlanExecution, plan: DRPlan): string[] {
-  if (spec.operationType !== 'Execute' || spec.runMode !== 'Drill' || plan.spec.drill !== undefined)
-    return [];
-  const { reason, message } = drillNotFenced(plan);
-  return [`${reason}: ${message}`];
-}
-
-const drillNotFenced = ({ metadata }: DRPlan): PlanRefusal => ({
-  reason: 'DrillNotFenced',
-  message: `plan "${metadata.name}" has no spec.drill, so a drill executes its actions against the real targets; add spec.drill with a fence`,
-});
 
 /** Only earlier previews count, so that of several that were admitted together, the first ones start. */
 function checkPreviewCount(

@@ -26,6 +26,7 @@ import { readLivePlan } from './find-plan.js';
 import { holdExecution, claimExecution, holdExecutionAndRequeue } from './hold.js';
 import { executionIdentityOf } from './identity.js';
 import { checkPlanPhase, planNotFound, usesRecordedSnapshot } from './plan-checks.js';
+import { passMistakeCheck, tolerateAmbiguity, type MistakeDeps } from './mistakes.js';
 import { prepareRun, type RunToStart } from './prepared-run.js';
 import { checkRequest, checkStillWanted, wasWithdrawn } from './rules.js';
 import { StartRejectedError, throwIfRejected } from './start-rejected.js';
@@ -87,7 +88,7 @@ interface ResolvedCandidate extends Candidate, WorkSource {
 }
 
 interface StartContext {
-  deps: DrDeps & ReadBackDeps;
+  deps: DrDeps & ReadBackDeps & MistakeDeps;
   plans: PlanLock;
   planWait: PlanWait;
   preemptions: PreemptionStopper;
@@ -162,6 +163,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const account = accountFor(deps, candidate, found);
   const { namespace = identity.namespace } = plan.metadata;
   throwIfRejected(checkAuthorizedAs(execution, accountUser(namespace, account)));
+  if (!isHolder && !(await passMistakeCheck(deps, execution, plan, found))) return { kind: 'wait', ms: 0 };
   const held =
     (await awaitApproval(deps, execution, found)) ?? (await awaitHolderStart(deps, execution, plan));
   if (held !== undefined) return held;
@@ -174,6 +176,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const snapshot = await resolveParameterValues(
     found,
     buildAccountContext(deps.kube, found, { account, executionName: identity.name }),
+    tolerateAmbiguity(deps, execution, found),
   );
   const prepared = await lockAndPrepare(
     context,

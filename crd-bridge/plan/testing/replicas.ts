@@ -52,7 +52,11 @@ export function createInMemoryReplica(
   const { caches } = deps;
   const noWorker = (): Promise<never> => Promise.reject(new Error('this replica has no worker'));
   const workflows = { start: noWorker, result: noWorker };
-  const kind = createExecutionKind(deps, createExecutionStarts(Object.assign(deps, { workflows })));
+  const plans = createPlanKind(deps, createWorkflowKind(deps));
+  const kind = createExecutionKind(
+    deps,
+    createExecutionStarts(Object.assign(deps, { workflows, checkPlan: plans.check })),
+  );
   const clock = { now: Date.now() };
   const controller = createRunReconciler({
     kind,
@@ -64,7 +68,6 @@ export function createInMemoryReplica(
     limiter: createStartLimiter({ maxSlots: 1000, holdMs: 60_000, enqueue: noop }),
     now: () => clock.now,
   });
-  const plans = createPlanKind(deps, createWorkflowKind(deps));
   const cached = (): CachedExecution => {
     const execution = caches.executions.get(NAMESPACE, 'e');
     if (execution === undefined) throw new Error('the execution is not in the cache');

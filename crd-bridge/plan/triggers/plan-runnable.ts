@@ -1,11 +1,13 @@
 /** The condition that says whether a trigger's plan would accept its executions now (O8.5). */
+import { HAS_MISTAKES } from '../../../api/core/problem.js';
+import type { Refusal } from '../../../api/core/refusal.js';
 import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { DRTrigger } from '../../../api/plan/schema/trigger.js';
 import { buildTriggeredSpec } from '../../../api/plan/triggers/execution-spec.js';
 import { PLAN_RUNNABLE } from '../../../api/plan/triggers/names.js';
 import { triggerPlanNotFound } from '../../../api/plan/triggers/validate.js';
 import type { DRPlan } from '../../../api/plan/types.js';
-import type { ConditionUpdate } from '../../core/status/conditions.js';
+import { findCondition, type ConditionUpdate } from '../../core/status/conditions.js';
 import { checkReadinessGate } from '../readiness/gate.js';
 import { executionIdentityOf } from '../start/identity.js';
 import { checkPlanPhase } from '../start/plan-checks.js';
@@ -20,6 +22,7 @@ export function buildPlanRunnableCondition(
     plan === undefined
       ? triggerPlanNotFound(spec)
       : (checkPlanPhase(execution, plan, executionIdentityOf(execution)) ??
+        (spec.runMode === 'Emergency' ? undefined : findMistakes(plan)) ??
         checkReadinessGate(execution, plan));
   const base = { type: PLAN_RUNNABLE, observedGeneration: metadata.generation ?? 0 };
   if (refusal === undefined)
@@ -37,11 +40,19 @@ export function buildPlanRunnableCondition(
   return { ...base, status: 'False', reason: refusal.reason, message };
 }
 
+function findMistakes({ metadata, status }: DRPlan): Refusal | undefined {
+  const ready = findCondition(status?.conditions, 'Ready');
+  return ready?.reason === HAS_MISTAKES
+    ? { reason: HAS_MISTAKES, message: `plan "${metadata.name}": ${ready.message}` }
+    : undefined;
+}
+
 /** Everything of a plan that a trigger's conditions depend on. */
 export const describePlanState = (plan: DRPlan): string =>
   [
     plan.metadata.generation,
     plan.status?.phase,
     plan.status?.reversalBegunBy,
+    findMistakes(plan)?.message,
     findRecoveryReady(plan)?.status,
   ].join();

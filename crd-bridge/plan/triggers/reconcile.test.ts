@@ -50,7 +50,7 @@ describe('a schedule', () => {
     await test.reconcile();
     expect(test.created).toEqual([NAME]);
     const { metadata, spec } = test.execution(NAME);
-    expect(spec).toMatchObject({ planRef: 'p', runMode: 'Drill', requireFence: true });
+    expect(spec).toMatchObject({ planRef: 'p', runMode: 'Drill' });
     expect(metadata.labels?.[TRIGGER_LABEL]).toBe('t');
     expect(metadata.ownerReferences).toBeUndefined();
     expect(metadata.annotations).toMatchObject({

@@ -3,7 +3,12 @@ import { error } from '../../../api/core/schemas/fields.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { canonicalJson } from '../../../api/core/json.js';
 import type { DRTrigger } from '../../../api/plan/schema/trigger.js';
-import { triggerPlanNotFound, validateTriggerSpec } from '../../../api/plan/triggers/validate.js';
+import { readableWorkflows } from '../../../api/plan/mistakes/definition.js';
+import {
+  checkTriggerParameters,
+  triggerPlanNotFound,
+  validateTriggerSpec,
+} from '../../../api/plan/triggers/validate.js';
 import { subjectOf } from '../../core/admission/access.js';
 import type { KindReview } from '../../core/controller.js';
 import {
@@ -13,6 +18,7 @@ import {
   responseForProblems,
 } from '../../core/admission/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
+import { rejectNewMistakes } from '../review/mistakes.js';
 import { findPlan } from '../start/find-plan.js';
 import { checkPrerequisites } from './activation.js';
 import type { TriggerDeps } from './deps.js';
@@ -69,11 +75,17 @@ async function validateTrigger(
     const message = `a trigger acts as the user who last changed its spec, but ${refusal.message}`;
     return forbiddenResponse({ ...refusal, message });
   }
+  const workflows = readableWorkflows((at, name) => deps.caches.workflows.get(at, name));
+  const given = responseForProblems(
+    rejectNewMistakes(request, plan === undefined ? [] : checkTriggerParameters(spec, plan, workflows)),
+  );
+  if (!given.allowed) return given;
   // Objects can be applied in any order, so a missing prerequisite only keeps the trigger inactive.
   const missing = plan === undefined ? triggerPlanNotFound(spec) : checkPrerequisites(deps, trigger, plan);
   return allowedResponse([
     ...(warning === undefined ? [] : [warning]),
     ...(missing === undefined ? [] : [`not active (${missing.reason}): ${missing.message}`]),
     ...checked.warnings,
+    ...given.warnings,
   ]);
 }

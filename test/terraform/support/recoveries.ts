@@ -53,7 +53,8 @@ export function createRecoveryHelpers(stack: Stack) {
     start,
     succeeded,
     readIds,
-    run: async (actions: Action[], spec: object = {}) => succeeded(await start(actions, spec)),
+    run: async (actions: Action[], spec: object = {}, planSpec: object = {}) =>
+      succeeded(await start(actions, spec, planSpec)),
     revert: async ({ spec, metadata }: DRPlanExecution, more: object = {}) =>
       succeeded(
         await stack.execute(spec.planRef, {

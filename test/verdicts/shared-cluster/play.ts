@@ -144,7 +144,7 @@ async function runPlan(scene: Scene, command: RunCommand) {
 
 async function drillPlan(scene: Scene, plan: Plan, holds = false) {
   const startedAt = scene.moments.length - 1;
-  const execution = await scene.operator.start(plan, 'drill', { runMode: 'Drill', requireFence: true });
+  const execution = await scene.operator.start(plan, 'drill', { runMode: 'Drill' });
   if (execution?.status.temporal === undefined) return;
   const run = { plan, isDrill: true, execution, reached: [], startedAt } as Run;
   scene.runs.push(run);

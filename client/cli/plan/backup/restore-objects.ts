@@ -35,6 +35,7 @@ import {
   stripServerFields,
   suspendIfTrigger,
   withNewUids,
+  restoreManagerOf,
 } from '../../../../restore/restorable.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
@@ -114,7 +115,10 @@ async function restoreEach(
 async function create<T extends KubeObject>({ kube }: RestoreDeps, object: T): Promise<T | undefined> {
   try {
     // Without strict validation, a CRD that is older than the backup would silently drop fields.
-    return await kube.create<T>(object, { fieldManager: FIELD_MANAGER, fieldValidation: 'Strict' });
+    return await kube.create<T>(object, {
+      fieldManager: restoreManagerOf(object),
+      fieldValidation: 'Strict',
+    });
   } catch (error) {
     if (isAlreadyExists(error)) return undefined;
     throw restoreStoppedError(object, error);

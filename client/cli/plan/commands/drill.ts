@@ -18,7 +18,6 @@ export function addDrill(program: Command, perform: CommandRunner): void {
         (await import('../work/run.js')).executePlanCommand(context, plan, {
           ...options,
           runMode: 'Drill',
-          requireFence: true,
         }),
       ),
     );

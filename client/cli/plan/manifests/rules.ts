@@ -1,8 +1,11 @@
 /** Validation rules for each kind. They use the same functions as the admission webhook and the bridge. */
 import { isObject } from '../../../../api/core/json.js';
-import { errorsOf, type Problem } from '../../../../api/core/problem.js';
+import { errorsOf, rejectMistakes, type Problem } from '../../../../api/core/problem.js';
 import { validateSpecSchema } from '../../../../api/core/schemas/spec-problems.js';
 import type { DrKind } from '../../../../api/plan/kind-names.js';
+import { describeUnfencedDrill } from '../../../../api/plan/drill/fenced.js';
+import { readableWorkflows, readPlanDefinition } from '../../../../api/plan/mistakes/definition.js';
+import { checkRunMistakes } from '../../../../api/plan/mistakes/run.js';
 import { modeWarnings } from '../../../../api/plan/order/mode-warnings.js';
 import { compileRun } from '../../../../api/plan/snapshot/compile.js';
 import { takeSnapshot } from '../../../../api/plan/snapshot/snapshot.js';
@@ -37,8 +40,8 @@ interface Context {
 
 /** Kinds that have their own rules. Other kinds are validated against the schema in their descriptor. */
 const RULES: Partial<Record<DrKind, (entry: FileObject, context: Context) => Problem[]>> = {
-  DRWorkflow: checkWorkflow,
-  DRPlan: checkPlan,
+  DRWorkflow: (entry, context) => rejectMistakes(checkWorkflow(entry, context)),
+  DRPlan: (entry, context) => rejectMistakes(checkPlan(entry, context)),
   DRPlanExecution: checkExecution,
 };
 
@@ -66,7 +69,7 @@ export function createManifestValidator(
     isUsed: (namespace, name) => used.has(`${namespace}/${name}`),
   };
   return (entry) => {
-    if (entry.descriptor === TRIGGER_KIND) return checkTrigger(entry, context);
+    if (entry.descriptor === TRIGGER_KIND) return rejectMistakes(checkTrigger(entry, context));
     const rule = isDrObject(entry) ? RULES[entry.kind] : undefined;
     return rule === undefined ? validateSpecSchema(entry.descriptor, entry.object) : rule(entry, context);
   };
@@ -114,6 +117,7 @@ function checkTrigger({ namespace, object }: FileObject, { files, around }: Cont
   return validateTriggerWithPlan(object, {
     find: (name) => files.plan(namespace, name),
     isComplete: around.complete,
+    workflow: readableWorkflows(files.workflow),
   });
 }
 
@@ -141,11 +145,21 @@ function checkStart(execution: DRPlanExecution, namespace: string, context: Cont
     const message = `plan "${namespace}/${planRef}" is invalid, so the execution would fail; fix the plan's errors`;
     return [{ severity: 'error', path: 'spec.planRef', reason: 'PlanInvalid', message }];
   }
-  const { snapshot } = takeSnapshot({ plan, execution, lookup: files.workflow });
+  if (execution.spec.runMode === 'Drill' && plan.spec.drill === undefined)
+    return [{ severity: 'error', path: 'spec.runMode', ...describeUnfencedDrill(planRef) }];
+  const { snapshot, missing } = takeSnapshot({ plan, execution, lookup: files.workflow });
+  const mistakes = checkRunMistakes({
+    execution,
+    snapshot,
+    definition: readPlanDefinition(plan, readableWorkflows(files.workflow)),
+    planProblems: validatePlan(plan, files.workflow, { workflowProblems, plan: files.plan }),
+  });
   const compiled = compileRun({ snapshot });
   const ofPlan = files.find('DRPlan', namespace, planRef) && overridePathsOfPlan(plan, context);
   const reported = new Set(ofPlan?.map(textOf));
   const problems = [
+    // A missing workflow may declare any parameter.
+    ...mistakes.filter(({ reason }) => missing.length === 0 || reason !== 'UnknownParameter'),
     ...modeWarnings(snapshot),
     ...(compiled.ok ? [] : errorsOf(compiled.problems.map(downgradeMissingReference))),
     ...(compiled.ok ? overridePathsOfPlan(plan, context, execution) : []).filter(

@@ -39,6 +39,8 @@ export function readPlanFiles(
     .flatMap(({ problems }) => problems)
     // The DRPolicy that allows an action is usually not in the plan's files.
     .filter(({ severity, reason }) => severity === 'error' && reason !== 'PolicyRefused')
+    // A stored plan with a mistake still needs its permissions, for an Emergency run.
+    .filter(({ isMistake }) => isMistake !== true)
     .map((problem) => ({ ...problem, message: `${problem.path}: ${problem.message}` }));
   const [first] = [...faults, ...parsed.flatMap((file) => file.faults), ...unknownKinds, ...errors];
   if (first !== undefined)

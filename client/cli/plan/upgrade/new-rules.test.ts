@@ -33,3 +33,24 @@ it.each([
   const stored = { plans: [{ metadata, spec: { stages } }], workflows: [{ metadata, spec: { actions } }] };
   expect(findAffectedObjects({ ...stored, executions: [] }).map(({ id }) => id)).toEqual(ids);
 });
+
+it.each([
+  [{ when: 'runMode == "emergency"' }, {}, { mistakes: 2 }],
+  [{}, { name: 'ap', value: 'a' }, { mistakes: 1 }],
+  [{ when: 'mode == "delete"' }, {}, { 'missing-mode': 1 }],
+  [
+    {},
+    { valueFrom: { manifestRef: { apiVersion: 'v1', kind: 'Pod', jsonPath: '.kind' } } },
+    { 'several-matches': 1 },
+  ],
+  [{}, {}, {}],
+])('names the objects with mistake %# [S17.1]', (action: object, param: object, counts: object) => {
+  const metadata = { name: 'move', namespace: 'shop' };
+  const stages = [{ name: 'move', workflows: [{ workflowRef: { name: 'move' } }] }];
+  const plans = [{ metadata, spec: { stages, globalParams: [{ name: 'app', ...param }] } }];
+  const workflows = [
+    { metadata, spec: { parameters: [{ name: 'app' }], actions: [{ ...post, ...action }] } },
+  ];
+  const affected = findAffectedObjects({ plans, workflows, executions: [] });
+  expect(Object.fromEntries(affected.map(({ id, objects }) => [id, objects.length]))).toEqual(counts);
+});

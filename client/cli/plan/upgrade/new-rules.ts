@@ -4,6 +4,7 @@
  */
 import { rollbackOf } from '../../../../api/plan/actions/action-defaults.js';
 import type { Action, DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
+import { hasMistakes, hasOpenLookup, needsMode } from './stored-mistakes.js';
 import { listRevertStoppers } from '../../../../api/plan/undo/refused-revert.js';
 
 /** The objects of all namespaces, as any release may have stored them. */
@@ -70,6 +71,22 @@ export const NEW_RULES: readonly NewRule[] = [
         resource.patchType === undefined &&
         resource.subresource !== 'scale',
     ),
+  },
+  {
+    id: 'mistakes',
+    step: 'only Emergency runs start while a plan or a workflow has an unknown parameter, a misspelled placeholder, a comparison that never holds, a body without a method or a nested drill without a fence; correct what "drover validate" reports',
+    findAffected: (stored) =>
+      [...stored.workflows, ...stored.plans].filter((one) => hasMistakes(one, stored)),
+  },
+  {
+    id: 'several-matches',
+    step: 'a lookup without select now refuses a Planned run if its matches differ; set select: All, or select: Last to keep the newest',
+    findAffected: ({ plans }) => plans.filter(hasOpenLookup),
+  },
+  {
+    id: 'missing-mode',
+    step: 'a run without a mode no longer performs actions that are only for Delete or Rollback, and a Planned one is refused; set spec.mode',
+    findAffected: (stored) => stored.plans.filter((plan) => needsMode(plan, stored)),
   },
 ];
 

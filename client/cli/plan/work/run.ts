@@ -18,11 +18,13 @@ import { preflightPlan } from '../preflight.js';
 import { fallBackToPreview } from '../preview.js';
 import { getObject, keyFor } from '../resources.js';
 import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
-import { findUnusedParams } from '../../../../api/plan/unused-params.js';
+import { describeProblems } from '../../../../api/core/problem.js';
+import { readableWorkflows, readPlanDefinition } from '../../../../api/plan/mistakes/definition.js';
+import { checkRunParameters } from '../../../../api/plan/mistakes/parameter-names.js';
 import { formatPreflightFindings, formatPreflightSummary } from './preflight.js';
 import { parsePlanArgument } from '../name-argument.js';
 import { warnBeforeRun } from '../../../../api/plan/effects/attempts.js';
-import { drillSpecOf } from '../../../../api/plan/drill/fenced.js';
+import { describeUnfencedDrill, drillSpecOf } from '../../../../api/plan/drill/fenced.js';
 import { listWorkflowReferences } from '../../../../api/plan/workflow-references.js';
 import { needsRerun } from '../../../../api/plan/runs/reversal.js';
 import { listAcceptFacts, parseAccept } from '../consent.js';
@@ -32,8 +34,6 @@ export interface RunOptions extends ProposalOptions, NewExecutionOptions {
   param?: string[];
   runMode?: 'Planned' | 'Emergency' | 'Drill' | 'Preview';
   previewOf?: 'Planned' | 'Emergency';
-  /** Set by `drover drill`. */
-  requireFence?: true;
   mode?: Mode;
   reason?: string;
   rerun?: boolean;
@@ -41,9 +41,6 @@ export interface RunOptions extends ProposalOptions, NewExecutionOptions {
   preflight?: boolean;
   dryRun?: boolean;
 }
-
-const NOT_FENCED =
-  'the plan has no spec.drill, so a drill would execute its actions against the real targets';
 
 /** Creates an execution of a plan. */
 export async function executePlanCommand(
@@ -60,6 +57,7 @@ export async function executePlanCommand(
   const { kube, namespace } = cluster;
   const plan = await getObject(kube, 'DRPlan', namespace, planName, context.formatCommand);
   assertPlanCanStart(plan, options, context);
+  await assertParametersAreKnown(kube, plan, params);
 
   if (options.preflight === true) await runPreflightCheck(context, cluster, plan, params, options);
   const drill = drillSpecOf({ plan, runMode: options.runMode });
@@ -82,10 +80,9 @@ export async function executePlanCommand(
       ['execution', name],
     ],
     warnings: [
-      ...(options.runMode === 'Drill' && drill === undefined ? [NOT_FENCED] : []),
       ...(options.preempt === true ? describePreemption(plan) : []),
       ...(drill === undefined && options.runMode !== 'Preview' ? warnBeforeRun(plan.status) : []),
-      ...(await listWarnings(kube, plan, params)),
+      ...(await listWarnings(kube, plan)),
     ],
   };
   const spec: DRPlanExecutionSpec = {
@@ -97,8 +94,6 @@ export async function executePlanCommand(
     ...(options.runMode !== undefined && { runMode: options.runMode }),
     ...(approval !== undefined && { approval }),
     ...(options.previewOf !== undefined && { previewOf: options.previewOf }),
-    // The plan may lose its fence after the user has seen it.
-    ...(drill !== undefined && { requireFence: true }),
     ...(options.rerun === true && { rerun: 'Allowed' as const }),
     ...(options.preempt === true && { preempt: true }),
     ...(options.accept !== undefined && { accept: options.accept }),
@@ -179,11 +174,8 @@ async function runPreflightCheck(
 function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandContext): void {
   const { metadata, status } = plan;
   const isFenced = drillSpecOf({ plan, runMode: options.runMode }) !== undefined;
-  if (options.requireFence === true && !isFenced) {
-    throw new CliError(`plan "${metadata.name}" cannot be drilled: ${NOT_FENCED}`, {
-      hints: ['add spec.drill with a fence to the plan'],
-    });
-  }
+  if (options.runMode === 'Drill' && !isFenced)
+    throw new CliError(describeUnfencedDrill(metadata.name).message);
   if (options.runMode === 'Preview') return;
   const holder = status?.currentExecution ?? (isFenced ? status?.currentDrill : undefined);
   if (holder !== undefined && options.preempt !== true && buildProposalSpec(options) === undefined) {
@@ -242,8 +234,8 @@ function describeSize({ spec, status }: DRPlan): string {
   return `${countOf(spec.stages.length, 'stage')}, ${countOf(workflows, 'workflow')} (${status?.phase ?? 'not checked yet'})`;
 }
 
-/** Lists the warnings to show in the confirmation prompt, such as unused parameters. */
-async function listWarnings(kube: KubeClient, plan: DRPlan, params: readonly Parameter[]): Promise<string[]> {
+/** Lists the warnings to show in the confirmation prompt. */
+async function listWarnings(kube: KubeClient, plan: DRPlan): Promise<string[]> {
   const warnings: string[] = [];
   if (plan.status?.phase === undefined) warnings.push('the bridge has not validated this plan yet');
   const { namespace = 'default' } = plan.metadata;
@@ -252,10 +244,25 @@ async function listWarnings(kube: KubeClient, plan: DRPlan, params: readonly Par
     ? await checkServiceAccountExists(kube, { namespace, name })
     : undefined;
   if (missing !== undefined) warnings.push(missing);
-  if (params.length === 0) return warnings;
-  const workflows = await fetchWorkflows(kube, plan);
-  warnings.push(...findUnusedParams(params, plan, workflows));
   return warnings;
+}
+
+/** A cluster may have no admission webhook, and a person should not be asked to confirm a misspelled request. */
+async function assertParametersAreKnown(
+  kube: KubeClient,
+  plan: DRPlan,
+  params: readonly Parameter[],
+): Promise<void> {
+  if (params.length === 0) return;
+  const workflows = await fetchWorkflows(kube, plan);
+  const definition = readPlanDefinition(
+    plan,
+    readableWorkflows((namespace, name) =>
+      workflows.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name),
+    ),
+  );
+  const unknown = definition === undefined ? [] : checkRunParameters(params, 'spec.params', definition);
+  if (unknown.length > 0) throw new CliError(describeProblems(unknown), { exitCode: EXIT.invalid });
 }
 
 async function fetchWorkflows(kube: KubeClient, plan: DRPlan): Promise<DRWorkflow[]> {

@@ -11,7 +11,6 @@ import type { UserContext } from '../context.js';
 import { HttpError, notFound, type Exchange } from '../http.js';
 import { explainRefusal } from './refusal.js';
 import { resolveOperation, type ResolvedOperation } from './resolve.js';
-import { findWriteWarning } from './warnings.js';
 
 const MAX_NAME_LENGTH = 63;
 
@@ -56,7 +55,7 @@ interface Creation {
 /** Calls `proceed` if a dry run accepts the object. */
 async function withCreation<T>(
   user: UserContext,
-  { request, object: viewed, offered }: ResolvedOperation,
+  { request, offered }: ResolvedOperation,
   write: Extract<ViewWrite, { kind: 'object' }>,
   proceed: (creation: Creation) => T | Promise<T>,
 ): Promise<T> {
@@ -74,7 +73,7 @@ async function withCreation<T>(
   const { collection: path } = await user.kinds.locate(user.api, created);
   const body = { ...object, metadata: { ...object.metadata, name: created.name, namespace } };
   const post: RawRequest = { method: 'POST', path, body };
-  const warnings = [(await findWriteWarning(user, viewed, write)) ?? []].flat();
+  const warnings: string[] = [];
   try {
     await user.api.json({ ...post, query: { dryRun: 'All' }, onWarning: (text) => warnings.push(text) });
     return await proceed({ created, post, warnings });

@@ -208,6 +208,7 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   'Last success': '上次成功',
   Validation: '校验',
   Valid: '有效',
+  HasMistakes: '存在笔误',
   ValidWithWarnings: '有效，但有警告',
 
   Continue: '继续执行',
