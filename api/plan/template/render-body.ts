@@ -36,7 +36,7 @@ export function renderBody(
   escape?: 'XML' | 'None',
 ): string {
   const template = parseTemplate(text, scope);
-  if (template.placeholders.length === 0) return text;
+  if (template.placeholders.length === 0) return template.texts.join('');
   if (escape === 'XML' || isXmlBody(text, contentType)) return fillXml(template, scope, escape === 'XML');
   const mediaType = mediaTypeOf(contentType);
   const isJsonType = JSON_TYPE.test(mediaType);

@@ -24,8 +24,9 @@ import { createProber, PROBE_INTERVAL_MS, readNewSite, type Evidence, type Probe
 import { buildCatchUp, createCatchUp } from './executions.js';
 import { findRecovery, type Recovery } from './recovery.js';
 import { listSteps, type Step } from './steps.js';
+import type { HolderDeps } from '../lock/opposite-release.js';
 
-type Deps = ReadBackDeps & Pick<DrDeps, 'events' | 'journal' | 'writer'>;
+type Deps = ReadBackDeps & HolderDeps & Pick<DrDeps, 'events' | 'journal' | 'writer'>;
 
 const BUSY_POLL_MS = 1000;
 const HELD_POLL_MS = 60_000;

@@ -7,6 +7,7 @@ import type { CatchUpState } from './condition.js';
 import type { Prober } from './evidence.js';
 import { buildCatchUp, findNextAttempt, findRefusal } from './executions.js';
 import { canProbe, findRunObstacle, findStepObstacle, type Step } from './steps.js';
+import type { HolderDeps } from '../lock/opposite-release.js';
 
 const MAX_NAMED = 3;
 /** The limit of `spec.repeatActions`. The next catch-up takes the rest. */
@@ -37,7 +38,7 @@ const describeSteps = (steps: readonly Step[]): string =>
 
 /** @param recovery.steps those of all its executions */
 export async function decideForRun(
-  deps: ReadBackDeps & { probe: Prober },
+  deps: ReadBackDeps & HolderDeps & { probe: Prober },
   run: DRPlanExecution,
   recovery: { root: DRPlanExecution; steps: readonly Step[] },
 ): Promise<Decision[]> {
@@ -84,7 +85,7 @@ const holdCatchUp = (run: DRPlanExecution, steps: readonly Step[], why: string):
 });
 
 async function decideAttempt(
-  deps: ReadBackDeps,
+  deps: ReadBackDeps & HolderDeps,
   run: DRPlanExecution,
   steps: readonly ProbedStep[],
 ): Promise<Decision> {
