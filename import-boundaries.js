@@ -92,6 +92,7 @@ export const ALLOWED_IMPORTS = {
     'client/shared',
     'activities/core/egress.ts',
     'activities/plan/preflight',
+    'crd-bridge/plan/objectives/replication-lag.ts',
     'activities/plan/actions/clusternet/child-cluster.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
     'restore',

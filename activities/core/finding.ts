@@ -20,6 +20,8 @@ export interface PreflightFinding {
   verdict?: StepVerdict;
   /** For the verdict `failed`: the step may still succeed, as when only its undo lacks a permission. */
   isHarmless?: boolean;
+  /** For the verdict `failed`: the step cannot succeed as things are, so a prediction takes it for a problem. */
+  isSure?: boolean;
   /** For a problem: a run would retry. */
   isTransient?: true;
   /** For a problem with an object: its kind. */

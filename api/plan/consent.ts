@@ -17,6 +17,11 @@ export const RISKS = {
     subject: 'WORKSPACE/ADDRESS',
     meaning: 'destroy a Terraform resource that the action has not created',
   },
+  PlanNotReady: {
+    subject: 'PLAN/CHECK',
+    meaning:
+      'start despite a step that will fail, a workload that is not covered, or data older than the RPO',
+  },
   NoRollback: {
     subject: 'PLAN/STAGE/WORKFLOW/ACTION',
     meaning: 'undo the earlier steps although this one has no undo and stays in effect',

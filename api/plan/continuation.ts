@@ -78,6 +78,8 @@ export function checkContinuable(
     return refuse(`is a Revert; to resume it, revert "${spec.revertExecutionRef ?? ''}" again`);
   if (spec.runMode === 'Drill' || spec.runMode === 'Preview')
     return refuse(`is a ${spec.runMode}, and only a real run can be continued; start a new one`);
+  // A continuation is not checked, so it would get past the refusal.
+  if (status.reason === 'Refused') return refuse('was refused before its first write; run the plan again');
   if (status.continuedBy !== undefined)
     return refuse(
       `was already continued by "${status.continuedBy.name}"; continue that execution instead`,

@@ -4,6 +4,7 @@ import { cancelScenario } from './cancel.js';
 import { commandsScenario } from './commands.js';
 import { concurrencyScenario } from './concurrency.js';
 import { execScenario } from './exec.js';
+import { firstWriteScenario } from './first-write.js';
 import { floorScenario } from './floor.js';
 import { flowScenario, flowHourScenario } from './flow.js';
 import { idleScenario } from './idle.js';
@@ -61,6 +62,7 @@ export const SCENARIOS: readonly Scenario[] = [
   retainedScenario,
   relatedScenario,
   effectsScenario,
+  firstWriteScenario,
   journalScenario,
   takeoverScenario,
   agedBucketScenario,

@@ -99,9 +99,8 @@ describe('a plan with readiness checks', () => {
     const plan = await stack.getPlan('shop');
     expect(condition(plan, 'RecoveryReady')).toMatchObject({ status: 'False', reason: 'ChecksFailed' });
     expect([plan.status?.phase, condition(plan, 'Ready')?.status]).toEqual(['Ready', 'True']);
-    await expect(stack.execute('shop', { params: [{ name: 'to', value: 'b' }] })).rejects.toThrow(
-      /has spec\.readiness\.gate and is not ready.*cannot create resource "configmaps"/,
-    );
+    const refused = await stack.ended(await stack.execute('shop', { params: [{ name: 'to', value: 'b' }] }));
+    expect(refused.status?.message).toMatch(/would fail with Forbidden.*cannot create resource "configmaps"/);
     expect((await cli('get', 'plans')).out).toContain('RecoveryReady=False');
     expect((await cli('describe', 'shop')).out).toMatch(/ActionsAccepted +Failed +Yes/);
     expect(await scrape()).toMatch(/plans_by_readiness\{status="False",reason="ChecksFailed".*\} [1-9]/);

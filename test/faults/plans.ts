@@ -162,7 +162,7 @@ export function buildScenarioDefinition(
       const forbidden = `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${id}-away, namespace: ${FOREIGN_NAMESPACE}}\n`;
       return {
         workflows: { [`${id}-one`]: { actions: [open, object('trespass', 'Create', forbidden)] } },
-        plan: stages(['one']),
+        plan: stages(['one'], { readiness: { gate: false } }),
       };
     }
     case 'reset': {

@@ -50,6 +50,7 @@ async function createPlan(apps: TestApplication[], ...stages: Action[][]) {
   for (const [index, actions] of stages.entries()) await create('DRWorkflow', `w${index}`, { actions });
   await create('DRPlan', 'plan', {
     serviceAccountName: 'mover',
+    readiness: { gate: false },
     stages: stages.map((_, index) => ({
       name: `s${index}`,
       dependsOn: index === 0 ? [] : [`s${index - 1}`],

@@ -174,7 +174,11 @@ it(
     } finally {
       await sites.restart();
     }
-    expect((await checkNow(stack, home)).checks.OldStepsDone).toContain('drover continue failover --owed');
+    const owed = await checkNow(stack, home);
+    expect([owed.code, owed.checks.OldStepsDone]).toEqual([
+      1,
+      expect.stringContaining('continue failover --owed'),
+    ]);
     await succeed(
       'continue',
       'failover',
@@ -401,15 +405,18 @@ describe.concurrent('generated plans', () => {
   it('show a later workload as not covered, until init has run again [O5.10] [O12.15]', async ({
     expect,
   }) => {
-    const { stack, app, dir, init, away, protect } = await deploy();
+    const { stack, app, dir, init, away, protect, run } = await deploy(listShop);
     await protect();
     expect(await succeed(...init)).toContain('match the clusters');
     await sites.a.create(workload('Deployment', app, 'billing', 1));
     await sites.b.create(workload('Deployment', app, 'billing', 0));
     expect(await checkNow(stack, away)).toMatchObject({
-      ready: { reason: 'Warnings' },
+      code: 1,
       results: { 'Deployment/billing': 'NotStarted' },
     });
+    expect((await stack.ended(await stack.execute(away))).status.unaccepted).toEqual([
+      `PlanNotReady:${away}/Deployment/billing`,
+    ]);
 
     const file = join(dir, '10-workflows.yaml');
     const generated = await readFile(file, 'utf8');
@@ -423,6 +430,7 @@ describe.concurrent('generated plans', () => {
     await writeFile(file, generated);
     expect(await protect()).toContain('adds rules to');
     expect((await checkNow(stack, away)).ready.reason).toBe('ChecksPassed');
+    await run(away);
   });
 
   it('suspend Flux on both sites, and resume it only where Git has no replica count [O12.15]', async ({

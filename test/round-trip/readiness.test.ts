@@ -52,7 +52,7 @@ async function deploy(
 }
 
 describe.concurrent('readiness', () => {
-  it('warns about each kind of gap between the sites, and about nothing else [O5.10]', async ({
+  it('fails for each kind of gap between the sites, and about nothing else [O5.10]', async ({
     expect,
     onTestFinished,
   }) => {
@@ -71,7 +71,7 @@ describe.concurrent('readiness', () => {
     await second.kube.patch({ ...WEB, namespace }, release, { kind: 'merge' });
 
     const { code, out, ready, results } = await check();
-    expect([code, ready.status, ready.reason]).toEqual([0, 'True', 'Warnings']);
+    expect([code, ready.status, ready.reason]).toEqual([1, 'False', 'ChecksFailed']);
     expect(results).toEqual({
       'Deployment/billing': 'TwinMissing',
       'Deployment/debug': 'Excluded',

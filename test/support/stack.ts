@@ -32,7 +32,10 @@ export interface Stack {
   apply(yaml: string): Promise<void>;
   create<T = KubeObject>(object: unknown): Promise<T>;
   workflow(name: string, spec: DRWorkflowSpec): Promise<DRWorkflow>;
-  /** Creates a plan and waits until it is Ready. */
+  /**
+   * Creates a plan and waits until it is Ready. Tests of what a step does need the run to reach it, so the plan has
+   * `gate: false` unless its spec has the key `readiness`. With `readiness: undefined`, it has the product's default.
+   */
   plan(name: string, spec: DRPlanSpec): Promise<DRPlan>;
   /** Creates a plan with one stage and one workflow that has these actions. */
   simplePlan(
@@ -119,7 +122,7 @@ export async function openStack(
     },
     workflow: (name, spec) => create(dr('DRWorkflow', name, spec)),
     async plan(name, spec) {
-      await create(dr('DRPlan', name, spec));
+      await create(dr('DRPlan', name, { readiness: { gate: false }, ...spec }));
       return poll(
         () => stack.getPlan(name),
         (plan) => plan.status?.phase === 'Ready',

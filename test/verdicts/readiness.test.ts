@@ -198,8 +198,8 @@ async function check(name: string) {
   );
   return { ...plan.status.readiness, ...condition(plan, 'RecoveryReady') };
 }
-const run = async (name: string, runMode = 'Planned') =>
-  (await stack.ended(await stack.execute(name, { runMode }))).status;
+const run = async (name: string, runMode = 'Planned', more = {}) =>
+  (await stack.ended(await stack.execute(name, { runMode, ...more }))).status;
 
 const SEED = Number(process.env.DROVER_MODEL_SEED ?? 1);
 const surroundings = (n: number): [string[], string[]] => {
@@ -230,10 +230,11 @@ describe.concurrent('readiness', () => {
       expect(ready.findings.filter(({ at }) => at.startsWith(`${before.length}/`))).toContainEqual(
         expect.objectContaining({ reason }),
       );
-      expect(
-        (await run(name, defect === 'emergency' ? 'Emergency' : 'Planned')).stageStatuses[before.length]
-          .phase,
-      ).toBe('Failed');
+      const first = await run(name, defect === 'emergency' ? 'Emergency' : 'Planned');
+      const isRefused = first.reason === 'Refused';
+      expect(isRefused && ready.status).not.toBe('True');
+      const reached = isRefused ? await run(name, 'Planned', { accept: first.unaccepted }) : first;
+      expect(reached).toHaveProperty(['stageStatuses', before.length, 'phase'], 'Failed');
     },
   );
 

@@ -232,8 +232,10 @@ export interface RunInput {
   vouchers?: Record<number, StageSeals | undefined>;
   /** Absent in runs started by an earlier release. */
   steering?: SteeringRules;
-  /** The run first checks that it has consent for what it would delete. */
+  /** The run first checks that the plan is ready, and that it has consent for what it would delete. */
   checksRisks?: true;
+  /** For that check: the bridge has found the data to be older than the RPO. */
+  staleData?: string | undefined;
   /** Set for the Execute of a fenced drill. */
   drill?: DrillTimes;
   mirror: MirrorOptions;

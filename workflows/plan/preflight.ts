@@ -8,7 +8,7 @@ import type { ActivityOptions } from '@temporalio/workflow';
 import { taskQueues } from '../core/contract.js';
 import type { RunIdentity } from './contract.js';
 import { PREFLIGHT_MS } from './contract/preflight.js';
-import type { PreflightActivities, PreflightOutcome } from './contract/preflight.js';
+import type { PreflightActivities, PreflightOutcome, RiskCheckTask } from './contract/preflight.js';
 import { SERVER_GRACE_MS } from './options.js';
 import type { ConsentRefusal } from '../../api/plan/consent.js';
 
@@ -40,10 +40,10 @@ export async function runPreflight(run: RunIdentity): Promise<PreflightOutcome> 
   }
 }
 
-/** A check that fails or is cancelled refuses nothing, because each step checks again before it deletes. */
-export const runRiskCheck = (run: RunIdentity): Promise<ConsentRefusal | undefined> =>
+/** A check that fails or is cancelled refuses nothing. Each step checks again before it deletes. */
+export const runRiskCheck = ({ run, staleData }: RiskCheckTask): Promise<ConsentRefusal | undefined> =>
   openActivities(run)
-    .checkRisks({ run })
+    .checkRisks({ run, staleData })
     .catch((error: unknown) => {
       if (isCancellation(error) || error instanceof ActivityFailure) return undefined;
       throw error;

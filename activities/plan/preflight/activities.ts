@@ -50,8 +50,8 @@ export function createPreflightActivities(
         : { kind: 'failed', reason: 'NotSealed', message };
     },
     // The first action of a forged run reports the seal.
-    checkRisks: async ({ run }) =>
-      (await findSealProblem(run)) === undefined ? checkSnapshotRisks(run, checkDeps) : undefined,
+    checkRisks: async (task) =>
+      (await findSealProblem(task.run)) === undefined ? checkSnapshotRisks(task, checkDeps) : undefined,
     async checkReadiness(input) {
       await assertSealedInput(input, { sealer, purpose: 'readiness', covered: sealedReadinessInput });
       const outcome = await checkSnapshot(input.run, checkDeps, 'readiness');

@@ -2,7 +2,7 @@
 import { CancelledFailure } from '@temporalio/activity';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import { PREFLIGHT_MS } from '../../../workflows/plan/contract/preflight.js';
-import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
+import type { PreflightOutcome, RiskCheckTask } from '../../../workflows/plan/contract/preflight.js';
 import type { AbortReason } from '../../core/abort.js';
 import { startAttemptMonitor } from '../../core/attempt-monitor.js';
 import type { EgressPolicy } from '../../core/egress.js';
@@ -25,6 +25,7 @@ import type { OutageForecast } from '../../../api/plan/schema/outage.js';
 import type { WorkspaceInspector } from './preflight-workspace.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { ConsentRefusal } from '../../../api/plan/consent.js';
+import { provesFinalSync } from './final-sync.js';
 import { checkRisks } from './risks.js';
 
 export interface SnapshotCheckDeps extends PlanAccountDeps {
@@ -59,12 +60,18 @@ export const checkSnapshot = (
 
 /** If the account or the snapshot is unusable, the first action fails with that cause. */
 export const checkSnapshotRisks = (
-  run: RunIdentity,
+  { run, staleData }: RiskCheckTask,
   deps: SnapshotCheckDeps,
 ): Promise<ConsentRefusal | undefined> =>
   monitorCheck(RISK_CHECK_MS, async (signal) => {
     const options = await openPreflight(run, signal, deps);
-    return 'reason' in options ? undefined : checkRisks(options, run.nesting !== undefined);
+    if ('reason' in options) return undefined;
+    return checkRisks({
+      ...options,
+      staleData,
+      executionName: run.name,
+      allowsSurplus: run.nesting !== undefined,
+    });
   }).catch((error: unknown) => {
     if (error instanceof SnapshotError) return undefined;
     throw error;
@@ -157,6 +164,8 @@ async function checkReadiness(
       message: quoteLiveText(createPlanRedactor(actions, snapshot)(message), MAX_VERDICT_CHARACTERS),
     },
     ...(protects !== undefined && { coverage: await checkCoverage(protects, actions, options) }),
+    ...(snapshot.plan.spec.objectives?.rpo !== undefined &&
+      provesFinalSync(snapshot) && { provesFinalSync: true }),
     ...(notChecked !== undefined && { notChecked }),
   };
 }

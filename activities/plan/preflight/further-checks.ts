@@ -1,4 +1,4 @@
-/** The checks that readiness adds to a step's dry run. They only warn, so that a gate never rests on them (O5.9). */
+/** The checks that readiness adds to a step's dry run. All but that of permissions only warn (O5.9). */
 import { RenderError } from '../../../api/plan/template/render.js';
 import { keyOf } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
@@ -11,7 +11,7 @@ import { checkCredentials, TOKEN_EXPIRING } from './credentials.js';
 import { checkJobPods } from './job-pods.js';
 import { listActionNeeds } from './needs/action-needs.js';
 import { STAND_IN } from './needs/need.js';
-import { createPermissionCheck, listTaskNeeds } from './permissions.js';
+import { createPermissionCheck, listTaskNeeds, SURE_TYPES } from './permissions.js';
 import type { PermissionCheck } from './permissions.js';
 import { listLatestWrites } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';
@@ -22,10 +22,15 @@ export interface TriedStep {
   handler: Handler;
   /** What earlier steps write in its cluster. */
   earlier: readonly PredictedWrite[];
+  /** Its dry run or its read has been sent, which shows the permissions for that. */
+  isTried?: boolean;
 }
 
-export function createFurtherChecks(): (step: TriedStep) => Promise<PreflightFinding[]> {
-  const checks = { checkPermission: createPermissionCheck(), checkQuota: createScaleQuotaCheck() };
+/** @param options.onlySure leaves out the checks that can only warn */
+export function createFurtherChecks({ onlySure = false } = {}): (
+  step: TriedStep,
+) => Promise<PreflightFinding[]> {
+  const checks = { onlySure, checkPermission: createPermissionCheck(), checkQuota: createScaleQuotaCheck() };
   // Every step on a cluster has the same token, and the list of findings is short.
   const reported = new Set<string>();
   const isNew = ({ reason, message }: PreflightFinding): boolean =>
@@ -46,21 +51,28 @@ export function createFurtherChecks(): (step: TriedStep) => Promise<PreflightFin
 }
 
 async function* runChecks(
-  { attempt: tried, handler, earlier }: TriedStep,
-  { checkPermission, checkQuota }: { checkPermission: PermissionCheck; checkQuota: ScaleQuotaCheck },
+  { attempt: tried, handler, earlier, isTried }: TriedStep,
+  {
+    onlySure,
+    checkPermission,
+    checkQuota,
+  }: { onlySure: boolean; checkPermission: PermissionCheck; checkQuota: ScaleQuotaCheck },
 ): AsyncGenerator<PreflightFinding[]> {
   const attempt = { ...tried, scope: { ...tried.scope, outputStandIn: STAND_IN } };
   const { action, scope } = attempt;
-  yield await checkCredentials(attempt);
+  // The dry run of a Job does not show the permission for its Secret.
+  if (onlySure && (!SURE_TYPES.has(action.type) || (isTried === true && action.type !== 'Job'))) return;
+  if (!onlySure) yield await checkCredentials(attempt);
   for (const need of listActionNeeds(action, { scope, namespace: attempt.task.run.namespace }))
     yield await checkPermission(need, attempt);
   const writes = await handler.writes?.(attempt);
   for (const task of writes?.ok === true ? writes.tasks : []) {
     if (action.type === 'Job') {
-      yield await checkJobPods(task.object, attempt, earlier);
+      if (!onlySure) yield await checkJobPods(task.object, attempt, earlier);
       continue;
     }
     for (const need of await listTaskNeeds(task, attempt)) yield await checkPermission(need, attempt);
+    if (onlySure) continue;
     yield checkSequence(task, attempt, earlier);
     yield await checkQuota(task, attempt);
   }

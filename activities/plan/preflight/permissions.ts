@@ -8,6 +8,7 @@ import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 import type { ObjectTask } from '../objects/object-task.js';
 import { getObjectIfServed } from '../objects/objects.js';
+import { isUnknown } from './needs/need.js';
 import type { Need } from './needs/need.js';
 import { listWriteNeeds } from './needs/write-needs.js';
 
@@ -22,18 +23,24 @@ export async function listTaskNeeds(
   return listWriteNeeds({ operation, on, subresource, mayBeAbsent }, action);
 }
 
+/** The types that have no other way if they lack all verbs of a need. */
+export const SURE_TYPES: ReadonlySet<string> = new Set(['KubernetesResource', 'Wait', 'Job', 'Exec', 'HTTP']);
+
 export type PermissionCheck = (need: Need, attempt: Attempt) => Promise<PreflightFinding[]>;
 
 /** The check asks each question once. It throws KubeError if the API server does not answer one. */
 export function createPermissionCheck(): PermissionCheck {
-  const answers = new Map<string, boolean>();
-  async function isAllowed(
+  const answers = new Map<string, Promise<boolean>>();
+  function isAllowed(
     resourceAttributes: ResourceAttributes,
     { kube, identity, signal }: Attempt,
   ): Promise<boolean> {
     const id = JSON.stringify([kube.server, identity, resourceAttributes]);
-    if (!answers.has(id)) answers.set(id, await reviewOwnAccess(kube, resourceAttributes, { signal }));
-    return answers.get(id) === true;
+    const ask = (): Promise<boolean> => reviewOwnAccess(kube, resourceAttributes, { signal });
+    // The step that asked first may have run out of time.
+    const answer = answers.get(id)?.catch(ask) ?? ask();
+    answers.set(id, answer);
+    return answer;
   }
   return async ({ verbs, on, subresource, isForUndo, isOptional }, attempt) => {
     if (isOptional === true) return [];
@@ -63,6 +70,13 @@ export function createPermissionCheck(): PermissionCheck {
           `${isForUndo === true ? 'its undo' : 'the action'} needs ${missing.join(', ')} on ${resource}; grant that to ${attempt.identity}`,
         ),
         isHarmless: isForUndo,
+        // An action does not use each verb in every run, and a Role may allow the name that only a run knows.
+        isSure:
+          SURE_TYPES.has(attempt.action.type) &&
+          isForUndo !== true &&
+          missing.length === verbs.length &&
+          !isUnknown(on.name) &&
+          (subresource === undefined || on.name !== undefined),
       },
     ];
   };

@@ -1,4 +1,5 @@
 /** What the earlier steps of a run will have done in one cluster. A dry run sees none of it. */
+import type { Action } from '../../../api/plan/types.js';
 import { keyOf } from '../../../kube/client.js';
 import { describeKey } from '../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
@@ -13,12 +14,20 @@ export interface PredictedWrite extends Pick<ObjectTask, 'operation' | 'object'>
   by: string;
 }
 
-export const toPredictedWrite = ({ operation, object }: ObjectTask, action: string): PredictedWrite => ({
+const toPredictedWrite = ({ operation, object }: ObjectTask, action: string): PredictedWrite => ({
   operation,
   object,
   key: keyOf(object),
   by: `action "${action}"`,
 });
+
+/** The task's own write comes last, after the deletion that `hookCleanup.beforeCreate` makes. */
+export const predictTask = (task: ObjectTask, { name, hookCleanup }: Action): PredictedWrite[] => [
+  ...(hookCleanup?.beforeCreate === true && task.operation !== 'Patch'
+    ? [toPredictedWrite({ ...task, operation: 'Delete' }, name)]
+    : []),
+  toPredictedWrite(task, name),
+];
 
 /** The writes of an object or of its namespace. */
 const listWritesAround = (key: ObjectKey, earlier: readonly PredictedWrite[]): PredictedWrite[] =>

@@ -10,7 +10,7 @@ import type { VariableSpec } from '../../../api/terraform/schema/common.js';
 import { STAND_IN } from './needs/need.js';
 import { errorMessage } from '../../../api/core/errors.js';
 
-/** Tries what a run with these variables would read. It returns no problems, so a gate never rests on it. */
+/** Tries what a run with these variables would read. It returns no problems, so no run is refused for it. */
 export type WorkspaceInspector = (
   workspace: Workspace,
   variables: readonly VariableSpec[],

@@ -13,6 +13,7 @@ import { KubeError } from '../../../kube/error.js';
 import { describeKey } from '../../../kube/object.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { findCrdSpec } from '../actions/objects/documents.js';
+import { findCreatingDrill } from '../actions/objects/drill-objects.js';
 import { dryRunWrite } from '../actions/objects/dry-run.js';
 import { buildLossRefusal, buildTaskCheck, previewTasks } from '../actions/objects/losses/tasks.js';
 import { isSameKey } from '../objects/objects.js';
@@ -24,24 +25,25 @@ import { readPriorDocuments } from '../actions/objects/object-capture.js';
 import { patchBody } from '../actions/objects/object-body.js';
 import type { ObjectTask } from '../objects/object-task.js';
 import { checkPriorStateSize } from '../objects/prior-store.js';
-import { explainAway, listLatestWrites, toPredictedWrite } from './predicted.js';
+import { explainAway, listLatestWrites, predictTask } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';
 
-/** Dry-runs an action's writes and adds them to the predicted effects. */
+/** Dry-runs an action's writes, and adds the results to `findings`. */
 export async function dryRunActionWrites(
   tasks: readonly ObjectTask[],
   attempt: Attempt,
   findings: PreflightFinding[],
-  predicted: PredictedWrite[],
+  earlier: readonly PredictedWrite[],
 ): Promise<void> {
+  const predicted = [...earlier];
   const objects = tasks.map(({ object }) => object);
   const losses = await findLosses(tasks, attempt, predicted);
   for (const task of tasks) {
-    if (attempt.action.hookCleanup?.beforeCreate === true && task.operation !== 'Patch')
-      predicted.push(toPredictedWrite({ ...task, operation: 'Delete' }, attempt.action.name));
+    const own = predictTask(task, attempt.action);
+    predicted.push(...own.slice(0, -1));
     findings.push(...(await tryWrite(task, objects, attempt, predicted)));
     findings.push(...findPlannedConflicts(task, predicted));
-    predicted.push(toPredictedWrite(task, attempt.action.name));
+    predicted.push(...own.slice(-1));
   }
   findings.push(...losses);
   const tooLarge = await findTooLarge(tasks, attempt);
@@ -104,8 +106,27 @@ async function tryWrite(
     return [untriedFinding(`${describeKey(key)} is complete only after ${last.by}`)];
   // The dry run of a Create validates only the new object, so no deletion can make it valid.
   if (reason === 'Invalid' && (task.operation === 'Create' || !IMMUTABLE.test(message))) return found;
-  const why = explainAway(reason, task.object, predicted);
+  const why =
+    explainAway(reason, task.object, predicted) ?? (await explainReplacement(reason, task, attempt));
   return why === undefined ? found.map((one) => ({ ...one, objectKind: key.kind })) : [untriedFinding(why)];
+}
+
+/** A Create or an Apply waits for an object that is being deleted, and replaces one that a drill has created. */
+async function explainReplacement(
+  reason: string,
+  { operation, object }: ObjectTask,
+  { kube, signal, task }: Attempt,
+): Promise<string | undefined> {
+  const mayReplace = ['Create', 'Apply'].includes(operation) && task.run.runMode !== 'Drill';
+  if (!mayReplace || !['AlreadyExists', 'Conflict', 'Invalid'].includes(reason)) return undefined;
+  const key = keyOf(object);
+  const found = await kube.get(key, { signal }).catch((error: unknown) => {
+    // An account that only creates objects need not read them.
+    if (signal.aborted || !(error instanceof KubeError)) throw error;
+    return undefined;
+  });
+  if (found?.metadata.deletionTimestamp !== undefined) return `${describeKey(key)} is being deleted`;
+  return found && findCreatingDrill(found) && `${describeKey(key)} is a drill's, which a run replaces`;
 }
 
 /** How the API server refuses a change that a new object could have. */

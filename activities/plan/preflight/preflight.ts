@@ -33,7 +33,7 @@ import { dryRunActionWrites, warnIfNoFieldValidation } from './preflight-writes.
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { TriedStep } from './further-checks.js';
 import { checkPodQuota } from './pod-quota.js';
-import { listPredictedCrds } from './predicted.js';
+import { listPredictedCrds, predictTask } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';
 import { listPlannedSteps } from './steps.js';
 import type { PlannedStep } from './steps.js';
@@ -56,6 +56,10 @@ export interface PreflightOptions {
   snapshot: Snapshot;
   /** The namespace of the executions. */
   namespace: string;
+  /** The name of the execution, if the check is part of one. */
+  executionName?: string;
+  /** Number of steps whose dry runs may be in flight at once. Defaults to 1. */
+  concurrency?: number;
   /** The risks that the execution accepts. */
   accept?: string[] | undefined;
   /** Kubernetes client with the identity that the actions will use. */
@@ -123,25 +127,36 @@ interface Pass extends PreflightOptions {
   predicted: Map<string, PredictedWrite[]>;
   /** The API servers already checked for field validation support. */
   servers: Set<string>;
+  /** A step calls it once its writes are in `predicted`. */
+  onPredicted: () => void;
 }
 
 /** Checks all actions of a plan in an order in which they can run. Returns them in the order they are defined. */
 export async function preflight(options: PreflightOptions): Promise<ActionPreflight[]> {
-  const pass: Pass = {
+  const pass: Omit<Pass, 'onPredicted'> = {
     ...options,
     run: buildPreflightRun(options),
     targets: createTargetConnector(options.egress),
     predicted: new Map(),
     servers: new Set(),
   };
-  const results: ActionPreflight[] = [];
+  const checks: Promise<ActionPreflight>[] = [];
   for (const step of listPlannedSteps(options.snapshot)) {
-    results.push(await checkStep(step, pass));
+    // A step needs the writes of those before it, but not the results of their dry runs.
+    await new Promise<void>((onPredicted) => {
+      const check = checkStep(step, { ...pass, onPredicted });
+      checks.push(check);
+      check.then(
+        () => onPredicted(),
+        () => onPredicted(),
+      );
+    });
+    await checks.at(-(options.concurrency ?? 1));
     // Many actions need no I/O, and a worker must keep sending heartbeats meanwhile.
     await setImmediate();
   }
   const { compare } = new Intl.Collator('en', { numeric: true });
-  return results.sort((a, b) => compare(a.at, b.at));
+  return (await Promise.all(checks)).sort((a, b) => compare(a.at, b.at));
 }
 
 async function checkStep(step: PlannedStep, pass: Pass): Promise<ActionPreflight> {
@@ -166,12 +181,17 @@ async function checkStep(step: PlannedStep, pass: Pass): Promise<ActionPreflight
   return isTolerated(body.action, snapshot) ? { ...result, findings: result.findings.map(tolerate) } : result;
 }
 
-const buildPreflightRun = ({ snapshot, namespace, accept }: PreflightOptions): RunIdentity => ({
+const buildPreflightRun = ({
+  snapshot,
+  namespace,
+  accept,
+  executionName,
+}: PreflightOptions): RunIdentity => ({
   ...(accept !== undefined && { accept }),
   cluster: 'preflight',
   revision: RELEASE_REVISION,
   namespace,
-  name: `${snapshot.plan.name}-preflight`.slice(-63),
+  name: executionName ?? `${snapshot.plan.name}-preflight`.slice(-63),
   uid: randomUUID(),
   plan: snapshot.plan,
   operation: 'Execute',
@@ -300,8 +320,11 @@ async function tryAction(local: Attempt, result: ActionPreflight, pass: Pass): P
     findings.push(errorToFinding(error, local));
   }
   if (tried !== undefined && !findings.some(({ reason }) => reason === 'Forbidden'))
-    findings.push(...((await pass.checkFurther?.(tried)) ?? []));
+    findings.push(...((await pass.checkFurther?.({ ...tried, isTried: findings.every(isTried) })) ?? []));
 }
+
+const isTried = ({ level, verdict }: PreflightFinding): boolean =>
+  level !== 'untried' && !(level === 'warning' && verdict === 'notChecked');
 
 /** Checks an action that workflow code executes itself. */
 async function checkWorkflowStep(
@@ -332,13 +355,14 @@ async function connect(attempt: Attempt, targets: TargetConnector): Promise<Atte
 
 /** Runs the kind of preflight that the action type has, and adds its writes to `predicted`. */
 async function tryHandler(
-  { attempt, handler }: TriedStep,
+  { attempt, handler, earlier }: TriedStep,
   result: ActionPreflight,
   predicted: PredictedWrite[],
-  { listsUnknown = false, servers }: Pass,
+  { listsUnknown = false, servers, onPredicted }: Pass,
 ): Promise<void> {
   const { findings, type } = result;
   if (handler.inspect !== undefined) {
+    onPredicted();
     findings.push(await handler.inspect(attempt, { listsUnknown }));
     return;
   }
@@ -363,7 +387,9 @@ async function tryHandler(
   else if (writes.warning !== undefined) {
     findings.push({ level: 'warning', reason: 'Warning', message: writes.warning });
   }
-  await dryRunActionWrites(writes.tasks, attempt, findings, predicted);
+  predicted.push(...writes.tasks.flatMap((task) => predictTask(task, attempt.action)));
+  onPredicted();
+  await dryRunActionWrites(writes.tasks, attempt, findings, earlier);
   for (const { object } of type === 'Job' ? writes.tasks : [])
     findings.push(...(await checkPodQuota(object, attempt)));
   const unchecked = await warnIfNoFieldValidation(writes.tasks, attempt, servers);

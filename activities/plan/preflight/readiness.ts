@@ -1,6 +1,6 @@
 /**
- * Turns the preflight into a prediction of the whole run (O5.9). A problem remains one only if it is sure to fail a
- * Planned run, because a gate refuses runs for it.
+ * Turns the preflight into a prediction of the whole run (O5.9). A problem remains one only if nothing in a Planned run
+ * is known to remove it.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
@@ -68,11 +68,20 @@ const hasTransientProblem = ({ findings }: ActionPreflight): boolean =>
   findings.some(({ isTransient }) => isTransient);
 
 async function checkOnce(options: PredictionOptions): Promise<ActionPreflight[]> {
-  const tried = await preflight({
-    ...options,
-    checkFurther: createFurtherChecks(),
-    checkSilence: createSilenceCheck(),
-  });
+  const { actions, steps } = await predictSteps({ ...options, checkFurther: createFurtherChecks() });
+  warnOfWholeRun(steps, options);
+  return actions;
+}
+
+/**
+ * The pass that readiness and the check before a run share.
+ *
+ * @returns all actions as they are defined, and the steps that a run may take in their order
+ */
+export async function predictSteps(
+  options: PreflightOptions,
+): Promise<{ actions: ActionPreflight[]; steps: CheckedStep[] }> {
+  const tried = await preflight({ ...options, checkSilence: createSilenceCheck() });
   const results = new Map(tried.map((action) => [action.at, action]));
   const earlier: CheckedStep[] = [];
   for (const step of listPlannedSteps(options.snapshot)) {
@@ -86,15 +95,17 @@ async function checkOnce(options: PredictionOptions): Promise<ActionPreflight[]>
           'its condition (when), or that of its stage, cannot be evaluated with these parameters',
         ),
       );
+    const findings = result.findings.map((finding): PreflightFinding =>
+      finding.isSure === true ? { ...finding, level: 'problem' } : finding,
+    );
     const softened = soften(
-      result,
+      { ...result, findings },
       (problem) => findCure(problem, { step, result }, earlier) ?? findExcuse(step, options.snapshot),
     );
     results.set(result.at, softened);
     earlier.push({ step, result: softened });
   }
-  warnOfWholeRun(earlier, options);
-  return [...results.values()];
+  return { actions: [...results.values()], steps: earlier };
 }
 
 /** Adds the findings that no step shows by itself. */
@@ -115,7 +126,10 @@ function soften(
     const found = finding.level === 'problem' ? excuse(finding) : undefined;
     return found === undefined
       ? finding
-      : warningFinding(found[0], finding.reason, `${found[1]}: ${finding.message}`);
+      : {
+          ...warningFinding(found[0], finding.reason, `${found[1]}: ${finding.message}`),
+          unaccepted: finding.unaccepted,
+        };
   });
   return { ...action, findings };
 }

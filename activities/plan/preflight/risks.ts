@@ -1,49 +1,93 @@
-/** Checks before a run's first write that it has the consent that it needs, and no other (S16.9). */
+/** The check before a Planned run's first write: for consent (S16.9), and for what readiness would report (O5.20). */
 import { checkConsent, formatRisk, parseRisk } from '../../../api/plan/consent.js';
 import type { ConsentRefusal, Risk } from '../../../api/plan/consent.js';
+import { isGated } from '../../../api/plan/readiness/names.js';
+import { isCoverageGap } from '../../../api/plan/schema/coverage.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { quoteLiveText } from '../../../api/plan/quote-live-value.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
-import { preflight } from './preflight.js';
-import type { ActionPreflight, PreflightOptions } from './preflight.js';
+import { checkCoverage } from './coverage/check.js';
+import { formatStaleDataRisk, listAcceptedByStep, provesFinalSync } from './final-sync.js';
+import { createFurtherChecks } from './further-checks.js';
+import type { ActionPreflight, CheckedStep, PreflightOptions } from './preflight.js';
+import { predictSteps } from './readiness.js';
 import { createPlanRedactor } from './report.js';
 import { isTaken, listPlannedSteps } from './steps.js';
+import { findSureFailure, isUnanswered } from './sure-failures.js';
+
+export interface RiskCheckOptions extends PreflightOptions {
+  /** Entries of `accept` may match nothing, as in a nested run, which has all those of its parent. */
+  allowsSurplus?: boolean;
+  /** Set if the data is older than the plan's RPO. */
+  staleData?: string | undefined;
+}
 
 /** Only the run itself finds the risks of these types. */
 const UNCHECKED_TYPES = new Set(['Plan', 'Terraform']);
+const CONCURRENT_STEPS = 8;
+const MAX_CAUSE_CHARACTERS = 1000;
 
-/** @param isNested a nested run has all entries of its parent, so some may match nothing here */
-export async function checkRisks(
-  { accept = [], ...options }: PreflightOptions,
-  isNested: boolean,
-): Promise<ConsentRefusal | undefined> {
-  const steps = [...listPlannedSteps(options.snapshot)].filter(isTaken);
-  const leaveOut = new Set(
-    steps.filter(({ body }) => body.action.resource === undefined).map(({ at }) => positionOf(at)),
+export async function checkRisks({
+  accept = [],
+  allowsSurplus = false,
+  staleData,
+  ...options
+}: RiskCheckOptions): Promise<ConsentRefusal | undefined> {
+  const { snapshot } = options;
+  const gated = isGated(snapshot.plan.spec);
+  const { actions, steps } = await predictSteps({
+    ...options,
+    concurrency: CONCURRENT_STEPS,
+    ...(gated
+      ? { checkFurther: createFurtherChecks({ onlySure: true }) }
+      : { leaveOut: listStepsWithoutManifest(snapshot) }),
+  });
+  const application = gated ? await checkApplication(actions, options, staleData) : undefined;
+  const planned = new Set(steps.flatMap(({ step }) => listAcceptedByStep(step, snapshot)));
+  const notReady = [...(gated ? listFailures(steps, snapshot) : []), ...(application?.risks ?? [])].map(
+    (risk) => (planned.has(risk.entry) ? { entry: risk.entry } : risk),
   );
-  const actions = await preflight({ ...options, leaveOut });
-  const redact = createPlanRedactor(actions, options.snapshot);
-  const results = new Map(actions.map((result) => [result.at, result]));
-  const named = new Set(actions.flatMap(listDeletedClaims));
-  const risks = steps.flatMap(({ at, conditions, body: { action } }) => {
-    const isCertain = conditions.stage === 'true' && conditions.own === 'true';
-    return (results.get(positionOf(at))?.findings ?? []).flatMap(({ unaccepted = [], message }): Risk[] =>
+  const redact = createPlanRedactor(actions, snapshot);
+  const risks = [...listLosses(steps), ...notReady].map(({ entry, refusal }) => ({
+    entry,
+    refusal: refusal && quoteLiveText(redact(refusal), MAX_CAUSE_CHARACTERS),
+  }));
+  const types = new Set(steps.map(({ result }) => result.type));
+  const isChecked = (entry: string): boolean => {
+    const { reason } = parseRisk(entry);
+    if (reason === 'DestroysResource') return ![...types].some((type) => UNCHECKED_TYPES.has(type));
+    if (types.has('Plan')) return false;
+    return reason === 'PlanNotReady'
+      ? application?.isComplete === true && !steps.some(({ result }) => result.findings.some(isUnanswered))
+      : !steps.some(hasUnreadObjects);
+  };
+  return checkConsent(accept, risks, (entry) => !allowsSurplus && isChecked(entry));
+}
+
+const listStepsWithoutManifest = (snapshot: Snapshot): Set<string> =>
+  new Set(
+    [...listPlannedSteps(snapshot)]
+      .filter((step) => isTaken(step) && step.body.action.resource === undefined)
+      .map(({ at }) => positionOf(at)),
+  );
+
+const hasUnreadObjects = ({ result: { type, findings } }: CheckedStep): boolean =>
+  type === 'KubernetesResource' &&
+  findings.some(
+    ({ level, verdict = 'passed', unaccepted }) =>
+      unaccepted === undefined && (level === 'untried' || level === 'problem' || verdict !== 'passed'),
+  );
+
+function listLosses(steps: readonly CheckedStep[]): Risk[] {
+  const named = new Set(steps.flatMap(({ result }) => listDeletedClaims(result)));
+  return steps.flatMap(({ result: { action, findings } }) =>
+    findings.flatMap(({ level, unaccepted = [], message }) =>
       unaccepted.map((entry) => ({
         entry,
-        refusal: isCertain && !named.has(entry) ? `action "${action.name}": ${redact(message)}` : undefined,
+        refusal: level === 'problem' && !named.has(entry) ? `action "${action}": ${message}` : undefined,
       })),
-    );
-  });
-  const types = new Set(steps.map(({ body }) => body.action.type));
-  const hasUnread = steps.some(({ at, body }) => {
-    const findings = body.action.resource && results.get(positionOf(at))?.findings;
-    return findings?.some(
-      ({ level, unaccepted }) => level === 'untried' || (level === 'problem' && unaccepted === undefined),
-    );
-  });
-  const isChecked = (entry: string): boolean =>
-    parseRisk(entry).reason === 'DestroysResource'
-      ? ![...types].some((type) => UNCHECKED_TYPES.has(type))
-      : !types.has('Plan') && !hasUnread;
-  return checkConsent(accept, risks, (entry) => !isNested && isChecked(entry));
+    ),
+  );
 }
 
 /** A claim that the plan deletes by name is gone, or may go, when its Namespace or its owner is deleted. */
@@ -55,3 +99,38 @@ const listDeletedClaims = ({ writes, findings }: ActionPreflight): string[] =>
         .map(({ object: { metadata } }) =>
           formatRisk('DeletesData', `${metadata.namespace}/${metadata.name}`),
         );
+
+const listFailures = (steps: readonly CheckedStep[], snapshot: Snapshot): Risk[] =>
+  steps.flatMap((own) => {
+    const { at, stage, workflow, action } = own.result;
+    const failure = findSureFailure(own, steps, snapshot);
+    if (failure === undefined) return [];
+    return {
+      entry: formatRisk('PlanNotReady', `${snapshot.plan.name}/${stage}/${workflow}/${action}`),
+      refusal: `action "${action}" (${at}) would fail with ${failure.reason}: ${failure.message}`,
+    };
+  });
+
+/** Coverage and the age of the data. They do not matter to a run that removes the application. */
+async function checkApplication(
+  actions: readonly ActionPreflight[],
+  options: PreflightOptions,
+  staleData: string | undefined,
+): Promise<{ risks: Risk[]; isComplete: boolean }> {
+  const { snapshot } = options;
+  const { name, spec } = snapshot.plan;
+  if (snapshot.mode === 'Delete') return { risks: [], isComplete: true };
+  const { protects } = spec.readiness ?? {};
+  const coverage = protects && (await checkCoverage(protects, actions, options));
+  const risks: Risk[] = (coverage?.workloads ?? []).filter(isCoverageGap).map(({ workload, message }) => ({
+    entry: formatRisk('PlanNotReady', `${name}/${workload}`),
+    refusal: `${workload} is not covered: ${message}`,
+  }));
+  // The lag changes by itself, so its entry is no mistake while the lag is low.
+  if (spec.objectives?.rpo !== undefined)
+    risks.push({
+      entry: formatStaleDataRisk(snapshot),
+      refusal: staleData !== undefined && !provesFinalSync(snapshot) ? staleData : undefined,
+    });
+  return { risks, isComplete: coverage?.notChecked === undefined };
+}

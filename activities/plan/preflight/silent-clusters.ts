@@ -28,7 +28,7 @@ export function createSilenceCheck(): SilenceCheck {
     answers.set(kube.server, isSilent);
     if (!isSilent) return undefined;
     const message = `cluster ${new URL(kube.server).host} did not answer within ${PROBE_MS / 1000} s`;
-    // The check of a Wait never closes the gate.
+    // A Wait outlasts an outage.
     return action.type === 'Wait'
       ? warningFinding('failed', 'Timeout', message)
       : { level: 'problem', reason: 'Timeout', message, isTransient: true };

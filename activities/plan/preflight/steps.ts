@@ -10,9 +10,11 @@ import {
   listUntypedParameters,
   readsPassedParameter,
 } from '../../../api/plan/template/references.js';
+import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { Action } from '../../../api/plan/types.js';
 import { evaluateWhen, readsRunPhase } from '../../../api/plan/when/when.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
+import { STAND_IN } from './needs/need.js';
 
 /** `open`: it depends on how earlier steps end. `broken`: it cannot be evaluated. */
 type Prediction = 'true' | 'false' | 'open' | 'broken';
@@ -30,6 +32,22 @@ export interface PlannedStep {
 }
 
 export const isTaken = ({ conditions }: PlannedStep): boolean => !Object.values(conditions).includes('false');
+
+/** Renders what is known of a step before a run, with a stand-in for the rest. */
+export const buildStandInScope = (
+  { body: { params, untyped, passed } }: PlannedStep,
+  { plan, mode }: Snapshot,
+): RenderScope => ({
+  params,
+  untyped,
+  passed,
+  mode,
+  planName: plan.name,
+  executionName: STAND_IN,
+  operation: 'Execute',
+  outputs: {},
+  outputStandIn: STAND_IN,
+});
 
 export function* listPlannedSteps(snapshot: Snapshot): Generator<PlannedStep> {
   const { stages } = snapshot.plan.spec;

@@ -110,7 +110,7 @@ export const RUN_ENDED = {
       'Fix the problems in `status.preflight`.',
     ],
     Refused: [
-      'The check before the first write found a step that needs consent, or an entry of `accept` that matches nothing.',
+      'The check before the first write found a plan that is not ready, a step that needs consent, or an entry of `accept` that matches nothing.',
       'Remove the cause, or run the plan again with the `--accept` entries that the message lists.',
     ],
     JournalGap: [

@@ -97,8 +97,8 @@ export const NOT_STARTED = {
       "Check the plan's status and the bridge's log.",
     ],
     PlanNotReady: [
-      'The plan gates planned runs on readiness, and a required check fails.',
-      'Fix what `drover ready PLAN` reports. Emergency runs are never gated.',
+      'A step is sure to fail, a workload is not covered, or the data is older than the RPO.',
+      'Fix the cause, or accept the entries in `status.unaccepted`. Emergency runs are never refused for this.',
     ],
     PlanTooLarge: ['The plan exceeds a size limit.', 'Split it into nested plans.'],
     PreviewBusy: ['The plan already has three running previews.', 'Wait for one of them to end.'],

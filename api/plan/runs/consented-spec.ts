@@ -34,8 +34,7 @@ export function buildConsentedSpec(execution: DRPlanExecution): DRPlanExecutionS
     .filter(({ status: own }) => own.outputs?.unaccepted !== undefined)
     .filter(({ status: own, position }) => owed.has(position) || isInDoubt(own))
     .map(({ position }) => position);
-  // Only a new run is checked again before its first write.
-  if (status.reason !== 'Refused' && checkContinuable(execution, { repeatActions }) === undefined)
+  if (checkContinuable(execution, { repeatActions }) === undefined)
     return {
       ...buildContinuationSpec(execution),
       accept,

@@ -1,5 +1,6 @@
 /** What a plan protects, and whether its steps and the standby still match that (O5.10). */
 import { z } from 'zod';
+import { time } from '../../core/schema.js';
 import { labelSelectorSchema } from './actions/label-selector.js';
 import { targetSchema } from './actions/target.js';
 
@@ -24,7 +25,7 @@ export const protectsSchema = z
   );
 export type Protects = z.infer<typeof protectsSchema>;
 
-/** The results that give a warning, worst first. */
+/** The results that are gaps, worst first. */
 export const COVERAGE_GAPS = [
   'DependencyMissing',
   'TwinMissing',
@@ -48,6 +49,7 @@ const workloadSchema = z
     to: stateField('protects.to'),
     result: z.string().describe(`${COVERAGE_GAPS.join(', ')}, NotChecked, Covered, Idle, Owned or Excluded.`),
     message: z.string().optional().describe('Human-readable details.'),
+    lastSeen: time('For a gap that an outage hides: when it was last seen.'),
   })
   .describe('A workload on both clusters.');
 export type CoveredWorkload = z.infer<typeof workloadSchema>;

@@ -26,9 +26,13 @@ export const readinessSpecSchema = z
     gate: z
       .boolean()
       .optional()
-      .describe('Whether a Planned Execute is rejected while RecoveryReady is False (default false).'),
+      .describe(
+        'Whether a Planned run is refused for a step that is sure to fail, a gap in coverage or data older than the RPO (default true).',
+      ),
   })
-  .describe('Checks regularly whether the plan would work now. An empty object enables the checks.');
+  .describe(
+    'Checks regularly whether the plan would work now. An empty object enables the checks, but gate: false alone does not.',
+  );
 export type ReadinessSpec = z.infer<typeof readinessSpecSchema>;
 
 export const readinessCheckSchema = z
@@ -36,7 +40,7 @@ export const readinessCheckSchema = z
     name: z
       .string()
       .describe(
-        'PlanValid, ActionsAccepted, SurvivesOutage, NestedPlansReady, NewestDrill, DrillRecent, DrillCurrent, DrillWithinRTO, DataWithinRPO, WorkloadsCovered or EmergencyReady.',
+        'PlanValid, ActionsAccepted, SurvivesOutage, NestedPlansReady, NewestDrill, DrillRecent, DrillCurrent, DrillWithinRTO, DataWithinRPO, OldStepsDone, WorkloadsCovered or EmergencyReady.',
       ),
     status: z.enum(['True', 'False', 'Unknown']).describe('True, False or Unknown.'),
     required: z.boolean().describe('Whether RecoveryReady is False when this check is.'),

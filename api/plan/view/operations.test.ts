@@ -165,7 +165,7 @@ describe('the operations of a plan', () => {
       '',
       'preview propose preempt',
       'run preview propose emergency check-readiness',
-      'drill preview propose emergency check-readiness',
+      'run drill preview propose emergency check-readiness',
     ]);
   });
 

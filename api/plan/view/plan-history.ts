@@ -6,7 +6,7 @@ import { toTables } from '../../core/view/parts.js';
 import type { DrillRecord } from '../schema/plan.js';
 import type { DRPlan, DRPlanStatus, ExecutionRecord } from '../types.js';
 import { toneOfPhase } from './steps.js';
-import { withEmergencyFirst } from '../readiness/names.js';
+import { hasReadinessChecks, withEmergencyFirst } from '../readiness/names.js';
 
 const linkTo = (name: string): ViewLink => ({ label: name, kind: 'DRPlanExecution', name });
 
@@ -63,7 +63,7 @@ export function buildChecksTable({ spec, status }: DRPlan): ViewTable {
         ? status?.phase === 'Executed'
           ? 'These results date from before the plan was executed.'
           : undefined
-        : spec.readiness === undefined
+        : !hasReadinessChecks(spec)
           ? 'The plan has no readiness checks. Set spec.readiness to {} to enable them.'
           : 'The checks have not run yet.',
   };

@@ -10,7 +10,7 @@ import {
 } from '../../core/view/parts.js';
 import { warnBeforeRun } from '../effects/attempts.js';
 import type { Mode } from '../order/hooks.js';
-import { CHECK_READINESS_ANNOTATION, findRecoveryReady } from '../readiness/names.js';
+import { CHECK_READINESS_ANNOTATION, hasReadinessChecks } from '../readiness/names.js';
 import type { DRPlan, DRPlanExecutionSpec } from '../types.js';
 import { describeNewExecution, readParamsInput } from './new-execution.js';
 import { needsRerun } from '../runs/reversal.js';
@@ -153,15 +153,14 @@ export function listPlanOperations(plan: DRPlan, form: StartForm | undefined): V
   if (isInvalid || metadata.deletionTimestamp !== undefined) return [];
   const holder = status.currentExecution?.name;
   const isFree = holder === undefined;
-  const isGated = spec.readiness?.gate === true && findRecoveryReady(plan)?.status === 'False';
   const starts = [
-    ...(isFree && !isGated ? [RUN] : []),
+    ...(isFree ? [RUN] : []),
     ...(isFree && spec.drill !== undefined && status.currentDrill === undefined ? [DRILL] : []),
     PREVIEW,
     PROPOSE,
     isFree ? emergency(metadata.name) : preempt(metadata.name, holder),
   ];
-  const isChecked = spec.readiness !== undefined && isFree && status.phase !== 'Executed';
+  const isChecked = hasReadinessChecks(spec) && isFree && status.phase !== 'Executed';
   return [
     ...starts.map((start) => toOperation(plan, start, form)),
     ...(isChecked ? [checkReadiness(plan)] : []),

@@ -1,10 +1,11 @@
 import { isObject } from '../../../api/core/json.js';
 import type { Mode } from '../../../api/plan/order/hooks.js';
+import { isGated } from '../../../api/plan/readiness/names.js';
 import { SECRET_NAME } from '../../../api/plan/template/secret-names.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow, Parameter } from '../../../api/plan/types.js';
 import type { EgressPolicy } from '../../../activities/core/egress.js';
-import type { ActionPreflight } from '../../../activities/plan/preflight/preflight.js';
+import type { ActionPreflight, PreflightOptions } from '../../../activities/plan/preflight/preflight.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
@@ -39,6 +40,8 @@ export interface PreflightReport {
   warnings: number;
   untried: number;
   outage?: OutageForecast;
+  /** Why a Planned run would be refused although no action has a problem. It counts as one. */
+  refusal?: string;
 }
 
 /** The user cannot act as the plan's ServiceAccount, although a worker may be able to. */
@@ -69,7 +72,7 @@ export async function preflightPlan(
       `--assume-down: ${outage.forecast.message}`,
       'check the name, and pass the parameters of the run with -p',
     );
-  const actions = await preflight({
+  const options: PreflightOptions = {
     snapshot,
     namespace,
     kube,
@@ -79,9 +82,12 @@ export async function preflightPlan(
     leaveOut: outage?.leaveOut,
     accept: request.accept,
     signal,
-  });
+  };
+  const actions = await preflight(options);
   const count = (level: string): number =>
     actions.flatMap(({ findings }) => findings).filter((finding) => finding.level === level).length;
+  const isChecked = snapshot.runMode === 'Planned' && isGated(plan.spec) && count('problem') === 0;
+  const refusal = isChecked ? await predictRefusal(options) : undefined;
   const redact = createRedactor(
     actions.flatMap(({ writes }) => writes.map(({ object }) => object)),
     [...(plan.spec.globalParams ?? []), ...request.params],
@@ -92,11 +98,24 @@ export async function preflightPlan(
       ...action,
       writes: action.writes.map(({ operation, object }) => ({ operation, object: redact(object) })),
     })),
-    problems: count('problem'),
+    problems: count('problem') + Number(refusal !== undefined),
+    ...(refusal !== undefined && { refusal }),
     warnings: count('warning'),
     untried: count('untried'),
     ...(outage !== undefined && { outage: outage.forecast }),
   };
+}
+
+/** Makes the check that a Planned run makes before its first write (O5.24). */
+async function predictRefusal(options: PreflightOptions): Promise<string | undefined> {
+  const [{ checkRisks }, { describeStaleData, readReplicationLag }] = await Promise.all([
+    import('../../../activities/plan/preflight/risks.js'),
+    import('../../../crd-bridge/plan/objectives/replication-lag.js'),
+  ]);
+  const lag = await readReplicationLag(options.snapshot, { ...options, executionName: 'preflight' });
+  // Some steps can be tried only by a worker, so an entry that matches nothing here may match there.
+  const refusal = await checkRisks({ ...options, staleData: describeStaleData(lag), allowsSurplus: true });
+  return refusal?.message;
 }
 
 async function snapshotRequest(

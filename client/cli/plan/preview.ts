@@ -92,5 +92,7 @@ export async function fallBackToPreview(
   context.terminal.note(
     `${countOf(actions, 'action')}: ${problems} with a problem, ${warnings} with a warning, ${untried} not tried; nothing was changed`,
   );
+  const isRefused = preview.status?.phase !== 'Succeeded' && problems === 0 && report.outage === undefined;
+  if (isRefused) throw new CliError(describePreviewEnd(preview), { exitCode: EXIT.invalid });
   return report;
 }

@@ -1,3 +1,4 @@
+import { isTerminalExecution } from '../../../api/core/phase.js';
 import { toAdmissionWarning } from '../../../api/plan/effects/attempts.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
@@ -65,34 +66,48 @@ export async function createExecution(
 
 /** Longer than the bridge waits for the targets that it asks before a revert. */
 const MAX_START_WAIT_MS = 20_000;
+/** Longer than the check before the first write of a Planned run. */
+const MAX_CHECK_WAIT_MS = 40_000;
+
+/** A proposal starts only after its approval. */
+const isCheckedFirst = (spec: DRPlanExecutionSpec): boolean =>
+  spec.operationType === 'Execute' &&
+  (spec.runMode ?? 'Planned') === 'Planned' &&
+  spec.continueExecutionRef === undefined &&
+  spec.approval === undefined;
+
+const isPastCheck = ({ status = {} }: DRPlanExecution): boolean =>
+  isTerminalExecution(status.phase) ||
+  status.waitingFor !== undefined ||
+  status.stageStatuses?.some(({ phase }) => phase === 'Running') === true;
 
 /**
- * The bridge checks the consent of a revert or a continuation after admission, so this waits for its first decision.
+ * The bridge checks a revert or a continuation after admission, and a Planned run checks itself, so this waits for that decision.
  *
- * @returns the execution, if it has failed without starting
+ * @returns the execution, if it has been refused
  */
 async function waitForRefusal(
+  { terminal }: CommandContext,
   { kube, namespace }: ClusterConnection,
   { metadata: { name, uid }, spec }: DRPlanExecution,
 ): Promise<DRPlanExecution | undefined> {
+  const checksItself = isCheckedFirst(spec);
   const isChecked =
     spec.operationType === 'Revert' || (spec.continueExecutionRef && spec.accept) !== undefined;
-  if (!isChecked) return undefined;
+  if (!isChecked && !checksItself) return undefined;
+  const signal = AbortSignal.timeout(checksItself ? MAX_CHECK_WAIT_MS : MAX_START_WAIT_MS);
   try {
-    for await (const event of followExecution(
-      kube,
-      { namespace, name, uid },
-      AbortSignal.timeout(MAX_START_WAIT_MS),
-    )) {
+    for await (const event of followExecution(kube, { namespace, name, uid }, signal)) {
       if (event.kind !== 'state') break;
-      const { phase, temporal } = event.execution.status ?? {};
-      if (phase !== undefined)
-        return phase === 'Failed' && temporal === undefined ? event.execution : undefined;
+      const { phase, reason, temporal } = event.execution.status ?? {};
+      if (phase === 'Failed' && (temporal === undefined || reason === 'Refused')) return event.execution;
+      if (checksItself ? isPastCheck(event.execution) : phase !== undefined) return undefined;
     }
   } catch (error) {
     // The execution exists, also for a user who may not watch it.
     if (!(error instanceof KubeError)) throw error;
   }
+  terminal.note('it is not known to have passed its checks, and may still be refused');
   return undefined;
 }
 
@@ -122,7 +137,7 @@ export async function reportCreatedExecution(
       { strict: options.strict },
     );
   }
-  const refused = await waitForRefusal(cluster, execution);
+  const refused = await waitForRefusal(context, cluster, execution);
   if (refused !== undefined) {
     const { terminal, formatCommand, now } = context;
     for (const line of outcomeLines(refused, { style: terminal.noteStyle, formatCommand, now: now() }))

@@ -63,7 +63,7 @@ async function findLostRollback(
 }
 
 const wasRefused = ({ status }: CachedExecution): boolean =>
-  isTerminalExecution(status?.phase) && status?.snapshotRef === undefined;
+  isTerminalExecution(status?.phase) && (status?.snapshotRef === undefined || status.reason === 'Refused');
 
 /** The work of a Job is no reason to go on from a run whose other effects are gone. */
 const isUndone = ({ status }: CachedExecution): boolean =>

@@ -53,6 +53,12 @@ export async function readReplicationLag(
   }
 }
 
+/** @returns undefined unless the data is known to be older than the RPO */
+export const describeStaleData = (rpo: RpoStatus | undefined): string | undefined =>
+  rpo?.state === 'Missed'
+    ? `the last replication is ${rpo.measured} old, but the RPO is ${rpo.target}, so newer data would be lost`
+    : undefined;
+
 /** Without `select`, several matches may be the parts of one service or its successive backups, so they must agree. */
 function compareLags(lags: readonly number[], target: string, { select }: ManifestRef): RpoStatus {
   const [best, measured] = [formatMeasured(Math.min(...lags)), formatMeasured(Math.max(...lags))];

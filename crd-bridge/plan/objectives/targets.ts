@@ -1,11 +1,12 @@
 import { listHealthChecks } from '../../../api/plan/objectives/health-checks.js';
+import { isGated } from '../../../api/plan/readiness/names.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { catchesUp } from '../continuation/catch-up.js';
 import { buildAccountContext } from '../start/account-context.js';
-import { readReplicationLag } from './replication-lag.js';
+import { describeStaleData, readReplicationLag } from './replication-lag.js';
 
 export interface StartingRun {
   execution: DRPlanExecution;
@@ -38,6 +39,18 @@ export async function readObjectiveTargets(
       ? { target: rpo, state: 'Unknown', message: 'the bridge was interrupted while it started the run' }
       : await readReplicationLag(snapshot, context);
   return { ...targets, ...(lag !== undefined && { rpo: lag }) };
+}
+
+/** The lag for the check before the first write (O5.22). A preview has no objectives, so it is read here. */
+export async function findStaleData(
+  kube: KubeClient,
+  { execution, snapshot, account }: StartingRun,
+  objectives: Promise<ObjectivesStatus | undefined>,
+): Promise<string | undefined> {
+  const { spec } = snapshot.plan;
+  if (!isGated(spec) || spec.objectives?.rpo === undefined) return undefined;
+  const context = buildAccountContext(kube, snapshot, { account, executionName: execution.metadata.name });
+  return describeStaleData((await objectives)?.rpo ?? (await readReplicationLag(snapshot, context)));
 }
 
 /** @returns undefined if the run has no objectives at all */

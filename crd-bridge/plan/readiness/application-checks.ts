@@ -7,11 +7,11 @@ const MAX_NAMED = 3;
 
 const describeGap = ({ workload, message }: CoveredWorkload): string => `${workload}: ${message}`;
 
-export function checkEmergency(facts: ReadinessFacts): Result {
+export function checkEmergency(facts: ReadinessFacts, coverage: Coverage | undefined): Result {
   if (facts.kind === 'invalid') return ['Unknown', 'not checked, because a Planned run would not start'];
   const { outcome, nested = [] } = facts;
   if (outcome.kind === 'failed') return ['False', `${outcome.reason}: ${outcome.message}`];
-  const { emergency, coverage } = outcome;
+  const { emergency } = outcome;
   if (emergency === undefined) return ['Unknown', 'not checked'];
   if (emergency.status === 'False') return ['False', emergency.message];
   const blocked = coverage?.workloads.find(({ result }) => result === 'DependencyMissing');

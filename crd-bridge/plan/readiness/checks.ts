@@ -2,15 +2,17 @@
 import { formatDuration, parseDuration } from '../../../api/core/duration.js';
 import { cutText, countOf } from '../../../api/core/text.js';
 import { isWithinTarget } from '../../../api/plan/objectives/measured.js';
+import type { Coverage } from '../../../api/plan/schema/coverage.js';
 import type { DrillRecord } from '../../../api/plan/schema/plan.js';
 import type { ReadinessCheck, StepCounts } from '../../../api/plan/schema/readiness.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
 import { describeReplicationLag } from '../objectives/projection.js';
 import type { NestedReadiness } from './nested.js';
-import { EMERGENCY_READY, WORKLOADS_COVERED } from '../../../api/plan/readiness/names.js';
+import { DATA_WITHIN_RPO, EMERGENCY_READY, WORKLOADS_COVERED } from '../../../api/plan/readiness/names.js';
 import { checkCoverage, checkEmergency } from './application-checks.js';
 import type { ReadinessFacts, Result } from './facts.js';
+import { keepKnownGaps } from './known-gaps.js';
 
 const MAX_MESSAGE_CHARACTERS = 2000;
 const NOT_CHECKED: Result = ['Unknown', 'not checked, because a run would not start'];
@@ -21,6 +23,8 @@ export function buildReadinessChecks(plan: DRPlan, facts: ReadinessFacts, now: n
   const { maxDrillAge, assumeDown, protects } = readiness ?? {};
   const { rto, rpo } = objectives ?? {};
   const lastDrill = findLastSuccessfulDrill(plan);
+  const coverage = findCoverage(plan, facts);
+  const covered = checkCoverage(coverage);
   const results: [name: string, required: boolean, result: Result | false][] = [
     ['PlanValid', true, checkPlanValid(facts)],
     ['ActionsAccepted', true, facts.kind === 'tried' ? checkActions(facts.outcome) : NOT_CHECKED],
@@ -30,14 +34,19 @@ export function buildReadinessChecks(plan: DRPlan, facts: ReadinessFacts, now: n
     ['DrillRecent', false, maxDrillAge !== undefined && checkDrillAge(lastDrill, maxDrillAge, now)],
     ['DrillCurrent', false, facts.kind === 'tried' && checkDrillIsCurrent(lastDrill, facts.actionsDigest)],
     ['DrillWithinRTO', false, rto !== undefined && drill !== undefined && checkDrillTime(lastDrill, rto)],
-    ['DataWithinRPO', false, rpo !== undefined && checkLag(facts)],
+    [
+      DATA_WITHIN_RPO,
+      findCheckedOutcome(facts)?.provesFinalSync !== true,
+      rpo !== undefined && checkLag(facts),
+    ],
     [
       'OldStepsDone',
-      false,
+      true,
       facts.kind === 'tried' && facts.owed?.[0] !== undefined && ['False', facts.owed[0]],
     ],
-    [WORKLOADS_COVERED, false, protects !== undefined && checkCoverage(findCheckedOutcome(facts)?.coverage)],
-    [EMERGENCY_READY, false, checkEmergency(facts)],
+    // A namespace without workloads is a mistake in the check, and no reason to hold up a run.
+    [WORKLOADS_COVERED, covered[0] !== 'False' || coverage?.gaps !== 0, protects !== undefined && covered],
+    [EMERGENCY_READY, false, checkEmergency(facts, coverage)],
   ];
   return results.flatMap(([name, required, result]) =>
     result === false
@@ -50,6 +59,9 @@ export const findCheckedOutcome = (
   facts: ReadinessFacts,
 ): Extract<PreflightOutcome, { kind: 'checked' }> | undefined =>
   facts.kind === 'tried' && facts.outcome.kind === 'checked' ? facts.outcome : undefined;
+
+export const findCoverage = (plan: DRPlan, facts: ReadinessFacts): Coverage | undefined =>
+  keepKnownGaps(plan, findCheckedOutcome(facts)?.coverage);
 
 /** A cancelled drill says nothing about the plan. */
 const listDecidedDrills = ({ status }: DRPlan): DrillRecord[] =>
@@ -103,7 +115,7 @@ export const describeStepCounts = ({ passed, failed, notChecked }: StepCounts): 
 const checkPlanValid = (facts: ReadinessFacts): Result =>
   facts.kind === 'invalid'
     ? ['False', `${facts.refusal.reason}: ${facts.refusal.message}`]
-    : ['True', 'a Planned run would start'];
+    : ['True', 'the plan is valid, and its values resolve'];
 
 function checkActions(outcome: PreflightOutcome): Result {
   if (outcome.kind === 'failed') return ['False', `${outcome.reason}: ${outcome.message}`];

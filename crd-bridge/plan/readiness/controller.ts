@@ -1,3 +1,4 @@
+import { findEffectsHold } from '../../../api/plan/read-back/names.js';
 import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { DRPolicy } from '../../../api/plan/schema/policy.js';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
@@ -45,6 +46,9 @@ export function createReadinessController(
         enqueueOn(caches.plans, (change) =>
           changesReadiness(change) ? listPlans().filter(mayNest(change.object)).map(keyOf) : [],
         ),
+        enqueueOn(caches.plans, (change) =>
+          changesEffects(change) ? listPlans().filter(isOpposite(change.object)).map(keyOf) : [],
+        ),
         enqueueOn(caches.workflows, (change) =>
           changesSpec(change) ? listPlans().filter(usesWorkflow(change.object)).map(keyOf) : [],
         ),
@@ -63,6 +67,17 @@ const changesReadiness = (change: Change<DRPlan>): boolean =>
   change.previous?.status?.phase !== change.object.status?.phase ||
   (change.previous && findRecoveryReady(change.previous)?.reason) !==
     findRecoveryReady(change.object)?.reason;
+
+const changesEffects = (change: Change<DRPlan>): boolean =>
+  change.kind === 'set' &&
+  findEffectsHold(change.previous?.status)?.reason !== findEffectsHold(change.object.status)?.reason;
+
+const isOpposite =
+  (one: Cacheable & Partial<Pick<DRPlan, 'spec'>>) =>
+  ({ metadata, spec }: DRPlan): boolean =>
+    metadata.namespace === one.metadata.namespace &&
+    (spec.reversedBy?.includes(one.metadata.name) === true ||
+      one.spec?.reversedBy?.includes(metadata.name) === true);
 
 const mayNest =
   ({ metadata }: Cacheable) =>

@@ -1,7 +1,9 @@
 /** Projects readiness results onto a plan's status (O5.3). The functions are pure. */
 import {
+  DATA_WITHIN_RPO,
   EMERGENCY_READY,
   findRecoveryReady,
+  hasReadinessChecks,
   isRoutineFinding,
   RECOVERY_READY,
   WORKLOADS_COVERED,
@@ -13,7 +15,7 @@ import { setCondition } from '../../core/status/conditions.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
 import type { EventNote } from '../../core/status/events.js';
 import { isPlanExecuted } from '../lock/plan-state.js';
-import { buildReadinessChecks, describeStepCounts, findCheckedOutcome } from './checks.js';
+import { buildReadinessChecks, describeStepCounts, findCheckedOutcome, findCoverage } from './checks.js';
 import type { ReadinessFacts } from './facts.js';
 import { findStaleTime, readRequest } from './schedule.js';
 
@@ -27,6 +29,7 @@ export function buildReadinessStatus(
 ): ReadinessStatus {
   const outcome = findCheckedOutcome(facts);
   const report = outcome?.report;
+  const coverage = findCoverage(plan, facts);
   const request = readRequest(plan);
   return {
     evaluatedAt: new Date(now).toISOString(),
@@ -34,7 +37,7 @@ export function buildReadinessStatus(
     ...(outcome?.steps !== undefined && { steps: outcome.steps }),
     ...(report?.findings !== undefined && { findings: report.findings.slice(0, MAX_READINESS_FINDINGS) }),
     ...(report?.outage !== undefined && { outage: report.outage }),
-    ...(outcome?.coverage !== undefined && { coverage: outcome.coverage }),
+    ...(coverage !== undefined && { coverage }),
     inputDigest,
     ...(request !== undefined && { request }),
   };
@@ -51,7 +54,7 @@ export function projectReadiness(
   { result, isStandby = false }: { result?: ReadinessStatus; isStandby?: boolean },
 ): DRPlanStatus | undefined {
   if (plan.status === undefined) return undefined;
-  if (plan.spec.readiness === undefined) {
+  if (!hasReadinessChecks(plan.spec)) {
     const { readiness: _, conditions, ...rest } = plan.status;
     return {
       ...rest,
@@ -96,7 +99,7 @@ function judgeResult(readiness: ReadinessStatus): Verdict {
   if (failed.length > 0)
     return { status: 'False', reason: 'ChecksFailed', message: `${describeChecks(failed)}${counts}` };
   const open = checks.filter(isOpen);
-  if (open.some(({ required }) => required))
+  if (open.some(isUndecided))
     return { status: 'Unknown', reason: 'NotEvaluated', message: describeChecks(open) };
   const warnings = findings
     .filter((finding) => !isRoutineFinding(finding))
@@ -119,6 +122,10 @@ function judgeResult(readiness: ReadinessStatus): Verdict {
 const isOpen = ({ name, status }: ReadinessCheck): boolean =>
   status === 'False' || (status === 'Unknown' && name !== EMERGENCY_READY && name !== WORKLOADS_COVERED);
 
+/** The plan may lack the permission to read its lag or its workloads, and can be ready all the same. */
+const isUndecided = ({ name, required, status }: ReadinessCheck): boolean =>
+  required && status === 'Unknown' && name !== DATA_WITHIN_RPO && name !== WORKLOADS_COVERED;
+
 const listFailedRequired = (readiness: ReadinessStatus | undefined): ReadinessCheck[] =>
   (readiness?.checks ?? []).filter(({ required, status }) => required && status === 'False');
 
@@ -136,11 +143,7 @@ export function findReadinessEvent(
   const failed = listFailedRequired(after);
   if (after === undefined || failed.length > 0 === listFailedRequired(before).length > 0) return undefined;
   const common = { action: 'Check', key: before?.evaluatedAt ?? after.inputDigest ?? '' };
-  if (
-    failed.length === 0 &&
-    after.checks?.some(({ required, status }) => required && status === 'Unknown') === true
-  )
-    return undefined;
+  if (failed.length === 0 && after.checks?.some(isUndecided) === true) return undefined;
   return failed.length > 0
     ? { ...common, type: 'Warning', reason: 'ReadinessRegressed', message: describeChecks(failed) }
     : { ...common, type: 'Normal', reason: 'ReadinessRestored', message: 'the required checks pass again' };

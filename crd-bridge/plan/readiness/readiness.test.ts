@@ -1,13 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { CHECK_READINESS_ANNOTATION, findRecoveryReady } from '../../../api/plan/readiness/names.js';
-import type { DRPlan, DRPlanExecutionSpec, DRPlanSpec, DRPlanStatus } from '../../../api/plan/types.js';
+import type { DRPlan, DRPlanSpec, DRPlanStatus } from '../../../api/plan/types.js';
 import type { WorkflowDescription } from '../../../temporal/workflows.js';
 import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
 import { sealedReadinessResult } from '../../../workflows/plan/contract/readiness.js';
 import { createInMemoryReplica } from '../testing/replicas.js';
 import { buildTestWorkflow, createPlanTestWorld, seedPlanAndExecution } from '../testing/world.js';
 import { buildReadinessChecks } from './checks.js';
-import { checkReadinessGate } from './gate.js';
 import { createReadinessReconciler } from './reconciler.js';
 import { projectReadiness } from './projection.js';
 import { findDueTime } from './schedule.js';
@@ -204,7 +203,9 @@ describe('the optional checks [O5.2]', () => {
       facts,
       T0,
     );
-    const optional = checks.filter(({ required, name }) => !required && name !== 'EmergencyReady');
+    const optional = checks.filter(
+      ({ required, name }) => name === 'DataWithinRPO' || (!required && name !== 'EmergencyReady'),
+    );
     expect(optional.slice(-3).map(({ name }) => name)).toEqual([
       'DrillRecent',
       'DrillWithinRTO',
@@ -313,28 +314,31 @@ describe('an evaluation [O5.5]', () => {
   });
 });
 
-describe('the readiness gate [O3.6]', () => {
-  it('rejects only a Planned Execute, and only while RecoveryReady is False', async () => {
-    const { world, evaluate, reconcile, edit } = setUp({ readiness: { gate: true } });
-    const reasonFor = (spec: Partial<DRPlanExecutionSpec> = {}): string | undefined => {
-      const execution = world.execution();
-      return checkReadinessGate({ ...execution, spec: { ...execution.spec, ...spec } }, world.plan())?.reason;
-    };
-    await reconcile();
-    expect(reasonFor()).toBeUndefined();
-    await evaluate(FAILED);
-    expect([reasonFor(), reasonFor({ runMode: 'Planned' })]).toEqual(['PlanNotReady', 'PlanNotReady']);
-    for (const runMode of ['Emergency', 'Drill', 'Preview'] as const)
-      expect(reasonFor({ runMode })).toBeUndefined();
-    expect(reasonFor({ operationType: 'Revert' })).toBeUndefined();
-    edit({ spec: { readiness: {} } });
-    expect(reasonFor()).toBeUndefined();
+describe('the gate [O3.6]', () => {
+  it('does not enable the checks if it is switched off [O5.1]', async () => {
+    const { world, reconcile } = setUp({ readiness: { gate: false } });
+    expect([await reconcile(), findRecoveryReady(world.plan())]).toEqual([undefined, undefined]);
   });
 
-  it('fails an execution that admission did not see', async () => {
+  it('does not rest on a stored result', async () => {
     const { world, evaluate } = setUp({ readiness: { gate: true } });
     await evaluate(FAILED);
     await createInMemoryReplica(world).reconcile();
-    expect(world.execution().status).toMatchObject({ phase: 'Failed', reason: 'PlanNotReady' });
+    expect(world.execution().status?.phase).toBe('Running');
   });
+});
+
+it.each([
+  [{ owed: ['a fence is owed'] }, 'False'],
+  [{ rpo: { target: '5m', state: 'Missed', measured: '1h' } }, 'False'],
+  [{ rpo: { target: '5m', state: 'Unknown', message: 'forbidden' } }, 'True'],
+])('RecoveryReady with %j is %s [O5.2]', (more, status) => {
+  const plan = {
+    metadata: { name: 'p' },
+    spec: { stages: [], readiness: {}, objectives: { rpo: '5m' } },
+    status: {},
+  };
+  const facts = { kind: 'tried', outcome: PASSED, rpo: undefined, ...more } as const;
+  const result = { evaluatedAt: new Date(T0).toISOString(), checks: buildReadinessChecks(plan, facts, T0) };
+  expect(findRecoveryReady({ status: projectReadiness(plan, T0, { result }) })?.status).toBe(status);
 });

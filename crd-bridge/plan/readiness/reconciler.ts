@@ -1,6 +1,6 @@
 /** Keeps a plan's `status.readiness` and `RecoveryReady` up to date (O5.3 to O5.7). */
 import { READINESS_TIMEOUT_MS } from '../../../workflows/plan/contract/readiness.js';
-import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
+import { findRecoveryReady, hasReadinessChecks } from '../../../api/plan/readiness/names.js';
 import type { ReadinessStatus } from '../../../api/plan/schema/readiness.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import { getCachedObject } from '../../core/controller.js';
@@ -46,7 +46,7 @@ const MAX_DELAY_MS = 3_600_000;
 
 /** Whether a plan has readiness checks, or still shows the results of ones that were removed. */
 export const usesReadiness = (plan: DRPlan): boolean =>
-  plan.spec.readiness !== undefined ||
+  hasReadinessChecks(plan.spec) ||
   plan.status?.readiness !== undefined ||
   findRecoveryReady(plan) !== undefined;
 
@@ -105,7 +105,7 @@ export function createReadinessReconciler(deps: ReadinessDeps): (key: string) =>
       );
       if (!canEvaluate(deps, plan)) forget(key);
       const next = canEvaluate(deps, plan) ? await advance(plan, key) : Infinity;
-      if (plan.spec.readiness === undefined) return undefined;
+      if (!hasReadinessChecks(plan.spec)) return undefined;
       const [now, stale] = [kube.now(), findStaleTime(plan)];
       return Math.max(0, Math.min(next - now, stale > now ? stale - now : Infinity, MAX_DELAY_MS));
     } catch (error) {
@@ -119,7 +119,7 @@ export function createReadinessReconciler(deps: ReadinessDeps): (key: string) =>
 
 /** During and after a run, a dry run would report the run's own effects as problems. A fenced drill has none there. */
 const canEvaluate = (deps: ReadinessDeps, { metadata, spec, status }: DRPlan): boolean =>
-  spec.readiness !== undefined &&
+  hasReadinessChecks(spec) &&
   status?.observedGeneration === metadata.generation &&
   status?.currentExecution === undefined &&
   (!isPlanExecuted(status) || isStandby(deps));

@@ -1,5 +1,5 @@
 import { API_VERSION, FIELD_MANAGER } from '../../../api/core/group.js';
-import { CHECK_READINESS_ANNOTATION } from '../../../api/plan/readiness/names.js';
+import { CHECK_READINESS_ANNOTATION, hasReadinessChecks } from '../../../api/plan/readiness/names.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { readRequest } from './schedule.js';
@@ -14,7 +14,7 @@ export async function relayReadinessRequest(
   plan: DRPlan,
 ): Promise<void> {
   const request = readRequest(preview);
-  if (request === undefined || request === readRequest(plan) || plan.spec.readiness === undefined) return;
+  if (request === undefined || request === readRequest(plan) || !hasReadinessChecks(plan.spec)) return;
   const { namespace, name } = plan.metadata;
   await kube.patch(
     { apiVersion: API_VERSION, kind: 'DRPlan', namespace, name },

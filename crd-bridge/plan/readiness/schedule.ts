@@ -6,6 +6,7 @@ import { CHECK_READINESS_ANNOTATION } from '../../../api/plan/readiness/names.js
 import type { DRPlan } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { listWorkflowRefs } from '../kinds/plan-references.js';
+import { describeOwedByOpposite } from '../reversal/opposite-runs.js';
 import type { DrDeps } from '../types.js';
 import { findNewestDrill } from './checks.js';
 import { readNestedReadiness } from './nested.js';
@@ -33,6 +34,7 @@ export function digestReadinessInputs(plan: DRPlan, deps: Pick<DrDeps, 'caches' 
       readNestedReadiness(plan, deps.caches)
         .map(({ name, status, reason }) => `${name}/${status}/${reason}`)
         .join() || undefined,
+    owed: describeOwedByOpposite(deps.caches, plan).length || undefined,
     request: readRequest(plan),
   };
   return sha256(canonicalJson(inputs)).slice(0, 16);

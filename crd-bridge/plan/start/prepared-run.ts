@@ -32,7 +32,7 @@ export interface RunToStart {
   execution: CachedExecution;
   run: RunIdentity;
   work: RunWork;
-  /** Only the record of the start waits for it, never the run. */
+  /** The record of the start waits for it. */
   objectives: Promise<ObjectivesStatus | undefined>;
   /**
    * Whether any parameter values were looked up. If so, another replica may have started the run with different values.

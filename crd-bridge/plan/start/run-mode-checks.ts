@@ -4,7 +4,6 @@ import { refuseUnlabelledNamespace } from '../../../api/plan/drill/fence.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { DrillFence, DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { checkReadinessGate } from '../readiness/gate.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { usesRecordedSnapshot } from './plan-checks.js';
 
@@ -28,7 +27,7 @@ export async function checkRunMode(
           metadata.name !== execution.metadata.name && metadata.deletionTimestamp === undefined,
       );
   if (runMode === 'Preview') return checkPreviewCount(execution, listOthers());
-  if (runMode !== 'Drill') return checkReadinessGate(execution, plan);
+  if (runMode !== 'Drill') return undefined;
   const { drill } = plan.spec;
   if (drill === undefined) return requireFence === true ? drillNotFenced(plan) : undefined;
   // One drill can run a nested plan several times before it cleans up.

@@ -15,7 +15,7 @@ import type { PlanLock } from '../lock/plan-lock.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 import { awaitApproval } from '../proposals/await-approval.js';
-import { readObjectiveTargets } from '../objectives/targets.js';
+import { findStaleData, readObjectiveTargets } from '../objectives/targets.js';
 import { holdRevertTarget } from '../status/finalizer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { resolvePlanServiceAccount } from './account.js';
@@ -287,13 +287,8 @@ async function lockAndPrepare(
     ...(work.fence !== undefined && { isFenced: true }),
   };
   const isResumed = existingMemo !== undefined;
-  const objectives = readObjectiveTargets(deps.kube, {
-    execution,
-    snapshot,
-    account,
-    isResumed,
-    predecessor,
-  });
+  const starting = { execution, snapshot, account, isResumed, predecessor };
+  const objectives = readObjectiveTargets(deps.kube, starting);
   const storing = located.write();
   // A preemption cannot be taken back, so nothing that can fail comes after it.
   if (execution.spec.preempt === true) await storing;
@@ -307,6 +302,8 @@ async function lockAndPrepare(
       preemptDrill(deps, locks, { name: identity.name, snapshot }),
       stopOverlappingDrills(deps, execution, snapshot),
     ]);
+  const staleData = work.input.checksRisks && (await findStaleData(deps.kube, starting, objectives));
+  if (staleData !== undefined) work.input.staleData = staleData;
   const run = buildRunIdentity(deps, {
     execution,
     plan: { ...plan, status: locks.status },

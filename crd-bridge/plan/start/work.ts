@@ -12,7 +12,7 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { countActions } from '../../../api/plan/snapshot/parts.js';
 import type { UndoStageInput, UndoStep } from '../../../api/plan/snapshot/run.js';
 import { shareViews } from '../../../api/plan/undo/shared-views.js';
-import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
+import type { Action, DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
 import { planUndo, type UndoRequest } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
 import { toRunChain } from '../continuation/chain.js';
@@ -25,6 +25,7 @@ import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';
 import { compileRunControls } from './run-controls.js';
 import { withoutOverridesOf } from '../../../api/plan/steering/params.js';
 import { locateEffects } from '../status/locate-effects.js';
+import { isGated } from '../../../api/plan/readiness/names.js';
 import { formatRisk } from '../../../api/plan/consent.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 
@@ -42,6 +43,7 @@ export interface RunWork {
     | 'steering'
     | 'drill'
     | 'checksRisks'
+    | 'staleData'
   >;
   statuses: StageStatus[];
   actions: number;
@@ -96,7 +98,7 @@ export function compileWork(
         ...controls,
         stages,
         undo: [],
-        ...(mustCheckRisks(snapshot, request) && { checksRisks: true }),
+        ...(mustCheckRisks(snapshot, request, actions) && { checksRisks: true }),
       },
       statuses,
       actions,
@@ -180,16 +182,36 @@ export function compileWork(
   };
 }
 
-/** An Emergency run does not wait for a check. It leaves out a step that lacks consent, and owes it. */
-const mustCheckRisks = (
-  { runMode, mode, workflows }: Snapshot,
+/**
+ * Whether the check before the first write could refuse the run (O5.20). An Emergency run does not wait for a check. It leaves
+ * out a step that lacks consent, and owes it.
+ *
+ * @param steps the number of the run's actions
+ */
+function mustCheckRisks(
+  { runMode, mode, workflows, plan: { spec } }: Snapshot,
   { accept = [] }: Pick<DRPlanExecution['spec'], 'accept'>,
-): boolean =>
-  runMode === 'Planned' &&
-  (accept.length > 0 ||
-    Object.values(workflows).some(({ spec }) =>
-      spec.actions.some(({ resource }) => resource && (mode === 'Delete' || resource.operation === 'Delete')),
-    ));
+  steps: number,
+): boolean {
+  if (runMode !== 'Planned') return false;
+  const actions = Object.values(workflows).flatMap((workflow) => workflow.spec.actions);
+  const deletes = ({ resource }: Action): boolean =>
+    resource !== undefined && (mode === 'Delete' || resource.operation === 'Delete');
+  if (accept.length > 0 || actions.some(deletes)) return true;
+  if (!isGated(spec)) return false;
+  if (spec.readiness?.protects !== undefined || spec.objectives?.rpo !== undefined) return true;
+  // An only step fails before the first write by itself, unless its manifest has several objects.
+  const mayFailLate = (action: Action): boolean =>
+    steps > 1 ? canBeChecked(action) : action.resource !== undefined;
+  return spec.onFailure !== 'Pause' && actions.some(mayFailLate);
+}
+
+const canBeChecked = ({ type, wait, notify }: Action): boolean =>
+  type === 'Wait'
+    ? wait?.for !== undefined
+    : type === 'Notify'
+      ? notify?.required === true
+      : type !== 'Approval' && type !== 'Plan';
 
 /** Shrinks the input of a revert if it exceeds Temporal's payload limit. */
 function fitRevertInput(input: RunWork['input']): Pick<RunWork, 'input' | 'bytes'> {

@@ -1,12 +1,10 @@
 /** The condition that says whether a trigger's plan would accept its executions now (O8.5). */
-import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { DRTrigger } from '../../../api/plan/schema/trigger.js';
 import { buildTriggeredSpec } from '../../../api/plan/triggers/execution-spec.js';
 import { PLAN_RUNNABLE } from '../../../api/plan/triggers/names.js';
 import { triggerPlanNotFound } from '../../../api/plan/triggers/validate.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
-import { checkReadinessGate } from '../readiness/gate.js';
 import { executionIdentityOf } from '../start/identity.js';
 import { checkPlanPhase } from '../start/plan-checks.js';
 
@@ -19,8 +17,7 @@ export function buildPlanRunnableCondition(
   const refusal =
     plan === undefined
       ? triggerPlanNotFound(spec)
-      : (checkPlanPhase(execution, plan, executionIdentityOf(execution)) ??
-        checkReadinessGate(execution, plan));
+      : checkPlanPhase(execution, plan, executionIdentityOf(execution));
   const base = { type: PLAN_RUNNABLE, observedGeneration: metadata.generation ?? 0 };
   if (refusal === undefined)
     return {
@@ -39,9 +36,4 @@ export function buildPlanRunnableCondition(
 
 /** Everything of a plan that a trigger's conditions depend on. */
 export const describePlanState = (plan: DRPlan): string =>
-  [
-    plan.metadata.generation,
-    plan.status?.phase,
-    plan.status?.reversalBegunBy,
-    findRecoveryReady(plan)?.status,
-  ].join();
+  [plan.metadata.generation, plan.status?.phase, plan.status?.reversalBegunBy].join();

@@ -97,7 +97,7 @@ export function testOnCall(): void {
       jsonPath: '{.data.at}',
     };
     await createPlan('lag', WAIT, {
-      readiness: {},
+      readiness: { gate: false, interval: '30m' },
       objectives: { rpo: '5m', lastSyncFrom: { manifestRef } },
     });
     await startRun('lag');

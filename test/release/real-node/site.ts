@@ -96,7 +96,7 @@ export async function createPlan(name: string, action: object, spec: object = {}
   await site.admin.kube.create({
     ...common,
     kind: 'DRPlan',
-    spec: { serviceAccountName: 'shop-dr', stages, ...spec },
+    spec: { serviceAccountName: 'shop-dr', stages, readiness: { gate: false }, ...spec },
   });
   await poll(
     () => getPlan(name),

@@ -137,7 +137,7 @@ export function buildPlan(plan: Plan, site: Site, history: History, url: string)
       onFailure: plan === 'failover' ? history.onFailure : undefined,
       objectives: { rto: '1h' },
       report: {},
-      readiness: isUndisturbed(history) ? {} : undefined,
+      readiness: isUndisturbed(history) ? {} : { gate: false },
       drill: isDrilled
         ? { fence: { namespaces: [site.namespace] }, default: 'Run', holdFor: '1h' }
         : undefined,

@@ -82,9 +82,9 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
   return conclusion;
 }
 
-/** Ends a run before its first write, if it lacks consent or has one that matches nothing (S16.9). */
+/** Ends a run before its first write, if the plan is not ready, or if consent is missing or matches nothing (O5.20, S16.9). */
 async function refuseForRisks(context: RunContext): Promise<RunConclusion | undefined> {
-  const refusal = await context.forward.run(() => runRiskCheck(context.input.run));
+  const refusal = await context.forward.run(() => runRiskCheck(context.input));
   if (!refusal) return undefined;
   const cause = { reason: 'Refused', message: 'the run was refused before its first write' } as const;
   context.stages.forEach((_, index) => context.skip(index, cause));

@@ -4,7 +4,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { countOf } from '../../../api/core/text.js';
 import type { EndReason } from '../../../api/plan/reasons/properties.js';
 import type { PreflightOutcome } from '../contract/preflight.js';
-import { runPreflight } from '../preflight.js';
+import { runPreflight, runRiskCheck } from '../preflight.js';
 import type { RunConclusion, RunContext } from './run-context.js';
 
 /** Runs the preflight and shows its report in status. A cancel ends it with reason `Cancelled`. */
@@ -35,7 +35,25 @@ export async function runPreview(context: RunContext): Promise<RunConclusion> {
   if (outage !== undefined && outage.verdict !== 'Recovers')
     return { phase: 'Failed', reason: 'PreviewProblems', message: outage.message };
   const counts = `${countOf(problems, 'action')} would fail, ${warnings} with warnings, ${untried} not tried; nothing was changed`;
-  return problems === 0
-    ? { phase: 'Succeeded', reason: 'Completed', message: counts }
-    : { phase: 'Failed', reason: 'PreviewProblems', message: `${counts}; status.preflight has the details` };
+  if (problems > 0)
+    return {
+      phase: 'Failed',
+      reason: 'PreviewProblems',
+      message: `${counts}; status.preflight has the details`,
+    };
+  const success: RunConclusion = { phase: 'Succeeded', reason: 'Completed', message: counts };
+  return context.input.checksRisks === true ? ((await previewRefusal(context)) ?? success) : success;
+}
+
+/** A preview does not pass a run that its check before the first write would refuse (O5.24). */
+async function previewRefusal(context: RunContext): Promise<RunConclusion | undefined> {
+  const refusal = await context.forward.run(() => runRiskCheck(context.input));
+  if (context.isCancelled())
+    return { phase: 'Cancelled', reason: 'Cancelled', message: 'cancelled before the plan was checked' };
+  if (!refusal) return undefined;
+  return {
+    phase: 'Failed',
+    reason: 'PreviewProblems',
+    message: `a run would be refused: ${refusal.message}`,
+  };
 }

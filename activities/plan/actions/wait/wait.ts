@@ -97,6 +97,7 @@ async function inspect(attempt: Attempt, watches: WatchPool): Promise<PreflightF
       return warningFinding('failed', 'Timeout', `${watched.shown} could not be read in time`);
     if (!(error instanceof KubeError)) throw error;
     const { reason, message } = fromKubeError(error, { identity, effect: 'None' });
+    if (reason === 'Forbidden') return { ...warningFinding('failed', reason, message), isSure: true };
     return warningFinding(isKindNotFound(error) ? 'notChecked' : 'failed', reason, message);
   }
 }

@@ -20,6 +20,7 @@ import { withBoundedSignal } from '../../../core/bounded-signal.js';
 import { createTargetConnector } from '../../attempt/target.js';
 import type { ActionPreflight, PreflightOptions } from '../preflight.js';
 import { compareWorkloads } from './compare.js';
+import { listUnknownSteps } from './unknown-steps.js';
 
 const LIMIT_MS = 15_000;
 const OWN_CLUSTER = "Drover's cluster";
@@ -120,16 +121,10 @@ async function compareClusters(
         ({ operation, object }) => operation !== 'Delete' && object.metadata.namespace === protects.namespace,
       )
       .map(({ object }) => object),
-    unknownStep: actions.find((action) => isUnknownStep(action, destination))?.action,
+    unknownSteps: listUnknownSteps(actions, context.snapshot, destination.kube.server),
     exclude: protects.exclude ?? [],
   });
 }
-
-/** A nested plan, a step of another site's workers, or a manifest that reads outputs. */
-const isUnknownStep = ({ type, server, writes, findings }: ActionPreflight, { kube }: Cluster): boolean =>
-  (type === 'Plan' || (type === 'KubernetesResource' && (server ?? kube.server) === kube.server)) &&
-  writes.length === 0 &&
-  findings.some(({ level }) => level === 'untried');
 
 async function connect(target: Protects['from'], context: Context): Promise<Cluster> {
   const { kube, snapshot, signal, scope, policy, egress } = context;

@@ -12,6 +12,7 @@ const web = (replicas, pod = {}, metadata = {}) => ({
 const START = { kind: 'Deployment', metadata: { name: 'web' }, spec: { replicas: 2 } };
 const mounting = (secret) => ({ volumes: [{ name: 'tls', secret }] });
 const PULLING = web(0, { imagePullSecrets: [{ name: 'pull' }] });
+const RESTORE = { action: 'restore', onlyCreates: true };
 const NO_SECRETS = new Map([['Secret', new Set()]]);
 
 it.each([
@@ -21,7 +22,24 @@ it.each([
     'Covered',
   ],
   ['a step that only stops it', { writes: [{ ...START, spec: { replicas: 0 } }] }, 'NotStarted'],
-  ['a step that only a run can render', { writes: [], unknownStep: 'nested' }, 'NotChecked'],
+  ['a step that only a run can render', { writes: [], unknownSteps: [{ action: 'nested' }] }, 'NotChecked'],
+  [
+    'such a step for another object',
+    { writes: [], unknownSteps: [{ action: 'copy', objects: [{ kind: 'Deployment', name: 'api' }] }] },
+    'NotStarted',
+  ],
+  [
+    'such a step for all of its kind',
+    { writes: [], unknownSteps: [{ action: 'all', objects: [{ kind: 'Deployment' }] }] },
+    'NotChecked',
+  ],
+  ['a restore and a stopped twin', { writes: [], unknownSteps: [RESTORE] }, 'NotStarted'],
+  ['a restore and no twin', { to: [], writes: [], unknownSteps: [RESTORE] }, 'NotChecked'],
+  [
+    'a restore and a missing Secret',
+    { to: [web(0, mounting({ secretName: 'tls' }))], present: NO_SECRETS, unknownSteps: [RESTORE] },
+    'NotChecked',
+  ],
   ['a twin that the plan creates', { to: [], writes: [web(2)] }, 'Covered'],
   ['a twin that always runs', { to: [web(1)], writes: [] }, 'RunsOnBoth'],
   ['a warm twin that the plan scales up', { to: [web(1)] }, 'Covered'],
@@ -79,6 +97,7 @@ it.each([
     to: [web(0)],
     present: new Map(),
     writes: [START],
+    unknownSteps: [],
     exclude: [],
   };
   expect(compareWorkloads({ ...usual, ...facts }).map((row) => row.result)).toEqual([result]);

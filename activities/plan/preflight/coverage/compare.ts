@@ -12,6 +12,15 @@ import {
   type Workload,
 } from '../../../../api/plan/workloads.js';
 
+/** A step that may write at the destination, but whose writes only a run shows. */
+export interface UnknownStep {
+  action: string;
+  /** What it may write. Absent if that may be anything, and likewise for a name. */
+  objects?: readonly { kind: string; name: string | undefined }[] | undefined;
+  /** It may create what is missing, as a restore does, but is not taken to start what exists. */
+  onlyCreates?: true;
+}
+
 export interface CoverageFacts {
   /** The name of the destination, for messages. */
   destination: string;
@@ -24,8 +33,7 @@ export interface CoverageFacts {
   sourceSecrets?: ReadonlySet<string> | undefined;
   /** What the plan writes into the namespace at the destination, in order and without deletions. */
   writes: readonly Workload[];
-  /** A step that may write there, but that cannot be rendered before a run. */
-  unknownStep: string | undefined;
+  unknownSteps: readonly UnknownStep[];
   exclude: readonly string[];
 }
 
@@ -82,7 +90,7 @@ function judge(pair: Pair, facts: CoverageFacts): Finding {
     ...checkTwin(pair, writes, facts),
     ...(isStarted || twin?.kind === 'DaemonSet'
       ? []
-      : [running.length === 2 ? RUNS_ON_BOTH : notStarted(facts)]),
+      : [running.length === 2 ? RUNS_ON_BOTH : notStarted(pair, facts)]),
   ];
   const result = [...COVERAGE_GAPS, 'NotChecked'].find((worst) =>
     findings.some((one) => one.result === worst),
@@ -101,16 +109,34 @@ function starts(write: Workload, twin: Workload | undefined): boolean {
   return (field !== undefined || (twin === undefined && hasPods(write))) && isRunning(write);
 }
 
-const notStarted = ({ destination, unknownStep }: CoverageFacts): Finding =>
-  unknownStep === undefined
-    ? { result: 'NotStarted', message: `no step starts it in ${destination}` }
-    : { result: 'NotChecked', message: `only a run shows whether action "${unknownStep}" starts it` };
+/** @param object as KIND/NAME */
+const findWriter = (object: string, steps: readonly UnknownStep[]): string | undefined =>
+  steps.find(
+    ({ objects }) =>
+      objects?.some(({ kind, name }) =>
+        name === undefined ? object.startsWith(`${kind}/`) : object === `${kind}/${name}`,
+      ) ?? true,
+  )?.action;
 
-function checkTwin({ source, twin }: Pair, writes: readonly Workload[], facts: CoverageFacts): Finding[] {
+function notStarted({ name, twin }: Pair, { destination, unknownSteps }: CoverageFacts): Finding {
+  const starter = findWriter(
+    name,
+    unknownSteps.filter(({ onlyCreates }) => twin === undefined || onlyCreates !== true),
+  );
+  return starter === undefined
+    ? { result: 'NotStarted', message: `no step starts it in ${destination}` }
+    : { result: 'NotChecked', message: `only a run shows whether action "${starter}" starts it` };
+}
+
+function checkTwin(
+  { name, source, twin }: Pair,
+  writes: readonly Workload[],
+  facts: CoverageFacts,
+): Finding[] {
   const planned = writes.findLast(hasPods);
   const effective = twin ?? planned;
   if (effective === undefined)
-    return facts.unknownStep === undefined
+    return findWriter(name, facts.unknownSteps) === undefined
       ? [{ result: 'TwinMissing', message: `it does not exist in ${facts.destination}` }]
       : [];
   return [
@@ -125,11 +151,19 @@ function checkDependencies(twin: Workload, facts: CoverageFacts): Finding[] {
   const pullSecrets = (podSpecOf(twin).imagePullSecrets ?? []).flatMap(({ name = '' }) =>
     (sourceSecrets?.has(name) ?? facts.from === undefined) ? { kind: 'Secret', name } : [],
   );
-  const missing = [...listPodReferences(podSpecOf(twin)), ...pullSecrets]
+  const absent = [...listPodReferences(podSpecOf(twin)), ...pullSecrets]
     .filter(({ kind, name }) => present.get(kind)?.has(name) === false)
     .filter(({ kind, name }) => !writes.some((write) => write.kind === kind && write.metadata.name === name))
-    .map(({ kind, name }) => `${kind} ${name}`);
-  if (missing.length === 0) return [];
+    .map(({ kind, name }) => ({
+      shown: `${kind} ${name}`,
+      writer: findWriter(`${kind}/${name}`, facts.unknownSteps),
+    }));
+  const missing = absent.filter(({ writer }) => writer === undefined).map(({ shown }) => shown);
+  if (missing.length === 0)
+    return absent.slice(0, 1).map(({ shown, writer }) => ({
+      result: 'NotChecked',
+      message: `only a run shows whether action "${writer}" creates its ${shown}`,
+    }));
   return [
     {
       result: 'DependencyMissing',

@@ -1,4 +1,5 @@
 /** Lists what a run and its revert may need. It ignores conditions, because they can hold in another run. */
+import { hasReadinessChecks } from '../../../../api/plan/readiness/names.js';
 import { rollbackOf } from '../../../../api/plan/actions/action-defaults.js';
 import { listTokenUses } from '../../../../api/plan/cloud/token-uses.js';
 import { checkForEach } from '../../../../api/plan/snapshot/copies.js';
@@ -132,7 +133,7 @@ function buildContext(
   return {
     namespace: plan.namespace,
     isFenced: runMode === 'Drill' && plan.spec.drill !== undefined,
-    hasReadiness: plan.spec.readiness !== undefined,
+    hasReadiness: hasReadinessChecks(plan.spec),
     scope: {
       params: { ...values, ...Object.fromEntries(unknown.map((name) => [name, STAND_IN])) },
       planName: plan.name,

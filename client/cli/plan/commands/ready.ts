@@ -7,7 +7,7 @@ export function addReady(program: Command, perform: CommandRunner): void {
     .command('ready')
     .summary("show a plan's readiness checks")
     .description(
-      'Show the latest readiness checks of a plan that has spec.readiness. Exits with code 1 unless the condition RecoveryReady is True.',
+      'Show the latest readiness checks of a plan that has spec.readiness. Exits with code 1 unless the condition RecoveryReady is True and EffectsHold is not False.',
     )
     .argument('<plan>', 'name of the plan')
     .option(

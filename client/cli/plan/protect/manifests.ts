@@ -188,7 +188,7 @@ function buildPlan(
       globalParams: listSidesRead(own).map((side) => ({ name: side, value: direction[side].name })),
       readiness: {
         [COMMENT]:
-          'Drover checks the steps every 30 minutes, and warns about a workload that they do not cover.',
+          'Drover checks the steps every 30 minutes, and refuses a Planned run while they do not cover a workload.',
         assumeDown: [from.name],
         protects: {
           namespace: app.namespace,

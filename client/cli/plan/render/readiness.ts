@@ -2,6 +2,7 @@ import { isCoverageGap } from '../../../../api/plan/schema/coverage.js';
 import {
   findEmergencyCheck,
   findRecoveryReady,
+  hasReadinessChecks,
   withEmergencyFirst,
 } from '../../../../api/plan/readiness/names.js';
 import type { DRPlan } from '../../../../api/plan/types.js';
@@ -18,7 +19,7 @@ const toneOf = (style: Style, status: string, isRequired = true): ((text: string
 
 /** Renders `RecoveryReady`, the checks and their findings. Empty for a plan without readiness checks. */
 export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; now: number }): string[] {
-  if (plan.spec.readiness === undefined) return [];
+  if (!hasReadinessChecks(plan.spec)) return [];
   const {
     status = 'Unknown',
     reason = 'NotEvaluated',

@@ -2,6 +2,7 @@
  * The rules that a release applies to objects which users stored before it. `drover upgrade --check` names the objects
  * that each rule affects, so that users can prepare them. An affected object does not make the upgrade unsafe.
  */
+import { hasReadinessChecks } from '../../../../api/plan/readiness/names.js';
 import { rollbackOf } from '../../../../api/plan/actions/action-defaults.js';
 import type { Action, DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import { listRevertStoppers } from '../../../../api/plan/undo/refused-revert.js';
@@ -70,6 +71,22 @@ export const NEW_RULES: readonly NewRule[] = [
         resource.patchType === undefined &&
         resource.subresource !== 'scale',
     ),
+  },
+  {
+    id: 'checked-first',
+    step: 'a Planned run is now refused for a gap in coverage or data older than the RPO, as well as for a step that is sure to fail; fix what "drover preflight" reports, or set readiness.gate: false',
+    findAffected: ({ plans }) =>
+      plans.filter(
+        ({ spec }) =>
+          spec?.readiness?.gate !== false &&
+          (spec?.readiness?.protects ?? spec?.objectives?.rpo) !== undefined,
+      ),
+  },
+  {
+    id: 'gate-alone',
+    step: 'readiness with nothing but gate: false no longer enables the regular checks; to keep them, add interval: 30m',
+    findAffected: ({ plans }) =>
+      plans.filter(({ spec }) => spec?.readiness !== undefined && !hasReadinessChecks(spec)),
   },
 ];
 

@@ -133,15 +133,18 @@ const LEVEL_LABELS: Record<PreflightFinding['level'], string> = {
 };
 
 /** Formats one line per finding. */
-export function formatPreflightFindings({ actions }: PreflightReport, style: Style): string[] {
+export function formatPreflightFindings({ actions, refusal }: PreflightReport, style: Style): string[] {
   const tones = { ok: style.good, warning: style.warn, problem: style.bad, untried: style.dim };
-  return actions.flatMap(({ stage, workflow, action, type, findings }) =>
+  const lines = actions.flatMap(({ stage, workflow, action, type, findings }) =>
     findings.map(({ level, reason, message }) => {
       const where = style.bold(`${oneLine(stage)}/${oneLine(workflow)}/${oneLine(action)}`);
       const why = level === 'problem' || level === 'warning' ? `${reason}: ` : '';
       return `${where} ${style.dim(type)} ${tones[level](LEVEL_LABELS[level])}: ${why}${oneLine(message)}`;
     }),
   );
+  return refusal === undefined
+    ? lines
+    : [...lines, `${style.bad('a run would be refused')}: ${oneLine(refusal)}`];
 }
 
 function formatRenderedWrites({ actions }: PreflightReport): string[] {

@@ -1,7 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../../../api/core/duration.js';
-import { CHECK_READINESS_ANNOTATION, findRecoveryReady } from '../../../../api/plan/readiness/names.js';
+import {
+  CHECK_READINESS_ANNOTATION,
+  findRecoveryReady,
+  hasReadinessChecks,
+} from '../../../../api/plan/readiness/names.js';
 import type { DRPlan } from '../../../../api/plan/types.js';
 import { isForbidden } from '../../../../kube/error.js';
 import { READINESS_TIMEOUT_MS } from '../../../../workflows/plan/contract/readiness.js';
@@ -11,6 +15,7 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
+import { oneLine } from '../../core/render/text.js';
 import { parsePlanArgument } from '../name-argument.js';
 import { describePreviewEnd, runPreview } from '../preview.js';
 import { describeReadiness } from '../render/readiness.js';
@@ -58,7 +63,8 @@ export async function showReadiness(
       options.output,
     );
   }
-  return condition?.status === 'True' ? EXIT.ok : EXIT.invalid;
+  const isUndone = findEffectsHold(plan.status)?.status === 'False';
+  return condition?.status === 'True' && !isUndone ? EXIT.ok : EXIT.invalid;
 }
 
 async function readCheckedPlan(
@@ -67,10 +73,17 @@ async function readCheckedPlan(
   name: string,
 ): Promise<DRPlan> {
   const plan = await getObject(kube, 'DRPlan', namespace, name, context.formatCommand);
-  if (plan.spec.readiness !== undefined) return plan;
+  if (hasReadinessChecks(plan.spec)) return plan;
+  const effects = findEffectsHold(plan.status);
+  if (effects?.status === 'False')
+    throw new CliError(oneLine(`plan "${name}" is not ready: ${effects.reason}: ${effects.message}`), {
+      exitCode: EXIT.invalid,
+    });
   throw new CliError(`plan "${name}" has no readiness checks`, {
     hints: [
-      'to enable them, add "readiness: {}" to its spec',
+      plan.spec.readiness === undefined
+        ? 'to enable them, add "readiness: {}" to its spec'
+        : 'to enable them, add "interval: 30m" to its spec.readiness',
       `to check it once: ${context.formatCommand(`preflight ${name}`)}`,
     ],
   });

@@ -112,6 +112,8 @@ export const CHINESE_EXPLANATIONS: Readonly<Record<string, string>> = {
     'Drover 可以删除他人修改过的对象，或包含他人对象的对象。',
   'Drover may destroy a Terraform resource that the action has not created.':
     'Drover 可以销毁并非由该动作创建的 Terraform 资源。',
+  'Drover may start despite a step that will fail, a workload that is not covered, or data older than the RPO.':
+    '即使某个步骤必将失败、某个工作负载未被覆盖或数据比 RPO 更旧，Drover 也可以开始执行。',
   'Drover may undo the earlier steps although this one has no undo and stays in effect.':
     '即使此步骤无法撤销且仍然生效，Drover 也可以撤销之前的步骤。',
   'Drover may revert although a target that the run gave up does not answer.':

@@ -1,0 +1,65 @@
+/** Finds the steps that may write at the destination, although a check cannot list their writes (O5.10). */
+import { findModeSkip } from '../../../../api/plan/snapshot/compile.js';
+import type { Snapshot } from '../../../../api/plan/snapshot/snapshot-types.js';
+import { RenderError } from '../../../../api/plan/template/render.js';
+import { positionOf } from '../../../../api/plan/undo/undo.js';
+import { readManifest } from '../../actions/objects/documents.js';
+import { isUnknown } from '../needs/need.js';
+import type { ActionPreflight } from '../preflight.js';
+import { buildStandInScope, isTaken, listPlannedSteps } from '../steps.js';
+import type { PlannedStep } from '../steps.js';
+import { isUnanswered } from '../sure-failures.js';
+import type { UnknownStep } from './compare.js';
+
+/** These have other controllers deploy and start applications. */
+const DEPLOYING_TYPES = new Set(['Plan', 'Failover', 'Relocate', 'Subscription']);
+
+/** @param server the API server of the destination */
+export function listUnknownSteps(
+  actions: readonly ActionPreflight[],
+  snapshot: Snapshot,
+  server: string,
+): UnknownStep[] {
+  const results = new Map(actions.map((result) => [result.at, result]));
+  return [...listPlannedSteps(snapshot)].flatMap((step): UnknownStep[] => {
+    const result = results.get(positionOf(step.at));
+    const isSkipped = !isTaken(step) || findModeSkip(step.body.action, snapshot, step.leftOut) !== undefined;
+    if (result === undefined || isSkipped) return [];
+    const { action, type, writes, findings } = result;
+    const { resource, job } = step.body.action;
+    if (DEPLOYING_TYPES.has(type)) return [{ action }];
+    if (type === 'Terraform') return [{ action, onlyCreates: true }];
+    if ((result.server ?? server) !== server) return [];
+    if (job !== undefined) return job.readOnly === true ? [] : [{ action, onlyCreates: true }];
+    if (resource === undefined || resource.subresource === 'status') return [];
+    if (writes.length > 0) return writes.some(mayCreateOthers) ? [{ action, onlyCreates: true }] : [];
+    const isOpen = findings.some((finding) => finding.level === 'untried' || isUnanswered(finding));
+    return isOpen ? [{ action, objects: listNamedObjects(step, snapshot) }] : [];
+  });
+}
+
+/** A Job, or a new custom resource such as a Velero Restore. */
+const mayCreateOthers = ({
+  operation,
+  object: { apiVersion = '', kind },
+}: ActionPreflight['writes'][number]): boolean =>
+  (operation === 'Create' || operation === 'Apply') &&
+  (kind === 'Job' || (apiVersion.includes('.') && !apiVersion.includes('.k8s.io/')));
+
+/** Outputs rarely decide which objects a manifest has. */
+function listNamedObjects(step: PlannedStep, snapshot: Snapshot): UnknownStep['objects'] {
+  const { manifest = '', selector } = step.body.action.resource ?? {};
+  try {
+    const read = readManifest(manifest, buildStandInScope(step, snapshot), {
+      hasSelector: selector !== undefined,
+    });
+    if (!read.ok || read.objects.some(({ kind }) => isUnknown(kind))) return undefined;
+    return read.objects.map(({ kind = '', metadata: { name } }) => ({
+      kind,
+      name: selector !== undefined || isUnknown(name) ? undefined : name,
+    }));
+  } catch (error) {
+    if (error instanceof RenderError) return undefined;
+    throw error;
+  }
+}
