@@ -117,7 +117,9 @@ export function buildScriptTemplate(
   const container = {
     name: 'script',
     image: renderString(image, scope),
-    command: (lacksPipefail ? command : withPipefail(script, command)).map(removeEscapes).map(withoutExpansion),
+    command: (lacksPipefail ? command : withPipefail(script, command))
+      .map(removeEscapes)
+      .map(withoutExpansion),
     env,
     ...(resources !== undefined && { resources }),
     workingDir: '/tmp',

@@ -114,7 +114,7 @@ export const RUN_ENDED = {
       'Remove the cause, usually GitOps, then continue the failed run with `--repeat`, or run an Executed plan again. If it is intended, set `resource.readBack: false`.',
     ],
     Refused: [
-      'The check before the first write found a step that needs consent, or an entry of `accept` that matches nothing.',
+      'The check before the first write found a plan that is not ready, a step that needs consent, or an entry of `accept` that matches nothing.',
       'Remove the cause, or run the plan again with the `--accept` entries that the message lists.',
     ],
     JournalGap: [

@@ -1,6 +1,6 @@
 /** Warnings about the body of an HTTP action (S8.11). */
 import { warning } from '../../core/schemas/fields.js';
-import type { Problem } from '../../core/problem.js';
+import { mistake, type Problem } from '../../core/problem.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import { checkJsonBody, isJsonBody } from '../template/render-body.js';
 import { parseTemplate } from '../template/render-scope.js';
@@ -28,7 +28,6 @@ export function warnAboutBody(
       'is JSON, but the request has no Content-Type, which many servers require; add the header Content-Type: application/json';
     return [warning(`${path}.body`, 'NoContentType', message)];
   }
-  // A warning, because an Emergency run of a stored workflow must start. The action itself fails in other runs.
   const notJson = checkJsonBody(parseTemplate(body, { secrets, runPhase: null }), contentType);
-  return notJson === undefined ? [] : [warning(`${path}.body`, 'InvalidBody', notJson)];
+  return notJson === undefined ? [] : [mistake(`${path}.body`, 'InvalidBody', notJson)];
 }

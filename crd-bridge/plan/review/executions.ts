@@ -169,7 +169,9 @@ async function reviewStart(
   const refusal =
     checkPlan(deps, execution, plan) ??
     (await checkBusy(deps, execution, plan)) ??
-    (execution.spec.approval === undefined && findOwedStopsWait(deps.dr.caches, execution, plan) === undefined ? opposite.refusal : undefined) ??
+    (execution.spec.approval === undefined && findOwedStopsWait(deps.dr.caches, execution, plan) === undefined
+      ? opposite.refusal
+      : undefined) ??
     (await checkRunMode(deps.dr, execution, plan));
   if (refusal !== undefined) return forbiddenResponse(refusal, warnings);
   if (execution.spec.operationType === 'Revert') {

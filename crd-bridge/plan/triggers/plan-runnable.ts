@@ -1,14 +1,12 @@
 /** The condition that says whether a trigger's plan would accept its executions now (O8.5). */
 import { HAS_MISTAKES } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
-import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { DRTrigger } from '../../../api/plan/schema/trigger.js';
 import { buildTriggeredSpec } from '../../../api/plan/triggers/execution-spec.js';
 import { PLAN_RUNNABLE } from '../../../api/plan/triggers/names.js';
 import { triggerPlanNotFound } from '../../../api/plan/triggers/validate.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import { findCondition, type ConditionUpdate } from '../../core/status/conditions.js';
-import { checkReadinessGate } from '../readiness/gate.js';
 import { executionIdentityOf } from '../start/identity.js';
 import { checkPlanPhase } from '../start/plan-checks.js';
 
@@ -22,8 +20,7 @@ export function buildPlanRunnableCondition(
     plan === undefined
       ? triggerPlanNotFound(spec)
       : (checkPlanPhase(execution, plan, executionIdentityOf(execution)) ??
-        (spec.runMode === 'Emergency' ? undefined : findMistakes(plan)) ??
-        checkReadinessGate(execution, plan));
+        (spec.runMode === 'Emergency' ? undefined : findMistakes(plan)));
   const base = { type: PLAN_RUNNABLE, observedGeneration: metadata.generation ?? 0 };
   if (refusal === undefined)
     return {
@@ -54,5 +51,4 @@ export const describePlanState = (plan: DRPlan): string =>
     plan.status?.phase,
     plan.status?.reversalBegunBy,
     findMistakes(plan)?.message,
-    findRecoveryReady(plan)?.status,
   ].join();

@@ -2,6 +2,7 @@
  * The rules that a release applies to objects which users stored before it. `drover upgrade --check` names the objects
  * that each rule affects, so that users can prepare them. An affected object does not make the upgrade unsafe.
  */
+import { hasReadinessChecks } from '../../../../api/plan/readiness/names.js';
 import { rollbackOf } from '../../../../api/plan/actions/action-defaults.js';
 import { resolveListOrder } from '../../../../api/plan/order/list-order.js';
 import { escapesXmlByDefault, runsOnceByDefault } from '../../../../api/plan/snapshot/recorded-defaults.js';
@@ -132,6 +133,22 @@ export const NEW_RULES: readonly NewRule[] = [
     id: 'missing-mode',
     step: 'a run without a mode no longer performs actions that are only for Delete or Rollback, and a Planned one is refused; set spec.mode',
     findAffected: (stored) => stored.plans.filter((plan) => needsMode(plan, stored)),
+  },
+  {
+    id: 'checked-first',
+    step: 'a Planned run is now refused for a gap in coverage or data older than the RPO, as well as for a step that is sure to fail; fix what "drover preflight" reports, or set readiness.gate: false',
+    findAffected: ({ plans }) =>
+      plans.filter(
+        ({ spec }) =>
+          spec?.readiness?.gate !== false &&
+          (spec?.readiness?.protects ?? spec?.objectives?.rpo) !== undefined,
+      ),
+  },
+  {
+    id: 'gate-alone',
+    step: 'readiness with nothing but gate: false no longer enables the regular checks; to keep them, add interval: 30m',
+    findAffected: ({ plans }) =>
+      plans.filter(({ spec }) => spec?.readiness !== undefined && !hasReadinessChecks(spec)),
   },
 ];
 
