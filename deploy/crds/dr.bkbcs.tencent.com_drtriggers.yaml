@@ -162,7 +162,7 @@ spec:
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
+                                description: "Which match to use, by creation time: Last, First, Single (fails on several), Any, or All as a JSON array. If unset, all matches must have the same value."
                                 enum:
                                   - Last
                                   - First

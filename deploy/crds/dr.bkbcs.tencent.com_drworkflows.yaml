@@ -141,7 +141,7 @@ spec:
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
+                                description: "Which match to use, by creation time: Last, First, Single (fails on several), Any, or All as a JSON array. If unset, all matches must have the same value."
                                 enum:
                                   - Last
                                   - First
@@ -297,7 +297,7 @@ spec:
                             maxLength: 8192
                             type: string
                           method:
-                            description: "Request method (default GET): GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS; case-insensitive. May be a placeholder."
+                            description: "Request method (default GET; required with body): GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS; case-insensitive. May be a placeholder."
                             maxLength: 256
                             anyOf:
                               - enum:
@@ -516,12 +516,13 @@ spec:
                                   - region
                                   - service
                           escape:
-                            description: "XML: escapes every value that is placed into the body."
+                            description: XML escapes every value that is placed into the body, and is the default for an XML body. None inserts parameters as they are, for XML fragments.
                             enum:
                               - XML
+                              - None
                             type: string
                           until:
-                            description: CEL condition on response. The request is repeated until it is true, within the action's timeout; successCodes does not apply.
+                            description: CEL condition on response. The request is repeated until it is true, within the action's timeout. A status other than 2xx counts only if it tests response.status.
                             minLength: 1
                             maxLength: 4096
                             type: string
@@ -558,7 +559,7 @@ spec:
                             maxLength: 253
                             type: string
                           template:
-                            description: "Job template: metadata and spec of a batch/v1 Job. Any string may contain placeholders."
+                            description: "Job template: metadata and spec of a batch/v1 Job. Any string may contain placeholders. backoffLimit defaults to 0, unless the Job is readOnly or has restartPolicy OnFailure or a podFailurePolicy."
                             x-kubernetes-preserve-unknown-fields: true
                             type: object
                           script:
@@ -576,7 +577,7 @@ spec:
                                 maxLength: 65536
                                 type: string
                               command:
-                                description: "The interpreter, which gets the script's path as its last argument (default: that of the #! line, or sh; a shell gets -eu)."
+                                description: "The interpreter, which gets the script's path as its last argument (default: that of the #! line, or sh; a shell gets -eu, and pipefail if it has that)."
                                 minItems: 1
                                 maxItems: 64
                                 type: array
@@ -1787,7 +1788,7 @@ spec:
                             description: The command changes nothing, so it is idempotent and needs no rollback (default false).
                             type: boolean
                           until:
-                            description: CEL condition like failWhen. An idempotent command is repeated until it is true, within the action's timeout; successCodes does not apply.
+                            description: CEL condition like failWhen. An idempotent command is repeated until it is true, within the action's timeout. An exit code other than 0 counts only if it tests exitCode or stderr.
                             minLength: 1
                             maxLength: 4096
                             type: string
@@ -1828,7 +1829,7 @@ spec:
                             description: Backoff factor, as a number or a string (default 2.0). Delays are capped at 5m.
                             x-kubernetes-preserve-unknown-fields: true
                       dependsOn:
-                        description: Actions in this workflow that must finish first. If any action sets it, the actions form a graph.
+                        description: Actions in this workflow that must finish first. If any action names one, the actions form a graph. There, [] starts at once, and an action that omits it and that no other names keeps its place in the list.
                         maxItems: 2000
                         type: array
                         items:
@@ -2070,6 +2071,9 @@ spec:
                             maximum: 100
                           tolerateFailure:
                             description: If the action fails, it is Skipped and the run continues (default false).
+                            type: boolean
+                          catchUp:
+                            description: "Whether Drover does the tolerated action by itself once its target answers again. Default: true for HTTP, Exec, Wait and changes to existing objects."
                             type: boolean
                       rollback:
                         description: An action that undoes this one. Its type defaults to this action's type.

@@ -1023,7 +1023,7 @@ spec:
                         maxLength: 1000
                         type: string
                       variables:
-                        description: The undeclared variables.
+                        description: The undeclared variables that may stand for a declared one.
                         maxItems: 1000
                         type: array
                         items:

@@ -252,6 +252,14 @@ groups:
           summary: 'A recovery is not fully in effect: {{ $labels.reason }}'
           description: The targets of {{ $value }} of the Executed plans differ from their run, or steps are still owed. The EffectsHold condition of each plan names them.
           runbook_url: docs/operate/runbooks.md#droverrecoverynotineffect
+      - alert: DroverOldSiteNotStopped
+        expr: max by (reason) (drover_bridge_plans_by_catch_up{status="False"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'A site has returned after a failover and is not stopped: {{ $labels.reason }}'
+          description: Both sites may take writes for {{ $value }} of the plans. The CaughtUp condition of each has the cause and the command.
+          runbook_url: docs/operate/runbooks.md#droveroldsitenotstopped
       - alert: DroverRecoveryLate
         expr: max by (run_mode, state) (drover_bridge_runs_by_rto{state=~"AtRisk|Missed", run_mode!="Drill"}) > 0
         for: 0m

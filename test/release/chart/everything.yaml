@@ -4393,6 +4393,17 @@ spec:
       for: 5m
       labels:
         severity: warning
+    - alert: DroverOldSiteNotStopped
+      annotations:
+        description: Both sites may take writes for {{ $value }} of the plans. The CaughtUp
+          condition of each has the cause and the command.
+        runbook_url: docs/operate/runbooks.md#droveroldsitenotstopped
+        summary: 'A site has returned after a failover and is not stopped: {{ $labels.reason
+          }}'
+      expr: max by (reason) (drover_bridge_plans_by_catch_up{status="False"}) > 0
+      for: 1m
+      labels:
+        severity: critical
     - alert: DroverRecoveryLate
       annotations:
         description: A run in mode {{ $labels.run_mode }} has used at least 80% of its

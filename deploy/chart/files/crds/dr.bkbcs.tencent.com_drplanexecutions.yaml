@@ -201,7 +201,7 @@ spec:
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
+                                description: "Which match to use, by creation time: Last, First, Single (fails on several), Any, or All as a JSON array. If unset, all matches must have the same value."
                                 enum:
                                   - Last
                                   - First
@@ -243,7 +243,7 @@ spec:
                     required:
                       - name
                 mode:
-                  description: Install, Upgrade, Delete (removes what the plan writes) or Rollback. Selects which hooks run, and is available to conditions and placeholders as mode. If unset, comparisons on mode are true. A Revert uses Rollback.
+                  description: Install, Upgrade, Delete (removes what the plan writes) or Rollback. Selects which hooks run, and is available to conditions and placeholders as mode. If unset, comparisons on mode are true, but an action that is only for Delete or Rollback never runs. A Revert uses Rollback.
                   enum:
                     - Install
                     - Upgrade
@@ -310,7 +310,7 @@ spec:
                     - Emergency
                   type: string
                 requireFence:
-                  description: "Drill: never start unless the plan has spec.drill, which fences it (default false)."
+                  description: "Has no effect: every drill needs spec.drill in its plan."
                   type: boolean
                 assumeDown:
                   description: "Preview of an Emergency run: hosts, kubeconfig Secrets and sites to treat as down."
@@ -2256,7 +2256,7 @@ spec:
                         description: ID of the request.
                         type: string
                       verb:
-                        description: pause, resume, retry, skip, abort, clean-up, force-cancel, preempt, continue, accept, or a late approve or reject.
+                        description: pause, resume, retry, skip, abort, clean-up, force-cancel, preempt, continue, accept, repeat, or a late approve or reject.
                         type: string
                       at:
                         description: Position of the workflow or action, such as 1/0/2.

@@ -235,7 +235,7 @@ spec:
                                             maxLength: 1024
                                             type: string
                                           select:
-                                            description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
+                                            description: "Which match to use, by creation time: Last, First, Single (fails on several), Any, or All as a JSON array. If unset, all matches must have the same value."
                                             enum:
                                               - Last
                                               - First
@@ -376,7 +376,7 @@ spec:
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
+                                description: "Which match to use, by creation time: Last, First, Single (fails on several), Any, or All as a JSON array. If unset, all matches must have the same value."
                                 enum:
                                   - Last
                                   - First
@@ -551,7 +551,7 @@ spec:
                                     maxLength: 1024
                                     type: string
                                   select:
-                                    description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
+                                    description: "Which match to use, by creation time: Last, First, Single (fails on several), Any, or All as a JSON array. If unset, all matches must have the same value."
                                     enum:
                                       - Last
                                       - First
@@ -640,7 +640,7 @@ spec:
                   description: Actions without a target are meant for whichever cluster Drover runs in, so a continuation after a takeover needs no inThisCluster (default false).
                   type: boolean
                 readiness:
-                  description: Checks regularly whether the plan would work now. An empty object enables the checks.
+                  description: "Checks regularly whether the plan would work now. An empty object enables the checks, but gate: false alone does not."
                   type: object
                   properties:
                     interval:
@@ -718,7 +718,7 @@ spec:
                                     maxLength: 1024
                                     type: string
                                   select:
-                                    description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
+                                    description: "Which match to use, by creation time: Last, First, Single (fails on several), Any, or All as a JSON array. If unset, all matches must have the same value."
                                     enum:
                                       - Last
                                       - First
@@ -1053,7 +1053,7 @@ spec:
                       required:
                         - namespace
                     gate:
-                      description: Whether a Planned Execute is rejected while RecoveryReady is False (default false).
+                      description: Whether a Planned run is refused for a step that is sure to fail, a gap in coverage or data older than the RPO (default true).
                       type: boolean
                 objectives:
                   description: Recovery objectives. Each run is measured against them.
@@ -1106,7 +1106,7 @@ spec:
                               maxLength: 1024
                               type: string
                             select:
-                              description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
+                              description: "Which match to use, by creation time: Last, First, Single (fails on several), Any, or All as a JSON array. If unset, all matches must have the same value."
                               enum:
                                 - Last
                                 - First
@@ -1513,6 +1513,26 @@ spec:
                       type: string
                   required:
                     - name
+                oppositeRuns:
+                  description: Executions of plans that reversedBy links to this one. Each locks this plan too, until it ends.
+                  type: array
+                  items:
+                    description: An execution of a plan for the other direction.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the execution.
+                        type: string
+                      uid:
+                        description: UID of the execution.
+                        type: string
+                      plan:
+                        description: The plan that it runs.
+                        type: string
+                    required:
+                      - name
+                      - uid
+                      - plan
                 lastProcessedTrigger:
                   description: Deprecated, never written.
                   type: string
@@ -1756,7 +1776,7 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: PlanValid, ActionsAccepted, SurvivesOutage, NestedPlansReady, NewestDrill, DrillRecent, DrillCurrent, DrillWithinRTO, DataWithinRPO, WorkloadsCovered or EmergencyReady.
+                            description: PlanValid, ActionsAccepted, SurvivesOutage, NestedPlansReady, NewestDrill, DrillRecent, DrillCurrent, DrillWithinRTO, DataWithinRPO, OldStepsDone, WorkloadsCovered or EmergencyReady.
                             type: string
                           status:
                             description: True, False or Unknown.
@@ -1939,6 +1959,10 @@ spec:
                               message:
                                 description: Human-readable details.
                                 type: string
+                              lastSeen:
+                                description: "For a gap that an outage hides: when it was last seen."
+                                type: string
+                                format: date-time
                             required:
                               - workload
                               - from
