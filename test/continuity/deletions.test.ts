@@ -4,6 +4,7 @@ import { afterAll, expect, it } from 'vitest';
 import { API_VERSION, GROUP } from '../../api/core/group.js';
 import { startJournalBucket } from '../../local/journal-bucket.js';
 import { destroyEnvironment } from '../../local/lose-site.js';
+import { actionsOf } from '../support/action-statuses.js';
 import { poll } from '../support/poll.js';
 import { startRecorder } from '../support/recorder.js';
 import { createFolder, destroySites, NAMESPACE, post, startSite, takeOver } from './support/sites.js';
@@ -78,7 +79,13 @@ it('restores deleted plans and their runs in effect after the CRDs were deleted,
     (await b.get('moved-1')).metadata.uid,
   ]);
   expect((await b.cli('revert', 'kept-1', '--yes', '--watch')).code).toBe(0);
-  await b.cli('revert', 'moved-1', '--yes', '--watch');
+  // The ConfigMap is in the lost cluster, so the revert passes it only on request.
+  await b.cli('revert', 'moved-1', '--yes', '--watch', '--name', 'stops');
+  expect([actionsOf(await b.ended('stops'))[1].reason, recorder.of('/undo-move')]).toEqual([
+    'InOtherCluster',
+    [],
+  ]);
+  await b.cli('revert', 'moved-1', '--yes', '--watch', '--skip', 'point', '--reason', 'the site is lost');
   expect(['move', 'kept', 'undo-move', 'undo-kept'].map((path) => recorder.of(`/${path}`).length)).toEqual([
     1, 1, 1, 1,
   ]);

@@ -16,6 +16,7 @@ import {
   post,
   replaceRecord,
   reverting,
+  revertPastDoubts,
   startSite,
   takeOver,
   type Site,
@@ -122,8 +123,8 @@ it('doubts the steps of a continuation whose start is lost [S10.6]', async () =>
   await expect(b.start('unstarted', continuing('unstarted-1'))).rejects.toThrow(
     /unstarted-last.* may have taken effect/,
   );
-  const revert = await b.run('unstarted', reverting('unstarted-1'));
-  expect(conditionOf(revert, 'FullyReverted')).toBe('False');
+  const { revert, accepted } = await revertPastDoubts(b, 'unstarted', 'unstarted-1');
+  expect([accepted, conditionOf(revert, 'FullyReverted')]).toEqual([['unstarted-last'], 'False']);
   await copied(revert.metadata.name, '000002');
 });
 

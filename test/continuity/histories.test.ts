@@ -10,7 +10,15 @@ import { actionsOf } from '../support/action-statuses.js';
 import { poll } from '../support/poll.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { startDurableSite, type DurableSite } from './support/boot.js';
-import { continuing, createFolder, destroySites, post, reverting, takeOver } from './support/sites.js';
+import {
+  continuing,
+  createFolder,
+  destroySites,
+  post,
+  reverting,
+  revertPastDoubts,
+  takeOver,
+} from './support/sites.js';
 
 const { DROVER_MODEL_CASES = 4, DROVER_MODEL_SEED = 1 } = process.env;
 const STEPS = [0, 1, 2];
@@ -79,7 +87,8 @@ async function answer(site: DurableSite, { id, isReverting, answer: choice }: Ru
     newest = run.metadata.name;
   }
   if (!choice.includes('revert')) return;
-  const revert = await site.run(id, reverting(newest));
+  const { revert, accepted } = await revertPastDoubts(site, id, newest);
+  expect(accepted.flatMap((name) => recorder.of(`/${id}/${name}`))).toEqual([]);
   expect(revert.status.phase, revert.status.message).toBe('Succeeded');
 }
 

@@ -6,7 +6,7 @@ import { actionsOf } from '../support/action-statuses.js';
 import { poll } from '../support/poll.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { startDurableSite, type DurableSite } from './support/boot.js';
-import { createFolder, destroySites, post, reverting, takeOver } from './support/sites.js';
+import { createFolder, destroySites, post, revertPastDoubts, takeOver } from './support/sites.js';
 
 let recorder: Recorder;
 let a: DurableSite;
@@ -115,7 +115,7 @@ it('does not finish a run that the other site has reverted [S10.12]', async () =
   await arrived('catch-up');
   await a.kill();
   await takeOver(b);
-  await b.run('orders', reverting('orders'));
+  await revertPastDoubts(b, 'orders', 'orders');
   release('catch-up');
   a.loseBucket();
   await a.boot();

@@ -20,6 +20,7 @@ import {
   post,
   replaceRecord,
   reverting,
+  revertPastDoubts,
   startSite,
   takeOver,
   type Site,
@@ -190,6 +191,7 @@ it('goes on without the bucket in mode BestEffort, and a takeover names every do
   await expect(b.start('gap', continuing('gap-1'))).rejects.toThrow(
     /two.*three.*four.*five.* may have taken effect/,
   );
-  expect(conditionOf(await b.run('gap', reverting('gap-1')), 'FullyReverted')).toBe('False');
+  const { revert, accepted } = await revertPastDoubts(b, 'gap', 'gap-1');
+  expect([accepted, conditionOf(revert, 'FullyReverted')]).toEqual([['three', 'four', 'five'], 'False']);
   expect(['undo-one', 'undo-two', 'undo-three', 'undo-five'].map(count)).toEqual([1, 1, 0, 0]);
 });

@@ -150,7 +150,11 @@ afterAll(async () => {
   await stack.close();
 });
 
-async function startDrill(actions: Action[], plan: object): Promise<DRPlanExecution> {
+async function startRun(
+  runMode: 'Drill' | 'Planned',
+  actions: Action[],
+  plan: object,
+): Promise<DRPlanExecution> {
   const workflow = { failurePolicy: 'Continue' as const, parameters: productionParams(world) };
   // Only the plan is created again, because a repeated execution would be a drill that no test awaits.
   const name = await retryUnderFaults(async () => {
@@ -158,7 +162,7 @@ async function startDrill(actions: Action[], plan: object): Promise<DRPlanExecut
     await stack.simplePlan(attempt, actions, { workflow, plan });
     return attempt;
   });
-  return stack.execute(name, { runMode: 'Drill' });
+  return stack.execute(name, { runMode });
 }
 
 /** A rollback that the fence refuses stops the clean-up, so it is put first and undone last. */
@@ -205,7 +209,7 @@ it(
       await forEachConcurrently(
         indexes,
         6,
-        async (index) => void drills.push(await startDrill(generatePlan(index), { drill: fence() })),
+        async (index) => void drills.push(await startRun('Drill', generatePlan(index), { drill: fence() })),
       );
       const killed = (first / PLANS_PER_BATCH) % 2 === 0 ? 'worker' : 'bridge';
       await kill(killed);
@@ -240,7 +244,7 @@ it(
   },
 );
 
-it('notices the same actions when the plan has no fence [O3.3]', async () => {
+it('notices the same actions in a real run, which has no fence [O3.3]', async () => {
   const exposed = { ...world, sandbox: world.production };
   for (const route of [
     'request',
@@ -257,7 +261,8 @@ it('notices the same actions when the plan has no fence [O3.3]', async () => {
   ]) {
     const before = await readProduction();
     const ended = await stack.ended(
-      await startDrill(
+      await startRun(
+        'Planned',
         [
           generateAction(
             route,

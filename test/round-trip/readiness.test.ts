@@ -56,7 +56,7 @@ async function deploy(
 }
 
 describe.concurrent('readiness', () => {
-  it('fails for each kind of gap between the sites, and about nothing else [O5.10]', async ({
+  it('fails for each kind of gap between the sites, and for nothing else [O5.10]', async ({
     expect,
     onTestFinished,
   }) => {

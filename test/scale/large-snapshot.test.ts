@@ -10,6 +10,7 @@ import { startReplica } from '../bridge/replica.js';
 import { servers } from '../support/servers.js';
 import { openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
+import { annotate } from '../support/steering.js';
 
 let stack: Stack;
 beforeAll(async () => {
@@ -122,6 +123,8 @@ it('removes a snapshot once no execution refers to it [S5.19]', async () => {
   const execution = await run('left');
   await run('kept');
   expect(await revisions('left')).toHaveLength(1);
+  // Otherwise the bridge keeps a copy of the run, which refers to the snapshot too.
+  await annotate(stack.kube, execution, 'force-delete', 'true');
   await stack.kube.delete({
     apiVersion: API_VERSION,
     kind: 'DRPlanExecution',

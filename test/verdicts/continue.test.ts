@@ -410,7 +410,7 @@ describe.concurrent('a continuation', () => {
 
   it('keeps the key of an unanswered request after a rejection [S9.4]', async ({ expect }) => {
     const retryPolicy = { limit: 1, interval: '1s' };
-    const first = await fail([post('m-promote', 'held&fail=3', { timeout: '5s', retryPolicy })]);
+    const first = await fail([post('m-promote', 'held&status=429', { timeout: '5s', retryPolicy })]);
     recorder.release('/m-promote');
     await finish(first, { repeatActions: ['m-promote'] });
     expect(keysOf('m-promote')).toEqual(Array(4).fill(`${first.metadata.uid}/s0/w0/a0/forward/0`));

@@ -109,7 +109,9 @@ describe.concurrent('a workload at zero replicas', () => {
   }) => {
     const name = unique('web');
     await put(DEPLOYMENT, name, { spec: { ...workload(name, 0).spec, minReadySeconds: 300 } });
-    await createPlan(name, [[scale(name, 2), up({ ...DEPLOYMENT, name }), switchTraffic(name)]]);
+    // Otherwise the read-back would refuse the continuation before it reaches the Wait.
+    const start = scale(name, 2, { readBack: false });
+    await createPlan(name, [[start, up({ ...DEPLOYMENT, name }), switchTraffic(name)]]);
     const first = await untilMessage(await stack.execute(name), 0, 1, 'of 2 replicas');
     await patch(DEPLOYMENT, name, { spec: { replicas: 0 } });
     await untilMessage(first, 0, 1, 'is scaled to zero');

@@ -107,6 +107,14 @@ export const conditionOf = (run: DRPlanExecution | undefined, wanted: string) =>
 export const reverting = (name: string) => ({ operationType: 'Revert', revertExecutionRef: name });
 export const continuing = (name: string) => ({ continueExecutionRef: name, reason: 'checked' });
 
+/** In mode BestEffort, the steps after the last record may have run. This accepts those that a refusal names. */
+export async function revertPastDoubts(site: Site, plan: string, name: string) {
+  const first = await site.run(plan, reverting(name));
+  const { reason, unaccepted: accept = [] } = first.status;
+  const revert = reason === 'NoRollback' ? await site.run(plan, { ...reverting(name), accept }) : first;
+  return { revert, accepted: accept.map((entry) => entry.split('/').at(-1)) };
+}
+
 export const post = (base: string, name: string, query = '') => ({
   name,
   type: 'HTTP',
