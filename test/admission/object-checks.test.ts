@@ -281,7 +281,7 @@ describe('preflight', () => {
     await unreviewed.kube.patch(key, { spec: { actions: [marked] } }, { kind: 'merge' });
     const ended = await unreviewed.ended(await unreviewed.execute(plan.metadata.name, { rerun: 'Allowed' }));
     expect(actionAt(ended, 0, 0, 0)?.message).toContain(`removed ${message}`);
-    const revert = await unreviewed.ended(await unreviewed.revert(ended));
+    const revert = await unreviewed.ended(await unreviewed.revert(ended, { allAttempts: false }));
     expect(revert.status?.phase).toBe('Succeeded');
     const now = await unreviewed.kube.get<{ spec: { replicas: number } }>({
       apiVersion: 'apps/v1',

@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
+import { nameCopyOf } from '../../api/plan/runs/copy-name.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { taskQueues } from '../../workflows/core/contract.js';
@@ -51,6 +52,13 @@ const prune = async (execution: DRPlanExecution): Promise<void> => {
   await stack.kube.delete(keyOf(execution));
   await gone(execution);
 };
+
+/** Its UID, and that of the copy which is kept for its revert and soon takes its place in the plan's history. */
+async function listUidsOfPruned(execution: DRPlanExecution): Promise<string[]> {
+  const kept = await stack.kube.get({ ...keyOf(execution), name: nameCopyOf(execution.metadata) });
+  return [execution, kept].flatMap((one) => one?.metadata.uid ?? []);
+}
+
 /** Recreates an object as a restore from backup would: with a new uid and no status. */
 const restore = (object: DRPlanExecution): Promise<DRPlanExecution> => {
   const { resourceVersion: _, ...metadata } = object.metadata;
@@ -102,7 +110,8 @@ describe('a recreated execution', () => {
     expect(recorder.of(`/${plan}`)).toHaveLength(1);
     const { status } = await stack.getPlan(plan);
     expect(status?.currentExecution).toBeUndefined();
-    expect(status?.executionHistory?.map(({ uid }) => uid)).toEqual([first.metadata.uid]);
+    expect(status?.executionHistory).toHaveLength(1);
+    expect(await listUidsOfPruned(first)).toContain(status?.executionHistory?.[0]?.uid);
     // A copy can be deleted like any other execution.
     await prune(await stack.get(copies[0]!));
   });
@@ -117,7 +126,7 @@ describe('a recreated execution', () => {
     await prune(first);
     const again = await stack.ended(await create(stack, plan, tracked, spec));
     expect(again.status).toMatchObject({ phase: 'Failed', reason: 'NameReused' });
-    expect(again.status?.message).toContain(first.metadata.uid);
+    expect(again.status?.message).toMatch(new RegExp((await listUidsOfPruned(first)).join('|')));
     expect(again.status?.message).toContain('to run the plan intentionally, use a new name');
     expect(recorder.of(`/${plan}`)).toHaveLength(1);
     await prune(again);
@@ -138,10 +147,9 @@ describe('a recreated execution', () => {
     expect(recorder.of(`/${plan}`)[0]?.aborted).toBe(true);
     const copy = await stack.ended(await restore(execution));
     expect(copy.status).toMatchObject({ phase: 'Failed', reason: 'RestoredCopy' });
-    expect((await stack.getPlan(plan)).status).toMatchObject({
-      phase: 'Ready',
-      executionHistory: [{ uid: execution.metadata.uid, phase: 'Cancelled' }],
-    });
+    const { status } = await stack.getPlan(plan);
+    expect(status).toMatchObject({ phase: 'Ready', executionHistory: [{ phase: 'Cancelled' }] });
+    expect(await listUidsOfPruned(execution)).toContain(status?.executionHistory?.[0]?.uid);
 
     const quick = unique('written');
     await stack.simplePlan(quick, [call(quick)]);

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../api/core/group.js';
+import { originalNameOf } from '../../api/plan/runs/copy-name.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { RunInput } from '../../workflows/plan/contract.js';
 import { condition, http, openStack, poll, unique } from '../support/stack.js';
@@ -295,7 +296,10 @@ describe('a running execution', () => {
     );
     const { status } = await stack.getPlan(plan);
     expect(status?.currentExecution).toBeUndefined();
-    expect(status?.executionHistory).toMatchObject([{ uid: execution.metadata.uid, phase: 'Cancelled' }]);
+    // The row soon names the copy that is kept for a revert.
+    expect(status?.executionHistory?.map(({ name, phase }) => [originalNameOf(name), phase])).toEqual([
+      [execution.metadata.name, 'Cancelled'],
+    ]);
     expect(recorder.of(`/${plan}`)[0]?.aborted).toBe(true);
   });
 

@@ -72,7 +72,7 @@ it('shows what a plan does, previews it and starts it with its parameters and mo
   await button(page, 'Run').click();
   expect(await page.getByLabel('to (').inputValue()).toBe('west');
   await page.getByLabel('ticket').fill('INC-7');
-  await see(page, 'conditions on mode are true', 'dialog');
+  await see(page, 'Runs the upgrade hooks.', 'dialog');
   await page.getByLabel('Upgrade').check();
   await button(page, 'Preview with these values').click();
   await see(page, '1 accepted', 'dialog');

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
+import { originalNameOf } from '../../api/plan/runs/copy-name.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
@@ -182,8 +183,9 @@ describe('delete', () => {
       () => stack.getPlan('delete'),
       (now) => now.status?.currentExecution === undefined,
     );
+    // The entry soon names the copy that is kept for a revert.
+    expect(originalNameOf(plan.status?.executionHistory?.[0]?.name ?? '')).toBe(execution.metadata.name);
     expect(plan.status?.executionHistory?.[0]).toMatchObject({
-      uid: execution.metadata.uid,
       phase: 'Cancelled',
       completionTime: expect.any(String),
     });

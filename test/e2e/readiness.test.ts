@@ -78,7 +78,12 @@ describe('a plan with readiness checks', () => {
     const headersFrom = [{ name: 'Authorization', secretKeyRef: { name: 'gslb', key: 'token' } }];
     const actions: Action[] = [
       { name: 'promote', type: 'KubernetesResource', resource: { operation: 'Create', manifest } },
-      { name: 'switch', type: 'HTTP', http: { url: `${recorder.url}/switch`, method: 'POST', headersFrom } },
+      {
+        name: 'switch',
+        type: 'HTTP',
+        http: { url: `${recorder.url}/switch`, method: 'POST', headersFrom },
+        accept: ['NoRollback'],
+      },
     ];
     await stack.simplePlan('shop', actions, {
       workflow: { parameters: [{ name: 'to', required: true }] },

@@ -192,7 +192,7 @@ describe('an execution', () => {
     expect(plan.status?.currentExecution).toBeUndefined();
   });
 
-  it('retries transient failures, counts the retries, and uses a new key after each definite failure [S3.6]', async () => {
+  it('retries transient failures, counts the retries, and keeps its key after a 503 [S3.6] [S3.8]', async () => {
     await stack.simplePlan('retry', [
       http('flaky', `${recorder.url}/flaky?fail=2`, {
         retryPolicy: { limit: 3, interval: '100ms', backoffMultiplier: '1.5' },
@@ -202,7 +202,7 @@ describe('an execution', () => {
     expect(ended.status?.phase).toBe('Succeeded');
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Succeeded', retryCount: 2 });
     expect(recorder.of('/flaky')).toHaveLength(3);
-    expect(recorder.effects('/flaky')).toBe(3);
+    expect(recorder.effects('/flaky')).toBe(1);
   });
 
   it('fails after its last attempt with a message that gives the cause', async () => {
@@ -401,8 +401,8 @@ describe('a large stage', () => {
   it('shows every action in status, although no single update or result contains them all [S6.8]', async () => {
     const actions = Array.from({ length: 300 }, (_, index) => ({
       ...http(`a${index}`, `${recorder.url}/large?body=${'x'.repeat(1200)}`),
-      // One dependency makes the workflow a graph, so the other actions run concurrently.
-      ...(index === 299 && { dependsOn: ['a0'] }),
+      // One dependency makes the workflow a graph, in which the actions with an empty list run concurrently.
+      dependsOn: index === 299 ? ['a0'] : [],
     }));
     await stack.simplePlan('large', actions);
     const ended = await stack.ended(await stack.execute('large'), 100_000);

@@ -117,7 +117,7 @@ it.each([0, 1])(
     const kill = await startSiteWorker(name);
     const path = `/${name}`;
     const execution = await execute(
-      http('call', `${recorder.url}${path}?status=503&delay=3000`, {
+      http('call', `${recorder.url}${path}?status=429&delay=3000`, {
         site: { name, fallbackAfter: '5s' },
         retryPolicy: { limit: refusals + 1, interval: '100ms' },
       }),
