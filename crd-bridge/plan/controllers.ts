@@ -18,6 +18,7 @@ import { createRunController } from '../core/run/controller.js';
 import type { Services } from '../core/services.js';
 import { createStatusController } from '../core/status/controller.js';
 import type { ActionRuns } from '../terraform/action-runs.js';
+import { createCatchUpController } from './catch-up/controller.js';
 import { watchEffects } from './effects/watches.js';
 import { withRunGraph } from './executions.js';
 import { createJournalSweeps } from './journal/controller.js';
@@ -43,6 +44,7 @@ import { createUndeliveredActivity } from './notifications/undelivered.js';
 import { createObjectiveTimers } from './objectives/controller.js';
 import { withObjectives } from './objectives/measuring-writer.js';
 import { createFinishReader } from './read-back/at-finish.js';
+import { createWriteCheckActivity } from './read-back/open-run.js';
 import { createEffectsController } from './read-back/plan-controller.js';
 import { createRevertPreviewController } from './read-back/preview-controller.js';
 import { createReadinessController } from './readiness/controller.js';
@@ -97,7 +99,10 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
   const readDeps = { ...deps, workflows: services.workflows };
   const workflows = createWorkflowKind(deps);
   const plans = createPlanKind(deps, workflows);
-  const executions = createExecutionKind(deps, createExecutionStarts(readDeps));
+  const executions = createExecutionKind(
+    deps,
+    createExecutionStarts({ ...readDeps, checkPlan: plans.check }),
+  );
   const verifier = createCallerVerifier({
     ...deps,
     caller: () => activityInfo().workflowExecution,
@@ -152,6 +157,7 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
     triggers,
     createReadinessController(services, deps, policies),
     createEffectsController(services, readDeps),
+    createCatchUpController(services, readDeps),
     createRevertPreviewController(services, readDeps),
     createObjectiveTimers(services, deps),
     createReportController(services, deps),
@@ -249,6 +255,7 @@ function createActivities(
     ...createUndeliveredActivity(deps),
     ...createContentsActivity({ ...deps, verifier }),
     ...createReturnActivity({ ...deps, verifier }),
+    ...createWriteCheckActivity({ ...deps, verifier }),
     ...createNestedPlans({ ...deps, verifier, authority, actionRuns }),
     ...createAttemptActivity({ ...deps, verifier, authority, actionRuns }),
   };

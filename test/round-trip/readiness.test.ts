@@ -15,7 +15,11 @@ beforeAll(async () => {
 afterAll(() => second.close());
 
 const target = { kubeconfigSecretRef: { name: 'primary' } };
-const AT_PRIMARY = { target, emergency: { timeout: '3s', retryLimit: 0, tolerateFailure: true } };
+// These tests catch up by hand.
+const AT_PRIMARY = {
+  target,
+  emergency: { timeout: '3s', retryLimit: 0, tolerateFailure: true, catchUp: false },
+};
 const WEB = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' };
 const UP = { name: 'up', type: 'Wait', timeout: '60s', wait: { for: WEB, ready: true } };
 const MOVE = [scale('web', 0, AT_PRIMARY), scale('web', 2), UP];
@@ -52,7 +56,7 @@ async function deploy(
 }
 
 describe.concurrent('readiness', () => {
-  it('warns about each kind of gap between the sites, and about nothing else [O5.10]', async ({
+  it('fails for each kind of gap between the sites, and about nothing else [O5.10]', async ({
     expect,
     onTestFinished,
   }) => {
@@ -71,7 +75,7 @@ describe.concurrent('readiness', () => {
     await second.kube.patch({ ...WEB, namespace }, release, { kind: 'merge' });
 
     const { code, out, ready, results } = await check();
-    expect([code, ready.status, ready.reason]).toEqual([0, 'True', 'Warnings']);
+    expect([code, ready.status, ready.reason]).toEqual([1, 'False', 'ChecksFailed']);
     expect(results).toEqual({
       'Deployment/billing': 'TwinMissing',
       'Deployment/debug': 'Excluded',

@@ -19,6 +19,8 @@ export interface WritingAction extends Pick<ActionOutputs, 'priorRef' | 'created
   isUndone?: true | undefined;
   /** Only ask whether its target answers or, with `priorRef`, whether its applications can return. It has a reading only if not. */
   isProbe?: true | undefined;
+  /** A check that has passed, and is evaluated once more. */
+  isCheck?: true | undefined;
   /** The cluster that Drover was in when the action ran, if it has moved since. */
   ranIn?: string | undefined;
   /** Its writes that other runs have ended. */
@@ -45,8 +47,14 @@ export interface Comparison {
   result: 'Holds' | 'Undone' | 'Changed' | 'NotChecked' | 'Ignored';
   /** Follows the object's name, or gives the cause of `NotChecked`. */
   detail?: string | undefined;
-  /** A started workload is at zero, a stopped one runs, or a created object is lost. */
+  /** A started workload is at zero, a stopped one runs, a created object is lost, or a Subscription is not deployed. */
   endsRecovery?: true | undefined;
+  /** The object has the write, so repeating it would not help, and a later action still can. */
+  isUndeployed?: true | undefined;
+  /** Running the action again would overwrite a later write, or would spare this object. */
+  isUnrepeatable?: true | undefined;
+  /** For a catch-up: why `Holds` is evidence that the new site serves. */
+  shows?: 'readyWorkload' | 'passedCheck' | undefined;
   /** `Undone` is true of only some of the fields. */
   isPartial?: true | undefined;
   undo?:
@@ -62,6 +70,8 @@ export interface Comparison {
 export interface Reading extends Comparison, Pick<WritingAction, 'execution' | 'at' | 'name'> {
   /** Absent if the action's objects are unknown. */
   object?: string | undefined;
+  /** For a catch-up: the host of the action's `target`. */
+  cluster?: string | undefined;
 }
 
 export interface Readings {
@@ -69,6 +79,14 @@ export interface Readings {
   listed: Reading[];
   /** Of all. */
   counts: Partial<Record<Comparison['result'], number>>;
+}
+
+/** A successful action whose writes, or those of its nested runs, are no longer in effect. */
+export interface UndoneAction extends Pick<WritingAction, 'execution' | 'at'> {
+  /** Names the object, and what has happened to it. */
+  detail: string;
+  /** Whether a run may repeat it without a user's decision. */
+  isRepeatable: boolean;
 }
 
 /** The part of a condition that depends on the readings. */

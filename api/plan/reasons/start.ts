@@ -20,11 +20,11 @@ export const NOT_STARTED = {
       'Continue or revert the last execution of the chain.',
     ],
     DecisionNeeded: [
-      'A continuation has an action that has taken effect, or may have.',
+      'An action to continue has taken effect, or may have, or another client has undone an earlier write.',
       'Check its target, then continue with `--repeat` or `--skip`.',
     ],
     DrillNotFenced: [
-      'A fenced drill is required, but the plan has no fence, a nested plan is not run as a drill, or the reverted run was real.',
+      'The plan of a drill has no fence, a nested plan is not run as a drill, or the reverted run was real.',
       'Add `spec.drill` to the plan, and remove `runMode` from its Plan actions or the Revert.',
     ],
     DrillTargetNotAllowed: [
@@ -34,6 +34,10 @@ export const NOT_STARTED = {
     FinallyHasRun: [
       'A `finally` stage may have ended what the remaining steps rely on.',
       'Continue with `--repeat` of the action that began it, or with `--force`.',
+    ],
+    HasMistakes: [
+      'The plan, one of its workflows or a nested plan has something that cannot be meant.',
+      "Correct what the plan's Ready condition reports. An Emergency run starts anyway.",
     ],
     InvalidField: ['A field has a value that is not allowed.', 'Correct the field that the message names.'],
     InvalidParameter: [
@@ -52,6 +56,14 @@ export const NOT_STARTED = {
     MissingParameter: [
       'A required parameter has no value.',
       'Set it in the plan, or pass it with `-p NAME=VALUE`.',
+    ],
+    ModeNotSet: [
+      'The execution sets no mode, and the plan has an action that is meant only for Delete or Rollback.',
+      'Pass `--mode Install`, or the mode that you mean.',
+    ],
+    UnknownParameter: [
+      'The request sets a parameter that the plan and its workflows neither declare nor use.',
+      'Correct its name, or remove it.',
     ],
     NotContinuable: [
       'The execution succeeded and owes no step, is no real run, or has been undone in part.',
@@ -97,8 +109,8 @@ export const NOT_STARTED = {
       "Check the plan's status and the bridge's log.",
     ],
     PlanNotReady: [
-      'The plan gates planned runs on readiness, and a required check fails.',
-      'Fix what `drover ready PLAN` reports. Emergency runs are never gated.',
+      'A step is sure to fail, a workload is not covered, or the data is older than the RPO.',
+      'Fix the cause, or accept the entries in `status.unaccepted`. Emergency runs are never refused for this.',
     ],
     PlanTooLarge: ['The plan exceeds a size limit.', 'Split it into nested plans.'],
     PreviewBusy: ['The plan already has three running previews.', 'Wait for one of them to end.'],

@@ -1,4 +1,5 @@
 /** The actions of an execution, as its continuation sees them. */
+import type { UndoneAction } from '../../../api/plan/read-back/types.js';
 import { hasUnknownEnd, mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import type { ActionAddress, StageInput } from '../../../api/plan/snapshot/run.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
@@ -15,12 +16,16 @@ export interface ContinuationRequest {
   spec: DRPlanExecutionSpec;
   /** Undefined unless admission has verified the user. */
   requester: string | undefined;
+  /** The bridge has created it, so it runs only the steps that it names, with their emergency settings (S9.22). */
+  isAutomatic?: boolean;
   predecessor: DRPlanExecution;
   snapshot: Snapshot;
   /** The ID of the cluster in which it will run. */
   cluster: string;
   /** By the position of the Plan action. */
   nested?: ReadonlyMap<string, NestedRun>;
+  /** The predecessor's writes that no longer hold. Admission has no time to read them back. */
+  undone?: readonly UndoneAction[];
   /** The plans that it may nest. */
   definitions?: Definitions;
 }
@@ -37,7 +42,7 @@ export const isReopened = ({ treatment }: OutlinedAction): boolean =>
   treatment !== 'keep' && treatment !== 'skip';
 
 export const locateActions = (
-  { predecessor, snapshot, cluster, nested }: ContinuationRequest,
+  { predecessor, snapshot, cluster, nested, undone }: ContinuationRequest,
   stages: readonly StageInput[],
 ): LocatedAction[] =>
   listPlacedActions(locateEffects(predecessor, snapshot, cluster)).map((placed) => {
@@ -60,6 +65,7 @@ export const locateActions = (
           input,
           mayBeRetried,
           nested: nested?.get(placed.position),
+          undone: undone?.find(({ at }) => at === placed.position),
           isInFinally: stages[stage]?.finally,
           at: { stage, workflow, action },
         }

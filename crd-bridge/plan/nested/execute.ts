@@ -113,7 +113,11 @@ async function followExecution(
   if (isTerminalExecution(execution.status?.phase))
     return {
       kind: 'ended',
-      outcome: nestedExecuteOutcome(execution, await objects.findSkippedCheck(execution)),
+      outcome: nestedExecuteOutcome(
+        execution,
+        await objects.findSkippedCheck(execution),
+        run.operation === 'Execute' && run.runMode === 'Emergency',
+      ),
     };
   if (stopOptions.stop) await objects.cancel(run, execution, stopOptions);
   return nestedWaitingState(execution);
@@ -156,7 +160,6 @@ function buildExecutionSpec(
       })),
     }),
     ...modeOf(task),
-    ...(task.run.fence !== undefined && { requireFence: true }),
     runMode: runMode ?? (task.run.runMode as NonNullable<DRPlanExecutionSpec['runMode']>),
   };
 }

@@ -2,11 +2,13 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { accountUser } from '../../../api/core/service-account.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
+import { isAutomaticCatchUp } from '../../../api/plan/runs/automatic-catch-up.js';
 import { isPreview } from '../../../api/plan/runs/links.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunMemo } from '../../../temporal/runs.js';
 import type { StartDecision } from '../../core/kind.js';
+import { awaitOwedStops } from '../catch-up/failback-wait.js';
 import { compileContinuation } from '../continuation/work.js';
 import { recordStart } from '../journal/run-records.js';
 import { checkSiteRole, findJournalTerms, rejectOnStandby } from '../journal/standby.js';
@@ -15,7 +17,7 @@ import type { PlanLock } from '../lock/plan-lock.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 import { awaitApproval } from '../proposals/await-approval.js';
-import { readObjectiveTargets } from '../objectives/targets.js';
+import { findStaleData, readObjectiveTargets } from '../objectives/targets.js';
 import { holdRevertTarget } from '../status/finalizer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { resolvePlanServiceAccount } from './account.js';
@@ -26,6 +28,7 @@ import { readLivePlan } from './find-plan.js';
 import { holdExecution, claimExecution, holdExecutionAndRequeue } from './hold.js';
 import { executionIdentityOf } from './identity.js';
 import { checkPlanPhase, planNotFound, usesRecordedSnapshot } from './plan-checks.js';
+import { passMistakeCheck, tolerateAmbiguity, type MistakeDeps } from './mistakes.js';
 import { prepareRun, type RunToStart } from './prepared-run.js';
 import { checkRequest, checkStillWanted, wasWithdrawn } from './rules.js';
 import { StartRejectedError, throwIfRejected } from './start-rejected.js';
@@ -54,6 +57,7 @@ import { groupRepeats, listActionsLeftTo, withPodsOf } from '../effects/left-by-
 import { takesAllAttempts } from '../../../api/plan/effects/attempts.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { readAttemptsToRevert, readExecutions } from '../effects/attempts.js';
+import { readUndoneBeforeContinuation } from '../read-back/undone-actions.js';
 import { findRepairedRuns, recordRepairedAttempts } from '../read-back/repaired-attempts.js';
 import { excludesOppositeRuns } from '../lock/opposite-lock.js';
 import { checkLaterOppositeRun, listRunsToStop, readOppositePlans } from '../reversal/opposite-runs.js';
@@ -91,7 +95,7 @@ interface ResolvedCandidate extends Candidate, WorkSource {
 }
 
 interface StartContext {
-  deps: DrDeps & ReadBackDeps;
+  deps: DrDeps & ReadBackDeps & MistakeDeps;
   plans: PlanLock;
   planWait: PlanWait;
   preemptions: PreemptionStopper;
@@ -168,8 +172,11 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const account = accountFor(deps, candidate, found);
   const { namespace = identity.namespace } = plan.metadata;
   throwIfRejected(checkAuthorizedAs(execution, accountUser(namespace, account)));
+  if (!isHolder && !(await passMistakeCheck(deps, execution, plan, found))) return { kind: 'wait', ms: 0 };
   const held =
-    (await awaitApproval(deps, execution, found)) ?? (await awaitHolderStart(deps, execution, plan));
+    (await awaitApproval(deps, execution, found)) ??
+    (isHolder ? undefined : await awaitOwedStops(deps, execution, plan)) ??
+    (await awaitHolderStart(deps, execution, plan));
   if (held !== undefined) return held;
   throwIfRejected(checkLaterOppositeRun(deps.caches, execution, plan));
   if (source.target !== undefined && !isSkipAllRevert(execution.spec)) {
@@ -180,6 +187,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const snapshot = await resolveParameterValues(
     found,
     buildAccountContext(deps.kube, found, { account, executionName: identity.name }),
+    tolerateAmbiguity(deps, execution, found),
   );
   const prepared = await lockAndPrepare(
     context,
@@ -268,9 +276,11 @@ async function lockAndPrepare(
           predecessor,
           spec: execution.spec,
           requester: findRequester(deps, execution),
+          isAutomatic: isAutomaticCatchUp(execution),
           cluster: deps.cluster,
           definitions: deps.caches,
           nested: await readNestedRuns(deps, predecessor),
+          undone: await readUndoneBeforeContinuation(deps, execution, predecessor),
         });
   const rollsBack =
     target === undefined && compiled.fence === undefined && compiled.input.onFailure === 'Rollback';
@@ -304,13 +314,8 @@ async function lockAndPrepare(
     ...(work.fence !== undefined && { isFenced: true }),
   };
   const isResumed = existingMemo !== undefined;
-  const objectives = readObjectiveTargets(deps.kube, {
-    execution,
-    snapshot,
-    account,
-    isResumed,
-    predecessor,
-  });
+  const starting = { execution, snapshot, account, isResumed, predecessor };
+  const objectives = readObjectiveTargets(deps.kube, starting);
   const storing = located.write();
   // A preemption cannot be taken back, so nothing that can fail comes after it.
   if (execution.spec.preempt === true) await storing;
@@ -327,6 +332,8 @@ async function lockAndPrepare(
       preemptDrill(deps, locks, { name: identity.name, snapshot }),
       stopOverlappingDrills(deps, execution, snapshot),
     ]);
+  const staleData = work.input.checksRisks && (await findStaleData(deps.kube, starting, objectives));
+  if (staleData !== undefined) work.input.staleData = staleData;
   const run = buildRunIdentity(deps, {
     execution,
     plan: { ...plan, status: locks.status },

@@ -1,12 +1,12 @@
 /** The condition that says whether a trigger's plan would accept its executions now (O8.5). */
-import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
+import { HAS_MISTAKES } from '../../../api/core/problem.js';
+import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRTrigger } from '../../../api/plan/schema/trigger.js';
 import { buildTriggeredSpec } from '../../../api/plan/triggers/execution-spec.js';
 import { PLAN_RUNNABLE } from '../../../api/plan/triggers/names.js';
 import { triggerPlanNotFound } from '../../../api/plan/triggers/validate.js';
 import type { DRPlan } from '../../../api/plan/types.js';
-import type { ConditionUpdate } from '../../core/status/conditions.js';
-import { checkReadinessGate } from '../readiness/gate.js';
+import { findCondition, type ConditionUpdate } from '../../core/status/conditions.js';
 import { executionIdentityOf } from '../start/identity.js';
 import { checkPlanPhase } from '../start/plan-checks.js';
 
@@ -20,7 +20,7 @@ export function buildPlanRunnableCondition(
     plan === undefined
       ? triggerPlanNotFound(spec)
       : (checkPlanPhase(execution, plan, executionIdentityOf(execution)) ??
-        checkReadinessGate(execution, plan));
+        (spec.runMode === 'Emergency' ? undefined : findMistakes(plan)));
   const base = { type: PLAN_RUNNABLE, observedGeneration: metadata.generation ?? 0 };
   if (refusal === undefined)
     return {
@@ -37,11 +37,18 @@ export function buildPlanRunnableCondition(
   return { ...base, status: 'False', reason: refusal.reason, message };
 }
 
+function findMistakes({ metadata, status }: DRPlan): Refusal | undefined {
+  const ready = findCondition(status?.conditions, 'Ready');
+  return ready?.reason === HAS_MISTAKES
+    ? { reason: HAS_MISTAKES, message: `plan "${metadata.name}": ${ready.message}` }
+    : undefined;
+}
+
 /** Everything of a plan that a trigger's conditions depend on. */
 export const describePlanState = (plan: DRPlan): string =>
   [
     plan.metadata.generation,
     plan.status?.phase,
     plan.status?.reversalBegunBy,
-    findRecoveryReady(plan)?.status,
+    findMistakes(plan)?.message,
   ].join();

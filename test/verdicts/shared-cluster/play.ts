@@ -134,9 +134,11 @@ async function runPlan(scene: Scene, command: RunCommand) {
       repeatActions: ['login'],
       reason: 'expired',
     };
-    run.execution = (await operator.start(plan, 'continue', again, skips)) ?? run.execution;
+    const next = await operator.start(plan, 'continue', again, skips);
+    // It is refused if a neighbor has undone a write that it would keep.
+    if (next?.status.temporal !== undefined) run.execution = next;
   }
-  if (run.execution.status.phase === 'Succeeded') run.reached = listSteps(history);
+  if (['Completed', 'RecoveryUndone'].includes(run.execution.status.reason)) run.reached = listSteps(history);
   run.endedAt = await scene.observe({ run });
   scene.runs.push(run);
   await yieldTurn(scene, run);
@@ -144,7 +146,7 @@ async function runPlan(scene: Scene, command: RunCommand) {
 
 async function drillPlan(scene: Scene, plan: Plan, holds = false) {
   const startedAt = scene.moments.length - 1;
-  const execution = await scene.operator.start(plan, 'drill', { runMode: 'Drill', requireFence: true });
+  const execution = await scene.operator.start(plan, 'drill', { runMode: 'Drill' });
   if (execution?.status.temporal === undefined) return;
   const run = { plan, isDrill: true, execution, reached: [], startedAt } as Run;
   scene.runs.push(run);

@@ -82,9 +82,9 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
   return conclusion;
 }
 
-/** Ends a run before its first write, if it lacks consent or has one that matches nothing (S16.9). */
+/** Ends a run before its first write, if the plan is not ready, or if consent is missing or matches nothing (O5.20, S16.9). */
 async function refuseForRisks(context: RunContext): Promise<RunConclusion | undefined> {
-  const refusal = await context.forward.run(() => runRiskCheck(context.input.run));
+  const refusal = await context.forward.run(() => runRiskCheck(context.input));
   if (!refusal) return undefined;
   const cause = { reason: 'Refused', message: 'the run was refused before its first write' } as const;
   context.stages.forEach((_, index) => context.skip(index, cause));
@@ -110,9 +110,7 @@ async function finishRun(
   mirror.close();
   runStatus.phase = phase;
   const completionTime = now();
-  if (input.searchAttributes) {
-    upsertSearchAttributes([{ key: defineSearchAttributeKey('DrPhase', 'KEYWORD'), value: phase }]);
-  }
+  indexPhase(input, phase);
   while (outbox.hasUnsent() && outbox.isTooLarge()) await mirror.flush({ stages: outbox.take() });
   const end: Omit<FinishUpdate, 'run' | 'sequence'> = {
     runId: workflowInfo().runId,
@@ -129,6 +127,14 @@ async function finishRun(
     ...undoResults,
   };
   const { finish: sendFinish } = bridgeActivities<BridgeActivities>(run, 'finish');
-  await sendFinish(buildRunEnvelope(run, 'run', mirror.nextSequence(), end));
-  return { phase, reason, message, startTime, completionTime };
+  const changed = await sendFinish(buildRunEnvelope(run, 'run', mirror.nextSequence(), end));
+  if (changed?.phase === undefined) return { phase, reason, message, startTime, completionTime };
+  runStatus.phase = changed.phase;
+  indexPhase(input, changed.phase);
+  return { ...changed, startTime, completionTime };
+}
+
+function indexPhase({ searchAttributes }: RunInput, phase: RunResult['phase']): void {
+  if (searchAttributes)
+    upsertSearchAttributes([{ key: defineSearchAttributeKey('DrPhase', 'KEYWORD'), value: phase }]);
 }

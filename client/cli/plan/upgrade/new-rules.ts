@@ -2,10 +2,12 @@
  * The rules that a release applies to objects which users stored before it. `drover upgrade --check` names the objects
  * that each rule affects, so that users can prepare them. An affected object does not make the upgrade unsafe.
  */
+import { hasReadinessChecks } from '../../../../api/plan/readiness/names.js';
 import { rollbackOf } from '../../../../api/plan/actions/action-defaults.js';
 import { resolveListOrder } from '../../../../api/plan/order/list-order.js';
 import { escapesXmlByDefault, runsOnceByDefault } from '../../../../api/plan/snapshot/recorded-defaults.js';
 import type { Action, DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
+import { hasMistakes, hasOpenLookup, needsMode } from './stored-mistakes.js';
 import { listRevertStoppers } from '../../../../api/plan/undo/refused-revert.js';
 
 /** The objects of all namespaces, as any release may have stored them. */
@@ -98,6 +100,55 @@ export const NEW_RULES: readonly NewRule[] = [
         exec?.until?.includes('exitCode') === false ||
         (job?.script?.command === undefined && /(?<!\|)\|(?!\|)/.test(job?.script?.source ?? '')),
     ),
+  },
+  {
+    id: 'undone-writes',
+    step: 'a run now fails if another client undoes its start or stop of a workload, or if its Subscription is not deployed; set resource.readBack: false where that is intended, and run "drover rbac" again',
+    findAffected: findWorkflowsWith(
+      ({ type, resource, waitReady }) =>
+        (type === 'Subscription' && waitReady !== true) ||
+        (resource?.readBack !== false && /\breplicas\b/.test(resource?.manifest ?? '')),
+    ),
+  },
+  {
+    id: 'automatic-catch-up',
+    step: 'Drover now repeats a tolerated request, command or change by itself once its target answers again; set emergency.catchUp: false on one that is no stop or fence, or whose address can lead to the new site',
+    findAffected: findWorkflowsWith(
+      ({ type, emergency }) =>
+        emergency?.tolerateFailure === true && ['HTTP', 'Exec', 'KubernetesResource'].includes(type),
+    ),
+  },
+  {
+    id: 'mistakes',
+    step: 'only Emergency runs start while a plan or a workflow has an unknown parameter, a misspelled placeholder, a comparison that never holds, a body without a method or a nested drill without a fence; correct what "drover validate" reports',
+    findAffected: (stored) =>
+      [...stored.workflows, ...stored.plans].filter((one) => hasMistakes(one, stored)),
+  },
+  {
+    id: 'several-matches',
+    step: 'a lookup without select now refuses a Planned run if its matches differ; set select: All, or select: Last to keep the newest',
+    findAffected: ({ plans }) => plans.filter(hasOpenLookup),
+  },
+  {
+    id: 'missing-mode',
+    step: 'a run without a mode no longer performs actions that are only for Delete or Rollback, and a Planned one is refused; set spec.mode',
+    findAffected: (stored) => stored.plans.filter((plan) => needsMode(plan, stored)),
+  },
+  {
+    id: 'checked-first',
+    step: 'a Planned run is now refused for a gap in coverage or data older than the RPO, as well as for a step that is sure to fail; fix what "drover preflight" reports, or set readiness.gate: false',
+    findAffected: ({ plans }) =>
+      plans.filter(
+        ({ spec }) =>
+          spec?.readiness?.gate !== false &&
+          (spec?.readiness?.protects ?? spec?.objectives?.rpo) !== undefined,
+      ),
+  },
+  {
+    id: 'gate-alone',
+    step: 'readiness with nothing but gate: false no longer enables the regular checks; to keep them, add interval: 30m',
+    findAffected: ({ plans }) =>
+      plans.filter(({ spec }) => spec?.readiness !== undefined && !hasReadinessChecks(spec)),
   },
 ];
 

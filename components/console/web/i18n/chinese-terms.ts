@@ -208,6 +208,7 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   'Last success': '上次成功',
   Validation: '校验',
   Valid: '有效',
+  HasMistakes: '存在笔误',
   ValidWithWarnings: '有效，但有警告',
 
   Continue: '继续执行',
@@ -249,6 +250,7 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   unknown: '结果未知',
   repeats: '重复',
   skips: '跳过',
+  undone: '已被撤销',
   string: '字符串',
   number: '数字',
   boolean: '布尔值',
