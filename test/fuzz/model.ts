@@ -130,7 +130,7 @@ class TextGenerator {
 function http(writer: TextGenerator): Fields {
   const { dice } = writer;
   const base = dice.one(['https://gslb.example.com', 'http://10.0.0.1:8080', 'HTTPS://x/']);
-  return defined({
+  const fields = defined({
     url: `${base}/${dice.chance(50) ? writer.placeholder() : 'v1/switch'}${dice.chance(30) ? `?a=${writer.placeholder()}` : ''}`,
     ...dice.some<Record<string, Json>>(50, {
       method: () => dice.one(['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD']),
@@ -148,6 +148,7 @@ function http(writer: TextGenerator): Fields {
       insecureSkipVerify: () => dice.chance(50),
     }),
   });
+  return fields.body === undefined ? fields : { method: 'POST', ...fields };
 }
 
 function job(writer: TextGenerator): Fields {
@@ -420,8 +421,12 @@ export function generateValidScenario(dice: Dice): AdmissionScenario {
   const shared = sharedParameters(workflows);
   const global = shared.filter(() => dice.chance(40));
   const globals = new Set(global.map(({ name }) => name));
+  // A plan and its executions may set only what a workflow of that plan declares.
+  const declared = new Set<string>();
+  const isDeclared = ({ name }: Parameter): boolean => declared.has(name);
   const use = (): Fields => {
     const generated = dice.one(workflows);
+    for (const { name } of generated.parameters) declared.add(name);
     // A required parameter must not be empty, and no generated value is.
     const own = generated.parameters.filter(
       (parameter) => (parameter.required && !globals.has(parameter.name)) || dice.chance(25),
@@ -451,7 +456,7 @@ export function generateValidScenario(dice: Dice): AdmissionScenario {
   );
   // Stages may be listed before their dependencies.
   if (dice.chance(30)) stages.reverse();
-  const overrides = shared.filter(() => dice.chance(20));
+  const overrides = shared.filter(() => dice.chance(20)).filter(isDeclared);
   const written = workflows.map(({ name, namespace, spec }) => ({ name, namespace, spec }));
   const inner = dice.chance(20) ? innerPlan(dice, workflows) : undefined;
   if (inner !== undefined) {
@@ -467,7 +472,7 @@ export function generateValidScenario(dice: Dice): AdmissionScenario {
         failurePolicy: () => dice.one(['Stop', 'Continue']),
       }),
       ...(global.length > 0 || dice.chance(20)
-        ? { globalParams: global.map((one) => parameterValue(dice, one)) }
+        ? { globalParams: global.filter(isDeclared).map((one) => parameterValue(dice, one)) }
         : {}),
       stages,
     }),

@@ -3,6 +3,7 @@ import { EFFECTS_HOLD, findEffectsHold } from '../../../api/plan/read-back/names
 import { isOpenRun } from '../../../api/plan/runs/links.js';
 import type { ReadBackVerdict } from '../../../api/plan/read-back/types.js';
 import { decideEffectsHold } from '../../../api/plan/read-back/verdicts.js';
+import { hasReadinessChecks } from '../../../api/plan/readiness/names.js';
 import { readinessIntervalMs } from '../../../api/plan/readiness/interval.js';
 import { askLive } from '../../../api/plan/runs/graph.js';
 import { followChain } from '../../../api/plan/runs/relations.js';
@@ -59,15 +60,15 @@ const isChecked = ({ status }: DRPlan): boolean => findExecutionInEffect(status)
 
 /** Changes with every run of the plan, and when its readiness checks are switched on or off. */
 const describeInputs = ({ spec, status }: DRPlan): string =>
-  `${status?.executionHistory?.[0]?.uid} ${spec.readiness === undefined ? 'writes' : 'targets'}`;
+  `${status?.executionHistory?.[0]?.uid} ${hasReadinessChecks(spec) ? 'targets' : 'writes'}`;
 
 /** The cache shows that the run in effect has written no object and owes no step, so its plan costs no request. */
 function hasNothingToCheck({ caches }: Deps, plan: DRPlan, run: CachedExecution): boolean {
-  const { readiness } = plan.spec;
   const { effectsCheck, executionHistory } = plan.status ?? {};
   const row = executionHistory?.find(({ uid }) => uid === run.metadata.uid);
   return (
-    (readiness ?? effectsCheck ?? readRequest(plan) ?? run.status?.continuedBy) === undefined &&
+    !hasReadinessChecks(plan.spec) &&
+    (effectsCheck ?? readRequest(plan) ?? run.status?.continuedBy) === undefined &&
     row !== undefined &&
     row.runMode !== 'Emergency' &&
     listObjectKeys(caches, run).length === 0
@@ -77,7 +78,7 @@ function hasNothingToCheck({ caches }: Deps, plan: DRPlan, run: CachedExecution)
 function findDueTime(plan: DRPlan): number {
   const { checkedAt = '', inputs, request } = plan.status?.effectsCheck ?? {};
   if (inputs !== describeInputs(plan) || request !== readRequest(plan)) return 0;
-  return (plan.spec.readiness ?? findEffectsHold(plan.status)) === undefined
+  return !hasReadinessChecks(plan.spec) && findEffectsHold(plan.status) === undefined
     ? Infinity
     : Date.parse(checkedAt) + readinessIntervalMs(plan.spec.readiness ?? {});
 }
@@ -162,7 +163,7 @@ async function checkPlan(
   }
   const atEnd = findEffectsHold(execution.status);
   const isFresh = deps.kube.now() - Date.parse(execution.status?.completionTime ?? '') < FRESH_MS;
-  const isUnasked = spec.readiness === undefined && readRequest(plan) === status?.effectsCheck?.request;
+  const isUnasked = !hasReadinessChecks(spec) && readRequest(plan) === status?.effectsCheck?.request;
   if (atEnd !== undefined && isFresh && isUnasked)
     return {
       status: atEnd.status,
@@ -171,7 +172,7 @@ async function checkPlan(
     };
   const own = await listWithNested(deps, execution);
   const facts = describeSubjects(own);
-  if (spec.readiness === undefined && facts.owed.length === 0 && !own.some(hasWrites)) return undefined;
+  if (!hasReadinessChecks(spec) && facts.owed.length === 0 && !own.some(hasWrites)) return undefined;
   const readings = await readBack(deps, {
     subjects: await withOtherRuns(deps, own),
     occasion: `${describeInputs(plan)} ${readRequest(plan)} ${status?.effectsCheck?.checkedAt}`,
