@@ -5,7 +5,7 @@ import { computeRecoveryMs } from '../forecast/timeline.js';
 import { sumFixedWaits } from '../objectives/fixed-waits.js';
 import { outlineStages } from '../snapshot/compile.js';
 import { takeSnapshot } from '../snapshot/snapshot.js';
-import type { Action, DRPlan, DRPlanExecution, DRWorkflow } from '../types.js';
+import type { Action, DRPlanExecution, DRWorkflow } from '../types.js';
 import { validateWorkflow } from '../validate/index.js';
 import { listActionSteps } from '../view/runbook.js';
 import { resolveListOrder, toOrderedNodes } from './list-order.js';
@@ -52,7 +52,7 @@ describe('an action that the graph does not mention [S4.6]', () => {
     const actions = parse('fence promote verify:promote');
     const spec = { stages: [{ name: 's', workflows: [{ workflowRef: { name: 'w' } }] }] };
     const { snapshot } = takeSnapshot({
-      plan: { metadata: { name: 'p' }, spec } as DRPlan,
+      plan: { metadata: { name: 'p' }, spec },
       execution: { metadata: {}, spec: { operationType: 'Execute' } } as DRPlanExecution,
       lookup: () => ({ metadata: {}, spec: { actions } }) as DRWorkflow,
     });

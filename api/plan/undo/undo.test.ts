@@ -44,12 +44,15 @@ describe('planUndo', () => {
     ['KubernetesResource', true],
     ['Failover', undefined],
   ])('may stop at a %s of another cluster: %s [S16.8]', (type, stops) => {
-    const [{ steps }] = planUndo({
+    const undo = planUndo({
       stages: [stage('one', [input('fence', { type: 'KubernetesResource' }), input('promote', { type })])],
       statuses: [ran('one', [done('fence', 1), done('promote', 2, { ranIn: 'old' })])],
       undone: [],
     });
-    expect(steps.map(({ isFollowed }) => isFollowed)).toEqual([stops, undefined]);
+    expect(undo.flatMap(({ steps }) => steps).map(({ isFollowed }) => isFollowed)).toEqual([
+      stops,
+      undefined,
+    ]);
   });
 
   it.each(['Unknown', undefined])(

@@ -110,8 +110,9 @@ export const continuing = (name: string) => ({ continueExecutionRef: name, reaso
 /** In mode BestEffort, the steps after the last record may have run. This accepts those that a refusal names. */
 export async function revertPastDoubts(site: Site, plan: string, name: string) {
   const first = await site.run(plan, reverting(name));
-  const { reason, unaccepted: accept = [] } = first.status;
-  const revert = reason === 'NoRollback' ? await site.run(plan, { ...reverting(name), accept }) : first;
+  const accept = first.status?.unaccepted ?? [];
+  const revert =
+    first.status?.reason === 'NoRollback' ? await site.run(plan, { ...reverting(name), accept }) : first;
   return { revert, accepted: accept.map((entry) => entry.split('/').at(-1)) };
 }
 
