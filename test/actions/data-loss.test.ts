@@ -183,6 +183,53 @@ describe.concurrent('an undo [S16.1] [S16.3] [S16.5]', { timeout: 120_000 }, () 
     },
   );
 
+  it('stops at a workload that another client has created again', async ({ expect }) => {
+    const [fence, web] = [build('ConfigMap'), buildWorkload('Deployment')];
+    const ran = await run([write('Create', fence), write('Apply', web)]);
+    await stack.kube.delete(keyOf(web));
+    await stack.kube.create(web);
+    expect((await foresee(ran))[0]).toMatchObject({ undo: 'Conflict', unaccepted: [objectOf(web)] });
+    const { phase, steps, unaccepted } = await revert(ran);
+    expect([phase, steps[1].reason, unaccepted]).toEqual(['Failed', 'Conflict', [objectOf(web)]]);
+    expect(await areKept(fence, web)).toEqual([true, true]);
+    const { full } = await revert(ran, { accept: unaccepted });
+    expect([full, ...(await areKept(fence, web))]).toEqual(['True', false, false]);
+  });
+
+  it('passes a workload that was created again without replicas', async ({ expect }) => {
+    const web = buildWorkload('Deployment');
+    const ran = await run([write('Apply', web)]);
+    await stack.kube.delete(keyOf(web));
+    await stack.kube.create(buildWorkload('Deployment', { replicas: 0 }, web.metadata));
+    expect([(await revert(ran)).full, await isKept(web)]).toEqual(['True', true]);
+  });
+
+  it('leaves nothing that blocks the same Create in the next run [S3.9]', async ({ expect }) => {
+    const [namespace, claim, secret] = [
+      build('Namespace'),
+      buildClaim(),
+      build('Secret', { stringData: { a: '1' } }),
+    ];
+    const ran = await run([write('Create', namespace), write('Create', [claim, secret])]);
+    await stack.kube.create(build('Secret', {}, { namespace: namespace.metadata.name }));
+    await Promise.all([bind(claim), edit(secret, { stringData: { b: '2' } })]);
+    await revert(ran);
+    const again = (runMode: string) => finish(stack.execute(ran.ended.spec.planRef, { runMode }));
+    expect(JSON.stringify((await again('Preview')).ended.status.preflight)).not.toContain('AlreadyExists');
+    const next = await again('Emergency');
+    expect([next.phase, next.steps[1].message]).toEqual([
+      'Succeeded',
+      expect.stringContaining('an earlier run'),
+    ]);
+    expect((await revert(next)).full).toBe('True');
+    expect(await areKept(namespace, claim, secret)).toEqual([true, true, true]);
+    expect((await run([write('Create', claim)], { runMode: 'Emergency' })).steps[0].reason).toBe(
+      'AlreadyExists',
+    );
+    await edit(secret, { stringData: { a: 'other' } });
+    expect((await again('Emergency')).steps[1].reason).toBe('AlreadyExists');
+  });
+
   it("keeps a Namespace with another team's Secret [S16.4]", async ({ expect }) => {
     const namespace = build('Namespace');
     const ran = await run([write('Apply', namespace)]);
@@ -248,6 +295,55 @@ describe.concurrent('a StatefulSet whose policy deletes claims [S16.2]', { timeo
     await poll(async () => !(await read(set))?.status.replicas);
     await collectGarbage();
     expect(await areKept(...claims)).toEqual([true, true]);
+  });
+
+  it('keeps them if the policy is put back while its pods still exist', async ({ expect }) => {
+    const set = await stack.kube.create(buildSet({ whenScaled: 'Delete' }));
+    const claims = await bindClaims(set);
+    const pods = [0, 1].map((ordinal) => build('Pod', {}, { name: `${set.metadata.name}-${ordinal}` }));
+    await waitForPods(set, 2);
+    const setFinalizers = (finalizers: string[] | null) =>
+      Promise.all(pods.map((pod) => edit(pod, { metadata: { finalizers } })));
+    const listOwners = async (): Promise<string[]> =>
+      (await Promise.all(claims.map(read)))
+        .flatMap(({ metadata }: KubeObject) => metadata.ownerReferences ?? [])
+        .map(({ kind }) => kind);
+    // As on a dead node, the pods outlast the run.
+    await setFinalizers(['example.com/dead-node']);
+    const ran = await run([scale(set, 0)], { runMode: 'Emergency' });
+    expect(ran.phase).toBe('Succeeded');
+    await edit(set, { spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } } });
+    await poll(async () => (await listOwners()).filter((kind) => kind === 'Pod').length === 2);
+    await setFinalizers(null);
+    await waitForPods(set, 0);
+    expect(await areKept(...claims)).toEqual([true, true]);
+    await poll(async () => !(await listOwners()).includes('Pod'));
+    expect([(await revert(ran)).full, await listOwners()]).toEqual(['True', []]);
+  });
+
+  it.for<[string, string, number]>([
+    ['kustomize-controller', 'Planned', 2],
+    ['kustomize-controller', 'Emergency', 0],
+    ['kubectl-create', 'Planned', 0],
+  ])(
+    'of %s, whose claims cannot be held, has after a run in mode %s %i replicas',
+    async ([fieldManager, runMode, replicas], { expect }) => {
+      const set = await stack.kube.create(buildSet({ whenScaled: 'Delete' }), { fieldManager });
+      const plan = await createAccount({ ...SCALE_ONLY, statefulsets: ['get', 'patch'] });
+      const { ended } = await run([scale(set, 0)], { plan, runMode });
+      expect(JSON.stringify(ended.status)).toContain('may not list and patch its claims');
+      expect((await read(set)).spec.replicas).toBe(replicas);
+    },
+  );
+
+  it('is fully reverted although the undo leaves the Retain that the run wrote [S14.4]', async ({
+    expect,
+  }) => {
+    const set = await stack.kube.create(buildSet({ whenScaled: 'Delete' }, { replicas: 0 }));
+    const spec = { replicas: 2, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } };
+    const ran = await run([write('Patch', only(set, { spec }))]);
+    const claims = await bindClaims(set);
+    expect([(await revert(ran)).full, ...(await areKept(...claims))]).toEqual(['True', true, true]);
   });
 
   it('loses them with keepClaims: false', async ({ expect }) => {

@@ -422,6 +422,52 @@ describe.concurrent('an undo that stops workloads [S3.77]', () => {
     expect((await reverting).full).toMatchObject({ status: 'True' });
   });
 
+  async function revertAndListPods(ran: DRPlanExecution, old: KubeObject, next: KubeObject) {
+    await poll(async () => (await read(next)).status?.readyReplicas === 1);
+    const reverting = revert(ran);
+    await poll(async () => (await read(old)).spec.replicas === 1, undefined, 60_000);
+    return { pods: await listPods(next), full: (await reverting).full?.status };
+  }
+
+  it.for(['Patch', 'Delete'])(
+    'waits for the pods that a custom rollback stops with %s',
+    async (operation, { expect }) => {
+      const [old, next] = [
+        await stack.create(workload('Deployment', 1)),
+        workload('Deployment', 1, { stop: '6s' }),
+      ];
+      const rollback = write(
+        operation,
+        withFields(next, operation === 'Patch' ? { spec: { replicas: 0 } } : {}),
+      );
+      const ran = await run([scale(old, 0), { ...write('Apply', next), rollback }]);
+      expect(await revertAndListPods(ran, old, next)).toEqual({ pods: [], full: 'True' });
+    },
+  );
+
+  it.for([true, false])(
+    'waits for the pods of a custom resource, if it may list pods: %s',
+    { timeout: 120_000 },
+    async (mayList, { expect }) => {
+      const { crd, writer } = buildCrd();
+      const [db, next] = [writer('v1'), workload('Deployment', 1, { stop: '6s' })];
+      await stack.kube.create(crd);
+      await poll(() => isServed(db), Boolean);
+      const old = await stack.create(workload('Deployment', 1));
+      const rules = {
+        writers: ['*'],
+        deployments: ['get'],
+        'deployments/scale': ['*'],
+        persistentvolumeclaims: ['list'],
+      };
+      const ran = await run([scale(old, 0), write('Create', db)], mayList ? {} : await createAccount(rules));
+      const { name, uid } = (await read(db)).metadata;
+      const owner = { apiVersion: db.apiVersion, kind: db.kind, name, uid, blockOwnerDeletion: true };
+      await stack.create({ ...next, metadata: { ...next.metadata, ownerReferences: [owner] } });
+      expect(await revertAndListPods(ran, old, next)).toEqual({ pods: [], full: 'True' });
+    },
+  );
+
   it('fails while the pods of a deleted workload run, also in the next revert', async ({ expect }) => {
     const next = workload('Deployment', 1, { stop: '10m' });
     podSpecOf(next).terminationGracePeriodSeconds = 600;

@@ -14,9 +14,11 @@ import { describeKey } from '../../../kube/object.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { findCrdSpec } from '../actions/objects/documents.js';
 import { dryRunWrite } from '../actions/objects/dry-run.js';
+import { readIfAllowed } from '../actions/objects/losses/claims.js';
+import { isKeptFromEarlierRun } from '../actions/objects/losses/kept-objects.js';
 import { buildLossRefusal, buildTaskCheck, previewTasks } from '../actions/objects/losses/tasks.js';
 import { isSameKey } from '../objects/objects.js';
-import { untriedFinding } from '../../core/finding.js';
+import { acceptedFinding, untriedFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 import { withMarks } from '../objects/marks.js';
@@ -92,6 +94,9 @@ async function tryWrite(
   });
   const [{ level, reason, message }] = found;
   if (level !== 'problem') return found;
+  const existing = reason === 'AlreadyExists' ? await readIfAllowed(key, attempt) : undefined;
+  if (typeof existing === 'object' && isKeptFromEarlierRun(existing, task.object, attempt))
+    return [acceptedFinding(`${describeKey(key)} is left from an earlier run, and would be used as it is`)];
   if (reason === 'KindNotFound' && findCrdSpec(task.object, objects) !== undefined)
     return [untriedFinding(`${describeKey(key)}: its kind is defined by the same manifest`)];
   const last = listLatestWrites(key, predicted).at(-1);

@@ -227,7 +227,8 @@ describe('the forecast of an undo [S14.5]', () => {
     [[scaled(3, 0), scaled(0, 5)], live({ replicas: 5 }), ['Restore', 'Restore']],
     [[scaled(3, 0), deleted({ replicas: 0 })], undefined, ['Restore', 'Recreate']],
     [[created()], live({}), ['Delete']],
-    [[created()], live({}, { uid: 'second' }), ['Leave']],
+    [[created()], live({}, { uid: 'second' }), ['Conflict']],
+    [[created()], live({ replicas: 0 }, { uid: 'second' }), ['Leave']],
     [[created(), deleted()], undefined, ['Delete', 'Recreate']],
     [[deleted({ site: 'a' })], live({ site: 'c' }, { uid: 'second' }), ['Conflict']],
   ])('case %#', (writes, now, expected) => {

@@ -201,6 +201,10 @@ function compareFields(fields: ReturnType<typeof listChanges>, live: LiveObject)
     : { result: 'Changed', detail: `another value is in ${describeFields(different)}${by}` };
 }
 
+/** An undo that scales a StatefulSet down sets this value itself (S16.2). */
+const keepsClaims = (field: string, value: unknown): boolean =>
+  field === 'spec.persistentVolumeClaimRetentionPolicy.whenScaled' && value === 'Retain';
+
 /**
  * Finds the writes that still hold after their undo. An object counts only if the automatic undo has handled all its
  * writes, because a custom rollback can leave any state on purpose.
@@ -230,7 +234,8 @@ export function compareWithPrior(
     const changes = listChanges(write, live);
     for (const { field, prior } of changes) if (!firstPriors.has(field)) firstPriors.set(field, prior);
     const left = changes.filter(
-      ({ field, found, written }) => isSame(found, written) && !isSame(found, firstPriors.get(field)),
+      ({ field, found, written }) =>
+        isSame(found, written) && !isSame(found, firstPriors.get(field)) && !keepsClaims(field, found),
     );
     return left[0] === undefined
       ? { result: 'Undone' }

@@ -177,13 +177,21 @@ const isDeletedWithNamespace = (
     .flatMap((action) => ('writes' in action && action.cluster.host === cluster.host ? action.writes : []))
     .some(({ kind, key }) => kind === 'Deleted' && isNamespace(key) && key.name === writes[0].key.namespace);
 
+const isOfDrill = ({ source }: RecordedWrite, { input: { runs } }: Context): boolean =>
+  runs.some(({ name, fence }) => name === source.execution && fence !== undefined);
+
 /** The consent that the plan gives. A revert can add its own. */
 function describeConsent(
-  { action, source }: RecordedWrite,
+  write: RecordedWrite,
   cluster: ActionCluster,
-  { input: { runs }, accepted }: Context,
+  context: Context,
 ): Omit<LossCheck, 'kube' | 'signal'> {
-  const isDrill = runs.some(({ name, fence }) => name === source.execution && fence !== undefined);
+  const { action, source } = write;
+  const {
+    input: { runs },
+    accepted,
+  } = context;
+  const isDrill = isOfDrill(write, context);
   return {
     accepted: new Set(accepted.get(source)),
     dropsClaims: action.resource?.keepClaims === false,
@@ -212,7 +220,8 @@ async function readObject({ cluster, writes }: ObjectWrites, context: Context): 
     });
     const { expects } = context.input;
     const comparisons = COMPARE[expects](writes, live);
-    const undos = expects === 'written' ? forecastUndos(writes, live) : [];
+    const isDrill = isOfDrill(writes[0], context);
+    const undos = expects === 'written' ? forecastUndos(writes, live, { isDrill }) : [];
     if (context.input.isPreview === true && live !== undefined)
       for (const [index, write] of writes.entries())
         undos[index] = await cluster.read((kube, signal) =>

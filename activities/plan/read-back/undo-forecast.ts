@@ -6,6 +6,8 @@ import { describeFields } from './compare.js';
 import { isSame, isTerminating, listChanges, REPLICAS } from './recorded-write.js';
 import type { LiveObject, RecordedWrite, WriteOf } from './recorded-write.js';
 import { MAX_ACCEPT_ENTRIES } from '../../../api/plan/consent.js';
+import { FIELD_MANAGER } from '../../../api/core/group.js';
+import { isMarkWrittenBy } from '../actions/objects/managed-fields.js';
 import type { KubeObject } from '../../../kube/object.js';
 import {
   checkDeletion,
@@ -13,6 +15,8 @@ import {
   decideUndo,
   describeCauses,
   listEntries,
+  mayKeepRunning,
+  toReplacementLoss,
 } from '../actions/objects/losses/check.js';
 import type { LossCheck } from '../actions/objects/losses/check.js';
 import { listDrillClaimRisks } from '../actions/objects/drill-set-claims.js';
@@ -24,14 +28,19 @@ type Forecast = Comparison['undo'];
 interface State {
   live: LiveObject | undefined;
   restored: Map<string, unknown>;
+  isDrill: boolean;
 }
 
 /**
  * @param writes oldest first
  * @returns undefined for a write that the automatic undo does not handle
  */
-export function forecastUndos(writes: readonly RecordedWrite[], live: LiveObject | undefined): Forecast[] {
-  const state: State = { live, restored: new Map() };
+export function forecastUndos(
+  writes: readonly RecordedWrite[],
+  live: LiveObject | undefined,
+  { isDrill = false } = {},
+): Forecast[] {
+  const state: State = { live, restored: new Map(), isDrill };
   const forecast = (write: RecordedWrite): Forecast => {
     const { source, action } = write;
     if ((source.isUndone ?? source.isEarlierAttempt ?? action.rollback) !== undefined) return undefined;
@@ -48,10 +57,16 @@ function conflict({ action }: RecordedWrite, detail: string, canOverwrite?: true
     : { forecast: 'Conflict', detail, canOverwrite };
 }
 
-function forecastDelete({ uid }: WriteOf<'Created'>, state: State): Forecast {
+function forecastDelete(write: WriteOf<'Created'>, state: State): Forecast {
   if (state.live === undefined) return { forecast: 'Nothing', detail: 'it is gone' };
-  if (state.live.object.metadata.uid !== uid)
-    return { forecast: 'Leave', detail: 'another object has its name' };
+  const { object } = state.live;
+  // An undo writes the mark when it creates the action's object again.
+  if (object.metadata.uid !== write.uid && !isMarkWrittenBy(object, FIELD_MANAGER)) {
+    if (state.isDrill || !mayKeepRunning(object))
+      return { forecast: 'Leave', detail: 'another object has its name' };
+    const { cause, entry } = toReplacementLoss(object);
+    return { ...conflict(write, cause), unaccepted: [entry] };
+  }
   state.live = undefined;
   return { forecast: 'Delete' };
 }
@@ -97,10 +112,13 @@ function forecastRestore(write: WriteOf<'Changed'>, { live, restored }: State): 
 /** Corrects the forecast of a deletion or a restore by what the undo's check would find now. */
 export async function forecastLosses(
   write: RecordedWrite,
-  forecast: Forecast,
+  foreseen: Forecast,
   live: LiveObject,
   check: LossCheck,
 ): Promise<Forecast> {
+  // The plan may accept the deletion of a replacement, and that can cause further losses.
+  const isReplacement = write.kind === 'Created' && foreseen?.unaccepted !== undefined;
+  const forecast: Forecast = isReplacement ? { forecast: 'Delete' } : foreseen;
   const { object } = live;
   const scalesBack =
     forecast?.forecast === 'Restore' &&
@@ -109,7 +127,7 @@ export async function forecastLosses(
   if (forecast === undefined || (forecast.forecast !== 'Delete' && !scalesBack)) return forecast;
   const { losses, note } = await (write.kind === 'Changed'
     ? checkScaleDown(object, predictScaleBack(write, object), check)
-    : checkDeletion(object, check));
+    : checkDeletion(object, { ...check, isReplacement }));
   if (losses.length === 0) {
     const kept = write.kind === 'Changed' ? await listDrillClaimRisks(write.prior, check) : [];
     const left = kept.length > 0 && "the drill's bound claims stay, because a real run may have used them";

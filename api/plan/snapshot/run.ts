@@ -206,7 +206,7 @@ export interface ActionInput {
   needsNoUndo?: true;
   /** A Job without a rollback that may change something. Its undo deletes it and leaves its work. */
   leavesWork?: true;
-  /** How long the automatic undo waits for a workload that it scales or deletes. */
+  /** How long the undo or the custom rollback waits for a workload that it scales or deletes. */
   workloadWaitMs?: number;
   /** The plan waits for no workload, so the undo does not wait for one that it starts. */
   awaitsOnlyStops?: true;

@@ -13,6 +13,7 @@ const STOP_WAIT_MS = 300_000;
 /** These match a manifest that names such a kind, or leaves its kind to a placeholder. */
 const MAY_HAVE_PODS =
   /\b(Deployment|StatefulSet|DaemonSet|ReplicaSet|ReplicationController|Job|CronJob)\b|kind"?: *['"]?(\{\{|\$\()|^\s*\{\{/m;
+const MAY_BE_CUSTOM = /apiVersion"?: *['"]?[\w-]+\.[\w.-]+(?<!\.k8s\.io)\//;
 const MAY_HAVE_CONTENTS = /\b(Namespace|CustomResourceDefinition)\b|^\s*(kind:.*)?\{\{/m;
 
 export function compileUndoSettings(
@@ -43,17 +44,24 @@ function compileWorkloadWait(
   snapshot: Snapshot,
   isReal: boolean,
 ): Pick<ActionInput, 'workloadWaitMs' | 'awaitsOnlyStops'> {
-  if (!mayScale(action) && !(isReal && mayCreateWorkload(action))) return {};
+  const rollback = rollbackOf(action);
+  const mayStop = rollback === undefined ? mayCreateWorkload(action) : mayStopWorkload(rollback);
+  if (!mayScale(action) && !(isReal && mayStop)) return {};
   const workloadWaitMs = findWorkloadWaitMs(snapshot);
   if (workloadWaitMs !== undefined) return { workloadWaitMs };
   return isReal ? { workloadWaitMs: STOP_WAIT_MS, awaitsOnlyStops: true } : {};
 }
 
-function mayCreateWorkload(action: Action): boolean {
-  const { resource } = action;
-  if (resource === undefined || rollbackOf(action) !== undefined) return false;
+const mayHavePods = (manifest: string): boolean =>
+  MAY_HAVE_PODS.test(manifest) || MAY_BE_CUSTOM.test(manifest);
+
+const mayStopWorkload = (rollback: Action): boolean =>
+  rollback.resource?.operation === 'Delete' ? mayHavePods(rollback.resource.manifest) : mayScale(rollback);
+
+function mayCreateWorkload({ resource }: Action): boolean {
+  if (resource === undefined) return false;
   const { operation, manifest } = resource;
-  return operation !== 'Patch' && operation !== 'Delete' && MAY_HAVE_PODS.test(manifest);
+  return operation !== 'Patch' && operation !== 'Delete' && mayHavePods(manifest);
 }
 
 /** Whether the automatic undo of an action may change a replica count. */

@@ -66,9 +66,9 @@ function runUndo(
   const { status, changed, vouchers, ...hooks } = context;
   // A custom rollback has its own timeouts and retries.
   const { rollback, workloadWaitMs, awaitsOnlyStops } = step.input;
-  const rule =
+  const rule = withWorkloadWait(
     rollback === undefined
-      ? withWorkloadWait(step.input)
+      ? step.input
       : {
           ...step.input,
           totalTimeoutMs: undefined,
@@ -77,7 +77,8 @@ function runUndo(
           perCluster: undefined,
           poll: undefined,
           ...rollback,
-        };
+        },
+  );
   const { bounds } = input;
   const { forward } = step;
   const sealsOf = (at: ActionAddress): TaskSeals => collectStepSeals(step, vouchers, at);

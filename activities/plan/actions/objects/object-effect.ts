@@ -15,6 +15,7 @@ import { isMarkedBy } from '../../objects/marks.js';
 import { timeLeftToWait, waitUntilGone } from '../../objects/object-wait.js';
 import { matchesManifest, referenceTo } from '../../objects/objects.js';
 import { isCreatedByDrill } from './drill-objects.js';
+import { isKeptFromEarlierRun } from './losses/kept-objects.js';
 
 /** The result of one operation. `KubeError`s are thrown instead. */
 export type ObjectEffect =
@@ -44,7 +45,7 @@ export interface EffectBounds {
 
 /**
  * Returns why an existing object blocks a Create, or undefined if it does not. An object created by this action is
- * adopted, and so is an equal one of a run that this run has preempted.
+ * adopted, and so is an equal one that a revert keeps, or that a run has created which this run has preempted.
  */
 export function checkCreateCollision(
   found: KubeObject,
@@ -54,7 +55,7 @@ export function checkCreateCollision(
   const key = keyOf(wanted);
   if (isCreatedByDrill(found, attempt)) return undefined;
   if (found.metadata.deletionTimestamp !== undefined) return stillTerminating(found, 'None');
-  if (isMarkedBy(found, attempt.key)) return undefined;
+  if (isMarkedBy(found, attempt.key) || isKeptFromEarlierRun(found, wanted, attempt)) return undefined;
   const isOfPreempted = attempt.task.run.supersedes?.includes(
     found.metadata.labels?.[LABELS.execution] ?? '',
   );

@@ -18,6 +18,7 @@ import { admitTasks, performChecked } from './losses/writes.js';
 import { executeObjectTask } from './object-write.js';
 import { mayCreate, type ObjectTask } from '../../objects/object-task.js';
 import type { PriorDocument } from '../../objects/prior.js';
+import { verifyRollback } from './undo/verify-undo.js';
 import { withObjectSource } from './object-source.js';
 import { recordPriorState } from './prior-record.js';
 
@@ -79,7 +80,9 @@ export function createObjectHandler<Plan extends ObjectPlan>(
     perform === undefined ? executeObjectTask(task, attempt, bounds) : perform(task, attempt, plan);
   const run = async (attempt: Attempt): Promise<AttemptResult> => {
     const plan = await render(attempt);
-    if (!plan.ok) return refusalResult(plan);
+    return plan.ok ? verifyRollback(await write(plan, attempt), plan.tasks, attempt) : refusalResult(plan);
+  };
+  const write = async (plan: Plan, attempt: Attempt): Promise<AttemptResult> => {
     const obstacle = await rules.obstacle?.(plan, attempt);
     if (obstacle !== undefined) return obstacle;
     const admitted = await admitTasks(plan.tasks, attempt);
@@ -134,7 +137,12 @@ export function createObjectHandler<Plan extends ObjectPlan>(
     async settle(attempt) {
       if (isAutomaticUndo(attempt)) return interruptedUndoResult();
       const plan = await rules.render(attempt, 'find');
-      return plan.ok ? settleObjectTasks(plan.tasks, attempt, rules.outputsOf(plan)) : refusalResult(plan);
+      if (!plan.ok) return refusalResult(plan);
+      return verifyRollback(
+        await settleObjectTasks(plan.tasks, attempt, rules.outputsOf(plan)),
+        plan.tasks,
+        attempt,
+      );
     },
   };
 }

@@ -13,6 +13,7 @@ import { getObjectIfServed, toServedKey, withoutServerFields } from '../../objec
 import type { AfterDocument } from '../../objects/prior.js';
 import { listClaimsBeforeDrill } from './drill-set-claims.js';
 import { checkScaleDown } from './losses/check.js';
+import { releaseClaims } from './losses/claim-holds.js';
 import { withRetainWhenScaled } from './losses/stateful-set.js';
 import { buildLossCheck } from './losses/tasks.js';
 import { restoreFieldOwners } from './owner-restore.js';
@@ -29,6 +30,7 @@ import {
   isEffectUnknown,
   isSameObject,
   leaveToOtherRun,
+  lossConflictEffect,
   mayOverwrite,
   movedFieldEffect,
   unmarkedEffect,
@@ -59,6 +61,8 @@ export async function restoreObject(
     ? restoreValues(prior, after, context)
     : restoreSubresource(prior, prior.part, after, context));
   if (effect.kind !== 'undone' && effect.kind !== 'already') return effect;
+  const { kube, signal } = context.attempt;
+  await releaseClaims(prior.key, { kube, signal, beforeEffect: () => context.attempt.beforeEffect() });
   const note = await restoreFieldOwners(prior, context.attempt);
   return note === undefined ? effect : { ...effect, message: `${effect.message}; ${note}` };
 }
@@ -127,7 +131,8 @@ async function restoreValues(
         break;
     }
     const change = { next: plan.desired, setsPolicy: true, existing: listClaimsBeforeDrill(prior, attempt) };
-    const { mustRetain, note } = await checkScaleDown(current, change, buildLossCheck(attempt));
+    const { losses, mustRetain, note } = await checkScaleDown(current, change, buildLossCheck(attempt));
+    if (losses.length > 0) return lossConflictEffect(key, losses, context);
     const write = mustRetain ? buildRestorePatch(current, withRetainWhenScaled(plan.desired)) : plan;
     attempt.beforeEffect();
     try {

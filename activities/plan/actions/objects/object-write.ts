@@ -15,7 +15,7 @@ import { describeRemovedFields, findRemovedFields } from './managed-fields.js';
 import { isMarkedBy, withMarks } from '../../objects/marks.js';
 import { patchBody, buildReplaceBody, withoutManagedFields, withResourceVersion } from './object-body.js';
 import { deleteObject, replacedMessage } from '../../objects/object-delete.js';
-import { referenceTo } from '../../objects/objects.js';
+import { getObjectIfServed, referenceTo } from '../../objects/objects.js';
 import type { ObjectEffect, EffectBounds } from './object-effect.js';
 import {
   checkCreateCollision,
@@ -36,6 +36,7 @@ import { isCreatedByDrill, withDrillMark } from './drill-objects.js';
 import { deleteCausedClaims } from './drill-set-claims.js';
 import { checkDeletion } from './losses/check.js';
 import { buildLossCheck, buildLossRefusal, isExemptRun } from './losses/tasks.js';
+import { deleteWorkload, mustAwaitPods } from './undo/deleted-workloads.js';
 
 /** Number of read-modify-write tries within one attempt. */
 const WRITE_TRIES = 5;
@@ -169,7 +170,9 @@ async function create(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
   }
   if (isCreatedByDrill(found, attempt)) return replaceDrillObject(found, task, attempt, bounds);
   const created = isMarkedBy(found, attempt.key);
-  const note = `already created by ${created ? 'an earlier attempt' : 'the preempted run'}`;
+  const note = created
+    ? 'already created by an earlier attempt'
+    : 'already created by an earlier run, and used as it is';
   return checkCreateCollision(found, object, attempt) ?? doneEffect(key, found, { created, notes: [note] });
 }
 
@@ -306,6 +309,16 @@ async function remove(
     const now = await attempt.kube.get(key, { signal: attempt.signal });
     const note = now === undefined ? `${describeKey(key)} did not exist` : replacedMessage(key, now);
     return { kind: 'done', reference: referenceTo(key), created: false, stored: null, note };
+  }
+  // A custom rollback waits for the pods after all of its writes.
+  const current =
+    attempt.task.workloadWaitMs === undefined
+      ? undefined
+      : await getObjectIfServed(attempt.kube, key, attempt.signal);
+  const isTarget = current !== undefined && (uid === undefined || uid === current.metadata.uid);
+  if (isTarget && (await mustAwaitPods(key, current, attempt))) {
+    const deleted = await deleteWorkload(key, current, attempt);
+    return { kind: 'done', reference: referenceTo(key, deleted.uid), created: false, stored: null };
   }
   const result = await deleteObject(
     attempt.kube,

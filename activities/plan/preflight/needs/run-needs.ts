@@ -11,6 +11,7 @@ import { hasValueFrom } from '../../../../api/plan/template/value-from.js';
 import type { ManifestRef } from '../../../../api/plan/template/value-from.js';
 import type { Action, Parameter } from '../../../../api/plan/types.js';
 import { mayScale } from '../../../../api/plan/undo/undo-settings.js';
+import { isOperatorKind } from '../../actions/objects/losses/claims.js';
 import { isStatefulSet } from '../../actions/objects/losses/stateful-set.js';
 import { SCALABLE_KINDS } from '../../actions/objects/undo/scaled-workloads.js';
 import { listActionNeeds, listSecretNeeds } from './action-needs.js';
@@ -99,7 +100,7 @@ function* listAction(source: string, action: Action, context: StepContext): Gene
   const rollback = rollbackOf(action);
   if (rollback === undefined) return;
   // A rollback is never undone.
-  for (const found of attributeTo(`rollback of ${source}`, listStep(rollback, context)))
+  for (const found of attributeTo(`rollback of ${source}`, listStep(rollback, context, { isRollback: true })))
     if (found.kind !== 'need' || found.need.isForUndo !== true) yield found;
 }
 
@@ -194,7 +195,11 @@ function* listCoverage(protects: Protects, context: NeedContext): Generator<Requ
   }
 }
 
-function* listStep(action: Action, context: StepContext): Generator<Requirement> {
+function* listStep(
+  action: Action,
+  context: StepContext,
+  { isRollback = false } = {},
+): Generator<Requirement> {
   const render = (text: string): string => renderString(text, context.scope);
   if (listTokenUses(action).length > 0) yield { kind: 'token' };
   yield* listSecrets(action, context);
@@ -204,7 +209,8 @@ function* listStep(action: Action, context: StepContext): Generator<Requirement>
     ...listActionNeeds(action, context),
     ...writes.flatMap((write) => listWriteNeeds(write, action)),
   ];
-  if (mayScale(action)) needs.push(...writes.flatMap(listScaleNeeds));
+  for (const { on } of writes.filter((write) => isAwaitedByUndo(write, action, isRollback)))
+    needs.push({ ...optionalNeed(['list'], coreObjects('Pod', on.namespace)), isForUndo: !isRollback });
   if (context.hasReadiness) needs.push(...writes.flatMap(listQuotaNeeds));
   if (context.isFenced) needs.push(...listDrillNeeds(action, writes, needs));
   for (const need of needs) yield { kind: 'need', need, target };
@@ -225,11 +231,17 @@ function* listStep(action: Action, context: StepContext): Generator<Requirement>
   yield { kind: 'nested', plan: render(action.plan.name), params };
 }
 
-/** The undo waits until the pods of a workload that it scales down are gone. */
-const listScaleNeeds = ({ on, subresource }: Write): Need[] =>
-  subresource === 'scale' || SCALABLE_KINDS.has(on.kind)
-    ? [{ ...optionalNeed(['list'], coreObjects('Pod', on.namespace)), isForUndo: true }]
-    : [];
+/** An undo looks for the pods of a workload that it scales down, and of a custom resource that it deletes. */
+function isAwaitedByUndo(
+  { on, operation, subresource, mayBeAbsent }: Write,
+  action: Action,
+  isRollback: boolean,
+): boolean {
+  if (subresource === 'scale' || SCALABLE_KINDS.has(on.kind)) return mayScale(action);
+  const creates = operation === 'Create' || (operation === 'Apply' && mayBeAbsent);
+  const deletes = isRollback ? operation === 'Delete' : creates && action.rollback === undefined;
+  return deletes && on.namespace !== undefined && isOperatorKind(on);
+}
 
 /** Readiness compares a scale-up with the quotas. */
 const listQuotaNeeds = ({ on, operation }: Write): Need[] =>

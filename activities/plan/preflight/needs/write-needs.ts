@@ -80,7 +80,7 @@ function listObjectNeeds({ operation, on, mayBeAbsent, contains = [] }: Write, a
 
 /** The check before a deletion or a scale-down. Its own findings report a missing permission where that matters. */
 function listLossNeeds(
-  { operation, on, subresource, mayBeAbsent, hasClaims }: Write,
+  { operation, on, subresource, mayBeAbsent, hasClaims, setsReplicas }: Write,
   action: Action,
 ): Need[] {
   if (action.resource?.keepClaims === false || subresource === 'status' || !usuallyOwnsClaims(on)) return [];
@@ -90,18 +90,25 @@ function listLossNeeds(
   const deletes = !isForUndo || (creates && action.rollback === undefined);
   // A Role would have to be in the Namespace that is deleted, and the instances of a CRD can be anywhere.
   const claims = coreObjects('PersistentVolumeClaim', hasContents(on) ? undefined : on.namespace);
-  const needs: Need[] = [];
+  const [needs, holds]: [Need[], Need[]] = [[], []];
   if (isStatefulSet(on)) {
     const mayOwn = deletes && (hasClaims === true || operation === 'Delete');
     if (mayOwn) needs.push(optionalNeed(['list'], claims));
     if (mayOwn || subresource === 'scale') needs.push(optionalNeed(['patch'], on));
+    // A scale-down holds the claims of its pods.
+    if (
+      operation !== 'Create' &&
+      operation !== 'Delete' &&
+      (subresource === 'scale' || setsReplicas === true)
+    )
+      holds.push(optionalNeed(['list', 'patch'], claims));
   } else if (deletes) {
     needs.push(optionalNeed(['list'], claims));
     // An operator's claims often belong to its StatefulSets.
     const sets = { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace: claims.namespace };
     if (!isNamespace(on)) needs.push(optionalNeed(['get'], sets));
   }
-  return needs.map((need) => ({ ...need, isForUndo: isForUndo && need.on !== on }));
+  return [...needs.map((need) => ({ ...need, isForUndo: isForUndo && need.on !== on })), ...holds];
 }
 
 function listSubscriptionNeeds({ operation, on }: Write, action: Action): Need[] {

@@ -268,6 +268,14 @@ describe('for a revert', () => {
     const resource = { operation: 'Patch', subresource: 'scale', manifest, keepClaims };
     const { rules } = await generate([{ type: 'KubernetesResource', resource }]);
     expect(rules()).toContain(`shop statefulsets db ${keepClaims === false ? 'get' : 'get,patch'}`);
+    expect(rules().includes('shop persistentvolumeclaims * list,patch')).toBe(keepClaims !== false);
+  });
+
+  it('grants list on the pods that a custom rollback stops [S3.77]', async () => {
+    const web = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' } };
+    const resource = { operation: 'Patch', manifest: stringify({ ...web, spec: { replicas: 0 } }) };
+    const { rules } = await generate([{ ...write('Apply'), rollback: { resource } }]);
+    expect(rules()).toContain('shop pods * list');
   });
 
   it.each([true, false])(

@@ -2,6 +2,7 @@
  * The one check before an object is deleted or a StatefulSet is scaled down (S16.1 to S16.4). Actions, undos,
  * clean-ups and previews all call it, and decide only how to report its result.
  */
+import { isObject } from '../../../../../api/core/json.js';
 import { formatTruncatedList } from '../../../../../api/core/text.js';
 import { formatRisk, parseRisk } from '../../../../../api/plan/consent.js';
 import { hasContents } from '../../../../../api/plan/undo/contents.js';
@@ -10,7 +11,8 @@ import { describeKey } from '../../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
 import { findDoomedClaims, type ClaimName } from './claims.js';
 import { findForeignContents, type RunRecords } from './contents.js';
-import { describeEdits } from './edits.js';
+import { holdClaims } from './claim-holds.js';
+import { describeEdits, findPolicyController } from './edits.js';
 import { detachClaims, setRetain } from './retention.js';
 import { isStatefulSet, listScaledAwayClaims } from './stateful-set.js';
 
@@ -24,6 +26,9 @@ export interface LossCheck {
   isDrills?: (object: KubeObject) => boolean;
   /** Set for an undo or a clean-up, which also spares the edits and objects of others. */
   undo?: (RunRecords & { overwrites: boolean }) | undefined;
+  /** The object has only the name of the one that the run created. */
+  isReplacement?: boolean;
+  isEmergency?: boolean;
   /** Without it, the check changes nothing, and only tries whether it could set a policy. */
   beforeEffect?: (() => void) | undefined;
   /** The claims of each namespace, if several objects share one list. */
@@ -32,7 +37,7 @@ export interface LossCheck {
 
 export interface Loss {
   /** `unseen`: nothing was found, but a permission is missing to be sure. */
-  kind: 'claim' | 'edit' | 'contents' | 'unseen';
+  kind: 'claim' | 'edit' | 'contents' | 'replacement' | 'unseen';
   /** The entry of `accept` that consents to it. */
   entry: string;
   /** Follows "because". */
@@ -57,6 +62,12 @@ export const formatClaimRisk = ({ namespace, name }: ClaimName): string =>
 
 const formatObjectRisk = ({ kind, metadata: { namespace, name } }: KubeObject): string =>
   formatRisk('DeletesObject', [kind, namespace, name].filter(Boolean).join('/'));
+
+export const toReplacementLoss = (object: KubeObject): Loss => ({
+  kind: 'replacement',
+  entry: formatObjectRisk(object),
+  cause: 'another client has deleted it and created it again',
+});
 
 const nameObject = ({ kind = '', metadata }: KubeObject): string => describeKey({ kind, ...metadata });
 
@@ -97,6 +108,7 @@ export async function checkDeletion(object: KubeObject, check: LossCheck): Promi
 async function findLossesOfOthers(object: KubeObject, check: LossCheck): Promise<Loss[]> {
   const { undo } = check;
   if (undo === undefined) return [];
+  if (check.isReplacement === true) return [toReplacementLoss(object)];
   const findEdit = (one: KubeObject): Loss[] => {
     const edits = undo.overwrites && one === object ? undefined : describeEdits(one);
     const cause = `${edits}${one === object ? '' : ` of ${nameObject(one)}`}`;
@@ -132,7 +144,17 @@ export async function checkScaleDown(
     check,
   );
   if (losses.length === 0) return CLEAR;
-  const note = describeRetain(current, 'whenScaled', check);
+  const kept = doomed.filter((claim) => losses.some(({ entry }) => entry === formatClaimRisk(claim)));
+  // The hold comes first, because a repeated attempt that finds Retain sees no claim in danger.
+  const isHeld = await holdClaims(current, kept, check);
+  const unheld = 'the account may not list and patch its claims';
+  const controller = isHeld || check.isEmergency === true ? undefined : findPolicyController(current);
+  if (controller !== undefined)
+    return { losses: withRefusal(losses, `"${controller}" may put whenScaled: Delete back and ${unheld}`) };
+  const doubt = isHeld
+    ? ''
+    : `, but ${unheld}, so they are lost if Delete is put back before its pods have ended`;
+  const note = describeRetain(current, 'whenScaled', check) + doubt;
   if (setsPolicy) return { losses: [], note, mustRetain: true };
   const refusal = await setRetain(current, 'whenScaled', check);
   return refusal === undefined ? { losses: [], note } : { losses: withRefusal(losses, refusal) };
@@ -173,6 +195,20 @@ const DATA_KINDS = new Set([
 /** An undo may go past such an object. Past any other, it could lift a fence beside a running writer. */
 export const onlyHoldsData = ({ apiVersion = '', kind = '' }: Partial<ObjectKey>): boolean =>
   apiVersion === 'v1' ? DATA_KINDS.has(kind) : apiVersion.startsWith('rbac.authorization.k8s.io/');
+
+/** Whether an object that has taken the name of a created one may go on with that one's work. */
+export function mayKeepRunning(object: KubeObject): boolean {
+  if (onlyHoldsData(object) || hasContents(object)) return false;
+  const { kind, spec, status } = object;
+  const now = isObject(status) ? status : {};
+  if (kind === 'Pod') return now.phase !== 'Succeeded' && now.phase !== 'Failed';
+  if (kind === 'Job') {
+    const { conditions = [] } = now as { conditions?: { type: string; status: string }[] };
+    return !conditions.some((one) => ['Complete', 'Failed'].includes(one.type) && one.status === 'True');
+  }
+  const pods = Number(now.replicas ?? 0) + Number(now.terminatingReplicas ?? 0);
+  return !isObject(spec) || spec.replicas !== 0 || pods > 0;
+}
 
 /**
  * What an automatic undo does about the losses of a deletion. `stay` leaves a Namespace or CRD in which nothing was

@@ -38,6 +38,12 @@ export const isClaim = ({ apiVersion, kind }: Typed): boolean =>
 
 export const isBound = ({ status }: KubeObject): boolean => isObject(status) && status.phase === 'Bound';
 
+/** Leaves out the reference with which a claim is held. */
+export const listOtherOwners = ({
+  metadata,
+}: KubeObject): NonNullable<KubeObject['metadata']['ownerReferences']> =>
+  (metadata.ownerReferences ?? []).filter(({ uid }) => uid !== metadata.uid);
+
 const groupOf = ({ apiVersion = '' }: Typed): string => apiVersion.split('/').at(-2) ?? '';
 
 /**
@@ -52,10 +58,11 @@ export const ownsNoClaims = (type: Typed): boolean =>
 
 /** The kinds for which Kubernetes or an operator deletes claims. Any other owns one only if a user has arranged that. */
 export const usuallyOwnsClaims = (type: Typed): boolean =>
-  isNamespace(type) ||
-  isCrd(type) ||
-  isStatefulSet(type) ||
-  (groupOf(type).includes('.') && !groupOf(type).endsWith('.k8s.io') && !ownsNoClaims(type));
+  isNamespace(type) || isCrd(type) || isStatefulSet(type) || isOperatorKind(type);
+
+/** A custom resource for which an operator may run pods in the same cluster. */
+export const isOperatorKind = (type: Typed): boolean =>
+  groupOf(type).includes('.') && !groupOf(type).endsWith('.k8s.io') && !ownsNoClaims(type);
 
 export async function listClaims(
   namespace: string | undefined,

@@ -9,7 +9,7 @@ import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
 import { listPages } from '../../../../../kube/pages.js';
 import { forEachWithLimit } from '../../../../../runtime/concurrency.js';
 import { jobEndOf } from '../../job/job-state.js';
-import { isBound, isClaim, readIfAllowed, type Reader } from './claims.js';
+import { isBound, isClaim, listOtherOwners, readIfAllowed, type Reader } from './claims.js';
 
 type ObjectType = Pick<ObjectKey, 'apiVersion' | 'kind'>;
 
@@ -138,7 +138,7 @@ async function listForeignObjects(
   const foreign: KubeObject[] = [];
   for (const object of contents.filter((one) => isInUse(one) && !isOwn(one, check))) {
     // An owner that is in the list answers for its dependents.
-    if (object.metadata.ownerReferences?.some(({ uid }) => listed.has(uid)) === true) continue;
+    if (listOtherOwners(object).some(({ uid }) => listed.has(uid))) continue;
     if (await isKeptForOthers(object, listedKinds, check)) foreign.push(object);
   }
   return foreign;
@@ -163,11 +163,12 @@ function isOwn({ kind, metadata }: KubeObject, { ownUids, recorded }: DeletionCh
 
 /** False for what the garbage collector is about to delete, such as the pods of a workload that the undo has deleted. */
 async function isKeptForOthers(
-  { metadata }: KubeObject,
+  object: KubeObject,
   listedKinds: readonly ObjectType[],
   check: DeletionCheck,
 ): Promise<boolean> {
-  const { namespace, ownerReferences = [] } = metadata;
+  const { namespace } = object.metadata;
+  const ownerReferences = listOtherOwners(object);
   for (const { apiVersion, kind, name, uid } of ownerReferences) {
     // The list lacks this owner, and the account may not be allowed to get it.
     if (listedKinds.some((type) => type.apiVersion === apiVersion && type.kind === kind)) continue;

@@ -59,3 +59,12 @@ export function describeEdits({ metadata: { managedFields = [] } }: KubeObject):
     formatTruncatedList([...new Set(edits.map((edit) => edit[part]))], MAX_NAMED);
   return edits.length === 0 ? undefined : `${list('manager')} has edited ${list('field')}`;
 }
+
+/** Names a GitOps tool or an operator that manages `whenScaled` of a StatefulSet, and so would put it back. */
+export const findPolicyController = ({ metadata: { managedFields = [] } }: KubeObject): string | undefined =>
+  managedFields.find(
+    (entry) =>
+      !isDrover(entry) &&
+      CONTROLLER_NAMES.test(entry.manager ?? '') &&
+      pathsOf(entry.fieldsV1).some((path) => path.at(-1) === 'f:whenScaled'),
+  )?.manager;

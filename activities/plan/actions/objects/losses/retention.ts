@@ -9,22 +9,23 @@ import { isBound, listClaims, type Reader } from './claims.js';
 import { readPolicy, type RetentionField } from './stateful-set.js';
 
 /** Without `beforeEffect`, every write is a dry run. */
-type Writer = Reader & { beforeEffect?: (() => void) | undefined };
+export type Writer = Reader & { beforeEffect?: (() => void) | undefined };
 
 /** How long the StatefulSet controller gets to see a new policy and to release the claims. */
 const RELEASE_WAIT_MS = 5_000;
 const POLL_MS = 200;
 
 /** @returns the object as it is stored, or `refused` if RBAC or admission rejects the patch */
-async function patchIfAllowed(
+export async function patchIfAllowed(
   object: KubeObject,
   patch: object,
   { kube, signal, beforeEffect }: Writer,
+  kind: 'merge' | 'strategic' = 'merge',
 ): Promise<KubeObject | 'refused' | 'gone'> {
   beforeEffect?.();
   const options = { fieldManager: FIELD_MANAGER, dryRun: beforeEffect === undefined, signal };
   try {
-    return await kube.patch(keyOf(object), patch, { kind: 'merge', ...options });
+    return await kube.patch(keyOf(object), patch, { kind, ...options });
   } catch (error) {
     if (isNotFound(error)) return 'gone';
     if (error instanceof KubeError && [400, 403, 422].includes(error.code)) return 'refused';
@@ -82,7 +83,7 @@ const hasObservedSpec = (set: KubeObject | undefined): boolean =>
   set === undefined ||
   (isObject(set.status) && Number(set.status.observedGeneration) >= (set.metadata.generation ?? 0));
 
-async function removeOwner(
+export async function removeOwner(
   claim: KubeObject,
   uid: string | undefined,
   writer: Writer,

@@ -31,6 +31,7 @@ export function buildLossCheck(attempt: Attempt): LossCheck {
     signal,
     accepted: new Set(listAcceptedRisks(attempt.task.run, attempt)),
     dropsClaims: (action.resource?.keepClaims ?? undoneAction?.resource?.keepClaims) === false,
+    isEmergency: task.run.runMode === 'Emergency',
     isDrills: (object) =>
       task.run.fence === undefined
         ? isCreatedByDrill(object, attempt)

@@ -5,6 +5,7 @@ import type { ObjectTask } from '../../../objects/object-task.js';
 import { withNotes, type ObjectEffect } from '../object-effect.js';
 import { objectErrorToResult } from '../object-errors.js';
 import { onlyHoldsData } from './check.js';
+import { releaseClaims } from './claim-holds.js';
 import { isClaim, usuallyOwnsClaims } from './claims.js';
 import { withRetainWhenScaled } from './stateful-set.js';
 import { buildLossRefusal, buildTaskCheck, checkTask, previewTasks, type LossRefusal } from './tasks.js';
@@ -39,10 +40,11 @@ export async function performChecked(
 ): Promise<ObjectEffect> {
   const { object } = task;
   if (!isClaim(object) && !usuallyOwnsClaims(object)) return execute(task);
-  const { losses, note, mustRetain } = await checkTask(task, attempt, buildTaskCheck(all, attempt));
+  const check = buildTaskCheck(all, attempt);
+  const { losses, note, mustRetain } = await checkTask(task, attempt, check);
   if (losses.length > 0)
     return { kind: 'failed', effect: 'None', ...buildLossRefusal([{ key: keyOf(object), losses }]) };
-  return withNotes(await execute(mustRetain ? { ...task, object: withRetainWhenScaled(object) } : task), [
-    note,
-  ]);
+  const effect = await execute(mustRetain ? { ...task, object: withRetainWhenScaled(object) } : task);
+  if (effect.kind === 'done') await releaseClaims(keyOf(object), check);
+  return withNotes(effect, [note]);
 }

@@ -7,7 +7,14 @@ import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
 import { deleteObject, replacedMessage } from '../../../objects/object-delete.js';
 import { getObjectIfServed } from '../../../objects/objects.js';
 import { deleteCausedClaims } from '../drill-set-claims.js';
-import { checkDeletion, decideUndo, describeKept, listEntries, type Loss } from '../losses/check.js';
+import {
+  checkDeletion,
+  decideUndo,
+  describeKept,
+  listEntries,
+  mayKeepRunning,
+  type Loss,
+} from '../losses/check.js';
 import { buildUndoCheck } from '../losses/tasks.js';
 import {
   conflictPolicyOf,
@@ -21,13 +28,14 @@ import { deleteWorkload, mustAwaitPods } from './deleted-workloads.js';
 
 /**
  * Deletes an object that the action created, unless that would lose data. A different object with the same name is
- * left alone, unless an undo recreated it after a later action of the run deleted the original.
+ * left alone, unless an undo recreated it after a later action of the run deleted the original. If it may be running,
+ * the undo stops there (S16.5).
  */
 export async function deleteCreatedObject(
   { key, uid }: { key: ObjectKey; uid: string },
   context: UndoContext,
 ): Promise<UndoEffect> {
-  const { kube, signal } = context.attempt;
+  const { kube, signal, task } = context.attempt;
   for (let tries = 1; ; tries += 1) {
     const current = await getObjectIfServed(kube, key, signal);
     if (current === undefined) return { kind: 'already', message: `${describeKey(key)} is already gone` };
@@ -37,10 +45,16 @@ export async function deleteCreatedObject(
         reason: 'LeftInUse',
         message: `${describeKey(key)} was kept, because its clusters may still need "drover migration rollback" or "clean"; delete it after that`,
       };
-    if (current.metadata.uid !== uid && !isRecreatedByUndo(current, context))
+    const isReplacement = current.metadata.uid !== uid && !isRecreatedByUndo(current, context);
+    // A real run replaces what a drill created, and after a takeover the name is that of this site's own object.
+    const isExpected = task.run.fence !== undefined || task.forward?.ranIn !== undefined;
+    if (isReplacement && (isExpected || !mayKeepRunning(current)))
       return { kind: 'already', message: replacedMessage(key, current) };
     try {
-      return leaveToOtherRun(current, undefined, context) ?? (await deleteChecked(key, current, context));
+      return (
+        leaveToOtherRun(current, undefined, context) ??
+        (await deleteChecked({ key, isReplacement }, current, context))
+      );
     } catch (error) {
       if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
     }
@@ -54,19 +68,23 @@ function isUnfinishedMigration(object: KubeObject): boolean {
   return status?.phase === 'Failed' || (status?.phase === 'Completed' && hasOpenStage);
 }
 
-async function deleteChecked(key: ObjectKey, current: KubeObject, context: UndoContext): Promise<UndoEffect> {
+async function deleteChecked(
+  { key, isReplacement }: { key: ObjectKey; isReplacement: boolean },
+  current: KubeObject,
+  context: UndoContext,
+): Promise<UndoEffect> {
   const { attempt } = context;
   const { uid, resourceVersion, deletionTimestamp } = current.metadata;
   const check = buildUndoCheck(attempt, { overwrites: conflictPolicyOf(attempt) === 'Overwrite' });
-  const { losses, note: retained } = await checkDeletion(current, check);
+  const { losses, note: retained } = await checkDeletion(current, { ...check, isReplacement });
   if (losses.length > 0) return keepObject(key, current, losses, context);
   const isDrill = attempt.task.run.fence !== undefined;
   // Once the StatefulSet is gone, a repeated attempt could not tell which claims it has caused.
   if (isDrill) await deleteCausedClaims({ set: current }, attempt);
   const note = deletionTimestamp === undefined ? await context.beforeDelete?.(current) : undefined;
   const message = [`${describeKey(key)} deleted`, retained, note].filter(Boolean).join('; ');
-  if (mustAwaitPods(key, current, attempt)) {
-    await deleteWorkload(key, current, context);
+  if (await mustAwaitPods(key, current, attempt)) {
+    context.deletedWorkloads.push(await deleteWorkload(key, current, attempt));
     return { kind: 'undone', message };
   }
   const result = await deleteObject(
@@ -85,13 +103,9 @@ async function deleteChecked(key: ObjectKey, current: KubeObject, context: UndoC
     case 'deleted':
       return { kind: 'undone', message };
     case 'absent':
-      return {
-        kind: 'already',
-        message:
-          result.replacedBy === undefined
-            ? `${describeKey(key)} is already gone`
-            : replacedMessage(key, result.replacedBy),
-      };
+      return result.replacedBy === undefined
+        ? { kind: 'already', message: `${describeKey(key)} is already gone` }
+        : deleteCreatedObject({ key, uid: uid ?? '' }, context);
     case 'terminating':
       return { kind: result.final ? 'failed' : 'retry', reason: 'StillTerminating', message: result.message };
   }

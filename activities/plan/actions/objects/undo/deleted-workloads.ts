@@ -1,5 +1,5 @@
 /**
- * Deletes the workloads that an action created, and waits until their pods have ended (S3.77). A foreground deletion
+ * Deletes workloads for an undo or a custom rollback, and waits until their pods have ended (S3.77). A foreground deletion
  * keeps a workload until then, so the wait needs no permission for pods, and a later revert finds what is left.
  */
 import { isObject } from '../../../../../api/core/json.js';
@@ -9,7 +9,9 @@ import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
 import type { Attempt } from '../../../attempt/handler.js';
 import { timeLeftToWait, waitUntilGone } from '../../../objects/object-wait.js';
 import { toServedKey } from '../../../objects/objects.js';
+import { isOperatorKind } from '../losses/claims.js';
 import type { UndoContext, UndoEffect } from '../undo-conflict.js';
+import { mayOwnPods } from './owned-pods.js';
 import { adviseOnRunningPods } from './scaled-workloads.js';
 
 /** The field of status that shows that a controller may have started pods. Without a controller, nothing runs. */
@@ -25,34 +27,45 @@ const POD_EVIDENCE: Record<string, string> = {
 
 const MAX_NAMED = 5;
 
-/** An operator may create its objects again during a foreground deletion, so custom resources are not among these. */
-export function mustAwaitPods(key: ObjectKey, { status }: KubeObject, { task }: Attempt): boolean {
+type DeletedWorkload = UndoContext['deletedWorkloads'][number];
+
+export const isAwaitingDependents = ({ metadata }: KubeObject): boolean =>
+  metadata.deletionTimestamp !== undefined && metadata.finalizers?.includes('foregroundDeletion') === true;
+
+/** A foreground deletion takes objects away under their operator, so a custom resource gets one only for its pods. */
+export async function mustAwaitPods(key: ObjectKey, current: KubeObject, attempt: Attempt): Promise<boolean> {
+  const { task } = attempt;
+  if (task.workloadWaitMs === undefined || task.run.fence !== undefined) return false;
   const field = POD_EVIDENCE[`${key.apiVersion} ${key.kind}`];
-  if (field === undefined || task.workloadWaitMs === undefined || task.run.fence !== undefined) return false;
-  return isObject(status) && status[field] !== undefined;
+  if (field !== undefined) return isObject(current.status) && current.status[field] !== undefined;
+  if (!isOperatorKind(key) || current.metadata.namespace === undefined) return false;
+  return current.metadata.deletionTimestamp === undefined
+    ? mayOwnPods(current, attempt)
+    : isAwaitingDependents(current);
 }
 
 /** Does not wait, so that the workloads of one action stop at the same time. */
 export async function deleteWorkload(
   key: ObjectKey,
   current: KubeObject,
-  context: UndoContext,
-): Promise<void> {
-  const { attempt } = context;
+  attempt: Attempt,
+): Promise<DeletedWorkload> {
   const { uid = '', deletionTimestamp } = current.metadata;
   const served = toServedKey(key, current);
   if (deletionTimestamp === undefined) {
     attempt.beforeEffect();
     await attempt.kube.delete(served, { uid, propagationPolicy: 'Foreground', signal: attempt.signal });
   }
-  context.deletedWorkloads.push({ key: served, uid });
+  return { key: served, uid };
 }
 
 /** Returns a failure if a workload is left when the attempt's time is up. */
 export async function waitForDeletedWorkloads({
   attempt,
   deletedWorkloads,
-}: UndoContext): Promise<UndoEffect | undefined> {
+}: Pick<UndoContext, 'attempt' | 'deletedWorkloads'>): Promise<
+  Extract<UndoEffect, { kind: 'failed' }> | undefined
+> {
   const { kube, signal } = attempt;
   const [running, held]: [string[], string[]] = [[], []];
   for (const workload of deletedWorkloads) {

@@ -18,6 +18,7 @@ import {
 import { watchObjectsUntil } from '../../../objects/observe.js';
 import type { PriorDocument } from '../../../objects/prior.js';
 import { findRecreatingController, findRenamingController } from '../recreated.js';
+import { listOtherOwners } from '../losses/claims.js';
 import type { UndoEffect } from '../undo-conflict.js';
 import type { RecordedObject } from '../written-fields.js';
 
@@ -75,11 +76,12 @@ async function createThroughServedVersion(
 
 /** The garbage collector deletes an object whose references have the UIDs of former owners. */
 async function findCurrentOwners(
-  { metadata: { namespace, ownerReferences = [] } }: KubeObject,
+  object: KubeObject,
   { kube, signal }: Attempt,
 ): Promise<Record<'present' | 'missing', OwnerReference[]>> {
   const [present, missing]: [OwnerReference[], OwnerReference[]] = [[], []];
-  for (const reference of ownerReferences) {
+  const { namespace } = object.metadata;
+  for (const reference of listOtherOwners(object)) {
     const { apiVersion, kind, name } = reference;
     try {
       const owner = await getObjectIfServed(kube, { apiVersion, kind, name, namespace }, signal);
@@ -182,7 +184,8 @@ export async function findMissingPart(prior: RecordedObject, attempt: Attempt): 
   const { key, object } = prior;
   const wasBound = key.kind === 'PersistentVolumeClaim' && phaseOf(object) === 'Bound';
   const hadContents = hasContents(key) && !isCreatedByRun(prior, attempt);
-  const { ownerReferences = [], uid } = object.metadata;
+  const { uid } = object.metadata;
+  const ownerReferences = listOtherOwners(object);
   if (prior.operation !== 'Delete' || (!wasBound && !hadContents && ownerReferences.length === 0))
     return undefined;
   const current = await getObjectIfServed(attempt.kube, key, attempt.signal);

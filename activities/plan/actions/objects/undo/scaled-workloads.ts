@@ -9,10 +9,11 @@ import { positionOf } from '../../../../../api/plan/undo/undo.js';
 import { keyOf } from '../../../../../kube/client.js';
 import { isForbidden } from '../../../../../kube/error.js';
 import { describeKey } from '../../../../../kube/object.js';
-import type { KubeObject } from '../../../../../kube/object.js';
+import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
 import { listPages } from '../../../../../kube/pages.js';
 import { pollUntil } from '../../../../../runtime/poll.js';
 import type { Attempt } from '../../../attempt/handler.js';
+import type { ObjectTask } from '../../../objects/object-task.js';
 import { timeLeftToWait } from '../../../objects/object-wait.js';
 import { getObjectIfServed } from '../../../objects/objects.js';
 import type { AfterDocument } from '../../../objects/prior.js';
@@ -25,7 +26,7 @@ const NAMED_PODS = 5;
 
 /** A workload that the undo returns to `replicas`. */
 export interface ScaledWorkload {
-  prior: RecordedObject;
+  key: ObjectKey;
   replicas: number;
   stops: boolean;
 }
@@ -54,7 +55,19 @@ export function findScaledWorkload(
   const replicas = numberAt((prior.part?.value ?? prior.object).spec, 'replicas');
   const written = numberAt((after?.part ?? after?.object ?? prior.intent).spec, 'replicas');
   if (replicas === undefined || written === undefined || replicas === written) return undefined;
-  return { prior, replicas, stops: replicas < written };
+  return { key: prior.key, replicas, stops: replicas < written };
+}
+
+/** Returns undefined unless a custom rollback's write scales a workload to zero. */
+export function findStoppedWorkload({
+  operation,
+  object,
+  subresource,
+}: ObjectTask): ScaledWorkload | undefined {
+  const key = keyOf(object);
+  const hasCount = subresource === undefined ? SCALABLE_KINDS.has(key.kind) : subresource === 'scale';
+  const stops = hasCount && operation !== 'Delete' && numberAt(object.spec, 'replicas') === 0;
+  return stops ? { key, replicas: 0, stops } : undefined;
 }
 
 /** Returns a result for each workload that has not reached its count. The workloads of one action share the timeout. */
@@ -88,7 +101,7 @@ const isPending = (result: ScaleResult | undefined): boolean =>
 
 /** Reads a workload, or the Scale of a custom resource, which can keep its counts and its selector in any field. */
 async function readCounts(
-  { prior: { key } }: ScaledWorkload,
+  { key }: ScaledWorkload,
   { kube, signal }: Attempt,
 ): Promise<KubeObject | undefined> {
   const object = await getObjectIfServed(kube, key, signal);
@@ -97,19 +110,19 @@ async function readCounts(
 }
 
 async function readScale(workload: ScaledWorkload, attempt: Attempt): Promise<ScaleResult | undefined> {
-  const { prior, replicas, stops } = workload;
+  const { key, replicas, stops } = workload;
   const counts = await readCounts(workload, attempt);
   // An autoscaler can choose another count. A workload that must stop is awaited even if it is scaled up again.
   if (counts === undefined || (replicas > 0 && numberAt(counts.spec, 'replicas') !== replicas))
     return undefined;
   if (stops) return readStop(workload, counts, attempt);
   const ready = numberAt(counts.status, counts.kind === 'Scale' ? 'replicas' : 'readyReplicas') ?? 0;
-  const message = `${describeKey(prior.key)} has ${ready} of ${replicas} replicas ready`;
+  const message = `${describeKey(key)} has ${ready} of ${replicas} replicas ready`;
   return ready >= replicas ? undefined : { kind: 'late', message };
 }
 
 async function readStop(
-  { prior: { key }, replicas }: ScaledWorkload,
+  { key, replicas }: ScaledWorkload,
   counts: KubeObject,
   attempt: Attempt,
 ): Promise<ScaleResult | undefined> {
@@ -156,9 +169,13 @@ async function listRunningPods(
   return names;
 }
 
+export const hasPodEnded = ({ status }: KubeObject): boolean =>
+  isObject(status) && (status.phase === 'Succeeded' || status.phase === 'Failed');
+
 /** A selector can also match the pods of another workload, such as a Job with the same labels. */
-function isRunningPodOf({ kind, name }: RecordedObject['key'], { metadata, status }: KubeObject): boolean {
-  if (isObject(status) && (status.phase === 'Succeeded' || status.phase === 'Failed')) return false;
+function isRunningPodOf({ kind, name }: RecordedObject['key'], pod: KubeObject): boolean {
+  const { metadata } = pod;
+  if (hasPodEnded(pod)) return false;
   if (!SCALABLE_KINDS.has(kind)) return true;
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
   return kind === 'Deployment'

@@ -1,10 +1,19 @@
 /** Checks what an undo has achieved after all of its writes, because one object can depend on another. */
+import { keyOf } from '../../../../../kube/client.js';
 import type { Attempt, AttemptResult } from '../../../attempt/handler.js';
-import { isSameKey } from '../../../objects/objects.js';
+import type { ObjectTask } from '../../../objects/object-task.js';
+import { getObjectIfServed, isSameKey, toServedKey } from '../../../objects/objects.js';
 import type { PriorState } from '../../../objects/prior.js';
+import { objectErrorToResult } from '../object-errors.js';
 import type { RecordedObject } from '../written-fields.js';
+import { isAwaitingDependents, waitForDeletedWorkloads } from './deleted-workloads.js';
 import { findMissingPart } from './recreate.js';
-import { adviseOnRunningPods, findScaledWorkload, waitForScaledWorkloads } from './scaled-workloads.js';
+import {
+  adviseOnRunningPods,
+  findScaledWorkload,
+  findStoppedWorkload,
+  waitForScaledWorkloads,
+} from './scaled-workloads.js';
 import type { ScaleResult } from './scaled-workloads.js';
 
 type Ended = Extract<AttemptResult, { kind: 'succeeded' | 'skipped' }>;
@@ -17,8 +26,45 @@ export async function verifyUndo(result: Ended, state: PriorState, attempt: Atte
     const part = await findMissingPart(prior, attempt);
     if (part !== undefined) missing.push(part);
   }
-  const open = await waitForWorkloads(recorded, state, attempt);
-  const message = [...open.map((one) => one.message), ...missing, result.message].join('; ');
+  return concludeUndo(result, { open: await waitForWorkloads(recorded, state, attempt), missing }, attempt);
+}
+
+/**
+ * Gives a custom rollback the waits of the automatic undo. It reads what is left to wait for, so it also serves after
+ * a lost attempt.
+ */
+export async function verifyRollback(
+  result: AttemptResult,
+  tasks: readonly ObjectTask[],
+  attempt: Attempt,
+): Promise<AttemptResult> {
+  const { workloadWaitMs } = attempt.task;
+  if (workloadWaitMs === undefined || (result.kind !== 'succeeded' && result.kind !== 'skipped'))
+    return result;
+  try {
+    const deletedWorkloads = [];
+    for (const { object } of tasks.filter(({ operation }) => operation === 'Delete')) {
+      const found = await getObjectIfServed(attempt.kube, keyOf(object), attempt.signal);
+      if (found !== undefined && isAwaitingDependents(found))
+        deletedWorkloads.push({ key: toServedKey(keyOf(object), found), uid: found.metadata.uid ?? '' });
+    }
+    const failure = await waitForDeletedWorkloads({ attempt, deletedWorkloads });
+    if (failure !== undefined)
+      return { kind: 'failed', reason: failure.reason, message: failure.message, effect: 'Done' };
+    const stopped = tasks.flatMap((task) => findStoppedWorkload(task) ?? []);
+    const open = await waitForScaledWorkloads(stopped, workloadWaitMs, attempt);
+    return open.length === 0 ? result : concludeUndo(result, { open, missing: [] }, attempt);
+  } catch (error) {
+    return objectErrorToResult(error, undefined, attempt, 'Done');
+  }
+}
+
+function concludeUndo(
+  result: Ended,
+  { open, missing }: { open: readonly ScaleResult[]; missing: readonly string[] },
+  attempt: Attempt,
+): AttemptResult {
+  const message = [...open.map((one) => one.message), ...missing, result.message].filter(Boolean).join('; ');
   if (open.some(({ kind }) => kind === 'running')) {
     const advice = adviseOnRunningPods(attempt);
     return { kind: 'failed', reason: 'StillRunning', message: `${message}; ${advice}`, effect: 'Done' };
@@ -27,10 +73,11 @@ export async function verifyUndo(result: Ended, state: PriorState, attempt: Atte
   if (missing.length > 0) return { kind: 'skipped', reason: 'PartlyRestored', message };
   const stopUnconfirmed = open.flatMap((one) => (one.kind === 'unconfirmed' ? [one.place] : []));
   return {
+    ...(attempt.custom === true && result),
     kind: 'succeeded',
     message,
     ...(open.some(({ kind }) => kind === 'late') && { isUnproven: true }),
-    ...(stopUnconfirmed.length > 0 && { outputs: { stopUnconfirmed } }),
+    ...(stopUnconfirmed.length > 0 && { outputs: { ...result.outputs, stopUnconfirmed } }),
   };
 }
 
