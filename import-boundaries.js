@@ -36,7 +36,14 @@ const RUNNER_PROTOCOL = 'shared/terraform/operation';
 const MIGRATION_SHARED = 'activities/migration/shared';
 /** What the hub agent and the gateway have in common. */
 const REMOTE_HUBS = [...BASE, ...CONTRACTS, MIGRATION_SHARED, 'components/migration/shared'];
-const RUNNER = ['api/terraform', 'api/core/json.ts', 'api/core/redact.ts', 'api/core/refusal.ts', 'runtime'];
+const RUNNER = [
+  'api/terraform',
+  'api/core/json.ts',
+  'api/core/redact.ts',
+  'api/core/refusal.ts',
+  'api/core/warning.ts',
+  'runtime',
+];
 
 /** A simulator that shared code with the product would share its bugs, so it uses only the Kubernetes client. */
 const SIMULATOR = ['local', 'runtime/package-root.ts', 'kube/client.ts', 'kube/error.ts', 'kube/object.ts'];
@@ -153,7 +160,7 @@ export const ALLOWED_IMPORTS = {
 
 /** The modules of `api/` that workflow code may import. They use no schemas, YAML, Node.js APIs or clients. */
 const SANDBOX_API = [
-  'core/(duration|graph|group|json|phase|refusal|release|schema|sha256|text|trace-context|wait)',
+  'core/(duration|graph|group|json|phase|refusal|release|schema|sha256|text|trace-context|wait|warning)',
   'placement/(awaited-claims|control|names|peer-copy|recorded-copy|recorded-plan|requests|situation|steps|token)',
   'migration/(hub-link|messages|names|schema|signed-token|stages|warnings)',
   'plan/(consent|continuation|outage|progress|reasons|status-actions|types)',

@@ -87,6 +87,7 @@ describe('generated files', () => {
       'docs/reference/commands.md',
       'docs/reference/limits.md',
       'docs/reference/reasons.md',
+      'docs/reference/warnings.md',
       'docs/reference/placement-steps.md',
       'deploy/webhook/configurations.yaml',
       'docs/reference/metrics.md',

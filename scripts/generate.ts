@@ -26,6 +26,7 @@ import { RBAC_FILES, withKindRules } from './generate/rbac.js';
 import { renderFieldReference } from '../api/core/reference.js';
 import { generateSchemaFiles } from './generate/schemas.js';
 import { renderSettingsPage } from './generate/settings.js';
+import { WARNINGS_PAGE, renderWarningsPage } from './generate/warnings.js';
 import { ALERTS_FILE, generateObservabilityFiles } from './observability/files.js';
 import { RULE_TABLE, renderRuleTable } from './rules/rule-table.js';
 import { readRules } from './rules/rules.js';
@@ -58,6 +59,7 @@ export function generateFiles(): Map<string, string> {
   files.set(COMMANDS_PAGE, renderCommandsPage());
   files.set(LIMITS_PAGE, renderLimitsPage());
   files.set(REASONS_PAGE, renderReasonsPage());
+  files.set(WARNINGS_PAGE, renderWarningsPage());
   files.set(PLACEMENT_STEPS_PAGE, renderPlacementStepsPage());
   files.set('deploy/webhook/configurations.yaml', webhooks(webhookConfigurations(INSTALLATION, KINDS)));
   for (const [path, text] of generateObservabilityFiles(readFileSync(ALERTS_FILE, 'utf8')))

@@ -1,15 +1,23 @@
 import type { Refusal } from '../../api/core/refusal.js';
+import {
+  asWarning,
+  reasonOfWarning,
+  rewordWarning,
+  type Warning,
+  type WarningCode,
+} from '../../api/core/warning.js';
 import { isFixableByAllowList } from './egress-rules.js';
 
 export type StepVerdict = 'passed' | 'failed' | 'notChecked';
 
-/** A preflight result for one object or for a whole action. */
-export interface PreflightFinding {
-  /**
-   * `problem`: the action would fail. `warning`: it would proceed, with the consequence described in the message.
-   * `untried`: it cannot be checked yet.
-   */
-  level: 'ok' | 'warning' | 'problem' | 'untried';
+/**
+ * A preflight result for one object or for a whole action. `problem`: the action would fail. `warning`: it would
+ * proceed, with the consequence described in the message. `untried`: it cannot be checked yet.
+ */
+export type PreflightFinding = FindingFields &
+  ({ level: 'ok' | 'problem' | 'untried' } | { level: 'warning'; message: Warning });
+
+interface FindingFields {
   /**
    * For a problem, the reason the action would fail with. The other levels use `Accepted`, `TakesOver`, `TakesAway`,
    * `ReplacesList`, `KeepsClaims`, `LiteralPlaceholder`, `NotChecked` and `NotTried`.
@@ -45,12 +53,29 @@ export const acceptedFinding = (message: string): PreflightFinding => ({
   message,
 });
 
-export const warningFinding = (verdict: StepVerdict, reason: string, message: string): PreflightFinding => ({
+export const warningFinding = (
+  verdict: StepVerdict,
+  code: WarningCode,
+  message: string,
+): PreflightFinding => ({
   level: 'warning',
-  reason,
-  message,
+  reason: reasonOfWarning(code),
+  message: asWarning(code, message),
   verdict,
 });
+
+/** A warning that keeps the reason of the failure that it is about. */
+export const softenedFinding = (
+  verdict: StepVerdict,
+  code: WarningCode,
+  { reason, message }: Refusal,
+): PreflightFinding => ({ ...warningFinding(verdict, code, message), reason });
+
+/** Gives a finding another message with the same meaning, such as one with a prefix. */
+export const rewordFinding = (finding: PreflightFinding, message: string): PreflightFinding =>
+  finding.level === 'warning'
+    ? { ...finding, message: rewordWarning(finding.message, message) }
+    : { ...finding, message };
 
 /** A finding for something that cannot be checked yet. */
 export const untriedFinding = (message: string): PreflightFinding => ({
@@ -76,5 +101,5 @@ export const problemFinding = ({ kind, reason, message }: Refusal & { kind?: str
 export const egressFinding = ({ reason, message }: Refusal, listsUnknown: boolean): PreflightFinding => ({
   level: listsUnknown && reason === 'EgressRefused' && isFixableByAllowList(message) ? 'warning' : 'problem',
   reason,
-  message,
+  message: asWarning('EgressRefused', message),
 });

@@ -11,7 +11,7 @@ import { normalizeWorkdir } from '../../api/terraform/source/workdir.js';
 import { listDeclaredVariables } from '../../api/terraform/variables.js';
 import { OperationRefused } from '../../shared/terraform/operation/refused.js';
 import type { EgressPolicy } from '../core/egress.js';
-import { untriedFinding, warningFinding, type PreflightFinding } from '../core/finding.js';
+import { softenedFinding, untriedFinding, warningFinding, type PreflightFinding } from '../core/finding.js';
 import { createAccountReader, type AccountReader, type ClusterReader } from './fetch/account.js';
 import { probeRepository } from './fetch/probe.js';
 import { resolveRunVariables } from './fetch/variables.js';
@@ -47,7 +47,7 @@ export async function inspectWorkspace(
     } catch (error) {
       if (!(error instanceof OperationRefused)) throw error;
       if (!findings.some(({ message }) => message === error.message))
-        findings.push(warningFinding('failed', error.reason, error.message));
+        findings.push(softenedFinding('failed', 'WorkspaceInputs', error));
     }
   }
   return findings;

@@ -1,6 +1,9 @@
+import { asWarning, rewordWarning, type Warning, type WarningCode } from './warning.js';
+
 /** A validation error or warning. */
-export interface Problem {
-  severity: 'error' | 'warning';
+export type Problem = ProblemFields & ({ severity: 'error' } | { severity: 'warning'; message: Warning });
+
+interface ProblemFields {
   /** The field path, such as `spec.stages[2].workflows[0].params[1].value`. */
   path: string;
   /** A stable CamelCase reason, also used in conditions and Events. */
@@ -13,6 +16,19 @@ export interface Problem {
   isMistake?: true;
 }
 
+/** Turns a problem into a warning, and keeps its reason. */
+export const downgradeProblem = (code: WarningCode, problem: Problem): Problem => ({
+  ...problem,
+  severity: 'warning',
+  message: asWarning(code, problem.message),
+});
+
+/** Formats each warning as one short line. */
+export const warningsOf = (problems: readonly Problem[]): Warning[] =>
+  problems.flatMap((problem) =>
+    problem.severity === 'warning' ? [rewordWarning(problem.message, describeProblems([problem]))] : [],
+  );
+
 /**
  * Something that the author cannot have meant. It is an error in a new definition and for a planned run. It has the
  * severity of a warning, because a stored object must stay valid, so that its recovery can start.
@@ -21,7 +37,7 @@ export const mistake = (path: string, reason: string, message: string): Problem 
   severity: 'warning',
   path,
   reason,
-  message,
+  message: asWarning(HAS_MISTAKES, message),
   isMistake: true,
 });
 

@@ -1,8 +1,9 @@
 import { parseDuration } from '../core/duration.js';
-import type { Problem } from '../core/problem.js';
+import { downgradeProblem, type Problem } from '../core/problem.js';
 import { cutText } from '../core/text.js';
 import type { MigrationSpec } from './schema.js';
 import { formatFirstFive } from './stages.js';
+import type { WarningCode } from '../core/warning.js';
 
 /** Maximum number of clusters in one migration. */
 export const MAX_MIGRATION_CLUSTERS = 2000;
@@ -18,10 +19,8 @@ const error = (path: string, message: string): Problem => ({
   path,
   message,
 });
-const warning = (path: string, message: string): Problem => ({
-  ...error(path, message),
-  severity: 'warning',
-});
+const warning = (path: string, code: WarningCode, message: string): Problem =>
+  downgradeProblem(code, error(path, message));
 const quote = (value: string): string => JSON.stringify(cutText(value, 70, '…'));
 
 /** Returns the errors and warnings for a spec (M1.3). Used by the admission webhook, the bridge and the CLI. */
@@ -91,7 +90,13 @@ function checkSelection(spec: Partial<MigrationSpec>): Problem[] {
     ...names.flatMap((name, index) => checkLabel(`${path}[${index}]`, name)),
     ...(repeated.size === 0
       ? []
-      : [warning(path, `repeats ${formatFirstFive([...repeated].map(quote))}; each cluster counts once`)]),
+      : [
+          warning(
+            path,
+            'DuplicateCluster',
+            `repeats ${formatFirstFive([...repeated].map(quote))}; each cluster counts once`,
+          ),
+        ]),
   ];
 }
 
@@ -105,6 +110,7 @@ function checkTimeout(text: string | undefined): Problem[] {
     ? [
         warning(
           path,
+          'ShortStageTimeout',
           `${quote(text)} is less than a minute; a real klusterlet may need longer to switch hubs`,
         ),
       ]

@@ -1,5 +1,6 @@
 /** Warnings about what does not move with a cluster (M7.3, M7.4). */
 import { formatFirstFive } from './stages.js';
+import { asWarning, type Warning } from '../core/warning.js';
 
 export const WORKS_STAY_BEHIND = 'WorksStayBehind';
 export const SETTINGS_STAY_BEHIND = 'KlusterletSettingsStayBehind';
@@ -25,7 +26,7 @@ export const findLastingWarning = (
 export function buildSettingsWarnings(
   settings: readonly string[] | undefined,
   target: string,
-): { reason: string; message: string }[] {
+): { reason: string; message: Warning }[] {
   if (settings?.length === 0) return [];
   const found =
     settings === undefined
@@ -34,7 +35,10 @@ export function buildSettingsWarnings(
   return [
     {
       reason: SETTINGS_STAY_BEHIND,
-      message: `KlusterletConfigs are not migrated (${found}). Only the one named global applies during the move, and its proxy is not used for ${target}; make sure that the klusterlets can run and reach both hubs that way, and create the KlusterletConfigs on ${target}`,
+      message: asWarning(
+        'KlusterletSettingsStayBehind',
+        `KlusterletConfigs are not migrated (${found}). Only the one named global applies during the move, and its proxy is not used for ${target}; make sure that the klusterlets can run and reach both hubs that way, and create the KlusterletConfigs on ${target}`,
+      ),
     },
   ];
 }
@@ -44,7 +48,7 @@ export function buildWorksWarnings(
   clusters: readonly string[] | undefined,
   target: string,
   addons: readonly string[] = [],
-): { reason: string; message: string }[] {
+): { reason: string; message: Warning }[] {
   if (clusters?.length === 0) return [];
   const cause =
     clusters === undefined
@@ -57,7 +61,10 @@ export function buildWorksWarnings(
   return [
     {
       reason: WORKS_STAY_BEHIND,
-      message: `${cause}; create them on ${target} within an hour, or the work agent removes the resources that they applied${enabling}`,
+      message: asWarning(
+        'WorksStayBehind',
+        `${cause}; create them on ${target} within an hour, or the work agent removes the resources that they applied${enabling}`,
+      ),
     },
   ];
 }

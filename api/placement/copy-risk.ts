@@ -4,6 +4,7 @@ import { describePeerCopy, type PeerCopy } from './peer-copy.js';
 import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
 import type { DRPlacementControl } from './types.js';
 import { targetCopyOf } from './recorded-copy.js';
+import type { WarningCode } from '../core/warning.js';
 
 /** Present while the copy is anything but current. Its reason is the copy's kind. */
 export const COPY_AT_RISK = 'CopyAtRisk';
@@ -56,4 +57,14 @@ export function describeMoveRisk(
   return plan?.sequence === 'failover' && plan.done === undefined
     ? `${message}; the failover waits, or keeps both clusters primary until you accept the loss or return to ${plan.target}`
     : `${message}; the failover waits while the primary is healthy, and a relocation would lose nothing`;
+}
+
+/** The catalog's entry for what `describeMoveRisk` reports. */
+export function classifyMoveRisk(
+  { kind }: CopyRisk,
+  { action, dryRun }: { action?: PlacementAction; dryRun: boolean },
+): WarningCode {
+  if (kind === 'Unknown') return 'CopyUnknown';
+  if (dryRun || action === 'Relocate') return 'MoveWaits';
+  return kind === 'NoClaims' ? 'WithoutData' : kind === 'Old' ? 'CopyOld' : 'CopyIncomplete';
 }

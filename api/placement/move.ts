@@ -5,6 +5,7 @@ import { recordedPlanOf, type PlacementAction, isRunningTest } from './recorded-
 import type { DRPlacementControl, DrpcSpec } from './types.js';
 import { findPrimaryOutage, findSpecRefusal } from './waits.js';
 import { describeMoveRisk, findCopyRisk } from './copy-risk.js';
+import { asWarning, type Warning } from '../core/warning.js';
 
 /** The move that a spec requests. Without an action, the application stays where it was deployed. */
 export interface PlacementMove {
@@ -185,8 +186,11 @@ export function describeDoubt(control: DRPlacementControl, move: PlacementMove):
 }
 
 /** The warning for a relocation, which changes a field that manifests declare (P29.6). */
-export const describeDeclaredCluster = (cluster: string): string =>
-  `if Git or a manifest declares spec.preferredCluster, set it to ${cluster} there too, and remove a declared spec.action; applying the old values moves the application back`;
+export const describeDeclaredCluster = (cluster: string): Warning =>
+  asWarning(
+    'DeclaredInGit',
+    `if Git or a manifest declares spec.preferredCluster, set it to ${cluster} there too, and remove a declared spec.action; applying the old values moves the application back`,
+  );
 
 /** Whether the requested end of a test needs a user, because its primary cluster is lost (P8.3). */
 export const isEndOfTestStuck = (control: DRPlacementControl): boolean =>

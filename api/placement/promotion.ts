@@ -4,6 +4,7 @@ import { isObject, parseJson } from '../core/json.js';
 import { primaryClusterOf } from './control.js';
 import { isRunningTest, recordedPlanOf } from './recorded-plan.js';
 import type { DRPlacementControl } from './types.js';
+import { asWarning, type Warning } from '../core/warning.js';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
@@ -56,7 +57,7 @@ export function describeAccidentalFailover(
 }
 
 /** Warns if a client that applies the whole object would put its own action back after a failover. */
-export function describeDeclaredAction(control: DRPlacementControl): string | undefined {
+export function describeDeclaredAction(control: DRPlacementControl): Warning | undefined {
   const { manager } =
     control.metadata.managedFields?.find((entry) =>
       listOwnedFields(control, entry.manager).includes('f:drPolicyRef'),
@@ -65,5 +66,8 @@ export function describeDeclaredAction(control: DRPlacementControl): string | un
     manager.split('/', 1)[0] === FIELD_MANAGER ||
     declaresNoAction(control, manager)
     ? undefined
-    : `${manager} has set spec.action, and its next sync would undo the failover; remove action from that manifest, or suspend the sync`;
+    : asWarning(
+        'DeclaredInGit',
+        `${manager} has set spec.action, and its next sync would undo the failover; remove action from that manifest, or suspend the sync`,
+      );
 }

@@ -33,9 +33,11 @@ export function checkRunRelease({ metadata, status }: DRPlanExecution): PlanRefu
 export const OUTLINE_LABELS = ['kept', 'runs', 'unknown', 'repeats', 'skips', 'checked', 'undone'] as const;
 
 /** Separates the outline from the other warnings of admission. */
-export function splitOutline(answers: readonly string[]): {
+export function splitOutline<Text extends string>(
+  answers: readonly Text[],
+): {
   outline: { label: string; value: string }[];
-  warnings: string[];
+  warnings: Text[];
 } {
   const labelOf = (answer: string): string | undefined =>
     OUTLINE_LABELS.find((label) => answer.startsWith(`${label}: `));

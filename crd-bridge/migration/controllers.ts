@@ -19,6 +19,7 @@ import { removeRequestAnnotation } from './requests.js';
 import { createMigrationReview } from './review.js';
 import { hasMigrationEnded, isMigrationIdle, isMigrationLive, migrationRequestOf } from './state.js';
 import { syncMigrationMetadata, recordMigrationWarning } from './write.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 
 const RETRY_MS = 5000;
 
@@ -77,7 +78,12 @@ async function guardReconcile(
     if (!config['migration-namespaces'].includes(namespace)) return undefined;
     const message = await findGlobalHubManager(kube, namespace);
     if (message !== undefined) {
-      recordMigrationWarning(deps, migration, { reason: 'OriginalControllerRunning', message });
+      recordMigrationWarning(
+        deps,
+        migration,
+        { reason: 'OriginalControllerRunning', message },
+        FAILURE_EVENT,
+      );
       return config['previous-controller-check'];
     }
   }

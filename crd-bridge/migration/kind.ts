@@ -1,6 +1,7 @@
 /** Implements the run controller's hooks for migrations. */
 import { parseCancelAnnotation } from '../../api/core/cancel.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
+import { FAILURE_EVENT, warningEvent } from '../../api/core/warning.js';
 import { MIGRATION_FINALIZERS } from '../../api/migration/names.js';
 import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
@@ -11,7 +12,7 @@ import {
   hubQueues,
   MIGRATION_WORKFLOWS,
   migrationIdPrefix,
-  type MigrationWarning,
+  type MigrationNotice,
 } from '../../workflows/migration/contract.js';
 import type { ReleaseCause, RunKind, RunState, RunView } from '../core/kind.js';
 import { keyOf, refOf } from '../core/object-ref.js';
@@ -66,7 +67,8 @@ export function createMigrationKind(deps: MigrationControllerDeps): RunKind<Migr
       const blocker = findBlocker(deps, migration, run);
       if (blocker === undefined) await setMigrationCondition(deps, migration, PROGRESSING_CONDITION);
       else await showBlocked(migration, blocker.reason, blocker.message);
-      if (blocker?.reason === 'AgentUnreachable') recordMigrationWarning(deps, migration, blocker);
+      if (blocker?.reason === 'AgentUnreachable')
+        recordMigrationWarning(deps, migration, blocker, FAILURE_EVENT);
       return undefined;
     },
     async closed(migration, { workflowId, state }) {
@@ -146,7 +148,7 @@ function findBlocker(
   { cluster, config }: MigrationControllerDeps,
   migration: Migration,
   { failing, failingActivity, waiting }: RunDescription,
-): MigrationWarning | undefined {
+): MigrationNotice | undefined {
   if (failing !== undefined)
     return {
       reason: 'WorkflowTaskFailing',
@@ -183,5 +185,10 @@ async function beforeRelease(
   const pending = clusterNamesWhere(await loadClusterResults(deps.kube, migration), hasPendingWork);
   if (!runContinues && pending.length === 0) return;
   const message = `deleted in phase ${migration.status?.phase}${runContinues ? '; its run continues' : ''}; unfinished clusters: ${formatFirstFive(pending) || 'none'}`;
-  recordMigrationWarning(deps, migration, { reason: 'CompensationIncomplete', message });
+  recordMigrationWarning(
+    deps,
+    migration,
+    { reason: 'CompensationIncomplete', message },
+    warningEvent('DeletedWithPendingWork'),
+  );
 }

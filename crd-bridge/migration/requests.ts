@@ -1,6 +1,7 @@
 /** Handles a user's request to retry a rollback or cleanup (M6.4). */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { cutText } from '../../api/core/text.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 import { MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { refOf } from '../core/object-ref.js';
@@ -30,7 +31,7 @@ export async function removeRequestAnnotation(
   if (ignoredBecause === undefined || written.kind !== 'written') return;
   const message = `request "${cutText(request, 40, '…')}" was ignored: ${ignoredBecause}`;
   events.record(migration, {
-    type: 'Warning',
+    type: FAILURE_EVENT,
     action: 'Migrate',
     reason: 'RequestIgnored',
     message,

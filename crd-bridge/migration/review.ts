@@ -3,6 +3,7 @@
  */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
+import { asWarning } from '../../api/core/warning.js';
 import { HUB_KINDS, type HubObject } from '../../api/migration/hub-kinds.js';
 import { readHubLink } from '../../api/migration/hub-link.js';
 import { RECORD_ANNOTATIONS } from '../../api/migration/run-record.js';
@@ -37,7 +38,10 @@ export function createMigrationReview({
           : allowedResponse();
       if (!served.includes(request.namespace))
         return allowedResponse([
-          `Drover serves migrations only in ${served.join(', ')}; this one will not start`,
+          asWarning(
+            'NamespaceNotServed',
+            `Drover serves migrations only in ${served.join(', ')}; this one will not start`,
+          ),
         ]);
       const phase = old?.status?.phase ?? 'Pending';
       if (phase !== 'Pending' && canonicalJson(old?.spec) !== canonicalJson(migration.spec))
@@ -63,7 +67,10 @@ async function reviewDeletion(
     pending.length === 0
       ? []
       : [
-          `deleting the migration undoes nothing, and work is still pending for ${formatFirstFive(pending)}; see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`,
+          asWarning(
+            'DeletedWithPendingWork',
+            `deleting the migration undoes nothing, and work is still pending for ${formatFirstFive(pending)}; see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`,
+          ),
         ],
   );
 }
@@ -82,7 +89,7 @@ async function reviewLiveDeletion(
   if (readHubLink(source).transport !== 'kafka') return allowedResponse();
   const risk = `migration ${name} is ${migration.status?.phase}, and Global Hub revokes its agents' access to Kafka when it is deleted, so its clusters could not be rolled back`;
   return annotations?.[ANNOTATIONS.forceDelete] === 'true'
-    ? allowedResponse([risk])
+    ? allowedResponse([asWarning('ForcedDeletion', risk)])
     : forbiddenResponse({
         reason: 'Forbidden',
         message: `${risk}; run "drover migration cancel ${name}" and delete it once it has ended, or set annotation ${ANNOTATIONS.forceDelete}=true to accept that`,

@@ -1,11 +1,12 @@
 /** The bridge's writes to a migration, including its Events. */
 import { ANNOTATIONS } from '../../api/core/group.js';
+import { FAILURE_EVENT, RELAYED_EVENT, type EventType } from '../../api/core/warning.js';
 import { MIGRATION_FINALIZERS } from '../../api/migration/names.js';
 import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration, MigrationStatus } from '../../api/migration/schema.js';
 import { isMigrationEndPhase, type MigrationFailure } from '../../api/migration/stages.js';
 import { listMigrationWaitRecords } from '../../api/migration/waits.js';
-import type { MigrationUpdate, MigrationWarning } from '../../workflows/migration/contract.js';
+import type { MigrationNotice, MigrationUpdate } from '../../workflows/migration/contract.js';
 import type { ConditionUpdate } from '../core/status/conditions.js';
 import { refOf } from '../core/object-ref.js';
 import type { MigrationControllerDeps } from './deps.js';
@@ -52,10 +53,11 @@ export async function setMigrationCondition(
 export function recordMigrationWarning(
   { events }: MigrationControllerDeps,
   migration: Migration,
-  warning: MigrationWarning,
+  warning: MigrationNotice,
+  type: EventType,
 ): void {
   events.record(migration, {
-    type: 'Warning',
+    type,
     action: 'Migrate',
     key: `${currentMigrationEpoch(migration)} ${warning.message}`,
     ...warning,
@@ -76,7 +78,7 @@ export async function applyMigrationUpdate(
   const { phase, clusters = {}, warnings } = update;
   if (Object.keys(clusters).length > 0) await saveClusterResults(deps.kube, migration, clusters);
   if (isMigrationEndPhase(phase)) await deps.locks.release({ ...migrationObjectRef(migration), epoch });
-  for (const warning of warnings) recordMigrationWarning(deps, migration, warning);
+  for (const warning of warnings) recordMigrationWarning(deps, migration, warning, RELAYED_EVENT);
   if (phase !== migration.status?.phase) recordPhaseEvent(deps, migration, phase);
   await writeMigrationStatus(deps, migration, (current, now) =>
     currentMigrationEpoch(current) === epoch ? mergeMigrationStatus(current.status, update, now) : undefined,
@@ -94,7 +96,7 @@ export function recordPhaseEvent(
 ): void {
   const message = reason === 'MigrationStarted' ? 'the migration has started' : `the migration is ${reason}`;
   events.record(migration, {
-    type: reason === 'Failed' ? 'Warning' : 'Normal',
+    type: reason === 'Failed' ? FAILURE_EVENT : 'Normal',
     action: 'Migrate',
     key: String(currentMigrationEpoch(migration)),
     reason,
@@ -118,7 +120,12 @@ export async function rejectMigration(
       : undefined,
   );
   if (written === undefined || readMigrationRunRecord(written) !== undefined) return;
-  recordMigrationWarning(deps, migration, { reason: 'ValidatingFailed', message: failure.message });
+  recordMigrationWarning(
+    deps,
+    migration,
+    { reason: 'ValidatingFailed', message: failure.message },
+    FAILURE_EVENT,
+  );
   await deps.locks.release({ ...migrationObjectRef(migration), epoch: 1 });
 }
 

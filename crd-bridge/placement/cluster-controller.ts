@@ -41,6 +41,7 @@ import {
   enqueueWhenRamenStops,
 } from './ramen-entity.js';
 import { watchRamenSettings } from './settings-watch.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 
 export function createDrClusterController(deps: PlacementControllerDeps): Controller {
   const settings = watchRamenSettings(deps, () => deps.caches.clusters.list().map(keyOf));
@@ -93,7 +94,7 @@ function clusterKind(deps: PlacementControllerDeps): EntityKind<DRCluster> {
     },
     withEnd: () => undefined,
     held(cluster, reason, message) {
-      deps.events.record(cluster, { type: 'Warning', reason, action: 'Reconcile', message });
+      deps.events.record(cluster, { type: FAILURE_EVENT, reason, action: 'Reconcile', message });
       return Promise.resolve();
     },
   };

@@ -10,6 +10,7 @@ import { createDrpcController } from './drpc-controller.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { createRamenPolicyController } from './policy-controller.js';
 import { createDecisionGuards } from './decision-guard.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 
 /** Interval between reads of the Lease (P1.4). */
 const LEASE_POLL_MS = 3000;
@@ -49,7 +50,7 @@ function createLeaseGate({ config, events, kube, log }: Services, { controls }: 
       for (const control of controls.list().filter(({ metadata }) => !notified.has(metadata.uid))) {
         notified.add(control.metadata.uid);
         events.record(control, {
-          type: 'Warning',
+          type: FAILURE_EVENT,
           reason: 'OriginalControllerRunning',
           action: 'Adopt',
           message,

@@ -14,6 +14,7 @@ import {
 import type { PlacementCaches } from './caches.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { drpcOwnerKeys } from './refresh-triggers.js';
+import { asWarning } from '../../api/core/warning.js';
 
 type GuardDeps = Pick<PlacementControllerDeps, 'caches' | 'isRamenRunning'>;
 
@@ -33,7 +34,10 @@ function reviewDecisionEdit({ caches, isRamenRunning }: GuardDeps, request: Revi
   const { name } = control.metadata;
   if (before.metadata.annotations?.[ALLOW_EDIT_ANNOTATION] === 'true')
     return allowedResponse([
-      `Drover restores the decisions for as long as DRPlacementControl ${name} exists`,
+      asWarning(
+        'DecisionEdited',
+        `Drover restores the decisions for as long as DRPlacementControl ${name} exists`,
+      ),
     ]);
   return forbiddenResponse({
     reason: 'DecisionProtected',

@@ -14,6 +14,7 @@ import type { PlacementControllerDeps } from './deps.js';
 import { decidePolicyClasses, type PolicyClassStatus } from './policy-classes.js';
 import { enqueueOnFieldChange } from './refresh-triggers.js';
 import { labelForBackup, enqueueWhenRamenStops } from './ramen-entity.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 
 const FINALIZER = RAMEN_FINALIZERS.drPolicy;
 
@@ -133,7 +134,13 @@ async function release({ caches, events, writer }: PlacementControllerDeps, poli
   const user = caches.controls.list().find(({ spec }) => spec.drPolicyRef.name === policy.metadata.name);
   if (user !== undefined) {
     const message = `cannot be deleted while DRPlacementControl ${keyOf(user)} references it`;
-    events.record(policy, { type: 'Warning', reason: 'InUse', action: 'Delete', message, key: keyOf(user) });
+    events.record(policy, {
+      type: FAILURE_EVENT,
+      reason: 'InUse',
+      action: 'Delete',
+      message,
+      key: keyOf(user),
+    });
     return;
   }
   await writer.metadata(caches.policies, refOf(policy), ({ metadata: { finalizers = [] } }) => ({

@@ -4,6 +4,7 @@
  */
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { GROUP } from '../../api/core/group.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 import { PLACEMENT_ANNOTATIONS } from '../../api/placement/names.js';
 import { parsePlacementRequest } from '../../api/placement/requests.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
@@ -111,7 +112,7 @@ function recordRejection(
   message: string,
 ): void {
   events.record(control, {
-    type: 'Warning',
+    type: FAILURE_EVENT,
     reason: 'DRPCResolveRefused',
     action: 'Resolve',
     message,

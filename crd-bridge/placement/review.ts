@@ -3,6 +3,7 @@
  */
 import { ANNOTATIONS, FIELD_MANAGER } from '../../api/core/group.js';
 import type { Refusal } from '../../api/core/refusal.js';
+import { asWarning, type Warning } from '../../api/core/warning.js';
 import { primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
 import {
   validateDrpcRequest,
@@ -58,7 +59,11 @@ function validate({ caches }: PlacementControllerDeps, request: ReviewRequest): 
       (isDrover ? undefined : describeAccidentalFailover(control, before, manager)));
   if (accident !== undefined) return forbiddenResponse({ reason: 'RequestRefused', message: accident });
   return allowedResponse([
-    ...validateDrpcSpec(control, context).flatMap(({ kind, message }) => (kind === 'awaited' ? [] : message)),
+    ...validateDrpcSpec(control, context).flatMap((finding) =>
+      finding.kind === 'awaited'
+        ? []
+        : asWarning(finding.kind === 'warning' ? finding.reason : 'SpecNotAccepted', finding.message),
+    ),
     ...warnOfImpliedMove(control, request),
   ]);
 }
@@ -67,7 +72,7 @@ function validate({ caches }: PlacementControllerDeps, request: ReviewRequest): 
 function warnOfImpliedMove(
   control: DRPlacementControl,
   { oldObject, fieldManager }: ReviewRequest,
-): string[] {
+): Warning[] {
   const before = oldObject as unknown as DRPlacementControl | undefined;
   if (before === undefined || fieldManager === FIELD_MANAGER) return [];
   const [move, last] = [moveOf(control.spec), moveOf(before.spec)];
@@ -77,7 +82,10 @@ function warnOfImpliedMove(
     return [];
   const field = move.action === 'Relocate' ? 'preferredCluster' : 'failoverCluster';
   return [
-    `this edit starts ${describeMove(move)}, because spec.action is still ${move.action}; to stay, keep spec.${field}: ${last.cluster}, also in Git`,
+    asWarning(
+      'ImpliedMove',
+      `this edit starts ${describeMove(move)}, because spec.action is still ${move.action}; to stay, keep spec.${field}: ${last.cluster}, also in Git`,
+    ),
   ];
 }
 
@@ -106,7 +114,7 @@ function buildValidationContext(caches: PlacementCaches, control: DRPlacementCon
 async function stamp(deps: PlacementControllerDeps, request: ReviewRequest): Promise<ReviewResponse> {
   const { object, oldObject, namespace } = request;
   if (object === undefined) return allowedResponse();
-  const warnings: string[] = [];
+  const warnings: Warning[] = [];
   const check = async (requested: RequestedAction, subject: Subject): Promise<Refusal | undefined> => {
     const parsed = parsePlacementRequest(requested);
     if (parsed.verb === 'malformed') return { reason: 'RequestRefused', message: parsed.message };
@@ -121,7 +129,7 @@ async function stamp(deps: PlacementControllerDeps, request: ReviewRequest): Pro
     if (authorization === 'Off' || (await createAccessChecker(deps.kube)(subject, access))) return undefined;
     const message = `${subject.user} lacks the verb "${requested.verb}" on drplacementcontrols in namespace ${namespace}; ClusterRole drover-placement-operator grants it`;
     if (authorization === 'Enforce') return { reason: 'Forbidden', message };
-    warnings.push(message);
+    warnings.push(asWarning('NotAuthorized', message));
     return undefined;
   };
   const stamped = await stampRequests(request, object, {
@@ -139,6 +147,10 @@ async function stamp(deps: PlacementControllerDeps, request: ReviewRequest): Pro
     (key) => ![undefined, kept[key]].includes(object.metadata.annotations?.[key]),
   );
   if (oldObject !== undefined)
-    warnings.push(...changed.map((key) => `annotation ${key} is managed by Drover and was left unchanged`));
+    warnings.push(
+      ...changed.map((key) =>
+        asWarning('ManagedAnnotation', `annotation ${key} is managed by Drover and was left unchanged`),
+      ),
+    );
   return { allowed: true, warnings, patch: annotationPatch(object, { ...kept, ...stamped.stamps }) };
 }

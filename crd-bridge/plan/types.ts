@@ -1,4 +1,5 @@
 import type { Sealer } from '../../api/core/seal.js';
+import type { Warning } from '../../api/core/warning.js';
 import type { WriteSummary } from '../../api/plan/effects/recorded.js';
 import type { WriteIndex } from '../../api/plan/effects/write-index.js';
 import type { RunGraph } from '../../api/plan/runs/graph.js';
@@ -97,7 +98,7 @@ export interface DrSettings {
  *
  * @returns what the user should know
  */
-export type RunKeeper = (run: DRPlanExecution, options?: { isDryRun?: boolean }) => Promise<string[]>;
+export type RunKeeper = (run: DRPlanExecution, options?: { isDryRun?: boolean }) => Promise<Warning[]>;
 
 /** Dependencies of the DR plan controllers. */
 export interface DrDeps {

@@ -10,6 +10,7 @@ import { writeRescueResult, confirmRescue } from './rescue.js';
 import { flowStatusDigest, applyFlowView, listEditConditions, withFailedGeneration } from './status.js';
 import { acquireRunLocks } from './locks.js';
 import { getSupersedingRun } from '../../api/task-flow/annotations.js';
+import { warningEvent } from '../../api/core/warning.js';
 
 const DONE = { kind: 'done' } as const;
 const NO_SUCH_RESCUE = {
@@ -106,7 +107,7 @@ async function mirror(
   const result = await write(request.view).catch((error: unknown) => {
     if (!(error instanceof KubeError) || ![400, 403, 422].includes(error.code)) throw error;
     events.record(object, {
-      type: 'Warning',
+      type: warningEvent('StatusRefused'),
       action: 'Flow',
       reason: 'StatusRefused',
       message: error.message,
@@ -119,12 +120,18 @@ async function mirror(
   for (const event of request.events) events.record(object, { ...event, action: 'Flow' });
   for (const { reason, message } of listEditConditions(object, request.view))
     if (!object.status?.conditions?.some((known) => known.message === message))
-      events.record(object, { type: 'Warning', action: 'Flow', reason, message, key: message });
+      events.record(object, {
+        type: warningEvent('EditIgnored'),
+        action: 'Flow',
+        reason,
+        message,
+        key: message,
+      });
   if (request.isRepair && flowStatusDigest(result.object) !== flowStatusDigest(object)) {
     const message =
       'the status was edited and has been restored; control the flow with a rescue: retry, skip, reset, cancel or delete';
     events.record(object, {
-      type: 'Warning',
+      type: warningEvent('StatusEdited'),
       action: 'Flow',
       reason: 'StatusEdited',
       message,

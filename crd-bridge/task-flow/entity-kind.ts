@@ -1,5 +1,6 @@
 /** Adapts a definition to the entity controller. */
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
+import { FAILURE_EVENT, warningEvent } from '../../api/core/warning.js';
 import { isTerminating } from '../../api/task-flow/context.js';
 import { finalizerOf, isFinalRunStatus } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
@@ -43,7 +44,7 @@ export function flowEntityKind(bridge: FlowBridge, served: ServedKind): EntityKi
     prepareStart: (object) => prepareStart(bridge, served, object),
     withEnd: () => undefined,
     async held(object, reason, message) {
-      bridge.events.record(object, { type: 'Warning', action: 'Reconcile', reason, message });
+      bridge.events.record(object, { type: FAILURE_EVENT, action: 'Reconcile', reason, message });
       // Clearing the digest makes the bridge ask the workflow to rewrite the status once it is reachable.
       served.statusDigests.set(object.metadata.uid ?? '', '');
       await bridge.writer.status(cache, refOf(object), ({ status }) => ({
@@ -74,7 +75,7 @@ async function prepareStart(
   if (run === undefined) {
     if (isCopiedObject(object)) {
       events.record(object, {
-        type: 'Warning',
+        type: warningEvent('RestoredCopy'),
         action: 'Start',
         reason: 'RestoredCopy',
         message: 'this object is a copy of another object, so it starts as new',
@@ -95,7 +96,7 @@ async function prepareStart(
     { type: 'Succeeded', status: 'False', ...refusal },
     { type: 'Finished', status: 'True', ...refusal },
   ];
-  events.record(object, { type: 'Warning', action: 'Start', ...refusal });
+  events.record(object, { type: FAILURE_EVENT, action: 'Start', ...refusal });
   await write(applyFlowView(kind, object, { status: run.failed, conditions }, new Date()));
   return { kind: 'refused' };
 }

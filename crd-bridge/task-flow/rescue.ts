@@ -9,6 +9,7 @@
  * | delete: the object is marked, or deleted | an abandoned object | the next reconcile, which deletes it by uid and removes the finalizers |
  */
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
 import { RESCUE_TYPES } from '../../api/task-flow/rescue.js';
@@ -84,7 +85,7 @@ export async function writeRescueResult(
   );
   if (result.kind === 'written' && refusal !== undefined)
     bridge.events.record(result.object, {
-      type: 'Warning',
+      type: FAILURE_EVENT,
       action: 'Rescue',
       reason: 'RescueRefused',
       message: status.message ?? '',

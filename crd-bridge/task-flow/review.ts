@@ -1,6 +1,7 @@
 /** Admission webhooks for an operator's kinds. */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
+import { asWarning, type Warning } from '../../api/core/warning.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
 import { flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
@@ -28,7 +29,7 @@ import {
   buildWebhook,
 } from '../webhook/configuration.js';
 import type { WebhookConfigurationOptions, Webhook, WebhookConfiguration } from '../webhook/configuration.js';
-import { collectWarnings, formatWarnings, reviewDeletion } from './warnings.js';
+import { collectWarnings, formatViolations, reviewDeletion } from './warnings.js';
 import type { ReaderFactory } from './warnings.js';
 import { reviewEdits } from '../../api/task-flow/edit-record.js';
 import { listRuledAnnotations } from '../../api/task-flow/edit-rules.js';
@@ -143,12 +144,15 @@ function warnOfLostProtection(
   { kind }: Definition,
   object: ReviewedObject,
   old: ReviewedObject | undefined,
-): string[] {
+): Warning[] {
   const isProtected = (one: ReviewedObject | undefined): boolean =>
     getFlowAnnotation(kind, one, 'ignore-deletion') === 'true';
   return isProtected(old) && !isProtected(object)
     ? [
-        `this removes the protection from deletion; to keep it, put the annotation ${flowAnnotationKey(kind, 'ignore-deletion')} in the manifest`,
+        asWarning(
+          'ProtectionRemoved',
+          `this removes the protection from deletion; to keep it, put the annotation ${flowAnnotationKey(kind, 'ignore-deletion')} in the manifest`,
+        ),
       ]
     : [];
 }
@@ -210,7 +214,7 @@ export function reviewFlowUpdate(
   const refusals = [...edits.refusals, ...(violations ?? [])];
   return refusals.length > 0
     ? responseForProblems(refusals.map(violationToProblem))
-    : allowedResponse(formatWarnings(edits.warnings));
+    : allowedResponse(formatViolations(edits.warnings).map((text) => asWarning('EditIgnored', text)));
 }
 
 function stampRescue({ rescue }: Operator, { object, user }: ReviewRequest): ReviewResponse {

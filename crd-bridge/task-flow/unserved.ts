@@ -4,6 +4,7 @@ import { enqueueOn, getCachedObject } from '../core/controller.js';
 import type { Reconciler } from '../core/controller.js';
 import { keyOf } from '../core/object-ref.js';
 import type { FlowBridge } from './parts.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 
 /**
  * Events expire, and their writes are best-effort. An Event's name follows from its object and reason, so repeating the
@@ -25,7 +26,7 @@ export function createUnservedController(
       const object = getCachedObject(cache, key);
       // While the gate is closed, the replaced operator acts on the object. The gate enqueues every key when it opens.
       if (object === undefined || gate.closed() !== undefined) return Promise.resolve(undefined);
-      events.record(object, { type: 'Warning', action: 'Reconcile', reason: 'KindNotServed', message });
+      events.record(object, { type: FAILURE_EVENT, action: 'Reconcile', reason: 'KindNotServed', message });
       return Promise.resolve(REPEAT_MS);
     },
   };

@@ -2,11 +2,12 @@
 import { errorMessage } from '../../api/core/errors.js';
 import type { AdmissionContext, Definition, Violation } from '../../api/task-flow/definition.js';
 import { parseFlowSpec, violationToProblem } from '../../api/task-flow/read-spec.js';
-import { warningsOf, allowedResponse, forbiddenResponse } from '../core/admission/review.js';
+import { allowedResponse, forbiddenResponse } from '../core/admission/review.js';
 import type { ReviewedObject, ReviewResponse } from '../core/admission/review.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import type { Awaitable } from '../../api/task-flow/flow.js';
 import { describeProblems } from '../../api/core/problem.js';
+import { asWarning, relayWarning, type Warning } from '../../api/core/warning.js';
 
 /** Well below the webhook's timeout, after which the API server would drop the whole response. */
 const MAX_WARN_MS = 2000;
@@ -24,8 +25,8 @@ interface Subject {
 
 type Check = (c: AdmissionContext & { object: FlowObject }) => Awaitable<Violation[]>;
 
-export const formatWarnings = (found: readonly Violation[]): string[] =>
-  warningsOf(found.map((one) => ({ ...violationToProblem(one), severity: 'warning' })));
+export const formatViolations = (found: readonly Violation[]): string[] =>
+  found.map((one) => describeProblems([violationToProblem(one)]));
 
 /** Returns the warnings about a valid object. Never rejects: a check that fails becomes a warning itself. */
 export const collectWarnings = (
@@ -33,10 +34,16 @@ export const collectWarnings = (
   subject: Subject,
   createReader: ReaderFactory,
   warn: Check | undefined = definition.admission?.warn,
-): Promise<string[]> =>
-  runCheck(definition, subject, createReader, warn).then(formatWarnings, (error: unknown) => [
-    `the operator could not check this ${definition.kind.kind} for warnings: ${errorMessage(error)}`,
-  ]);
+): Promise<Warning[]> =>
+  runCheck(definition, subject, createReader, warn).then(
+    (found) => formatViolations(found).map(relayWarning),
+    (error: unknown) => [
+      asWarning(
+        'WarningsNotChecked',
+        `the operator could not check this ${definition.kind.kind} for warnings: ${errorMessage(error)}`,
+      ),
+    ],
+  );
 
 /** A check that fails allows the request, because the worker repeats it. */
 export async function reviewDeletion(
@@ -54,7 +61,12 @@ export async function reviewDeletion(
       ? allowedResponse(await warnings)
       : forbiddenResponse({ reason: refusals[0].reason, message: describeProblems(refusals) });
   } catch (error) {
-    return allowedResponse([`the operator could not check this deletion yet: ${errorMessage(error)}`]);
+    return allowedResponse([
+      asWarning(
+        'DeletionNotChecked',
+        `the operator could not check this deletion yet: ${errorMessage(error)}`,
+      ),
+    ]);
   }
 }
 

@@ -15,6 +15,7 @@ import {
   MAX_WORKFLOW_ID_LENGTH,
   type WorkflowIdForms,
 } from '../core/contract-ids.js';
+import type { Warning } from '../../api/core/warning.js';
 
 /** Workflow types. */
 export const MIGRATION_WORKFLOWS = {
@@ -87,9 +88,14 @@ export interface MigrationStageState {
 }
 
 /** Recorded as a Warning Event. */
-export interface MigrationWarning {
+export interface MigrationNotice {
   reason: string;
   message: string;
+}
+
+/** A notice that reports no failure. */
+export interface MigrationWarning extends MigrationNotice {
+  message: Warning;
 }
 
 /** An update from a run to the bridge. */
@@ -97,8 +103,8 @@ export interface MigrationUpdate {
   phase: MigrationPhase;
   /** Every stage that this epoch has started. */
   stages: Partial<Record<MigrationStage, MigrationStageState>>;
-  /** Warnings since the previous update. */
-  warnings: MigrationWarning[];
+  /** Warnings and failures since the previous update. */
+  warnings: MigrationNotice[];
   /** Absent in updates that only report progress. */
   clusters?: ClusterResults;
 }

@@ -7,7 +7,7 @@ import type {
   ClusterOutcome,
   MigrationStage,
 } from '../../api/migration/stages.js';
-import type { MigrationUpdate, MigrationWarning } from './contract.js';
+import type { MigrationNotice, MigrationUpdate, MigrationWarning } from './contract.js';
 import type { MigrationRunPorts } from './ports.js';
 
 /** A run's record of its stages and clusters. The status and the result ConfigMap are derived from it. */
@@ -44,7 +44,7 @@ export function createMigrationLedger(
 ): MigrationLedger {
   const clusters = { ...earlier };
   const stages: MigrationUpdate['stages'] = {};
-  const warnings: MigrationWarning[] = [];
+  const warnings: MigrationNotice[] = [];
   const clusterFailures = new Map<string, MigrationFailure>();
   let stage: MigrationStage = 'Pending';
   let phase: MigrationPhase = stage;

@@ -5,6 +5,7 @@
 import { formatFirstFive, type MigrationFailure } from '../../api/migration/stages.js';
 import type { StageDeadline } from './deadline.js';
 import { callGlobalStep, type MigrationRunContext } from './run.js';
+import { asWarning } from '../../api/core/warning.js';
 
 /**
  * Removes the shared objects that no cluster needs any longer, the credential last (M5.5).
@@ -23,7 +24,10 @@ export async function removeSharedObjects(
   if (!bootstrap.ok) leftovers['the bootstrap Secret'] = bootstrap.failure;
   if (targetFailure !== undefined) return { ...leftovers, 'the target': targetFailure };
   if (dependents.size > 0) {
-    const message = `the token, its permissions and automatic approval are kept because ${formatFirstFive([...dependents])} may need them`;
+    const message = asWarning(
+      'CredentialKept',
+      `the token, its permissions and automatic approval are kept because ${formatFirstFive([...dependents])} may need them`,
+    );
     run.ledger.warn([{ reason: 'CredentialKept', message }]);
     return leftovers;
   }

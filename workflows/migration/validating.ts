@@ -6,6 +6,7 @@ import { summarizeClusterFailures, type MigrationLedger } from './ledger.js';
 import type { StepCallResult, StepCall } from './ports.js';
 import { callGlobalStep, type MigrationRunContext } from './run.js';
 import { withFreshStatement } from './fresh-statement.js';
+import { asWarning } from '../../api/core/warning.js';
 
 /** The statements that the source requires before it claims clusters. */
 interface ClaimStatements {
@@ -46,8 +47,10 @@ export async function runPreflightChecks(run: MigrationRunContext): Promise<bool
   const { ports, ledger, input } = run;
   if (input.voucher.value.events === undefined) return runValidatingStage(run);
   ledger.setProgress('Validating', 'checking the hubs');
-  const message =
-    'these hubs use CloudEvents: a rollback temporarily leaves clusters without a hub, and the token is sent in an event; see "Hub migration over CloudEvents" in the Drover manual';
+  const message = asWarning(
+    'FewerGuarantees',
+    'these hubs use CloudEvents: a rollback temporarily leaves clusters without a hub, and the token is sent in an event; see "Hub migration over CloudEvents" in the Drover manual',
+  );
   ledger.warn([{ reason: 'FewerGuarantees', message }]);
   const failure = await validateHubs(run, startStageDeadline(ports, ports.times.stageMs));
   if (failure === undefined) ledger.pass('both hubs are valid; agents and clusters were not checked');

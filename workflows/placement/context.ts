@@ -30,6 +30,7 @@ import { observeVolSync } from './volsync.js';
 import { explainWait, findFix } from './status/explain.js';
 import { explainConditions, progressingOf } from './status/conditions.js';
 import type { PlacementContext, PlacementEffects, PlacementWait } from './context-types.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 
 export const placementTimesFor = ({ effects }: PlacementContext): PlacementTimes =>
   withDefaultTimes(effects.desired().spec.times);
@@ -113,7 +114,7 @@ export function mirrorPlacementStatus(placement: PlacementContext): void {
 export function reportFailingActivity(placement: PlacementContext, failure: string | undefined): void {
   placement.failing = failure && `${failure}. To fix: ${STUCK_REASONS.ActivityFailing.todo}`;
   if (placement.failing !== undefined)
-    queuePlacementEvent(placement, 'Warning', 'DRPCStuck', placement.failing);
+    queuePlacementEvent(placement, FAILURE_EVENT, 'DRPCStuck', placement.failing);
   mirrorPlacementStatus(placement);
 }
 
@@ -277,7 +278,7 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
     plan,
     step,
   };
-  if (isDue) queuePlacementEvent(placement, 'Warning', 'DRPCStuck', explanation);
+  if (isDue) queuePlacementEvent(placement, FAILURE_EVENT, 'DRPCStuck', explanation);
 }
 
 export const createPlacementContext = (

@@ -12,6 +12,7 @@
  * The activities are declared in `contract/activities.ts`.
  */
 import type { WaitRecord } from '../../api/core/wait.js';
+import type { EventType } from '../../api/core/warning.js';
 import type {
   PlacementAction,
   PlacementPlanAction,
@@ -166,7 +167,7 @@ export interface PlacementCondition {
 
 /** A Kubernetes Event (P10.6). */
 export interface PlacementEvent {
-  type: 'Normal' | 'Warning';
+  type: EventType;
   reason: string;
   message: string;
 }

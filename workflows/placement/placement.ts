@@ -10,6 +10,7 @@ import {
 } from '@temporalio/workflow';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { isObject } from '../../api/core/json.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 import { listenForCancel } from '../core/cancel.js';
 import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { createRepeatCheck, openEntity } from '../core/entity.js';
@@ -194,7 +195,7 @@ function ignoreCancel(placement: PlacementContext): void {
     placement.state.running === undefined
       ? 'no plan is running'
       : `to go back, set action: Failover and failoverCluster: ${placement.state.running.record.home}`;
-  queuePlacementEvent(placement, 'Warning', 'CancelIgnored', `cancellation is ignored: ${back}`);
+  queuePlacementEvent(placement, FAILURE_EVENT, 'CancelIgnored', `cancellation is ignored: ${back}`);
   mirrorPlacementStatus(placement);
 }
 

@@ -15,6 +15,7 @@ import type { PlacementContext } from './context-types.js';
 import type { PlacementState } from './state.js';
 import { findUnsafeDeletion, holdsStoppedVolumes, prepareDeletion } from './upkeep/safe-deletion.js';
 import { handlePlacementManualRequest } from './requests/manual-requests.js';
+import { warningEvent } from '../../api/core/warning.js';
 
 /** The steps of a deletion, in order. docs/reference/placement-steps.md is generated from this table. */
 export const DELETE_STEPS = {
@@ -48,7 +49,7 @@ export async function deletePlacement(placement: PlacementContext): Promise<void
     }
     await cleanUp(placement, [a, b]);
   } else await cleanUp(placement, undefined);
-  if (leavesVrgs) queuePlacementEvent(placement, 'Warning', 'DRPCAbandoned', VRGS_LEFT);
+  if (leavesVrgs) queuePlacementEvent(placement, warningEvent('VrgsLeft'), 'DRPCAbandoned', VRGS_LEFT);
   state.shown = { ...state.shown, progression: 'Deleted' };
   queuePlacementEvent(placement, 'Normal', 'DRPCDeleted', describeRemainingResources(placement));
   mirrorPlacementStatus(placement);

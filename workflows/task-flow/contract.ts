@@ -2,6 +2,7 @@
  * The contract between the task-flow workflow, an operator's worker, its bridge and the CLI. Workflow histories contain
  * only this data.
  */
+import type { EventType } from '../../api/core/warning.js';
 
 export const FLOW_WORKFLOW = 'flowEntity';
 
@@ -232,7 +233,7 @@ export type Rescue = { by: string } & (
 );
 
 export interface FlowEvent extends FlowNotice {
-  type: 'Normal' | 'Warning';
+  type: EventType;
   key: string;
 }
 

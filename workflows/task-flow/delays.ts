@@ -2,6 +2,7 @@
 import type { FlowNotice } from './contract.js';
 import { queueFlowEvent } from './state.js';
 import type { FlowState, OpenCall, CallSlot } from './state.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 
 /** A call that has just ended. */
 export interface EndedCall {
@@ -52,5 +53,5 @@ export function delayNextCall(
     count,
     why: why && { reason: why.reason, message: why.message, isTrouble: why.isTrouble, since },
   };
-  if (!isSame && why?.isTrouble === true) queueFlowEvent(state, 'Warning', why);
+  if (!isSame && why?.isTrouble === true) queueFlowEvent(state, FAILURE_EVENT, why);
 }

@@ -10,6 +10,7 @@ import {
   currentTaskName,
 } from './state.js';
 import type { FlowRun, FlowState, CallSlot, Strand } from './state.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 
 const MAX_BACKOFF_MS = 600_000;
 /** How long `settle` is retried. */
@@ -130,7 +131,7 @@ export function handleTaskFailure(state: FlowState, run: FlowRun, failure: FlowN
   const message = `task "${currentTaskName(run)}" of flow "${flow.name}" failed: ${reason}: ${failure.message}`;
   interruptWork(state);
   run.failure = { reason, message: failure.message, index: run.index };
-  queueFlowEvent(state, 'Warning', { reason: 'TaskFailed', message });
+  queueFlowEvent(state, FAILURE_EVENT, { reason: 'TaskFailed', message });
   if (flow.leavesOnFailure) {
     moveToStatus(state, flow.failureStatus, { reason, message });
   } else if (flow.strategy === 'Pause') {
@@ -154,7 +155,7 @@ export function holdFlow(
 ): void {
   state.hold = { reason, message, since: now };
   delete state.run?.retryAt;
-  queueFlowEvent(state, 'Warning', state.hold);
+  queueFlowEvent(state, FAILURE_EVENT, state.hold);
 }
 
 /** Retries the current task in a new round. Finished items are not repeated. */

@@ -15,6 +15,7 @@ import { queueFlowEvent, isWorkSlot, runningStrands, slotOf } from './state.js';
 import type { FlowRun, FlowState, CallSlot, Strand } from './state.js';
 import { clearNotes, findRescueRejection, applyRescue, applyGeneration, applyStanding } from './steering.js';
 import { flowViewDigest } from './view.js';
+import { FAILURE_EVENT, RELAYED_EVENT, warningEvent } from '../../api/core/warning.js';
 
 /** How long an object must be missing, or name another workflow, before this workflow ends. */
 const ABSENT_MS = { gone: 30_000, foreign: 60_000 };
@@ -109,7 +110,7 @@ function applyAttemptReply(ended: EndedCall, run: FlowRun, strand: Strand, reply
       return endStrandStep(state, run, strand, now, reply);
     case 'goTo':
       delete strand.isOpen;
-      queueFlowEvent(state, 'Warning', reply.why);
+      queueFlowEvent(state, RELAYED_EVENT, reply.why);
       return moveToStatus(state, reply.status, reply.why);
     case 'pending':
       if (reply.atOnce === true) delete state.rests[slot];
@@ -141,7 +142,7 @@ function applySettleReply({ state, now }: EndedCall, reply: FlowReply): void {
   if (reply.kind !== 'done') {
     if (now < (first.until ?? 0)) return;
     const { task, key } = first.place;
-    queueFlowEvent(state, 'Warning', {
+    queueFlowEvent(state, warningEvent('Unsettled'), {
       reason: 'Unsettled',
       message: `the work that task "${task}" started under key ${key} may still be in progress`,
     });
@@ -165,7 +166,7 @@ function applyMainOutcome(ended: EndedCall, outcome: FlowOutcome): void {
     return holdFlow(state, 'StatusUnknown', outcome.message, now);
   }
   if (outcome.kind === 'goTo') {
-    queueFlowEvent(state, 'Warning', outcome.why);
+    queueFlowEvent(state, RELAYED_EVENT, outcome.why);
     return moveToStatus(state, outcome.status, outcome.why);
   }
   if (op === 'release') state.ending = 'over';
@@ -193,7 +194,7 @@ function applyOpened(state: FlowState, opened: Extract<FlowOutcome, { kind: 'ope
   state.spec = opened.spec;
   state.takenUp = opened.takenUp;
   state.quietUntil = now + opened.quietMs;
-  if (why !== undefined) queueFlowEvent(state, 'Warning', why);
+  if (why !== undefined) queueFlowEvent(state, FAILURE_EVENT, why);
   if (resume === undefined) return;
   const run = beginFlow(state, resume.flow, now, resume.index);
   run.retryCount = resume.retryCount;
@@ -214,7 +215,7 @@ function applyDecision(ended: EndedCall, decision: FlowDecision): void {
         beginFlow(state, decision.flow, now);
       return;
     case 'status':
-      if (decision.why !== undefined) queueFlowEvent(state, 'Warning', decision.why);
+      if (decision.why !== undefined) queueFlowEvent(state, RELAYED_EVENT, decision.why);
       if (decision.startsOver === true) {
         const message = `the spec has changed, so the object leaves status "${state.status}" and starts over`;
         queueFlowEvent(state, 'Normal', { reason: 'StartedOver', message });
@@ -298,5 +299,5 @@ function emitReminder(state: FlowState, now: number): void {
   if (stuck === undefined || now - stuck.since > REMINDERS.everyMs * REMINDERS.times) return;
   if (now - Math.max(stuck.since, state.remindedAt ?? 0) < REMINDERS.everyMs) return;
   state.remindedAt = now;
-  queueFlowEvent(state, 'Warning', stuck);
+  queueFlowEvent(state, FAILURE_EVENT, stuck);
 }

@@ -15,6 +15,7 @@ import type { SecretOutputStore } from '../secrets/secret-outputs.js';
 import type { BeginCall } from './contact.js';
 import type { SnapshotStore } from './snapshots.js';
 import type { Redactor } from '../../../api/core/redact.js';
+import type { Unproven, Warning, WarningCode } from '../../../api/core/warning.js';
 import type { ValueRules } from '../../../api/plan/snapshot/run.js';
 import type { CloudIdentity } from '../cloud/identity.js';
 
@@ -142,8 +143,9 @@ export type AttemptResult =
       outputs?: ActionOutputs;
       message?: string;
       source?: OutputSource;
-      isUnproven?: true;
-      reason?: string;
+      /** The warning behind the reason `NoEvidence`. */
+      isUnproven?: Unproven;
+      reason?: WarningCode;
     }
   /** Undo only: there was nothing to do. */
   | { kind: 'skipped'; reason: string; message: string; outputs?: ActionOutputs }
@@ -163,7 +165,7 @@ export type AttemptResult =
 
 /** The writes that an action would send to the Kubernetes API, in order, or why they cannot be determined. */
 export type PlannedWrites =
-  | { ok: true; tasks: ObjectTask[]; warning?: string; notStarted?: string | undefined }
+  | { ok: true; tasks: ObjectTask[]; warning?: Warning; notStarted?: string | undefined }
   | ({ ok: false; objectKind?: string } & Refusal);
 
 export interface HandlerPreflightOptions {

@@ -9,8 +9,8 @@ import { isLabel } from '../../../api/plan/validate/names.js';
 import type { PermanentFailure } from '../../core/attempt-failure.js';
 import { policyRefused } from '../../core/attempt-failure.js';
 import type { EgressPolicy } from '../../core/egress.js';
-import type { PreflightFinding } from '../../core/finding.js';
-import { problemFinding, warningFinding } from '../../core/finding.js';
+import { softenedFinding, type PreflightFinding } from '../../core/finding.js';
+import { problemFinding } from '../../core/finding.js';
 import type { KubeFailure } from '../../core/kube-errors.js';
 import type { Pod } from '../../core/pod-diagnosis.js';
 import { refuseAction } from '../attempt/failure.js';
@@ -76,5 +76,5 @@ export function renderObjectName(
 /** Earlier actions may still start the pods, so their absence proves nothing. */
 export const toPodFinding = (failure: KubeFailure): PreflightFinding =>
   failure.kind === 'retry' || failure.reason === 'SeveralPods'
-    ? warningFinding('notChecked', failure.reason, failure.message)
+    ? softenedFinding('notChecked', 'NotYetDecidable', failure)
     : problemFinding(failure);

@@ -23,7 +23,10 @@ export function warnOfAbsentObjects(
       if (isExpected) continue;
       const result = type === 'Wait' ? 'the wait depends on another client' : 'nothing would be deleted';
       const message = `${absent.shown} does not exist, and no earlier step creates it, so ${result}; check whether it has been renamed`;
-      findings.push({ ...warningFinding('failed', 'NotFound', message), isHarmless: type !== 'Wait' });
+      findings.push({
+        ...warningFinding('failed', type === 'Wait' ? 'NotFound.needed' : 'NotFound.toDelete', message),
+        isHarmless: type !== 'Wait',
+      });
     }
   }
 }

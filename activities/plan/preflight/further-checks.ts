@@ -89,7 +89,7 @@ function checkSequence(
   if (last === undefined) return [];
   if (last.operation === 'Delete')
     return operation === 'Patch' || operation === 'Replace'
-      ? [warningFinding('failed', 'NotFound', `${last.by} deletes ${describeKey(key)} earlier`)]
+      ? [warningFinding('failed', 'NotFound.needed', `${last.by} deletes ${describeKey(key)} earlier`)]
       : [];
   return operation === 'Create' && action.hookCleanup?.beforeCreate !== true
     ? [

@@ -43,7 +43,7 @@ export async function checkJobPods(
       findings.push(
         warningFinding(
           'failed',
-          'NotFound',
+          'NotFound.needed',
           `its pod needs ${describeKey(key)}, which ${last.by} deletes earlier`,
         ),
       );
@@ -56,7 +56,7 @@ async function checkExists(key: ObjectKey, { kube, identity, signal }: Attempt):
   try {
     const found = await kube.get(key, { signal });
     return found === undefined
-      ? [warningFinding('failed', 'NotFound', `${needs}, which does not exist`)]
+      ? [warningFinding('failed', 'NotFound.needed', `${needs}, which does not exist`)]
       : [];
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 403) throw error;

@@ -2,7 +2,13 @@ import { renderString } from '../../../api/plan/template/render.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { KubeError } from '../../../kube/error.js';
-import { acceptedFinding, untriedFinding, warningFinding } from '../../core/finding.js';
+import {
+  rewordFinding,
+  softenedFinding,
+  acceptedFinding,
+  untriedFinding,
+  warningFinding,
+} from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 import { describeWorkspaceBlocker } from '../../../api/terraform/blockers.js';
@@ -52,7 +58,7 @@ export async function preflightWorkspace(
     return [acceptedFinding(`${what} is ready${wait === undefined ? '' : `; ${wait}`}`)];
   const inputs = await inspectInputs(found, attempt, readiness.inspect);
   const findings = [
-    ...inputs.map((finding) => ({ ...finding, message: `${what}: ${finding.message}` })),
+    ...inputs.map((finding) => rewordFinding(finding, `${what}: ${finding.message}`)),
     ...(wait === undefined
       ? []
       : [warningFinding('notChecked', 'WorkspaceWaits', `${what} is ready; ${wait}`)]),
@@ -76,7 +82,10 @@ function checkAcceptsRun(
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready?.status === 'True') return undefined;
   const why = ready === undefined ? 'it has not been reconciled yet' : `${ready.reason}: ${ready.message}`;
-  return warningFinding('notChecked', ready?.reason ?? 'NotReady', `${what} is not ready: ${why}`);
+  return softenedFinding('notChecked', 'WorkspaceWaits', {
+    reason: ready?.reason ?? 'NotReady',
+    message: `${what} is not ready: ${why}`,
+  });
 }
 
 async function inspectInputs(
@@ -96,7 +105,7 @@ async function inspectInputs(
   ]);
   const vcs = workspace.status?.conditions?.find(({ type }) => type === 'VcsReady');
   return vcs?.status === 'False' && !findings.some(({ reason }) => reason === 'FetchFailed')
-    ? [...findings, warningFinding('notChecked', vcs.reason, vcs.message)]
+    ? [...findings, softenedFinding('notChecked', 'FetchFailed', vcs)]
     : findings;
 }
 

@@ -7,6 +7,7 @@ import { isObject } from '../../../api/core/json.js';
 import { formatTruncatedList } from '../../../api/core/text.js';
 import { findDescriptor } from '../../../api/plan/actions/table.js';
 import { isNamedList } from '../../../api/core/documents/named-lists.js';
+import { asWarning } from '../../../api/core/warning.js';
 import { keyOf } from '../../../kube/client.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
@@ -68,7 +69,9 @@ async function findLosses(
     const checked = await previewTasks(tasks.filter(isPresent), attempt, check, { deletesFirst });
     return checked.flatMap((one): PreflightFinding[] => {
       if (one.losses.length === 0)
-        return one.note === undefined ? [] : [{ level: 'warning', reason: 'KeepsClaims', message: one.note }];
+        return one.note === undefined
+          ? []
+          : [{ level: 'warning', reason: 'KeepsClaims', message: asWarning('KeepsClaims', one.note) }];
       const { reason, message, outputs } = buildLossRefusal([one]);
       return [{ level: 'problem', reason, message, ...outputs }];
     });
@@ -169,7 +172,10 @@ function findPlannedConflicts(
       : {
           level: 'warning',
           reason: 'TakesOver',
-          message: `${describeKey(key)}: takes ownership of fields that ${by} sets earlier: ${fields}`,
+          message: asWarning(
+            'TakesOver',
+            `${describeKey(key)}: takes ownership of fields that ${by} sets earlier: ${fields}`,
+          ),
         };
   });
 }
@@ -252,7 +258,7 @@ export async function warnIfNoFieldValidation(
     });
     if (supportsFieldValidation(version)) return undefined;
     const message = `the API server ${kube.server} is ${version.gitVersion ?? 'older than v1.25'}, which does not validate fields: a misspelled field in a Create, Patch or Replace is silently dropped; v1.25 and later reject it`;
-    return { level: 'warning', reason: 'NotChecked', message };
+    return { level: 'warning', reason: 'NotChecked', message: asWarning('NotChecked.fields', message) };
   } catch (error) {
     // Only a hint, and some API servers do not let service accounts read /version.
     if (signal.aborted || !(error instanceof KubeError)) throw error;

@@ -23,7 +23,13 @@ import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 import { HANDLERS } from '../actions/index.js';
-import { acceptedFinding, problemFinding, untriedFinding, warningFinding } from '../../core/finding.js';
+import {
+  softenedFinding,
+  acceptedFinding,
+  problemFinding,
+  untriedFinding,
+  warningFinding,
+} from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { Attempt } from '../attempt/handler.js';
@@ -46,6 +52,7 @@ import { checkCloudIdentity } from './cloud-identity.js';
 import type { SilenceCheck } from './silent-clusters.js';
 import type { WorkspaceInspector } from './preflight-workspace.js';
 import { RELEASE_REVISION } from '../../../api/core/release.js';
+import { asWarning } from '../../../api/core/warning.js';
 
 export type { PreflightFinding } from '../../core/finding.js';
 export { listOwnEndpoints } from '../../core/own-endpoints.js';
@@ -230,7 +237,7 @@ function warnOfLiterals({ params }: ActionBody): PreflightFinding[] {
           {
             level: 'warning',
             reason: 'LiteralPlaceholder',
-            message: describeLiteralPlaceholder(name, found),
+            message: asWarning('LiteralPlaceholder', describeLiteralPlaceholder(name, found)),
           },
         ];
   });
@@ -377,13 +384,14 @@ async function tryHandler(
       writes.reason === 'NothingSelected' && predicted.some(({ operation }) => operation !== 'Delete');
     findings.push(
       mayAppear
-        ? warningFinding('notChecked', writes.reason, writes.message)
+        ? softenedFinding('notChecked', 'NotYetDecidable', writes)
         : { ...problemFinding(writes), objectKind: writes.objectKind },
     );
     return;
   }
   result.writes.push(...writes.tasks.map(({ operation, object }) => ({ operation, object })));
-  if (writes.notStarted !== undefined) findings.push(warningFinding('failed', 'NotFound', writes.notStarted));
+  if (writes.notStarted !== undefined)
+    findings.push(warningFinding('failed', 'NotFound.toStart', writes.notStarted));
   else if (writes.warning !== undefined) {
     findings.push({ level: 'warning', reason: 'Warning', message: writes.warning });
   }

@@ -7,7 +7,7 @@ import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
-import { warningFinding } from '../../core/finding.js';
+import { softenedFinding, warningFinding } from '../../core/finding.js';
 import type { PreflightFinding, StepVerdict } from '../../core/finding.js';
 import { warnOfAbsentObjects } from './absent-objects.js';
 import { isUnrelated, mayCure } from './cures.js';
@@ -127,7 +127,10 @@ function soften(
     return found === undefined
       ? finding
       : {
-          ...warningFinding(found[0], finding.reason, `${found[1]}: ${finding.message}`),
+          ...softenedFinding(found[0], 'NotYetDecidable', {
+            reason: finding.reason,
+            message: `${found[1]}: ${finding.message}`,
+          }),
           unaccepted: finding.unaccepted,
         };
   });

@@ -1,5 +1,6 @@
 /** How the preflight of an Emergency run treats steps whose failure is tolerated (O4.9). */
 import { parseDuration } from '../../../api/core/duration.js';
+import { asWarning } from '../../../api/core/warning.js';
 import { predictWithoutOutputs } from '../../../api/plan/forecast/missing-outputs.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
@@ -21,7 +22,7 @@ export const tolerate = (finding: PreflightFinding): PreflightFinding =>
         ...finding,
         level: 'warning',
         verdict: 'failed',
-        message: `an Emergency run tolerates this: ${finding.message}`,
+        message: asWarning('ToleratedInEmergency', `an Emergency run tolerates this: ${finding.message}`),
       }
     : finding;
 
@@ -37,5 +38,5 @@ export function warnOfToleratedOutputs(
   const fate = predictWithoutOutputs(body, tolerated, snapshot);
   if (fate.kind !== 'fails' && fate.kind !== 'mayFail') return [];
   const message = `reads an output of action "${fate.source}", which has none if its failure is tolerated; add a default, or the condition phases["${fate.source}"] == "Succeeded"`;
-  return [{ level: 'warning', reason: 'UndefinedOutput', message }];
+  return [{ level: 'warning', reason: 'UndefinedOutput', message: asWarning('UndefinedOutput', message) }];
 }

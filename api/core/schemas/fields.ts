@@ -2,6 +2,7 @@
 import type { z } from 'zod';
 import { isObject } from '../json.js';
 import type { Problem } from '../problem.js';
+import { asWarning, reasonOfWarning, type WarningCode } from '../warning.js';
 
 const MAX_DEPTH = 64;
 const MAX_NODES = 200_000;
@@ -14,11 +15,11 @@ export const error = (path: string, reason: string, message: string): Problem =>
   message,
 });
 
-export const warning = (path: string, reason: string, message: string): Problem => ({
+export const warning = (path: string, code: WarningCode, message: string): Problem => ({
   severity: 'warning',
   path,
-  reason,
-  message,
+  reason: reasonOfWarning(code),
+  message: asWarning(code, message),
 });
 
 /** Appends a key or an index to a field path. */

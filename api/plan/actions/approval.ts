@@ -148,7 +148,7 @@ export function checkApprovers(
   }
   if (count > quorum || excludeRequester === false) return [];
   const text = `is ${quorum}, so every approver must approve, which is impossible if one of them requests the execution; add more approvers`;
-  return [warning(`${path}.quorum`, 'SuspectField', text)];
+  return [warning(`${path}.quorum`, 'SuspectField.quorum', text)];
 }
 
 function checkApproval(block: ApprovalAction, step: StepFields, path: string): Problem[] {
@@ -165,7 +165,7 @@ function checkApproval(block: ApprovalAction, step: StepFields, path: string): P
     problems.push(warning(`${path}.defaultOutcome`, 'IgnoredField', 'has no effect without a timeout'));
   } else if (defaultOutcome === 'Approve') {
     const text = 'is Approve: the plan continues if the approval times out';
-    problems.push(warning(`${path}.defaultOutcome`, 'SuspectField', text));
+    problems.push(warning(`${path}.defaultOutcome`, 'SuspectField.approveOnTimeout', text));
   }
   const outer = path.replace(/\.approval$/, '');
   for (const field of ['timeout', 'totalTimeout', 'retryPolicy', 'interruptible'] as const) {

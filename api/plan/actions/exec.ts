@@ -194,7 +194,7 @@ function checkCommand(block: ExecAction, { secrets }: StepFields, path: string):
     new TextEncoder().encode(block.stdin).length > MAX_SAFE_DIRECT_STDIN_BYTES
   ) {
     const message = 'is true with more than 64 KiB of stdin, which a lost connection can cut; remove it';
-    problems.push({ ...warning(`${path}.directStdin`, 'SuspectField', message), isAdvice: true });
+    problems.push({ ...warning(`${path}.directStdin`, 'SuspectField.directStdin', message), isAdvice: true });
   }
   return problems;
 }
@@ -234,7 +234,7 @@ export function checkRollbackInput(
   return [
     warning(
       `${path}.exec.directStdin`,
-      'InvalidField',
+      'InvalidField.rollbackStdin',
       'is not inherited from the action, so the rollback fails in a container without a shell; set it to true or false',
     ),
   ];

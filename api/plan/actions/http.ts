@@ -188,7 +188,7 @@ function checkHttp(block: HTTPAction, step: StepFields, path: string): Problem[]
     const ignored = `most servers ignore the body of a ${method} request`;
     problems.push(
       block.method
-        ? warning(`${path}.body`, 'SuspectField', `${ignored}; check method`)
+        ? warning(`${path}.body`, 'SuspectField.getWithBody', `${ignored}; check method`)
         : mistake(
             `${path}.method`,
             'MissingMethod',
@@ -254,7 +254,7 @@ function checkSuccessCodes({ successCodes = [] }: HTTPAction, path: string): Pro
       : [
           warning(
             `${path}.successCodes[${index}]`,
-            'SuspectField',
+            'SuspectField.successCode',
             `is ${code}, which can never match: status codes have three digits`,
           ),
         ],

@@ -119,7 +119,7 @@ function checkTemplate(template: Record<string, unknown>, path: string): Problem
     problems.push(
       warning(
         `${path}.spec.managedBy`,
-        'SuspectField',
+        'SuspectField.managedBy',
         'delegates the Job to another controller, which must report its completion',
       ),
     );

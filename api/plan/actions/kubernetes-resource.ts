@@ -254,8 +254,10 @@ function warnAboutUnusableParts(objects: readonly unknown[], operation: string, 
       SubresourceKind: adviseOnRequestKind(object.apiVersion, object.kind),
       ServerField: adviseOnServerFields(object, operation),
     };
-    return Object.entries(advice).flatMap(([reason, message]) =>
-      message === undefined ? [] : [warning(path, reason, `${documentPrefix(objects, index)}${message}`)],
+    return (['SubresourceKind', 'ServerField'] as const).flatMap((code) =>
+      advice[code] === undefined
+        ? []
+        : [warning(path, code, `${documentPrefix(objects, index)}${advice[code]}`)],
     );
   });
 }

@@ -39,7 +39,7 @@ export function checkPollInterval(
     : [
         warning(
           where,
-          'SuspectField',
+          'SuspectField.timing',
           `is not shorter than the action's timeout of ${timeout}, so only one request is sent`,
         ),
       ];

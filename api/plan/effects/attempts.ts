@@ -5,6 +5,7 @@
 import { nestingOf, startedAt } from '../runs/links.js';
 import type { UnrevertedAttempt } from '../schema/attempts.js';
 import type { DRPlanExecution, DRPlanStatus } from '../types.js';
+import { asWarning, type Warning } from '../../core/warning.js';
 
 export const ATTEMPTS_CONDITION = 'UnrevertedAttempts';
 export const ATTEMPT_REASON = 'AttemptNotReverted';
@@ -41,20 +42,26 @@ export const adviseOnAttempts = (names: readonly string[]): string =>
   `${describeAttempts(names)}; to restore the original state, run: drover revert ${names[0]}; to keep the changes, add --skip-all --reason TEXT`;
 
 /** Admission's warnings begin with the reason, so that a client which shows its own can leave them out. */
-export const toAdmissionWarning = (text: string): string => `${ATTEMPT_REASON}: ${text}`;
+export const toAdmissionWarning = (text: string): Warning =>
+  asWarning('UnrevertedAttempts', `${ATTEMPT_REASON}: ${text}`);
 
 /** For the confirmation of a revert with `allAttempts: false`. */
-export function warnBeforeRevert(plan: DRPlanStatus | undefined, run: DRPlanExecution): string[] {
+export function warnBeforeRevert(plan: DRPlanStatus | undefined, run: DRPlanExecution): Warning[] {
   const names = listAttemptsBefore(plan, run);
-  return names.length === 0 ? [] : [`${describeAttempts(names)} after this revert`];
+  return names.length === 0
+    ? []
+    : [asWarning('UnrevertedAttempts', `${describeAttempts(names)} after this revert`)];
 }
 
 /** For the confirmation of a new run. A failed `finally` stage, for example, leaves the plan Ready. */
-export function warnBeforeRun(plan: DRPlanStatus | undefined): string[] {
+export function warnBeforeRun(plan: DRPlanStatus | undefined): Warning[] {
   const names = listOpenAttempts(plan?.unrevertedAttempts);
   return names.length === 0
     ? []
     : [
-        `${describeAttempts(names)}; a new run repeats every step, so consider continuing or reverting "${names[0]}" first`,
+        asWarning(
+          'UnrevertedAttempts',
+          `${describeAttempts(names)}; a new run repeats every step, so consider continuing or reverting "${names[0]}" first`,
+        ),
       ];
 }

@@ -1,6 +1,7 @@
 import { formatTruncatedList } from '../../core/text.js';
 import type { Problem } from '../../core/problem.js';
 import type { Snapshot } from '../snapshot/snapshot-types.js';
+import { asWarning } from '../../core/warning.js';
 
 const MAX_NAMES = 5;
 
@@ -11,5 +12,7 @@ export function modeWarnings(snapshot: Snapshot): Problem[] {
   const left = workflows.flatMap(([key, { skipped = [] }]) => skipped.map((name) => `${key}: ${name}`));
   if (left.length === 0) return [];
   const message = `is Delete, which skips actions that it cannot reverse: ${formatTruncatedList(left, MAX_NAMES)}; add actions with when: mode == "delete", or revert the execution that ran them`;
-  return [{ severity: 'warning', path: 'spec.mode', reason: 'NoDelete', message }];
+  return [
+    { severity: 'warning', path: 'spec.mode', reason: 'NoDelete', message: asWarning('NoDelete', message) },
+  ];
 }

@@ -4,6 +4,7 @@ import type { Parameter, ParameterType, Scalar } from '../schema/common.js';
 import { checkValueFrom, hasValueFrom } from './value-from.js';
 import { ALLOWED_VALUES, coerceParameter } from './parameter-types.js';
 import type { PassedParameter } from '../snapshot/run.js';
+import { asWarning } from '../../core/warning.js';
 
 /** The parameter lists that apply to one use of a workflow, lowest precedence first. */
 export interface ParameterLevels {
@@ -96,7 +97,10 @@ export function mergeParameters(levels: ParameterLevels, options: MergeOptions):
           severity: 'warning',
           path,
           reason: 'DuplicateParameter',
-          message: `parameter "${name}" appears twice in this list; the last entry is used, so remove the other`,
+          message: asWarning(
+            'DuplicateParameter',
+            `parameter "${name}" appears twice in this list; the last entry is used, so remove the other`,
+          ),
         });
       }
       seen.add(name);
@@ -166,7 +170,7 @@ export function warnAboutLiteralPlaceholders(entries: readonly Parameter[], path
         severity: 'warning',
         path: `${path}[${index}].${isDefault ? 'default' : 'value'}`,
         reason: 'LiteralPlaceholder',
-        message: describeLiteralPlaceholder(entry.name, found),
+        message: asWarning('LiteralPlaceholder', describeLiteralPlaceholder(entry.name, found)),
       },
     ];
   });
@@ -241,6 +245,9 @@ function missingParameterProblem(name: string, candidate: Candidate, at: MergeOp
     severity: at === 'plan' ? 'warning' : 'error',
     path: candidate.path,
     reason: 'MissingParameter',
-    message: `parameter "${name}" is required, but ${empty}; set it in the plan, the stage or spec.params of the execution`,
+    message: asWarning(
+      'MissingParameter',
+      `parameter "${name}" is required, but ${empty}; set it in the plan, the stage or spec.params of the execution`,
+    ),
   };
 }

@@ -3,6 +3,7 @@ import { readJsonPath } from '../../core/expressions/json-path.js';
 import { findPlaceholders } from './placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import type { Parameter } from '../schema/common.js';
+import { error, warning } from '../../core/schemas/fields.js';
 
 /** The object and field that a value is read from. */
 export type ManifestRef = NonNullable<NonNullable<Parameter['valueFrom']>['manifestRef']>;
@@ -21,45 +22,45 @@ export const hasValueFrom = (entry: Parameter): boolean =>
 export function checkValueFrom(entry: Parameter, path: string, isInStage = false): Problem[] {
   const where = `${path}.valueFrom`;
   const problems: Problem[] = [];
-  const add = (severity: Problem['severity'], at: string, reason: string, message: string): void =>
-    void problems.push({ severity, path: at, reason, message });
+  const reject = (at: string, reason: string, message: string): void =>
+    void problems.push(error(at, reason, message));
   const { value, default: fallback, name, valueFrom } = entry;
   if (value !== undefined && value !== null) {
-    add('error', where, 'InvalidField', `parameter "${name}" has both value and valueFrom; keep one`);
+    reject(where, 'InvalidField', `parameter "${name}" has both value and valueFrom; keep one`);
   }
   if (valueFrom?.stageOutput !== undefined) {
     if (valueFrom.manifestRef !== undefined)
-      add('error', where, 'InvalidField', 'has both manifestRef and stageOutput; keep one');
+      reject(where, 'InvalidField', 'has both manifestRef and stageOutput; keep one');
     const message = `reads stage "${valueFrom.stageOutput.stage}", but this value is fixed before any stage runs; use stageOutput in spec.stages[].workflows[].params of a plan`;
-    if (!isInStage) add('error', `${where}.stageOutput`, 'UnsupportedField', message);
+    if (!isInStage) reject(`${where}.stageOutput`, 'UnsupportedField', message);
     return problems;
   }
   if (fallback !== undefined && fallback !== null) {
     const message = `parameter "${name}" takes its value from an object and fails if the object has none; remove the default`;
-    add('warning', `${path}.default`, 'IgnoredField', message);
+    problems.push(warning(`${path}.default`, 'IgnoredField', message));
   }
   const ref = valueFrom?.manifestRef;
   const inside = `${where}.manifestRef`;
   if (ref === undefined) {
-    add('error', inside, 'InvalidField', 'is missing; specify the object and the field to read');
+    reject(inside, 'InvalidField', 'is missing; specify the object and the field to read');
     return problems;
   }
   if (ref.kind.toLowerCase() === 'secret') {
     const message =
       "is Secret, which is not allowed because anyone who can view a run can read its parameters; use the action's headersFrom or secretKeyRef, or mount the Secret into the Job";
-    add('error', `${inside}.kind`, 'SecretRefused', message);
+    reject(`${inside}.kind`, 'SecretRefused', message);
   }
   if (isGiven(ref.name) && isGiven(ref.labelSelector)) {
-    add('error', `${inside}.labelSelector`, 'InvalidField', 'cannot be combined with name; keep one of them');
+    reject(`${inside}.labelSelector`, 'InvalidField', 'cannot be combined with name; keep one of them');
   }
   const jsonPath = readJsonPath(ref.jsonPath);
-  if (!jsonPath.ok) add('error', `${inside}.jsonPath`, 'InvalidField', jsonPath.problem);
+  if (!jsonPath.ok) reject(`${inside}.jsonPath`, 'InvalidField', jsonPath.problem);
   for (const field of ['namespace', 'name', 'labelSelector'] as const) {
     const { placeholders, problems: placeholderProblems } = findPlaceholders(ref[field] ?? '');
     problems.push(...placeholderProblems.map((problem) => ({ ...problem, path: `${inside}.${field}` })));
     if (placeholders.some(({ reference }) => reference.kind === 'output')) {
       const message = 'reads outputs, which do not exist yet: the value is looked up before any action runs';
-      add('error', `${inside}.${field}`, 'InvalidPlaceholder', message);
+      reject(`${inside}.${field}`, 'InvalidPlaceholder', message);
     }
   }
   return problems;

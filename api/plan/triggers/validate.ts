@@ -1,5 +1,5 @@
-import { childPath, error, formatFieldValue, warning } from '../../core/schemas/fields.js';
-import { errorsOf } from '../../core/problem.js';
+import { childPath, error, formatFieldValue } from '../../core/schemas/fields.js';
+import { downgradeProblem, errorsOf } from '../../core/problem.js';
 import type { Problem } from '../../core/problem.js';
 import type { Refusal } from '../../core/refusal.js';
 import { describeUnfencedDrill } from '../drill/fenced.js';
@@ -48,7 +48,9 @@ export function validateTriggerWithPlan(
   return [
     ...problems,
     ...(plan === undefined ? [] : checkTriggerParameters(spec, plan, plans.workflow)),
-    ...(refusal === undefined ? [] : [warning('spec.planRef', refusal.reason, refusal.message)]),
+    ...(refusal === undefined
+      ? []
+      : [downgradeProblem('TriggerInactive', error('spec.planRef', refusal.reason, refusal.message))]),
   ];
 }
 

@@ -9,6 +9,7 @@ import {
   type StatusSource,
 } from './action-effect.js';
 import { withoutFinally } from '../progress.js';
+import { asWarning, type Warning } from '../../core/warning.js';
 
 /** Whether a revert has anything to do: an effect that has not been undone, or a rollback hook that has not finished. */
 export const hasEffects = (status: DRPlanExecutionStatus = {}): boolean =>
@@ -60,13 +61,18 @@ export const mayCommandRun = (stages: readonly StageStatus[] | undefined, source
   listEffectPositions(stages, [], (action) => mayCommandOutlive(action, source)).length > 0;
 
 /** Why no revert of this run can be known to be complete, if so (S11.5). */
-export function describeLostCommands({ stageStatuses = [] }: DRPlanExecutionStatus = {}): string | undefined {
+export function describeLostCommands({ stageStatuses = [] }: DRPlanExecutionStatus = {}):
+  | Warning
+  | undefined {
   const names = listPlacedActions(stageStatuses)
     .filter(({ status }) => mayCommandOutlive(status, 'endedRun'))
     .map(({ name }) => `"${name}"`);
   return names.length === 0
     ? undefined
-    : `the command of ${names.join(', ')} was never seen to end, so it may act after its rollback; check its pod`;
+    : asWarning(
+        'CommandMayRun',
+        `the command of ${names.join(', ')} was never seen to end, so it may act after its rollback; check its pod`,
+      );
 }
 
 /** Whether a run that has ended may have left a command running, in its forward actions or in its rollback. */

@@ -6,7 +6,7 @@ import { hookOf } from '../order/hooks.js';
 import type { Action } from '../types.js';
 
 /** The reason of such an undo step. Also that of `FullyReverted` and `RolledBack`, if nothing else remains. */
-export const WORK_NOT_UNDONE = 'WorkNotUndone';
+export const WORK_NOT_UNDONE = 'WorkNotUndone' as const;
 
 export const ROLLBACK_ADVICE = 'add a rollback to the action, or accept: [NoRollback] if it needs no undo';
 

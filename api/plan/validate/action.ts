@@ -194,7 +194,7 @@ function checkBlocks(action: Action, type: ActionType, path: string): Problem[] 
     );
   if (action.waitReady === true && descriptor.waitsReady !== true) {
     const message = appliesOnlyTo(filterActionTypes(({ waitsReady }) => waitsReady === true).reverse());
-    problems.push(warning(`${path}.waitReady`, 'IgnoredField', message));
+    problems.push(warning(`${path}.waitReady`, 'IgnoredField.waitReady', message));
   }
   if (action.target !== undefined && descriptor.targetNeeds !== undefined && !acceptsTarget(action))
     problems.push(
@@ -238,7 +238,7 @@ function checkTimes(action: Action, path: string): Problem[] {
   const all = parseDuration(action.totalTimeout ?? '');
   if (all !== undefined && all < one) {
     const message = `is shorter than the timeout of one attempt (${formatDuration(one)}), which it cuts short`;
-    problems.push(warning(`${path}.totalTimeout`, 'SuspectField', message));
+    problems.push(warning(`${path}.totalTimeout`, 'SuspectField.timing', message));
   }
   return problems;
 }
@@ -261,7 +261,7 @@ function checkRetry(policy: RetryPolicy | undefined, path: string): Problem[] {
     problems.push(
       warning(
         `${path}.interval`,
-        'SuspectField',
+        'SuspectField.timing',
         `is ${formatFieldValue(interval)}; retry delays are capped at 5m`,
       ),
     );
@@ -309,7 +309,7 @@ function checkRollback(action: Action, path: string): Problem[] {
     'emergency',
   ]) {
     if (!isObject(action.rollback) || isUnset(action.rollback[field])) continue;
-    problems.push(warning(`${where}.${field}`, 'IgnoredField', 'has no effect inside a rollback'));
+    problems.push(warning(`${where}.${field}`, 'IgnoredField.inRollback', 'has no effect inside a rollback'));
   }
   return problems;
 }

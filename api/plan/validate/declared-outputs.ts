@@ -57,7 +57,7 @@ const warnAboutPlainSecrets = (action: Action, path: string): Problem[] =>
     .map((output) =>
       warning(
         `${path}.${output.path}`,
-        'SuspectField',
+        'SuspectField.secretOutput',
         'is stored in status, where anyone who can view the run can read it; if it is a secret, declare it in secretOutputs',
       ),
     );

@@ -40,7 +40,7 @@ export function checkDefinitions(workflow: DRWorkflow, definitions: ShapeLookup)
     return findShapeMismatches(object, shape, { isOpen: isSample, isStrategic }).map((fault) => {
       const message = `${which}${describeShapeFault(fault, object)}`;
       return fault.kind === 'unknown' && isLenient
-        ? warning(path, 'UnknownField', `${message}; the API server drops it`)
+        ? warning(path, 'UnknownField.lenient', `${message}; the API server drops it`)
         : error(path, fault.kind === 'unknown' ? 'UnknownField' : 'InvalidManifest', message);
     });
   });

@@ -87,7 +87,7 @@ function checkMode({ mode, operationType, params = [] }: DRPlanExecutionSpec): P
   if (operationType === 'Execute' && mode === 'Rollback') {
     const message =
       'is Rollback, which runs the plan forward and undoes nothing; to undo an execution use operationType Revert with revertExecutionRef';
-    problems.push(warning('spec.mode', 'SuspectField', message));
+    problems.push(warning('spec.mode', 'SuspectField.rollbackMode', message));
   }
   return problems;
 }

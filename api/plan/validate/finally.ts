@@ -24,7 +24,11 @@ export const checkFinallyStages = ({ stages, actionsOf }: PlanOutline): Problem[
           const [at, why] = [`${path}.workflows[${use}].workflowRef`, refuseAction(action, stage)];
           if (why !== undefined) return error(at, 'UnsupportedField', `action "${action.name}" ${why}`);
           return stage.finally === true && action.exec !== undefined && !isRepeatable(action.exec)
-            ? warning(at, 'UnsupportedField', `action "${action.name}" ${REPEATED_IN_FINALLY}`)
+            ? warning(
+                at,
+                'UnsupportedField.repeatedCommand',
+                `action "${action.name}" ${REPEATED_IN_FINALLY}`,
+              )
             : [];
         }),
       ),

@@ -1,9 +1,9 @@
 import { findNestedPlans, findNestedPlansInSpec } from '../order/nested-plans.js';
 import type { NestedPlanUse, WorkflowSpecLookup } from '../order/nested-plans.js';
 import { MAX_NESTING } from '../order/nesting.js';
-import type { Problem } from '../../core/problem.js';
+import { downgradeProblem, type Problem } from '../../core/problem.js';
 import type { DRPlan, DRPlanSpec } from '../types.js';
-import { error, warning } from '../../core/schemas/fields.js';
+import { error } from '../../core/schemas/fields.js';
 
 export type PlanLookup = (namespace: string, name: string) => DRPlan | undefined;
 
@@ -60,7 +60,8 @@ export function checkNesting(
   return usesOf(root).flatMap(({ name, fixed, path }) => {
     const found = walk([root], name) ?? checkNestedPlan(lookups.plan(namespace, name), namespace, name);
     if (found === undefined) return [];
-    return [(fixed ? error : warning)(path, found.reason, found.message)];
+    const problem = error(path, found.reason, found.message);
+    return [fixed ? problem : downgradeProblem('NestedPlanUnusable', problem)];
   });
 }
 

@@ -4,6 +4,7 @@ import { isObject } from '../../core/json.js';
 import { warnAboutLiteralPlaceholders, mergeParameters } from '../template/parameters.js';
 import type { MergedParameters, ParameterLevels } from '../template/parameters.js';
 import {
+  downgradeProblem,
   dedupeProblems,
   describeProblems,
   errorsOf,
@@ -309,7 +310,7 @@ class PlanCheck {
     const found = resolveForEachItems(forEach, levels, path);
     if (found.kind === 'invalid') this.#problems.push(found.problem);
     // An execution may still provide the value.
-    if (found.kind === 'missing') this.#problems.push({ ...found.problem, severity: 'warning' });
+    if (found.kind === 'missing') this.#problems.push(downgradeProblem('MissingParameter', found.problem));
   }
 
   /** Checks the parameters of one use of a workflow, or of one of its `forEach` copies. */

@@ -36,7 +36,7 @@ export function checkReadiness({ readiness, drill }: DRPlanSpec): Problem[] {
   }
   if (maxDrillAge !== undefined && drill === undefined) {
     const message = 'counts only fenced drills, which need spec.drill; add it, or remove this field';
-    problems.push(warning('spec.readiness.maxDrillAge', 'SuspectField', message));
+    problems.push(warning('spec.readiness.maxDrillAge', 'SuspectField.maxDrillAge', message));
   }
   return problems;
 }

@@ -3,6 +3,7 @@ import { CliError } from './cli-error.js';
 import { EXIT } from './exit-codes.js';
 import type { Style } from './render/style.js';
 import type { Terminal } from './terminal.js';
+import type { Warning } from '../../../api/core/warning.js';
 
 /** What a mutating command is about to do. */
 export interface ConfirmationPrompt {
@@ -11,7 +12,7 @@ export interface ConfirmationPrompt {
   /** Name and value pairs that describe the affected objects, in display order. */
   facts: readonly (readonly [string, string])[];
   /** Warnings to show before the prompt. */
-  warnings?: readonly string[];
+  warnings?: readonly Warning[];
 }
 
 /**

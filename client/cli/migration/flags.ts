@@ -1,4 +1,5 @@
-import { describeProblems, errorsOf } from '../../../api/core/problem.js';
+import { describeProblems, errorsOf, warningsOf } from '../../../api/core/problem.js';
+import type { Warning } from '../../../api/core/warning.js';
 import type { MigrationSpec } from '../../../api/migration/schema.js';
 import { validateMigration } from '../../../api/migration/validate.js';
 import { usageError } from '../core/cli-error.js';
@@ -29,7 +30,7 @@ export interface MigrationSpecFlags extends MigrationFlags {
 export function buildMigrationSpec(
   clusters: string[],
   { from, to, placement, stageTimeout }: MigrationSpecFlags,
-): { spec: MigrationSpec; warnings: string[] } {
+): { spec: MigrationSpec; warnings: Warning[] } {
   const hasClusters = clusters.length > 0;
   if (hasClusters === (placement !== undefined))
     throw usageError('specify either cluster names or --placement');
@@ -43,5 +44,5 @@ export function buildMigrationSpec(
   };
   const problems = validateMigration(spec);
   if (errorsOf(problems).length > 0) throw usageError(describeProblems(errorsOf(problems)));
-  return { spec, warnings: problems.map((problem) => describeProblems([problem])) };
+  return { spec, warnings: warningsOf(problems) };
 }

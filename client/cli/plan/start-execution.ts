@@ -14,6 +14,7 @@ import { followExecution } from '../../shared/follow.js';
 import { outcomeLines } from './render/outcome.js';
 import { watchExecution } from './watch-execution.js';
 import { printable } from '../../../api/core/text.js';
+import { relayWarning } from '../../../api/core/warning.js';
 import { confirmAction, type ConfirmationPrompt } from '../core/confirm.js';
 
 type WantedExecution = { namespace: string; name: string; spec: DRPlanExecutionSpec };
@@ -28,12 +29,12 @@ export async function confirmAndCreateExecution(
   if (!yes && terminal.interactive)
     await createExecution(kube, wanted, {
       dryRun: true,
-      onWarning: (text) => warnings.push(printable(text)),
+      onWarning: (text) => warnings.push(relayWarning(printable(text))),
     });
   await confirmAction(terminal, { ...prompt, warnings }, yes);
   return createExecution(kube, wanted, {
     onWarning(text) {
-      if (!warnings.includes(printable(text)))
+      if (!warnings.includes(relayWarning(printable(text))))
         terminal.note(`  ${terminal.noteStyle.warn(`warning: ${printable(text)}`)}`);
     },
   });

@@ -1,5 +1,6 @@
 /** Helpers that build the validation errors of a spec, and its rules for edits. */
 import type { AdmissionContext, ResourceType, Violation } from 'drover/operator';
+import { warnUnless, type Warning } from './warnings.js';
 
 /** Returns no violations if the rule holds. */
 export const violationUnless = (holds: boolean, path: string, message: string): Violation[] =>
@@ -33,8 +34,9 @@ export const warnIfMissing = async (
   type: ResourceType,
   path: string,
   name: string | undefined,
-): Promise<Violation[]> =>
-  violationUnless(
+): Promise<Warning[]> =>
+  warnUnless(
+    'ObjectMissing',
     !name || (await get(type, name)) !== undefined,
     path,
     `is "${name}", but this namespace has no such ${type.kind}; nothing happens until it is created`,

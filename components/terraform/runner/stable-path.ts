@@ -18,6 +18,7 @@ import { throwIfInterrupted } from './fence.js';
 import { folderPaths } from '../../../shared/terraform/operation/folder.js';
 import { inspectRunner } from '../../../shared/terraform/operation/inspect-runner.js';
 import { OperationRefused } from '../../../shared/terraform/operation/refused.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 
 const POLL_MS = 250;
 const LOCK_TIMEOUT_MS = 20_000;
@@ -89,12 +90,16 @@ async function waitForPath(context: OperationContext, link: string): Promise<boo
     throw new OperationRefused({ reason: 'WorkdirBusy', message });
   }
   const effect = 'this plan may show changes of absolute paths that an apply would not make';
-  await appendWarning(context, 'Planning in another directory', `${cause}; ${effect}`);
+  await appendWarning(
+    context,
+    asWarning('OtherWorkdir', 'Planning in another directory'),
+    `${cause}; ${effect}`,
+  );
   return false;
 }
 
 /** Adds a warning to the run's log, in the engine's own format. */
-async function appendWarning({ paths }: OperationContext, summary: string, detail: string): Promise<void> {
+async function appendWarning({ paths }: OperationContext, summary: Warning, detail: string): Promise<void> {
   const line = {
     '@level': 'warn',
     '@message': `Warning: ${summary}`,

@@ -1,10 +1,11 @@
 /** Parses AdmissionReviews from untrusted JSON and builds their responses. */
 import { GROUP } from '../../../api/core/group.js';
 import { isObject } from '../../../api/core/json.js';
-import { describeProblems, errorsOf } from '../../../api/core/problem.js';
+import { describeProblems, errorsOf, warningsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { truncateWithEllipsis } from '../../../api/core/text.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 
 /** An object under review. Only the shape of its metadata has been validated. */
 export interface ReviewedObject {
@@ -48,14 +49,14 @@ export interface StatusCause {
 }
 
 export type ReviewResponse =
-  | { allowed: true; warnings: string[]; patch?: JsonPatch }
+  | { allowed: true; warnings: Warning[]; patch?: JsonPatch }
   | {
       allowed: false;
       code: number;
       reason: string;
       message: string;
       causes: StatusCause[];
-      warnings: string[];
+      warnings: Warning[];
     };
 
 /** Reviews a request to a path of the webhook server. Returns undefined for an unknown path. */
@@ -170,7 +171,7 @@ export function responseForProblems(problems: readonly Problem[]): ReviewRespons
 }
 
 /** Rejects a request that the state of other objects does not allow. */
-export function forbiddenResponse(refusal: Refusal, warnings: string[] = []): ReviewResponse {
+export function forbiddenResponse(refusal: Refusal, warnings: Warning[] = []): ReviewResponse {
   return {
     allowed: false,
     code: 403,
@@ -189,7 +190,7 @@ const TOO_MANY_REQUESTS = 429;
 export const withRetry = (response: ReviewResponse): ReviewResponse =>
   response.allowed ? response : { ...response, code: TOO_MANY_REQUESTS, reason: 'TooManyRequests' };
 
-export const allowedResponse = (warnings: string[] = []): ReviewResponse => ({ allowed: true, warnings });
+export const allowedResponse = (warnings: Warning[] = []): ReviewResponse => ({ allowed: true, warnings });
 
 /** Builds the patch that sets these annotations. An undefined value removes an annotation. */
 export function annotationPatch(
@@ -205,13 +206,6 @@ export function annotationPatch(
   if (annotations === undefined && patch.length > 0)
     patch.unshift({ op: 'add', path: '/metadata/annotations', value: {} });
   return patch;
-}
-
-/** Formats each warning as one short line. */
-export function warningsOf(problems: readonly Problem[]): string[] {
-  return problems
-    .filter((problem) => problem.severity === 'warning')
-    .map((problem) => describeProblems([problem]));
 }
 
 /** Builds the AdmissionReview to send back. */
@@ -272,6 +266,9 @@ export function applyAuthorization(
   if (mode === 'Enforce') return forbiddenResponse(refusal, response.warnings);
   return {
     ...response,
-    warnings: [`would be refused with --authorization=Enforce: ${refusal.message}`, ...response.warnings],
+    warnings: [
+      asWarning('NotAuthorized', `would be refused with --authorization=Enforce: ${refusal.message}`),
+      ...response.warnings,
+    ],
   };
 }

@@ -5,9 +5,10 @@ import { isAlreadyExists } from '../../../kube/error.js';
 import type { Cacheable } from '../../../kube/informer.js';
 import type { OnWrite } from './writer.js';
 import { withoutQuotedOutput } from '../../../api/core/quoted-output.js';
+import type { EventType } from '../../../api/core/warning.js';
 
 export interface EventNote {
-  type: 'Normal' | 'Warning';
+  type: EventType;
   /** CamelCase, stable. */
   reason: string;
   /** What the bridge was doing: CamelCase. */
@@ -67,7 +68,7 @@ export function createEventRecorder(options: {
         queued.push(() => send(object, note, eventTime));
         sendQueued();
       };
-      if (note.type === 'Warning') {
+      if (note.type !== 'Normal') {
         sendNow();
         return;
       }

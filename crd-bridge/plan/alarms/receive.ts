@@ -3,6 +3,7 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import { describeProblems } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
 import { cutText, printable } from '../../../api/core/text.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import type { DRTrigger, FiringAlert, TriggerFiring } from '../../../api/plan/schema/trigger.js';
 import { withdrawProposal } from '../proposals/withdraw.js';
 import { evaluateTrigger } from '../triggers/activation.js';
@@ -169,7 +170,7 @@ export function reportRefusal(
   key = message,
 ): void {
   events.record(trigger, {
-    type: 'Warning',
+    type: FAILURE_EVENT,
     reason: 'AlarmNotProposed',
     action: 'Fire',
     message: cutText(`${reason}: ${printable(message)}`, 1000, '…'),

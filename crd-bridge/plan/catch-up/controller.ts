@@ -3,6 +3,7 @@
  * run acts for its nested runs. A crash loses nothing, because the executions are the only record of the attempts.
  */
 import type { Condition } from '../../../api/core/schema.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { isOpenRun } from '../../../api/plan/runs/links.js';
 import { listNestingLevels } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanStatus } from '../../../api/plan/types.js';
@@ -233,6 +234,6 @@ async function recordState(
     };
   });
   if (result.kind !== 'written' || isSame || (status !== 'False' && reason !== 'CatchingUp')) return;
-  const type = status === 'False' ? 'Warning' : 'Normal';
+  const type = status === 'False' ? FAILURE_EVENT : 'Normal';
   events.record(result.object, { type, reason, action: 'CatchUp', message, key: time });
 }

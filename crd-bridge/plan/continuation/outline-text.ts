@@ -10,6 +10,7 @@ import { catchesUp } from './catch-up.js';
 import { describeFinally, listStartedInFinally } from './finally.js';
 import { isChanged } from './outline.js';
 import { effectOf, isHarmless } from './treatment.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 
 const LABELS = {
   keep: 'kept',
@@ -25,12 +26,12 @@ export function describeOutline(
   request: ContinuationRequest,
   outline: readonly OutlinedAction[],
   now: number,
-): string[] {
+): Warning[] {
   const labelOf = (one: OutlinedAction): string =>
     LABELS[one.treatment === 'resume' && effectOf(one) === 'Done' ? 'run' : one.treatment];
   const lines = OUTLINE_LABELS.flatMap((label) => {
     const some = outline.filter((one) => one.input.skip === undefined && labelOf(one) === label);
-    return some.length === 0 ? [] : `${label}: ${formatActions(some)}`;
+    return some.length === 0 ? [] : asWarning('Outline', `${label}: ${formatActions(some)}`);
   });
   const kept = outline.filter(({ treatment }) => treatment === 'keep');
   const checks = kept.filter((action) => canBecomeStale(request, action));
@@ -43,19 +44,21 @@ export function describeOutline(
     ...warnAboutPause(request, now),
     ...warnAboutConditions(request, kept),
     ...warnAboutIgnoredRepeats(request, outline),
-    ...(started.length === 0 ? [] : [describeFinally(started)]),
+    ...(started.length === 0 ? [] : [asWarning('FinallyHasRun', describeFinally(started))]),
     ...lines,
-    ...(ages === undefined ? [] : [`checked: ${ages}`]),
+    ...(ages === undefined ? [] : [asWarning('Outline', `checked: ${ages}`)]),
     ...describeReadBack(request, kept),
   ];
 }
 
-function describeReadBack(request: ContinuationRequest, kept: readonly OutlinedAction[]): string[] {
+function describeReadBack(request: ContinuationRequest, kept: readonly OutlinedAction[]): Warning[] {
   const hasWrite = kept.some(({ status }) => status.phase === 'Succeeded' && writesObjects(status));
   if (!hasWrite || catchesUp(request)) return [];
   const result =
     request.snapshot.runMode === 'Emergency' ? 'is repeated without a question' : 'needs your decision';
-  return [`undone: the kept writes are read back first, and one that is undone ${result}`];
+  return [
+    asWarning('Outline', `undone: the kept writes are read back first, and one that is undone ${result}`),
+  ];
 }
 
 /** A check, an approval or a login. A message and a timer have no result. */
@@ -67,29 +70,35 @@ function canBecomeStale({ snapshot }: ContinuationRequest, action: OutlinedActio
 }
 
 /** The cancel that ended a paused run has not resolved what the user paused it for. */
-function warnAboutPause({ predecessor: { metadata, status } }: ContinuationRequest, now: number): string[] {
+function warnAboutPause({ predecessor: { metadata, status } }: ContinuationRequest, now: number): Warning[] {
   const pause =
     status?.phase === 'Succeeded' ? undefined : findActivePause({ interventions: status?.interventions });
   return pause === undefined
     ? []
     : [
-        `execution "${metadata.name}" was paused and not resumed, and its continuation does not wait; paused ${describePause(pause, now)}`,
+        asWarning(
+          'PauseNotResumed',
+          `execution "${metadata.name}" was paused and not resumed, and its continuation does not wait; paused ${describePause(pause, now)}`,
+        ),
       ];
 }
 
-function warnAboutConditions(request: ContinuationRequest, kept: readonly OutlinedAction[]): string[] {
+function warnAboutConditions(request: ContinuationRequest, kept: readonly OutlinedAction[]): Warning[] {
   const stale = kept.filter(({ status }) => status.reason === 'WhenFalse');
   return stale.length === 0 || !isChanged(request)
     ? []
     : [
-        `the run mode or a parameter changes, but later steps have run, so these actions stay skipped by their conditions unless you --repeat them: ${formatActions(stale)}`,
+        asWarning(
+          'StaysSkipped',
+          `the run mode or a parameter changes, but later steps have run, so these actions stay skipped by their conditions unless you --repeat them: ${formatActions(stale)}`,
+        ),
       ];
 }
 
 function warnAboutIgnoredRepeats(
   { spec }: ContinuationRequest,
   outline: readonly OutlinedAction[],
-): string[] {
+): Warning[] {
   const ignored = (spec.repeatActions ?? []).flatMap((entry) => {
     const found = findPlacedAction(entry, outline, 'the execution');
     return typeof found !== 'string' && found.treatment === 'keep' ? found : [];
@@ -97,6 +106,9 @@ function warnAboutIgnoredRepeats(
   return ignored.length === 0
     ? []
     : [
-        `with --preempt, a write that has succeeded is not repeated; to repeat it, cancel the run first: ${formatActions(ignored)}`,
+        asWarning(
+          'RepeatIgnored',
+          `with --preempt, a write that has succeeded is not repeated; to repeat it, cancel the run first: ${formatActions(ignored)}`,
+        ),
       ];
 }

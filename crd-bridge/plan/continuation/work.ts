@@ -1,5 +1,6 @@
 /** Compiles a continuation, and records it on both executions. */
 import { UNVERIFIED_USER } from '../../../api/core/request-records.js';
+import type { Warning } from '../../../api/core/warning.js';
 import { pendingStage } from '../../../api/plan/progress.js';
 import { isCatchUp } from '../../../api/plan/runs/owed-steps.js';
 import type { Intervention } from '../../../api/plan/schema/steering.js';
@@ -17,7 +18,7 @@ import { outlineContinuation } from './outline.js';
 import { describeOutline } from './outline-text.js';
 
 /** @throws StartRejectedError */
-export function compileContinuation(request: ContinuationRequest): RunWork & { warnings: string[] } {
+export function compileContinuation(request: ContinuationRequest): RunWork & { warnings: Warning[] } {
   const fresh = compileWork(request.snapshot, undefined);
   const outline = outlineOrKeepUndone(request, fresh.input.stages);
   const stages = carryStages(request, fresh.input.stages, outline);

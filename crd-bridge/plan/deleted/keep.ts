@@ -9,6 +9,7 @@
  * | the deletion | links to the deleted execution | the sweep |
  */
 import { ANNOTATIONS, FIELD_MANAGER } from '../../../api/core/group.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 import { isStandby } from '../journal/standby.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { isPassive } from '../../../api/plan/undo/action-effect.js';
@@ -50,7 +51,7 @@ const RESULT_KEPT_MS = 10_000;
 export function createRunKeeper(deps: KeepDeps): RunKeeper {
   const { caches, kube } = deps;
   const view = createRetentionView(caches);
-  const attempts = new Map<string, Promise<string[]>>();
+  const attempts = new Map<string, Promise<Warning[]>>();
   return async (run, { isDryRun = false } = {}) => {
     const { name, namespace = '', uid, resourceVersion, annotations } = run.metadata;
     if (!hasStarted(run) || annotations?.[ANNOTATIONS.forceDelete] === 'true') return [];
@@ -61,8 +62,11 @@ export function createRunKeeper(deps: KeepDeps): RunKeeper {
     const cached = caches.graph.find(namespace, { name, uid });
     const decision = cached === undefined ? 'ended' : decideKeep(view, cached);
     if (decision === 'ended' || (await isNamespaceTerminating(kube, namespace))) return [];
-    if (decision === 'overLimit') return [describeOverLimit(name)];
-    if (isDryRun) return [`execution "${name}" is in effect, so a copy would be kept for its revert`];
+    if (decision === 'overLimit') return [asWarning('RunNotKept', describeOverLimit(name))];
+    if (isDryRun)
+      return [
+        asWarning('RunKept', `execution "${name}" is in effect, so a copy would be kept for its revert`),
+      ];
     const key = `${uid}/${resourceVersion}`;
     const known = attempts.get(key);
     if (known !== undefined) return known;
@@ -73,7 +77,7 @@ export function createRunKeeper(deps: KeepDeps): RunKeeper {
   };
 }
 
-async function copyRun(deps: KeepDeps, run: DRPlanExecution): Promise<string[]> {
+async function copyRun(deps: KeepDeps, run: DRPlanExecution): Promise<Warning[]> {
   const { caches, kube } = deps;
   const { name, namespace, uid = '' } = run.metadata;
   const copy = await createCopy(deps, run);
@@ -93,7 +97,12 @@ async function copyRun(deps: KeepDeps, run: DRPlanExecution): Promise<string[]> 
     { kind: 'json', subresource: 'status', fieldManager: FIELD_MANAGER },
   );
   caches.executions.learn(written);
-  return [`execution "${name}" is in effect, so it is kept until it is reverted: drover revert ${copy.name}`];
+  return [
+    asWarning(
+      'RunKept',
+      `execution "${name}" is in effect, so it is kept until it is reverted: drover revert ${copy.name}`,
+    ),
+  ];
 }
 
 /** @returns undefined if the CRD is being deleted */

@@ -26,6 +26,7 @@ import {
   matchOtherPlanWrites,
 } from './other-plans.js';
 import { RECHECK_MS } from './preempt.js';
+import { warningEvent } from '../../../api/core/warning.js';
 
 type Deps = Pick<DrDeps, 'caches' | 'cluster' | 'events' | 'kube' | 'log' | 'runs' | 'snapshots'>;
 
@@ -159,7 +160,7 @@ async function stopDrill(
   });
   if (sent === 'accepted')
     events.record(execution, {
-      type: 'Warning',
+      type: warningEvent('DrillOverlap'),
       reason: 'DrillOverlap',
       action: 'Execute',
       message: `${reason}, so the drill stops and its clean-up leaves that target; a request that it has already sent can still arrive`,

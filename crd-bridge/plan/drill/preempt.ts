@@ -6,6 +6,7 @@ import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { readSnapshot, toComparedRun } from '../effects/load.js';
 import { API_VERSION } from '../../../api/core/group.js';
+import { warningEvent } from '../../../api/core/warning.js';
 
 /** Delay before checking that a drill has reported the cancel, or that a run which was still starting now runs. */
 export const RECHECK_MS = { accepted: 5000, notRunning: 500 };
@@ -44,7 +45,7 @@ export async function preemptDrill(
   if (isCleaningUp && leave.length === 0) return undefined;
   if (starting && holder && leave.length > 0 && drill.status.waitingFor !== 'Hold')
     deps.events.record(holder, {
-      type: 'Warning',
+      type: warningEvent('DrillOverlap'),
       reason: 'DrillOverlap',
       action: 'Execute',
       message: `drill "${name}" uses the same targets and is being stopped; a request that it has already sent can arrive after this run's, so check them afterwards`,

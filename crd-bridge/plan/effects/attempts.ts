@@ -31,6 +31,7 @@ import type { EffectDeps } from './load.js';
 import { isPartlyOverwritten, readWritesInEffect } from './query.js';
 import { findExecutionInEffect } from '../../../crd-bridge/plan/lock/plan-state.js';
 import { isRevertedOrReversed } from '../../../api/plan/runs/reversal.js';
+import type { Warning } from '../../../api/core/warning.js';
 
 /** Those since the last successful run, and those that this run has repeated. Newest first. */
 export async function listUnrevertedAttempts(
@@ -217,7 +218,7 @@ export function warnAboutAttempts(
   { spec }: DRPlanExecution,
   plan: DRPlan,
   target?: DRPlanExecution,
-): string[] {
+): Warning[] {
   const { runMode, continueExecutionRef } = spec;
   if (target !== undefined)
     return spec.allAttempts === false ? warnBeforeRevert(plan.status, target).map(toAdmissionWarning) : [];

@@ -1,6 +1,7 @@
 import { ANNOTATIONS, API_VERSION, FINALIZERS } from '../../../api/core/group.js';
 import { readLiveExecution } from '../executions.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { WORKFLOW_TYPES } from '../../../workflows/plan/contract.js';
 import type { RunKind } from '../../core/kind.js';
@@ -52,7 +53,7 @@ export function createExecutionKind(deps: DrDeps, starts: ExecutionStarts): RunK
       await setProgressing(deps, execution, { status: 'False', reason, message: fullMessage });
       if (!isTerminalExecution(execution.status?.phase)) return;
       deps.events.record(execution, {
-        type: 'Warning',
+        type: FAILURE_EVENT,
         reason: 'DeletionHeld',
         action: 'Delete',
         message: `${reason}: ${fullMessage}`,

@@ -18,6 +18,7 @@ import { createPlanChecks } from './plan-checks.js';
 import type { PlanChecks } from './plan-checks.js';
 import { listWorkflowRefs } from './plan-references.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
+import { warningEvent } from '../../../api/core/warning.js';
 import { giveWayToOtherPlans } from '../drill/give-way.js';
 import { listUnrevertedAttempts, withAttempts } from '../effects/attempts.js';
 import { preemptDrill } from '../drill/preempt.js';
@@ -50,7 +51,7 @@ export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind 
     if (trigger === undefined || warned.has(key)) return;
     warned.add(key);
     deps.events.record(plan, {
-      type: 'Warning',
+      type: warningEvent('TriggerIgnored'),
       reason: 'TriggerIgnored',
       action: 'Check',
       message: `annotation ${ANNOTATIONS.trigger} is ignored; create a DRPlanExecution to run the plan, and remove the annotation`,

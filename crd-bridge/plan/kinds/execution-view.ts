@@ -3,6 +3,7 @@ import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.
 import { parseCancelAnnotation, CANCEL_VALUES } from '../../../api/core/cancel.js';
 import { ANNOTATIONS, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { findOpenSuccessor, listOpenReverts } from '../../../api/plan/runs/relations.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -91,7 +92,7 @@ function collectApprovalAnswers(deps: ExecutionViewDeps, execution: CachedExecut
   const found = findApprovalAnswers(execution, { ...trust, verified: trust.verified && isAdmitted });
   if (found.unverified && !isTerminalExecution(execution.status?.phase)) {
     deps.events.record(execution, {
-      type: 'Warning',
+      type: FAILURE_EVENT,
       reason: 'ApprovalNotVerified',
       action: 'Approve',
       message: `an answer to an approval is ignored because its author cannot be verified: ${
@@ -119,7 +120,7 @@ function warnAboutUnknownCancelValue(
   events.record(
     { ...execution, metadata },
     {
-      type: 'Warning',
+      type: FAILURE_EVENT,
       reason: 'CancelIgnored',
       action: 'Cancel',
       message: `annotation ${ANNOTATIONS.cancel} has the unrecognized value ${JSON.stringify(value.slice(0, 40))}, so nothing was cancelled; set it to "true" to cancel`,

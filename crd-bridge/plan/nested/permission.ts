@@ -1,6 +1,7 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import { accountUser } from '../../../api/core/service-account.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
+import { warningEvent } from '../../../api/core/warning.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
@@ -76,7 +77,7 @@ export async function authorizeNestedExecution(
   if (refusal === undefined) return permitted;
   if (authority.mode === 'Enforce') return refusal;
   deps.events.record(parent, {
-    type: 'Warning',
+    type: warningEvent('NotAuthorized'),
     reason: refusal.reason,
     action: spec.operationType,
     message: `would be refused with --authorization=Enforce: ${refusal.message}`,

@@ -4,6 +4,7 @@
  */
 import { API_VERSION, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
+import { RELAYED_EVENT, warningEvent } from '../../../api/core/warning.js';
 import { positionLabel } from '../../../api/plan/naming.js';
 import type { DestroyConsent } from '../../../api/terraform/plans/destroy-guard.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
@@ -88,7 +89,13 @@ export function createNestedRunObjects(deps: NestedDeps): NestedRunObjects {
         },
         ({ reason, message }) => {
           const warning = `would be refused with --authorization=Enforce: ${message}`;
-          events.record(parent, { type: 'Warning', reason, action: 'Execute', message: warning, key });
+          events.record(parent, {
+            type: warningEvent('NotAuthorized'),
+            reason,
+            action: 'Execute',
+            message: warning,
+            key,
+          });
         },
       );
       if (!('reason' in created)) {
@@ -117,7 +124,7 @@ export function createNestedRunObjects(deps: NestedDeps): NestedRunObjects {
         metadata: { namespace, name, uid },
       };
       events.record(execution, {
-        type: 'Warning',
+        type: RELAYED_EVENT,
         reason,
         action: 'Execute',
         message,

@@ -8,6 +8,7 @@ import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { formatRisk } from '../../../api/plan/consent.js';
 import { parseJson } from '../../../api/core/json.js';
+import type { WarningCode } from '../../../api/core/warning.js';
 import type { NestedOutcome, NestedRun, NestedState } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { readRunOrigin } from '../../terraform/activities/create-run.js';
@@ -178,7 +179,9 @@ function findInheritedVariables(run: TerraformRun): Refusal | undefined {
   const origin = readRunOrigin(run);
   if (origin?.kind !== 'action' || run.spec.type === 'plan_only') return undefined;
   const kept = listInheritedFromOtherPlans(origin.recovery, run.status?.keptVariables);
-  return kept.length === 0 ? undefined : { reason: 'KeptVariable', message: `it ${describeInherited(kept)}` };
+  return kept.length === 0
+    ? undefined
+    : { reason: 'KeptVariable' satisfies WarningCode, message: `it ${describeInherited(kept)}` };
 }
 
 function reasonOf({ status }: TerraformRun): string {

@@ -1,6 +1,7 @@
 import { activityInfo } from '@temporalio/activity';
 import { API_VERSION } from '../../../api/core/group.js';
 import { printable } from '../../../api/core/text.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { sealedNotification } from '../../../workflows/plan/contract/notification.js';
 import type {
   NotificationBridgeActivities,
@@ -20,7 +21,7 @@ export function recordUndelivered(
   events.record(
     { apiVersion: API_VERSION, kind, metadata: { name, namespace, uid } },
     {
-      type: 'Warning',
+      type: FAILURE_EVENT,
       reason: 'NotDelivered',
       action: 'Notify',
       message: `notification "${entry}" of ${event} was not delivered: ${printable(cause)}`,

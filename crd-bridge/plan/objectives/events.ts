@@ -1,4 +1,5 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { warningEvent } from '../../../api/core/warning.js';
 import { isCatchUp } from '../../../api/plan/runs/owed-steps.js';
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { EventNote } from '../../core/status/events.js';
@@ -13,7 +14,13 @@ export function listObjectiveEvents(
   const { rto, rpo } = after.objectives ?? {};
   const notes: EventNote[] = [];
   const warn = (reason: string, key: string, message: string): void =>
-    void notes.push({ type: 'Warning', reason, action: 'Measure', key, message });
+    void notes.push({
+      type: warningEvent(key === 'rpo' ? 'ObjectiveMissed' : 'ObjectiveAtRisk'),
+      reason,
+      action: 'Measure',
+      key,
+      message,
+    });
   // A run that fails or is cancelled before its deadline has an Event for that.
   const endedEarly =
     isTerminalExecution(after.phase) &&

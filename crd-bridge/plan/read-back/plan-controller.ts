@@ -23,6 +23,7 @@ import { createEffectsMetrics } from './metrics.js';
 import { readBack, type ReadBackDeps } from './request.js';
 import { describeSubjects, hasWrites, listWithNested, withOtherRuns } from './subjects.js';
 import { countOf } from '../../../api/core/text.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 
 type Deps = ReadBackDeps & Pick<DrDeps, 'events' | 'journal' | 'writer'>;
 
@@ -122,7 +123,7 @@ async function reconcilePlan(deps: Deps, plan: DRPlan): Promise<number | undefin
   if (result.kind === 'written' && verdict?.status === 'False' && verdict.reason !== before?.reason) {
     const { reason, message } = verdict;
     deps.events.record(result.object, {
-      type: 'Warning',
+      type: FAILURE_EVENT,
       reason,
       action: 'Check',
       message,

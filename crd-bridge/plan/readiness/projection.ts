@@ -18,6 +18,7 @@ import { isPlanExecuted } from '../lock/plan-state.js';
 import { buildReadinessChecks, describeStepCounts, findCheckedOutcome, findCoverage } from './checks.js';
 import type { ReadinessFacts } from './facts.js';
 import { findStaleTime, readRequest } from './schedule.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 
 type Verdict = Pick<ConditionUpdate, 'status' | 'reason' | 'message'>;
 
@@ -145,6 +146,6 @@ export function findReadinessEvent(
   const common = { action: 'Check', key: before?.evaluatedAt ?? after.inputDigest ?? '' };
   if (failed.length === 0 && after.checks?.some(isUndecided) === true) return undefined;
   return failed.length > 0
-    ? { ...common, type: 'Warning', reason: 'ReadinessRegressed', message: describeChecks(failed) }
+    ? { ...common, type: FAILURE_EVENT, reason: 'ReadinessRegressed', message: describeChecks(failed) }
     : { ...common, type: 'Normal', reason: 'ReadinessRestored', message: 'the required checks pass again' };
 }

@@ -17,6 +17,7 @@ import { digestReadinessInputs, findDueTime, findStaleTime } from './schedule.js
 import { createEvaluationSlots } from './slots.js';
 import { digestActions } from '../drill/actions-digest.js';
 import { describeOwedByOpposite } from '../reversal/opposite-runs.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 
 export type ReadinessDeps = EvaluationDeps &
   Pick<DrDeps, 'events' | 'journal' | 'log' | 'policies' | 'writer'> & {
@@ -163,7 +164,7 @@ function reportLost(
     'a readiness evaluation has no result; repeating it later',
   );
   events.record(plan, {
-    type: 'Warning',
+    type: FAILURE_EVENT,
     reason: 'ReadinessNotEvaluated',
     action: 'Check',
     message: `evaluation "${workflowId}" has no result: ${why}; it is repeated within 15 minutes`,

@@ -11,6 +11,7 @@
  */
 import { errorMessage } from '../../../api/core/errors.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { listReportFiles, reportNameOf } from '../../../api/plan/report/stored.js';
 import { findOriginalExecutionUid } from '../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -92,7 +93,7 @@ async function recordState(deps: ReportDeps, execution: DRPlanExecution, state: 
   if (result.kind !== 'written' || state.status === 'True') return;
   const message = `${state.reason}: ${state.message}`;
   deps.events.record(execution, {
-    type: 'Warning',
+    type: FAILURE_EVENT,
     reason: 'ReportNotStored',
     action: 'Report',
     message,

@@ -12,6 +12,7 @@ import { meetOppositeHolders, type OppositeDecision } from './opposite-holders.j
 import { mayHaveActed } from '../status/stub.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { findEffectsHold } from '../../../api/plan/read-back/names.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 
 type Caches = DrDeps['caches'];
 
@@ -25,11 +26,14 @@ const listOppositePlans = (plans: Caches['plans'], plan: DRPlan): DRPlan[] =>
     .filter((other) => isReversedBy(plan, other) || isReversedBy(other, plan));
 
 /** A failover that has not fenced its old site leaves the destination of the failback running, with old data. */
-export const describeOwedByOpposite = ({ plans }: Pick<Caches, 'plans'>, plan: DRPlan): string[] =>
+export const describeOwedByOpposite = ({ plans }: Pick<Caches, 'plans'>, plan: DRPlan): Warning[] =>
   listOppositePlans(plans, plan).flatMap(({ metadata, status }) => {
     const { reason, message } = findEffectsHold(status) ?? {};
     return reason === 'StepsOwed'
-      ? `the site that this plan moves to may still be running, because plan "${metadata.name}" has steps that are ${message}`
+      ? asWarning(
+          'StepsOwed',
+          `the site that this plan moves to may still be running, because plan "${metadata.name}" has steps that are ${message}`,
+        )
       : [];
   });
 
@@ -106,7 +110,7 @@ export async function reviewOppositeRuns(
   execution: DRPlanExecution,
   plan: DRPlan,
   isFenced: boolean,
-): Promise<{ refusal?: PlanRefusal | undefined; warnings: string[] }> {
+): Promise<{ refusal?: PlanRefusal | undefined; warnings: Warning[] }> {
   const later = checkLaterOppositeRun(deps.caches, execution, plan);
   const decision = excludesOppositeRuns(execution, isFenced)
     ? await meetCachedHolders(deps, execution, plan).catch((error: unknown) => {
@@ -118,9 +122,11 @@ export async function reviewOppositeRuns(
   return {
     refusal: later ?? (decision?.kind === 'refuse' ? decision.refusal : undefined),
     warnings: [
-      ...toStop.map(
-        (run) =>
+      ...toStop.map((run) =>
+        asWarning(
+          'StopsOtherRun',
           `execution "${run.name}" of plan "${run.plan}" moves the other way; an Emergency run stops it without a rollback`,
+        ),
       ),
       ...describeOwedByOpposite(deps.caches, plan),
     ],

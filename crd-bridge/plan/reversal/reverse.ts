@@ -16,6 +16,7 @@ import {
   type Failback,
 } from './rules.js';
 import type { Problem } from '../../../api/core/problem.js';
+import { warningEvent } from '../../../api/core/warning.js';
 import { REVERSING_PLAN_NOT_FOUND } from '../../../api/plan/validate/reversed-by.js';
 
 type Deps = Pick<DrDeps, 'caches' | 'events' | 'writer'>;
@@ -95,7 +96,7 @@ export function warnAboutUnknownFailbacks(
   if (unknown.length > 0 && delay > 0) return delay;
   for (const { reason, path, message } of unknown)
     events.record(plan, {
-      type: 'Warning',
+      type: warningEvent('ReversingPlanNotFound'),
       reason,
       action: 'Check',
       message: `${path} ${message}`,

@@ -2,11 +2,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { isAccountName } from '../../../api/core/service-account.js';
-import { errorsOf } from '../../../api/core/problem.js';
+import { warningsOf, downgradeProblem, describeProblems, errorsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { Shape } from '../../../api/core/schemas/shape.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
 import { validatePlan, validateWorkflow } from '../../../api/plan/validate/index.js';
 import { validateAgainstClusterSchemas } from '../../../temporal/cluster-schemas.js';
@@ -21,12 +22,7 @@ import type { PlanAuthorizer } from './authorizer.js';
 import type { ReviewLookups } from './lookups.js';
 import { rejectNewMistakes } from './mistakes.js';
 import { findOverrideWarnings } from './override-warnings.js';
-import {
-  forbiddenResponse,
-  responseForProblems,
-  warningsOf,
-  applyAuthorization,
-} from '../../core/admission/review.js';
+import { forbiddenResponse, responseForProblems, applyAuthorization } from '../../core/admission/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 import { REVERSING_PLAN_NOT_FOUND } from '../../../api/plan/validate/reversed-by.js';
@@ -135,7 +131,10 @@ export async function reviewPlan(
     response.warnings.push(...warningsOf(await findOverrideWarnings(deps, plan)));
   const holder = listLockHolders((request.oldObject as DRPlan | undefined)?.status)[0]?.name;
   if (holder === undefined) return response;
-  const busy = `execution "${holder}" continues with the plan as it was when it started; this change applies from the next execution`;
+  const busy = asWarning(
+    'PlanInUse',
+    `execution "${holder}" continues with the plan as it was when it started; this change applies from the next execution`,
+  );
   return { ...response, warnings: [busy, ...response.warnings] };
 }
 
@@ -206,15 +205,15 @@ const findAdmissionProblems = (deps: DefinitionDeps, request: ReviewRequest, pla
     // Two plans usually name each other, so the first that is applied cannot find the second.
     .filter(({ reason }) => reason !== REVERSING_PLAN_NOT_FOUND)
     .map((problem) =>
-      WARNING_ONLY_REASONS.has(problem.reason) ? { ...problem, severity: 'warning' } : problem,
+      WARNING_ONLY_REASONS.has(problem.reason) ? downgradeProblem('ReferenceMissing', problem) : problem,
     );
 
 /** A valid change to a workflow can still invalidate the plans that use it. */
-function warnAboutAffectedPlans(deps: DefinitionDeps, workflow: DRWorkflow): string[] {
+function warnAboutAffectedPlans(deps: DefinitionDeps, workflow: DRWorkflow): Warning[] {
   const { caches, workflows } = deps;
   const { name, namespace } = workflow.metadata;
   const deadline = Date.now() + PLANS_BUDGET_MS;
-  const warnings: string[] = [];
+  const warnings: Warning[] = [];
   for (const plan of caches.plans.list()) {
     if (Date.now() > deadline) break;
     if (plan.status?.phase === 'Invalid') continue;
@@ -230,9 +229,11 @@ function warnAboutAffectedPlans(deps: DefinitionDeps, workflow: DRWorkflow): str
       ),
     );
     if (errors.length === 0) continue;
-    const [first] = errors.map((problem) => ({ ...problem, severity: 'warning' as const }));
     warnings.push(
-      `makes DRPlan "${plan.metadata.namespace}/${plan.metadata.name}" Invalid: ${warningsOf(first === undefined ? [] : [first]).join('')}`,
+      asWarning(
+        'InvalidatesPlan',
+        `makes DRPlan "${plan.metadata.namespace}/${plan.metadata.name}" Invalid: ${describeProblems(errors.slice(0, 1))}`,
+      ),
     );
   }
   return warnings;

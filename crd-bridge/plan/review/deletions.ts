@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isOpenRun } from '../../../api/plan/runs/links.js';
 import { errorMessage } from '../../../api/core/errors.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
+import type { Warning } from '../../../api/core/warning.js';
 import { findOpenSuccessor, isOpenRevert, listOpenReverts } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/status/conditions.js';
@@ -114,7 +115,7 @@ async function keepBeforeDeletion(
   isDryRun: boolean,
 ): Promise<ReviewResponse> {
   // Any client that reaches the webhook can make up the object in a review.
-  const keep = async (): Promise<string[] | undefined> => {
+  const keep = async (): Promise<Warning[] | undefined> => {
     const run = await lookups.liveExecution(namespace, name);
     return run === undefined || run.metadata.uid !== uid || isOpenRun(run)
       ? []

@@ -6,7 +6,8 @@ import { accountUser } from '../../../api/core/service-account.js';
 import { needsOverride } from '../../../api/plan/continuation.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
 import { modeWarnings } from '../../../api/plan/order/mode-warnings.js';
-import { errorsOf } from '../../../api/core/problem.js';
+import { warningsOf, errorsOf } from '../../../api/core/problem.js';
+import { asWarning } from '../../../api/core/warning.js';
 import { takeSnapshot, valuePlanOf } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateNewExecutionSpec } from '../../../api/plan/validate/index.js';
@@ -49,7 +50,6 @@ import {
   allowedResponse,
   forbiddenResponse,
   responseForProblems,
-  warningsOf,
   applyAuthorization,
 } from '../../core/admission/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
@@ -101,7 +101,7 @@ export async function reviewExecution(
   if (request.operation === 'UPDATE') return allowedResponse();
   const execution = object as unknown as DRPlanExecution;
   const restored = checkRestored(execution);
-  if (restored !== undefined) return allowedResponse([restored.message]);
+  if (restored !== undefined) return allowedResponse([asWarning('RecordOnly', restored.message)]);
   const checked = responseForProblems(validateNewExecutionSpec(execution));
   if (!checked.allowed) return checked;
   const changed = await checkStamp(deps, request, execution);
@@ -111,7 +111,7 @@ export async function reviewExecution(
     // An explicit request time that is too old marks a historical record. It is admitted but never starts.
     const isRecord = execution.spec.requestedAt !== undefined && late.reason === 'RequestTooOld';
     return isRecord
-      ? allowedResponse([late.message, ...checked.warnings])
+      ? allowedResponse([asWarning('RecordOnly', late.message), ...checked.warnings])
       : forbiddenResponse(late, checked.warnings);
   }
 
@@ -161,7 +161,7 @@ async function reviewStart(
   const { warnings } = checked;
   const { namespace = '', name: planName } = known.metadata;
   const reused = checkNameReused(execution, known.status);
-  if (reused !== undefined) return allowedResponse([reused.message, ...warnings]);
+  if (reused !== undefined) return allowedResponse([asWarning('RecordOnly', reused.message), ...warnings]);
 
   const plan = await awaitStatus(deps, known);
   if (plan === undefined) return forbiddenResponse(planNotFound(namespace, planName), warnings);

@@ -5,6 +5,7 @@ import { resolveRequiredAccess } from './required-access.js';
 import type { Subject } from '../../core/admission/access.js';
 import type { PlanAuthorizer } from './authorizer.js';
 import type { ReviewLookups } from './lookups.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 
 /** Maximum number of plans to check. Each needs up to four requests. */
 const MAX_PLANS = 10;
@@ -26,11 +27,11 @@ export async function warnAboutUnauthorizedNestedPlans(
   subject: Subject,
   execution: DRPlanExecution,
   plan: DRPlan,
-): Promise<string[]> {
+): Promise<Warning[]> {
   const { name: outer, namespace = 'default' } = plan.metadata;
   const seen = new Set([outer]);
   const queue = [plan];
-  const warnings: string[] = [];
+  const warnings: Warning[] = [];
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     const uses = findNestedPlans(next, (at, name) => {
       const workflow = dr.caches.workflows.get(at, name);
@@ -55,7 +56,10 @@ export async function warnAboutUnauthorizedNestedPlans(
           : await authority.useAccount(subject, { namespace, name: acting.account }, name));
       if (refusal !== undefined) {
         warnings.push(
-          `plan "${next.metadata.name}" runs plan "${name}", and that action will fail: ${refusal.message}`,
+          asWarning(
+            'NestedPlanUnusable',
+            `plan "${next.metadata.name}" runs plan "${name}", and that action will fail: ${refusal.message}`,
+          ),
         );
       }
     }

@@ -1,5 +1,6 @@
 /** Admission reviews for policies: validates the spec and reports the plans that it would invalidate. */
 import { errorsOf } from '../../../api/core/problem.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 import type { DRPolicy, DRPolicySpec } from '../../../api/plan/schema/policy.js';
 import { validatePolicySpec } from '../../../api/plan/validate/index.js';
 import { checkPolicy } from '../../../api/plan/validate/policy/policy.js';
@@ -28,7 +29,7 @@ export function reviewPolicy(
 function warnAboutAffectedPlans(
   { caches, policies, settings }: Pick<DrDeps, 'caches' | 'policies' | 'settings'>,
   { before, after }: { before?: ReviewedObject | undefined; after?: ReviewedObject | undefined },
-): string[] {
+): Warning[] {
   const name = (before ?? after)?.metadata.name;
   const others = policies().filter(({ metadata }) => metadata.name !== name);
   const next: DRPolicySpec[] = [
@@ -37,7 +38,7 @@ function warnAboutAffectedPlans(
   ].map(({ spec }) => spec);
   const lookup = (namespace: string, workflow: string) => caches.workflows.get(namespace, workflow);
   const deadline = Date.now() + PLANS_BUDGET_MS;
-  const warnings: string[] = [];
+  const warnings: Warning[] = [];
   for (const plan of caches.plans.list()) {
     if (Date.now() > deadline) break;
     if (plan.status?.phase === 'Invalid' || plan.status === undefined) continue;
@@ -45,7 +46,10 @@ function warnAboutAffectedPlans(
     const [first] = errorsOf(checkPolicy(plan, lookup, next, account));
     if (first === undefined) continue;
     warnings.push(
-      `makes DRPlan "${plan.metadata.namespace ?? ''}/${plan.metadata.name}" Invalid: ${first.path}: ${first.message}`,
+      asWarning(
+        'InvalidatesPlan',
+        `makes DRPlan "${plan.metadata.namespace ?? ''}/${plan.metadata.name}" Invalid: ${first.path}: ${first.message}`,
+      ),
     );
   }
   return warnings;

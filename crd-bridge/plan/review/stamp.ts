@@ -1,6 +1,7 @@
 import { accountUser } from '../../../api/core/service-account.js';
 import { buildCancelStamp } from '../../../api/core/cancel.js';
 import { ANNOTATIONS, COPY_STAMP, FINALIZERS, LABELS } from '../../../api/core/group.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 import { labelValue } from '../../../api/plan/naming.js';
 import { UID_PATTERN } from '../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -57,7 +58,7 @@ export async function stampExecution(
   const answered = stampAnswer(request, object);
   if ('refused' in answered) return answered.refused;
 
-  const warnings: string[] = [];
+  const warnings: Warning[] = [];
   const steered = await stampSteerRequests(deps, request, object, warnings);
   if (steered.kind === 'refused') return steered.response;
   const needed = [
@@ -71,7 +72,9 @@ export async function stampExecution(
     const refusal = await deps.authority.onPlan(subjectOf(request), [verb], planOf(request, object));
     if (refusal === undefined) continue;
     if (deps.authority.mode === 'Enforce') return forbiddenResponse(refusal);
-    warnings.push(`would be refused with --authorization=Enforce: ${refusal.message}`);
+    warnings.push(
+      asWarning('NotAuthorized', `would be refused with --authorization=Enforce: ${refusal.message}`),
+    );
   }
 
   const requester: Requester = {

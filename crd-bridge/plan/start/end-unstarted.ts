@@ -1,6 +1,7 @@
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { SignalResult } from '../../../temporal/calls.js';
@@ -62,7 +63,7 @@ export async function endUnstartedExecution(
   await releaseFinishedExecution(deps, result.object, { isForeign: FOREIGN_REASONS.has(refusal.reason) });
   deps.log.info({ ...executionLogFields(execution), phase, ...refusal }, 'execution ended without a run');
   deps.events.record(execution, {
-    type: phase === 'Failed' ? 'Warning' : 'Normal',
+    type: phase === 'Failed' ? FAILURE_EVENT : 'Normal',
     reason: `${identity.operation === 'Revert' ? 'Revert' : 'Execution'}${phase}`,
     action: 'Start',
     message: `${refusal.reason}: ${refusal.message}`,

@@ -1,5 +1,6 @@
 /** Refuses a run for a mistake before its first write, or reports the mistake with which it goes on (S17.2). */
 import { describeProblems, errorsOf, type Problem } from '../../../api/core/problem.js';
+import { warningEvent } from '../../../api/core/warning.js';
 import { readPlanDefinition } from '../../../api/plan/mistakes/definition.js';
 import { checkRunMistakes, isStoredRequest } from '../../../api/plan/mistakes/run.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
@@ -62,5 +63,11 @@ function warn(
   reason: string,
   message: string,
 ): void {
-  events.record(execution, { type: 'Warning', reason, action: 'Start', message, key: message });
+  events.record(execution, {
+    type: warningEvent(reason === 'ValueAmbiguous' ? reason : 'HasMistakes'),
+    reason,
+    action: 'Start',
+    message,
+    key: message,
+  });
 }

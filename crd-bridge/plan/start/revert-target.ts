@@ -1,5 +1,6 @@
 /** Rules for which execution a Revert may target (S5.45). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 import { originalNameOf } from '../../../api/plan/runs/copy-name.js';
 import { traitsOf } from '../../../api/plan/actions/traits.js';
 import { checkRunRelease } from '../../../api/plan/continuation.js';
@@ -120,13 +121,13 @@ export function warnAboutUnobserved(
   { spec }: DRPlanExecution,
   target: DRPlanExecution | undefined,
   graph: RunGraph<CachedExecution>,
-): string[] {
+): Warning[] {
   if (target === undefined) return [];
   const positions = new Set(listUnobservedPositions(target.status));
   const all = listPlacedActions(target.status?.stageStatuses ?? []);
   const actions = all.filter(({ position }) => positions.has(position));
-  const warn = (why: string, some: readonly PlacedAction[]): string[] =>
-    some.length === 0 ? [] : [`MayHaveRun: ${why}: ${formatActions(some)}`];
+  const warn = (why: string, some: readonly PlacedAction[]): Warning[] =>
+    some.length === 0 ? [] : [asWarning('MayHaveRun', `MayHaveRun: ${why}: ${formatActions(some)}`)];
   const mayBeRetried = ({ type, phase }: ActionStatus): boolean =>
     type === 'Plan' && phase === 'Failed' && mayLackLaterRuns(target.status?.reason);
   const left = warn(
@@ -139,8 +140,8 @@ export function warnAboutUnobserved(
   const why = 'not undone without --undo-unknown (spec.undoUnknown), although they may have run';
   return [
     ...warn(why, actions),
-    ...listUnobservedNestedRuns(target, graph).map(
-      (name) => `MayHaveRun: ${why}: actions of the nested execution "${name}"`,
+    ...listUnobservedNestedRuns(target, graph).map((name) =>
+      asWarning('MayHaveRun', `MayHaveRun: ${why}: actions of the nested execution "${name}"`),
     ),
     ...left,
   ];

@@ -1,5 +1,6 @@
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import { buildRevertReport } from '../../../api/plan/undo/report.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
@@ -76,7 +77,7 @@ export async function concludeExecution(
   );
   recordProgressEvents(deps.events, execution, { before, after: result.object.status });
   deps.events.record(execution, {
-    type: end.phase === 'Failed' ? 'Warning' : 'Normal',
+    type: end.phase === 'Failed' ? FAILURE_EVENT : 'Normal',
     reason: `${identity.operation === 'Revert' ? 'Revert' : 'Execution'}${end.phase}`,
     action: 'Finish',
     message: `${end.reason}: ${end.message}`,

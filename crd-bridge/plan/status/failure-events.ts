@@ -3,6 +3,7 @@ import type { Cacheable } from '../../../kube/informer.js';
 import type { EventRecorder } from '../../core/status/events.js';
 import { findNewFailures } from './projection.js';
 import { listInterventionEvents } from '../steering/projection.js';
+import { FAILURE_EVENT, RELAYED_EVENT } from '../../../api/core/warning.js';
 
 /** Records an Event for each failed action and each result of a request that is in `after` but not in `before`. */
 export function recordProgressEvents(
@@ -14,7 +15,7 @@ export function recordProgressEvents(
     const failure = action.phase === 'Failed' ? 'ActionFailed' : 'FailureTolerated';
     const isWarning = action.phase !== 'Failed' && action.reason !== 'ToleratedInEmergency';
     events.record(execution, {
-      type: 'Warning',
+      type: action.phase === 'Failed' ? FAILURE_EVENT : RELAYED_EVENT,
       reason: isWarning ? 'ActionWarning' : failure,
       action: 'Execute',
       message: `action "${action.name}" of workflow "${workflow}" in stage "${stage}" ${isWarning ? 'has a warning' : 'failed'}: ${action.reason ?? ''}: ${action.message ?? ''}`,

@@ -1,5 +1,6 @@
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate, RunEnd } from '../../../workflows/plan/contract/updates.js';
 import { withWhatUndoLeaves } from '../effects/undo-result.js';
@@ -77,14 +78,14 @@ function announceEnd(deps: MirrorDeps, execution: CachedExecution, update: Finis
   const { run } = update;
   deps.log.info({ ...planRunLogFields(run), phase: update.phase, reason: update.reason }, 'run ended');
   deps.events.record(execution, {
-    type: update.phase === 'Failed' ? 'Warning' : 'Normal',
+    type: update.phase === 'Failed' ? FAILURE_EVENT : 'Normal',
     reason: `${run.operation === 'Revert' ? 'Revert' : 'Execution'}${update.phase}`,
     action: 'Finish',
     message: update.message === '' ? update.reason : update.message,
   });
   if (update.readBack?.status !== 'False') return;
   const { reason, message } = update.readBack;
-  deps.events.record(execution, { type: 'Warning', reason, action: 'Check', message });
+  deps.events.record(execution, { type: FAILURE_EVENT, reason, action: 'Check', message });
 }
 
 /** The end as the plan records it. For a fenced drill, it includes what the execution's status will show. */

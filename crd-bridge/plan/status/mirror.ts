@@ -1,4 +1,5 @@
 import { API_VERSION } from '../../../api/core/group.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { MirrorPace } from '../../../workflows/core/contract.js';
@@ -53,7 +54,7 @@ async function writeUpdates(deps: MirrorDeps, updates: readonly MirrorUpdate[]):
   for (const { paused } of updates) {
     if (paused === undefined) continue;
     deps.events.record(objectOf(run), {
-      type: 'Warning',
+      type: FAILURE_EVENT,
       reason: 'ExecutionPaused',
       action: 'Pause',
       message: `stage "${paused.stage}" is waiting for a decision (retry, skip or abort): ${paused.message}`,

@@ -1,4 +1,5 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { warningEvent } from '../../../api/core/warning.js';
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { WriteResult } from '../../core/status/writer.js';
@@ -44,7 +45,7 @@ export async function projectRun(
     const unconfirmed = findChangedStopUnconfirmed(before, result.object.status ?? {});
     if (unconfirmed !== undefined) {
       events.record(result.object, {
-        type: 'Warning',
+        type: warningEvent('CommandMayRun'),
         reason: STOP_UNCONFIRMED,
         action: 'Execute',
         message: unconfirmed.message,

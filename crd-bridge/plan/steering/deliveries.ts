@@ -1,5 +1,6 @@
 /** Sends users' requests to their runs (O1.6). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { STEER_VERBS, steerAnnotation } from '../../../api/plan/steering/request.js';
 import type { SteerRequest } from '../../../api/plan/steering/request.js';
 import type { SignalResult } from '../../../temporal/calls.js';
@@ -35,7 +36,7 @@ export function listRequestDeliveries(deps: DeliveryDeps, execution: CachedExecu
 
 function reportUnverified({ events }: DeliveryDeps, execution: CachedExecution, what: string): void {
   events.record(execution, {
-    type: 'Warning',
+    type: FAILURE_EVENT,
     reason: 'RequestNotVerified',
     action: 'Steer',
     message: `${what} is ignored because the admission webhook has not verified its user; remove it and repeat the request with the webhook enabled, or run the bridge with --unverified-approvals`,

@@ -1,5 +1,6 @@
 /** Projects the results of requests, and what a run waits for, onto an execution's status. */
 import { toWaitRecords } from '../../../api/core/view/parts.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
 import { MAX_INTERVENTIONS } from '../../../api/plan/schema/steering.js';
 import { deriveWaitingFor, findActivePause } from '../../../api/plan/steering/waiting.js';
@@ -100,7 +101,7 @@ function toEvent({
   ].join(' ');
   const outcome = refusal === undefined ? message : `${refusal}: ${message}`;
   return {
-    type: result === 'Applied' ? 'Normal' : 'Warning',
+    type: result === 'Applied' ? 'Normal' : FAILURE_EVENT,
     reason: `Request${result}`,
     action: 'Steer',
     message: `${request}: ${outcome}${reason === undefined ? '' : `; reason: ${reason}`}`,

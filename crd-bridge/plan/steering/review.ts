@@ -1,5 +1,6 @@
 /** Admits the requests that steer an execution (O1.3, O1.4, O1.8). */
 import type { Refusal } from '../../../api/core/refusal.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 import type { PlanVerb } from '../../../api/plan/plan-verbs.js';
 import {
   isOverride,
@@ -44,7 +45,7 @@ export function stampSteerRequests(
   deps: SteeringReviewDeps,
   request: ReviewRequest,
   object: ReviewedObject,
-  warnings: string[],
+  warnings: Warning[],
 ): Promise<RequestStamps> {
   const execution = request.oldObject as unknown as DRPlanExecution;
   const check = async ({ verb, text }: RequestedAction, subject: Subject): Promise<Refusal | undefined> => {
@@ -60,7 +61,9 @@ export function stampSteerRequests(
     const unauthorized = await deps.authority.onPlan(subject, verbs, plan);
     if (unauthorized !== undefined && deps.authority.mode === 'Enforce') return unauthorized;
     if (unauthorized !== undefined)
-      warnings.push(`would be refused with --authorization=Enforce: ${unauthorized.message}`);
+      warnings.push(
+        asWarning('NotAuthorized', `would be refused with --authorization=Enforce: ${unauthorized.message}`),
+      );
     const refusal = checkLimits(execution, verb) ?? checkState(execution, verb, args);
     return refusal ?? ('reason' in retry ? retry : undefined);
   };

@@ -11,6 +11,7 @@ import {
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { Subject } from '../../core/admission/access.js';
 import { findRestoreKey } from '../../../api/core/foreign-marks.js';
+import { warningEvent } from '../../../api/core/warning.js';
 import { findPlan } from '../start/find-plan.js';
 import type { TriggerDeps } from './deps.js';
 import { verifyEditor } from './editor.js';
@@ -42,7 +43,7 @@ export async function evaluateTrigger(deps: TriggerDeps, trigger: DRTrigger): Pr
   if (refusal !== undefined) return inactive(refusal);
   if (warning !== undefined) {
     const note = { reason: 'NotAuthorized', action: 'Fire', message: warning, key: warning };
-    deps.events.record(trigger, { type: 'Warning', ...note });
+    deps.events.record(trigger, { type: warningEvent('NotAuthorized'), ...note });
   }
   if (plan === undefined) return inactive(triggerPlanNotFound(spec));
   const missing = checkPrerequisites(deps, trigger, plan);

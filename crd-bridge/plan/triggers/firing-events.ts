@@ -1,5 +1,6 @@
 import type { DRTrigger, TriggerFiring } from '../../../api/plan/schema/trigger.js';
 import type { EventRecorder } from '../../core/status/events.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 
 /** Records the Event for a firing that has a result. Repeating the call records nothing new. */
 export function recordFiringEvent(events: EventRecorder, trigger: DRTrigger, firing: TriggerFiring): void {
@@ -17,7 +18,7 @@ export function recordFiringEvent(events: EventRecorder, trigger: DRTrigger, fir
     const reason = firing.alertGroup === undefined ? 'ScheduleMissed' : 'AlarmMissed';
     events.record(trigger, {
       ...note,
-      type: 'Warning',
+      type: FAILURE_EVENT,
       reason,
       message: `skipped the firing of ${time}: ${message}`,
     });

@@ -1,5 +1,6 @@
 import { GROUP, PLURALS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
+import { asWarning, type Warning } from '../../../api/core/warning.js';
 import { verbsForExecution } from '../../../api/plan/plan-verbs.js';
 import type { DRTriggerSpec } from '../../../api/plan/schema/trigger.js';
 import { buildTriggeredSpec } from '../../../api/plan/triggers/execution-spec.js';
@@ -15,7 +16,7 @@ export interface TriggerPermission {
   account: string | undefined;
   refusal?: Refusal;
   /** What `--authorization=Warn` lets pass. */
-  warning?: string;
+  warning?: Warning;
 }
 
 /**
@@ -47,5 +48,11 @@ export async function authorizeTrigger(
   if (refusal === undefined) return { account };
   return authority.mode === 'Enforce'
     ? { account, refusal }
-    : { account, warning: `would be refused with --authorization=Enforce: ${refusal.message}` };
+    : {
+        account,
+        warning: asWarning(
+          'NotAuthorized',
+          `would be refused with --authorization=Enforce: ${refusal.message}`,
+        ),
+      };
 }

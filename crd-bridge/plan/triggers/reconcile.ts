@@ -1,5 +1,6 @@
 /** Keeps a trigger's status current, and fires its schedule. */
 import { ANNOTATIONS } from '../../../api/core/group.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import type { DRTrigger, DRTriggerStatus, TriggerFiring } from '../../../api/plan/schema/trigger.js';
 import { findCondition, setCondition } from '../../core/status/conditions.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
@@ -109,7 +110,7 @@ function reportDeactivation({ events }: TriggerDeps, before: DRTrigger, after: C
   if (status === 'True' || reason === 'Suspended') return;
   if (findCondition(before.status?.conditions, ACTIVE)?.reason === reason) return;
   events.record(before, {
-    type: 'Warning',
+    type: FAILURE_EVENT,
     reason: 'TriggerInactive',
     action: 'Check',
     message: `${reason}: ${message}`,

@@ -2,6 +2,7 @@
 import { error } from '../../../api/core/schemas/fields.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { canonicalJson } from '../../../api/core/json.js';
+import { asWarning } from '../../../api/core/warning.js';
 import type { DRTrigger } from '../../../api/plan/schema/trigger.js';
 import { readableWorkflows } from '../../../api/plan/mistakes/definition.js';
 import {
@@ -84,7 +85,9 @@ async function validateTrigger(
   const missing = plan === undefined ? triggerPlanNotFound(spec) : checkPrerequisites(deps, trigger, plan);
   return allowedResponse([
     ...(warning === undefined ? [] : [warning]),
-    ...(missing === undefined ? [] : [`not active (${missing.reason}): ${missing.message}`]),
+    ...(missing === undefined
+      ? []
+      : [asWarning('TriggerInactive', `not active (${missing.reason}): ${missing.message}`)]),
     ...checked.warnings,
     ...given.warnings,
   ]);

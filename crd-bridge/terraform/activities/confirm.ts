@@ -4,6 +4,7 @@
  */
 import { formatDuration } from '../../../api/core/duration.js';
 import type { Refusal } from '../../../api/core/refusal.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { operationId, parseOperationId } from '../../../api/terraform/operation/terms.js';
 import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { IacRequest } from '../../../api/terraform/requests.js';
@@ -306,7 +307,7 @@ function recordRequestEvent(
 ): void {
   if (outcome.kind === 'refused') {
     const { reason, message } = outcome;
-    events.record(run, { type: 'Warning', reason, action: 'Request', message, key: id });
+    events.record(run, { type: FAILURE_EVENT, reason, action: 'Request', message, key: id });
     return;
   }
   const what = outcome.kind === 'answer' ? outcome.answer : outcome.kind;

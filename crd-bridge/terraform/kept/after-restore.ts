@@ -13,6 +13,7 @@ import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import type { IacServer } from '../server.js';
 import type { IacDeps } from '../types.js';
+import { warningEvent } from '../../../api/core/warning.js';
 
 type Shown = NonNullable<WorkspaceStatus['keptVariables']>[number];
 
@@ -49,7 +50,7 @@ async function rebuildEntry(
   if (variables.length === 0) {
     const message = `the restored store lacks ${formatVariableNames([shown])} of execution "${shown.execution}", and run "${shown.run}", which had its value, is gone; set it in spec.variables before you resolve the workspace`;
     events.record(workspace, {
-      type: 'Warning',
+      type: warningEvent('VariableLost'),
       reason: 'VariableLost',
       action: 'Look',
       key: message,

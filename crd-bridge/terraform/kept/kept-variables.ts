@@ -2,6 +2,7 @@
 import { errorMessage } from '../../../api/core/errors.js';
 import { API_VERSION } from '../../../api/core/group.js';
 import { canonicalJson } from '../../../api/core/json.js';
+import { warningEvent } from '../../../api/core/warning.js';
 import { formatReleaseCommand, formatVariableNames } from '../../../api/terraform/kept-variable-texts.js';
 import {
   keptEntryIdOf,
@@ -192,7 +193,7 @@ function warnOfReplacedValues(
           metadata: { ...execution, namespace: metadata.namespace },
         },
         {
-          type: 'Warning',
+          type: warningEvent('VariableReplaced'),
           reason: 'VariableReplaced',
           action: 'Execute',
           key: keptEntryIdOf(later),

@@ -2,6 +2,7 @@
 import { errorMessage } from '../../../api/core/errors.js';
 import { describeProblems } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
+import { FAILURE_EVENT, warningEvent } from '../../../api/core/warning.js';
 import type { SlotView, WorkspaceFacts } from '../../../api/terraform/run-pin.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import { workspaceProblems } from '../../../api/terraform/validate/spec-problems.js';
@@ -105,7 +106,13 @@ export function createWorkspaceSyncer(deps: IacDeps): WorkspaceSyncer {
 function recordLateStateEvent({ events }: IacDeps, workspace: Workspace, version: number | undefined): void {
   if (version === undefined) return;
   const message = `an apply has uploaded a state after its run ended. It is kept separately for 30 days and may contain resources that the latest state lacks: drover tf state pull ${workspace.metadata.name} --at ${version}`;
-  events.record(workspace, { type: 'Warning', reason: 'LateState', action: 'Look', message, key: message });
+  events.record(workspace, {
+    type: warningEvent('LateState'),
+    reason: 'LateState',
+    action: 'Look',
+    message,
+    key: message,
+  });
 }
 
 function factsOf({ metadata, spec }: Workspace): WorkspaceFacts {
@@ -185,7 +192,13 @@ async function writeStatus(
   const ready = written.object.status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready !== undefined && ['StateWentBack', 'FormerState', 'DeletionBlocked'].includes(ready.reason)) {
     const { reason, message } = ready;
-    deps.events.record(written.object, { type: 'Warning', reason, action: 'Look', message, key: message });
+    deps.events.record(written.object, {
+      type: FAILURE_EVENT,
+      reason,
+      action: 'Look',
+      message,
+      key: message,
+    });
     deps.log.warn({ workspace: keyOf(workspace), reason }, message);
   }
 }

@@ -2,6 +2,7 @@
  * Run status that the bridge writes itself: wait reasons, and the final status of a run whose workflow cannot write it.
  */
 import type { Refusal } from '../../../api/core/refusal.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract/updates.js';
 import { refOf } from '../../core/object-ref.js';
 import type { ObjectRef } from '../../core/object-ref.js';
@@ -63,7 +64,7 @@ export async function writeTfRunEnd(
   if (written.kind === 'gone') return undefined;
   if (written.kind === 'written') {
     deps.events.record(written.object, {
-      type: phase === 'cancelled' ? 'Normal' : 'Warning',
+      type: phase === 'cancelled' ? 'Normal' : FAILURE_EVENT,
       reason,
       action: 'Run',
       message: `${phase}: ${message}`,

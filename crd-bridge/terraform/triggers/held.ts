@@ -1,6 +1,7 @@
 /** Fires a held trigger if its execution succeeds without the action for which it was held (T14.6). */
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { warningEvent } from '../../../api/core/warning.js';
 import { isUndoKey } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
@@ -77,7 +78,7 @@ function dropTrigger(
   for (const object of [held.owner, caches.workspaces.get(metadata.namespace, held.target)]) {
     if (object === undefined) continue;
     events.record(object, {
-      type: 'Warning',
+      type: warningEvent('TriggerDropped'),
       reason: 'TriggerDropped',
       action: 'Run',
       message: `trigger "${held.name}" has not passed on the changes of workspace "${spec.workspaceRef.name}": ${message}`,

@@ -3,6 +3,7 @@
  * next one waits for it, so statuses arrive in order whichever replica sends them and whenever it crashes.
  */
 import { cutText } from '../../../api/core/text.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { formatPlanCounts } from '../../../api/terraform/plans/facts.js';
 import { isSuccessfulRunPhase, isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { CommitStatusRecord, Revision } from '../../../api/terraform/schema/vcs.js';
@@ -138,7 +139,7 @@ export function recordStatusFailure(
   message: string,
 ): void {
   events.record(object, {
-    type: 'Warning',
+    type: FAILURE_EVENT,
     reason: 'CommitStatusFailed',
     action: 'Report',
     message,

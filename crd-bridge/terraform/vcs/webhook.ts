@@ -2,6 +2,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { parseJson } from '../../../api/core/json.js';
 import { cutText, printable } from '../../../api/core/text.js';
+import { FAILURE_EVENT, warningEvent } from '../../../api/core/warning.js';
 import { isSameRepository, toBranchName } from '../../../api/terraform/source/git-url.js';
 import { MAX_PENDING_DELIVERIES, MAX_TRACKED, type VcsDelivery } from '../../../api/terraform/schema/vcs.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
@@ -126,8 +127,19 @@ async function listAuthenticated(
   return found;
 }
 
-function recordWarning({ events }: WebhookDeps, workspace: Workspace, reason: string, message: string): void {
-  events.record(workspace, { type: 'Warning', reason, action: 'Receive', message, key: message });
+function recordWarning(
+  { events }: WebhookDeps,
+  workspace: Workspace,
+  reason: 'ForkIgnored' | 'WebhookSecretUnreadable',
+  message: string,
+): void {
+  events.record(workspace, {
+    type: reason === 'ForkIgnored' ? warningEvent(reason) : FAILURE_EVENT,
+    reason,
+    action: 'Receive',
+    message,
+    key: message,
+  });
 }
 
 const quote = (text: string): string => JSON.stringify(cutText(printable(text), 300, '…'));

@@ -28,6 +28,7 @@ import { enterStep, archivePlan } from '../moves/planning.js';
 import { adoptAtCluster, adoptEndedPlan, adoptRunningPlan } from './resuming.js';
 import type { PlacementState, RunningPlan } from '../state.js';
 import { pollAfter } from '../status/waits.js';
+import { FAILURE_EVENT, warningEvent } from '../../../api/core/warning.js';
 
 /** The longest delay with which Ramen's operator retries a VRG. */
 const CLAIM_LIST_MS = 60_000;
@@ -168,7 +169,7 @@ function recordedPlan(placement: PlacementContext, context: AdoptionContext): Re
   if (placement.state.fence === 0 && placement.store === undefined)
     queuePlacementEvent(
       placement,
-      'Warning',
+      warningEvent('PlanIgnored'),
       'PlanIgnored',
       `annotation ${RECORDED_ANNOTATIONS.plan} is not a valid plan for this placement; using the state of the clusters instead`,
     );
@@ -185,7 +186,7 @@ async function endEpochAfterRollback(
   plan: RecordedPlan | undefined,
 ): Promise<never> {
   const message = 'the hub was rolled back to an earlier state';
-  queuePlacementEvent(placement, 'Warning', 'HubPutBack', message);
+  queuePlacementEvent(placement, warningEvent('HubPutBack'), 'HubPutBack', message);
   placement.state.observed = 0;
   const copy = plan && { ...plan, uid: '', fence: placement.state.fence, plan: placement.state.plan };
   await recordPlacementAnnotations(placement, {
@@ -222,7 +223,7 @@ async function refuseAdoption(placement: PlacementContext): Promise<boolean> {
     available: { status: 'False', reason, message, observedGeneration: generation },
   };
   if (isChanged && judgement?.kind === 'Refused')
-    queuePlacementEvent(placement, 'Warning', 'DRPCRequestRefused', message);
+    queuePlacementEvent(placement, FAILURE_EVENT, 'DRPCRequestRefused', message);
   mirrorPlacementStatus(placement);
   await effects.checkpoint(state, false);
   await effects.wait(pollAfter(600_000, placementTimesFor(placement)));
@@ -362,7 +363,7 @@ async function applyAdoption(
         word: state.paused?.word ?? false,
         since: state.paused?.since ?? effects.now(),
       };
-      if (!wasPaused) queuePlacementEvent(placement, 'Warning', 'DRPCAdopted', `paused: ${message}`);
+      if (!wasPaused) queuePlacementEvent(placement, FAILURE_EVENT, 'DRPCAdopted', `paused: ${message}`);
       reportPaused(placement);
     }
   }

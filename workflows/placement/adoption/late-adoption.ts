@@ -4,6 +4,7 @@ import { placementTimesFor, queuePlacementEvent } from '../context.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { adoptOrphans } from './adopting.js';
 import { findOrphanedVrgs } from './adoption.js';
+import { warningEvent } from '../../../api/core/warning.js';
 
 /** The clusters that have had no ManifestWork since the adoption. A step can come too late. */
 export function listUnadoptedClusters({
@@ -33,5 +34,5 @@ export async function adoptLate(
   if (state.written[cluster] !== undefined) return;
   state.mendedAt = { ...state.mendedAt, [`vrg/${cluster}`]: effects.now() };
   const message = `the hub refuses a ManifestWork for the VolumeReplicationGroup on ${cluster}, which its agent deletes after an hour without one`;
-  queuePlacementEvent(placement, 'Warning', 'DRPCAdopted', message);
+  queuePlacementEvent(placement, warningEvent('VrgWithoutWork'), 'DRPCAdopted', message);
 }

@@ -17,6 +17,7 @@ import { findSourceCluster, placementIntentOf } from '../requests/requests.js';
 import { beginPlanInPlace } from '../moves/reverse-plan.js';
 import type { PlacementIntent } from '../state.js';
 import { buildRequestContext, noteHeldRequest } from '../requests/held-request.js';
+import { warningEvent } from '../../../api/core/warning.js';
 
 /** Reports the reason for the pause in status. */
 export function reportPaused(placement: PlacementContext): void {
@@ -115,7 +116,7 @@ async function failoverAfterPause(placement: PlacementContext, intent: Placement
   if (promotes)
     queuePlacementEvent(
       placement,
-      'Warning',
+      warningEvent('TestPromoted'),
       'DRPCFailingOver',
       `data written on ${home} since the test began will be lost`,
     );

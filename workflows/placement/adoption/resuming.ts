@@ -24,6 +24,7 @@ import type { PlacementPause, PlacementState, RunningPlan, PlacementIntent } fro
 import { PLACEMENT_SEQUENCES } from '../moves/steps.js';
 import type { PlacementSequenceName } from '../terms.js';
 import { findCopyOrigin } from '../requests/copy-gate.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 
 const intentOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): PlacementIntent => ({
   generation,
@@ -75,7 +76,7 @@ export async function adoptRunningPlan(placement: PlacementContext, plan: Record
   )
     queuePlacementEvent(
       placement,
-      'Warning',
+      FAILURE_EVENT,
       'DRPCRequestSuperseded',
       `the restored spec requests ${intent.action} to ${intent.to}, which had not started and will not start automatically; edit the spec to request it again`,
     );

@@ -2,6 +2,7 @@
 import type { DrClusterDesired, DrClusterUpdate, PlacementCondition, PlacementEvent } from '../contract.js';
 import type { PlacementMutation, RemoveTask } from '../contract/activities.js';
 import type { DrClusterObservation } from '../contract/cluster.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 
 interface Fencing {
   phase: NonNullable<DrClusterUpdate['phase']>;
@@ -131,7 +132,7 @@ function unfencing(obs: DrClusterObservation, condition: ConditionBuilder, wasFe
         writes: [],
         removes: [],
         fenced,
-        event: { type: 'Warning', reason: 'FenceHeld', message },
+        event: { type: FAILURE_EVENT, reason: 'FenceHeld', message },
       };
     }
     return { ...base, writes: [{ kind: 'fence', state: 'Unfenced', peer: at.peer }], removes: [], fenced };

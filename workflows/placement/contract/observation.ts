@@ -1,6 +1,7 @@
 /** What one read of the hub and its clusters returns (P3). */
 import type { AwaitedClaims } from '../../../api/placement/awaited-claims.js';
 import type { PlacementAction, WriteToken } from '../contract.js';
+import type { WarningCode } from '../../../api/core/warning.js';
 
 export interface PlacementObservation {
   /** When the observation was completed (RFC 3339). */
@@ -250,7 +251,7 @@ export interface WorkFacts extends DeletionFacts {
 
 /** The result of validating the spec (P2), for the DRPC's generation at the time of the read. */
 export type PlacementValidation =
-  | { kind: 'Accepted'; generation: number; warnings: { reason: string; message: string }[] }
+  | { kind: 'Accepted'; generation: number; warnings: { reason: WarningCode; message: string }[] }
   | { kind: 'Awaited'; generation: number; message: string }
   | {
       kind: 'Refused';

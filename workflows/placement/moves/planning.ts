@@ -19,6 +19,7 @@ import { cleanupClusterOf } from '../../../api/placement/situation.js';
 import { findCopyOrigin, isCopySkipped } from '../requests/copy-gate.js';
 import { describePeerCopy, type PeerCopy } from '../../../api/placement/peer-copy.js';
 import { targetCopyOf } from '../../../api/placement/recorded-copy.js';
+import { warningEvent } from '../../../api/core/warning.js';
 
 /** The number of ended plans kept for the `progress` query. */
 const MAX_PAST = 10;
@@ -107,7 +108,13 @@ const listAcceptedSteps = (state: PlacementState, intent: PlacementIntent): Plac
 function warnOfCopy(placement: PlacementContext, copy: PeerCopy | undefined): void {
   if (copy === undefined || copy.kind === 'Unknown') return;
   const reason = copy.kind === 'NoClaims' ? 'WithoutData' : `Copy${copy.kind}`;
-  queuePlacementEvent(placement, 'Warning', reason, `the failover goes on, but ${describePeerCopy(copy)}`);
+  const code = copy.kind === 'NoClaims' ? 'WithoutData' : copy.kind === 'Old' ? 'CopyOld' : 'CopyIncomplete';
+  queuePlacementEvent(
+    placement,
+    warningEvent(code),
+    reason,
+    `the failover goes on, but ${describePeerCopy(copy)}`,
+  );
 }
 
 const snapshotForDrop = ({ state: { shown, settled } }: PlacementContext): RunningPlan['before'] => ({
@@ -249,7 +256,7 @@ export function promoteOrRevertTest(
   if (sequence === 'promote')
     queuePlacementEvent(
       placement,
-      'Warning',
+      warningEvent('TestPromoted'),
       'DRPCFailingOver',
       `data written on ${home} since ${startedAt} will be lost`,
     );

@@ -39,6 +39,7 @@ import { findUnrestoredClaims, noteProvenRestore } from '../claims.js';
 import { findHeldRevert } from '../requests/revert-gate.js';
 import { listClaims } from '../volsync.js';
 import { restartsSyncingCopy } from '../../../api/placement/recorded-copy.js';
+import { warningEvent, type WarningCode } from '../../../api/core/warning.js';
 
 const USUAL_PROMOTION_MS = 15_000;
 
@@ -145,7 +146,7 @@ async function recordStep(
 function reportDroppedClaims(placement: PlacementContext, mutation: PlacementMutation): void {
   if (mutation.kind !== 'volSync' || mutation.remove === undefined) return;
   const message = `${listClaims(mutation.remove)} had no snapshot on ${mutation.cluster}, so the application starts with these claims empty or incomplete`;
-  queuePlacementEvent(placement, 'Warning', 'ClaimsNotRestored', message);
+  queuePlacementEvent(placement, warningEvent('ClaimsNotRestored'), 'ClaimsNotRestored', message);
 }
 
 /** Ends the plan, and writes its last record together with the final status. */
@@ -266,8 +267,8 @@ function reportRestoredClaims(
   // The observations in released histories have no `stores`.
   if (plan.sequence === 'deploy' || foundVrgOf(obs, target)?.vrg.stores === undefined) return;
   const missing = findUnrestoredClaims({ state: placement.state, obs }, target);
-  const warn = (reason: string, message: string): void =>
-    queuePlacementEvent(placement, 'Warning', reason, message);
+  const warn = (reason: WarningCode, message: string): void =>
+    queuePlacementEvent(placement, warningEvent(reason), reason, message);
   // In a test, the stored volumes belong to the live primary.
   const advice =
     plan.sequence === 'test'
@@ -289,7 +290,7 @@ function reportOldPrimary(placement: PlacementContext, obs: PlacementObservation
   if (isVrgPrimary(clusterAnswerOf(obs, home)))
     queuePlacementEvent(
       placement,
-      'Warning',
+      warningEvent('SourceAvailable'),
       'OldHomeReachable',
       `${home} was reachable and primary when last seen: any data that it writes from now on will be lost`,
     );

@@ -10,6 +10,7 @@ import { beginPlan, BEGIN_EVENT_REASONS, promoteOrRevertTest } from '../moves/pl
 import { decidePlacementRequest, type PlacementRequestDecision } from './requests.js';
 import { dropPlan, reverseFailover, cancelReversal, reverseRelocate } from '../moves/reverse-plan.js';
 import { planPositionOf } from '../moves/run-plan.js';
+import { FAILURE_EVENT, warningEvent } from '../../../api/core/warning.js';
 
 /**
  * Evaluates the latest request and applies it to the running plan. Returns false if a new observation is needed first.
@@ -59,7 +60,7 @@ function isAccepted(placement: PlacementContext, { hub: { judgement } }: Placeme
     case 'Accepted':
       if (isNewGeneration)
         for (const { reason, message } of judgement.warnings)
-          queuePlacementEvent(placement, 'Warning', reason, message);
+          queuePlacementEvent(placement, warningEvent(reason), reason, message);
       return true;
     case 'Awaited':
       rejectSpec(placement, 'Error', judgement.message);
@@ -75,7 +76,7 @@ function rejectSpec(placement: PlacementContext, reason: string, message: string
   const { generation } = effects.desired();
   const shown = state.refused?.generation === generation ? state.refused.message : undefined;
   if (noteRefusal(placement, message, shown) && reason === 'ValidationFailed')
-    queuePlacementEvent(placement, 'Warning', 'DRPCRequestRefused', message);
+    queuePlacementEvent(placement, FAILURE_EVENT, 'DRPCRequestRefused', message);
   const isShown = state.refused !== undefined && state.shown.available?.message === state.refused.message;
   const available = isShown ? state.refused?.available : state.shown.available;
   state.refused = { generation, message, ...(available !== undefined && { available }) };

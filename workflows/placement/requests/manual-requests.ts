@@ -11,6 +11,7 @@ import { clusterForRole } from '../moves/checks.js';
 import { FAILOVER_SECONDARY, placementStepOf } from '../moves/steps.js';
 import { isOverrulable } from '../status/wait-records.js';
 import { writePlacementObject } from '../writes.js';
+import { FAILURE_EVENT, warningEvent } from '../../../api/core/warning.js';
 
 const MAX_REQUEST_IDS = 50;
 const MAX_AGE_MS = 3_600_000;
@@ -31,7 +32,7 @@ export async function handlePlacementManualRequest(
         (await storeRefusal(placement, request)));
   const who = request.requestedBy ?? 'unknown user';
   if (refusal !== undefined) {
-    queuePlacementEvent(placement, 'Warning', 'DRPCResolveRefused', `${who}: ${refusal}`);
+    queuePlacementEvent(placement, FAILURE_EVENT, 'DRPCResolveRefused', `${who}: ${refusal}`);
     return;
   }
   queuePlacementEvent(placement, 'Normal', 'DRPCResolved', `${who}: ${describeRequest(request)}`);
@@ -186,6 +187,6 @@ async function abandonPlan(placement: PlacementContext, message: string): Promis
   state.last = { ...running.record, done: 'Abandoned' };
   delete state.running;
   clearWait(placement);
-  queuePlacementEvent(placement, 'Warning', 'DRPCAbandoned', message);
+  queuePlacementEvent(placement, warningEvent('Abandoned'), 'DRPCAbandoned', message);
   await recordPlacementAnnotations(placement, { [RECORDED_ANNOTATIONS.plan]: JSON.stringify(state.last) });
 }

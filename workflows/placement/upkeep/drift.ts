@@ -9,6 +9,7 @@ import { outlineOf } from '../../../api/placement/steps.js';
 import { stepNameOf } from '../moves/plan.js';
 import { findLostStores } from './safe-deletion.js';
 import type { PlacementState, WrittenDecision, WrittenVrg } from '../state.js';
+import { warningEvent } from '../../../api/core/warning.js';
 
 /** An object that must be rewritten. */
 export interface PlacementDrift {
@@ -162,7 +163,7 @@ export async function repairPlacementDrift(
       state.mendedAt = { ...state.mendedAt, [objectOf(drift)]: now };
   }
   if (messages.length === 0) return undefined;
-  queuePlacementEvent(placement, 'Warning', 'DRPCDriftRepaired', messages.join('; '));
+  queuePlacementEvent(placement, warningEvent('DRPCDriftRepaired'), 'DRPCDriftRepaired', messages.join('; '));
   mirrorPlacementStatus(placement);
   return undefined;
 }

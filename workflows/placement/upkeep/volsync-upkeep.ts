@@ -10,6 +10,7 @@ import { stepNameOf } from '../moves/plan.js';
 import type { PlacementState } from '../state.js';
 import { awaitsResync, findObsoleteDestinations, findStoppedClaims, listClaims } from '../volsync.js';
 import { restingPollMs } from '../status/waits.js';
+import { warningEvent } from '../../../api/core/warning.js';
 
 /** Returns `adopt` if another controller has taken over. */
 export async function maintainVolSync(
@@ -72,7 +73,7 @@ async function checkKey(placement: PlacementContext): Promise<void> {
   if (result.kind === 'done' && result.isChanged && key !== undefined && key.failure === undefined)
     queuePlacementEvent(
       placement,
-      'Warning',
+      warningEvent('DRPCDriftRepaired'),
       'DRPCDriftRepaired',
       'the VolSync key or its Policy was deleted or changed; the key is enforced on both clusters again',
     );

@@ -3,6 +3,7 @@
  * previous value.
  */
 import type { WaitRecord } from '../../../api/core/wait.js';
+import type { EventType } from '../../../api/core/warning.js';
 import type { InDoubt } from '../../../api/terraform/operation/result.js';
 import type {
   PlanCounts,
@@ -93,7 +94,7 @@ export interface TfRunUpdate {
   /** The `StateSaved` condition. False while an apply's state is being finalized. */
   stateSaved?: boolean;
   /** Emitted as Kubernetes Events, once per key. */
-  events?: { key: string; type: 'Normal' | 'Warning'; reason: string; message: string }[];
+  events?: { key: string; type: EventType; reason: string; message: string }[];
 }
 
 /** A workspace's update. The bridge adds `lock` and `stateVersion` from the store. */

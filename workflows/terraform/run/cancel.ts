@@ -2,6 +2,7 @@ import type { CancelRecord } from '../../core/contract.js';
 import type { RequestOutcome } from '../contract.js';
 import type { TfRunContext } from './context.js';
 import { cancelEffect } from './phases.js';
+import { warningEvent } from '../../../api/core/warning.js';
 
 /** Cancels a run, as far as its current stage allows (T15). Repeated cancellations have no further effect. */
 export function cancelRun(
@@ -48,7 +49,7 @@ const NEEDS_INTERRUPT =
 export function reportCancelNeedsInterrupt({ status }: Pick<TfRunContext, 'status'>): void {
   status.note({
     key: 'cancel-needs-interrupt',
-    type: 'Warning',
+    type: warningEvent('ApplyContinues'),
     reason: 'CancelNeedsInterrupt',
     message: NEEDS_INTERRUPT,
   });

@@ -5,6 +5,7 @@ import type { TfRunContext } from './context.js';
 import type { RunEnd } from './phases.js';
 import { callStageTasks } from './tasks.js';
 import { releaseWorkspaceSlot, leaveQueue } from './turn.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 
 /**
  * Runs the steps between a run's main work and its terminal phase: post-apply tasks, releasing the slot, and follow-up
@@ -17,7 +18,7 @@ export async function endRun(run: TfRunContext, end: RunEnd): Promise<void> {
     const { cluster, object } = run.input;
     const why = await releaseWorkspaceSlot({ cluster, run: object.uid, turn: state.turn });
     if (why !== undefined)
-      status.note({ key: 'not-released', type: 'Warning', reason: 'NotReleased', message: why });
+      status.note({ key: 'not-released', type: FAILURE_EVENT, reason: 'NotReleased', message: why });
   }
   state.isReleased = true;
   await leaveQueue(run);
@@ -84,6 +85,6 @@ async function createReconcileRun({ input, status }: TfRunContext): Promise<void
           reason: 'Reconciling',
           message: `run "${created.name}" will determine what the apply changed`,
         }
-      : { key: 'reconcile', type: 'Warning', reason: created.reason, message: created.message },
+      : { key: 'reconcile', type: FAILURE_EVENT, reason: created.reason, message: created.message },
   );
 }

@@ -16,6 +16,7 @@ import type { tfNotify } from '../notify.js';
 import type { TfRunContext } from './context.js';
 import type { RunStatus } from './status.js';
 import { fitChildId } from '../child-id.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 
 /** The number of deliveries shown in status. */
 const MAX_ROWS = 10;
@@ -112,7 +113,7 @@ export function createProblemReporter(
   async function remind(reason: string, message: string): Promise<void> {
     notify('attention_required', { about: reason });
     for (let n = 1; ; n += 1) {
-      status.note({ key: `${reason}-${Date.now()}`, type: 'Warning', reason, message });
+      status.note({ key: `${reason}-${Date.now()}`, type: FAILURE_EVENT, reason, message });
       const ms = n < FREQUENT_REMINDERS ? times.remind : times.remind * SLOWDOWN_FACTOR;
       await condition(() => false, ms, { summary: `reminder for ${reason}` });
     }

@@ -14,6 +14,7 @@ import type { RunEnd } from './phases.js';
 import { buildPlannedRows, summarizePlan } from './resources.js';
 import { cancelledEnd, failedEnd, pinOf, refusedEnd } from './context.js';
 import type { TfRunContext } from './context.js';
+import { warningEvent } from '../../../api/core/warning.js';
 
 /** A plan whose runner is proven dead is retried twice (T7.4). */
 const MAX_PLANS = 3;
@@ -28,10 +29,15 @@ export async function fetchInputs(run: TfRunContext): Promise<RunEnd | undefined
     if (fetched.kind === 'refused') return refusedEnd(fetched);
     if (fetched.vcs !== undefined) status.set('vcs', fetched.vcs);
     if (fetched.omitted !== undefined)
-      status.note({ key: 'omitted', type: 'Warning', reason: 'FilesOmitted', message: fetched.omitted });
+      status.note({
+        key: 'omitted',
+        type: warningEvent('FilesOmitted'),
+        reason: 'FilesOmitted',
+        message: fetched.omitted,
+      });
     if (fetched.warnings !== undefined) status.set('warnings', fetched.warnings);
     for (const warning of fetched.warnings ?? [])
-      status.note({ key: warning.reason, type: 'Warning', ...warning });
+      status.note({ key: warning.reason, type: warningEvent(warning.reason), ...warning });
     return undefined;
   } catch (error) {
     if (isCancellation(error)) return cancelledEnd(run);
@@ -56,7 +62,7 @@ export async function runPlanWithRetries(run: TfRunContext): Promise<RunEnd | un
     lastCause = next.message;
     run.status.note({
       key: `plan-lost-${n}`,
-      type: 'Warning',
+      type: warningEvent('PlanLost'),
       reason: 'PlanLost',
       message: `plan ${n} was lost with its runner (${lastCause})${n < MAX_PLANS ? '; retrying' : ''}`,
     });
@@ -106,7 +112,7 @@ function reportUnacceptedDestroys({ status }: TfRunContext, { unaccepted }: Plan
   const warning = { reason: 'DestroysResource', message: describeUnacceptedDestroys(unaccepted) } as const;
   if (unaccepted.result === 'Refused') return failedEnd(warning);
   status.set('warnings', [warning, ...(status.get('warnings') ?? [])]);
-  status.note({ key: warning.reason, type: 'Warning', ...warning });
+  status.note({ key: warning.reason, type: warningEvent(warning.reason), ...warning });
   return undefined;
 }
 

@@ -1,5 +1,6 @@
 import { CancellationScope, defineUpdate, setHandler } from '@temporalio/workflow';
 import { isObject } from '../../../api/core/json.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { RUN_STAGES } from '../../../api/terraform/run-stages.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { REQUEST_UPDATE } from '../contract.js';
@@ -48,7 +49,7 @@ async function handleRequest(run: TfRunContext, id: string): Promise<RequestOutc
   if (confirmed.kind === 'refused') return outcome;
   run.status.note({
     key: `request-${id}`,
-    type: outcome.kind === 'done' ? 'Normal' : 'Warning',
+    type: outcome.kind === 'done' ? 'Normal' : FAILURE_EVENT,
     reason: outcome.kind === 'done' ? 'RequestDone' : outcome.reason,
     message: outcome.message,
   });

@@ -10,6 +10,7 @@ import type { TfRunInput, WaitingReason } from '../contract.js';
 import type { TfRunUpdate } from '../contract/updates.js';
 import { finalRunPosition, enterRunStage, INITIAL_RUN_POSITION } from './phases.js';
 import type { RunPosition, RunEnd } from './phases.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
 
 /** The `progress` query, which returns the run's own view of its status. */
 const progressQuery = defineQuery<TfRunUpdate>(PROGRESS_QUERY);
@@ -147,7 +148,7 @@ export function openRunStatus(input: TfRunInput): RunStatus {
       setCurrentDetails(describe(fullStatus.progress));
       note({
         key: `end-${phase}`,
-        type: isSuccessfulRunPhase(phase) ? 'Normal' : 'Warning',
+        type: isSuccessfulRunPhase(phase) ? 'Normal' : FAILURE_EVENT,
         reason,
         message,
       });

@@ -1,4 +1,5 @@
 import { isObject } from '../../../../api/core/json.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import { listManagedClusters } from './clusternet.js';
 import { renderGlobalizationSpec } from '../../../../api/plan/actions/clusternet-body.js';
@@ -34,7 +35,10 @@ export function createGlobalizationHandler(options: Partial<ObjectHandlerOptions
           return selection.ok && selection.matches;
         });
         return matches === false
-          ? 'no ManagedCluster matches its clusterAffinity, so it has no effect; correct the labels'
+          ? asWarning(
+              'NoClusterMatches',
+              'no ManagedCluster matches its clusterAffinity, so it has no effect; correct the labels',
+            )
           : undefined;
       },
     },

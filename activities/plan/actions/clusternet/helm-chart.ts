@@ -1,5 +1,6 @@
 import { formatDuration } from '../../../../api/core/duration.js';
 import { isObject } from '../../../../api/core/json.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey } from '../../../../kube/object.js';
@@ -117,7 +118,7 @@ async function conclude(
   if (attempt.action.waitReady !== true) {
     const warning =
       phaseOf(effect.stored) === 'NotFound'
-        ? `Clusternet has not found the chart${formatReason(effect.stored)}`
+        ? asWarning('ChartNotFound', `Clusternet has not found the chart${formatReason(effect.stored)}`)
         : undefined;
     return succeededWithNotes(performed, [performed.notes, warning]);
   }

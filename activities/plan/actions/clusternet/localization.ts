@@ -4,6 +4,7 @@ import { renderLocalizationSpec } from '../../../../api/plan/actions/clusternet-
 import type { ObjectHandlerOptions } from '../objects/object-action.js';
 import type { ObjectHandler } from '../objects/object-handler.js';
 import { createOverrideHandler } from './override-object.js';
+import { asWarning } from '../../../../api/core/warning.js';
 
 /**
  * Handles Localization actions, which override what Clusternet deploys to one cluster (LocalizationAction in
@@ -29,7 +30,10 @@ export function createLocalizationHandler(options: Partial<ObjectHandlerOptions>
           // Only a hint: an account may be allowed to write Localizations without being allowed to list clusters.
           .catch(() => undefined);
         return clusters?.items.length === 0
-          ? `namespace ${namespace} has no ManagedCluster, so it has no effect; a Localization must be in its cluster's namespace`
+          ? asWarning(
+              'NoClusterMatches',
+              `namespace ${namespace} has no ManagedCluster, so it has no effect; a Localization must be in its cluster's namespace`,
+            )
           : undefined;
       },
     },

@@ -5,6 +5,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../../api/core/json.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { describeKey } from '../../../../kube/object.js';
@@ -49,7 +50,7 @@ export interface OverrideKind {
   /** Returns undefined if the action has no block for this kind. */
   read: (attempt: Attempt) => WrittenOverride | undefined;
   /** Returns a warning if the object may have no effect. */
-  findWarning: (object: KubeObject, attempt: Attempt) => Promise<string | undefined>;
+  findWarning: (object: KubeObject, attempt: Attempt) => Promise<Warning | undefined>;
 }
 
 export function createOverrideHandler(
@@ -227,7 +228,10 @@ function warnAboutKeptHelmValues({ kind, spec }: KubeObject): string | undefined
     (one) => isObject(one) && one.type === 'Helm' && one.overrideChart !== true,
   );
   return setsValues
-    ? `Clusternet reuses a release's values: those set by this ${kind ?? 'override'} remain after the override is deleted; write the previous values to revert them`
+    ? asWarning(
+        'KeptHelmValues',
+        `Clusternet reuses a release's values: those set by this ${kind ?? 'override'} remain after the override is deleted; write the previous values to revert them`,
+      )
     : undefined;
 }
 

@@ -1,5 +1,6 @@
 import { isObject } from '../../../../api/core/json.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { bindingOf, isReachable } from './clusternet.js';
 import type { ManagedCluster } from './clusternet.js';
@@ -7,7 +8,7 @@ import { evaluateSelector } from '../../../core/label-selector.js';
 
 /** The clusters that the subscribers select, or why the subscribers are rejected. */
 export type SubscriberTargets =
-  | { ok: true; matched: ManagedCluster[]; warning?: string }
+  | { ok: true; matched: ManagedCluster[]; warning?: Warning }
   | ({ ok: false } & Refusal);
 
 /**
@@ -54,7 +55,10 @@ export function selectSubscriberClusters(
     ok: true,
     matched: [...matched],
     ...(unmatched.length > 0 && {
-      warning: `no ManagedCluster matches ${unmatched.map((index) => `subscribers[${index}]`).join(', ')}`,
+      warning: asWarning(
+        'NoClusterMatches',
+        `no ManagedCluster matches ${unmatched.map((index) => `subscribers[${index}]`).join(', ')}`,
+      ),
     }),
   };
 }

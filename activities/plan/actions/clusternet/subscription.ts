@@ -1,4 +1,5 @@
 import { isObject } from '../../../../api/core/json.js';
+import type { Warning } from '../../../../api/core/warning.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { keyOf } from '../../../../kube/client.js';
@@ -260,7 +261,7 @@ interface Plan extends ObjectPlan {
   matched?: ManagedCluster[];
   /** Set, with an explanation, if the write would stop all workloads without starting them elsewhere. */
   stranded?: string;
-  warning?: string;
+  warning?: Warning;
 }
 
 async function render(

@@ -1,6 +1,7 @@
 /** Records the pods that a command has reached, and leads its rollback back to them (S11.16). */
 import { isDeepStrictEqual } from 'node:util';
 import { formatTruncatedList } from '../../../../api/core/text.js';
+import { unproven } from '../../../../api/core/warning.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import { MAX_RECORDED_PODS } from '../../../../api/plan/actions/exec-limits.js';
 import { RenderError } from '../../../../api/plan/template/render-scope.js';
@@ -87,7 +88,11 @@ export function withMissedPods(
   const [changed, others] = [missed, reached].map((pods) => formatTruncatedList(pods, MAX_NAMED));
   if (preference !== undefined && reached.every((name) => names.includes(name))) {
     const message = `it ran in ${others}; the action also ran in pod ${changed}, which is gone, so check any volume of that pod`;
-    return { ...result, message, ...(missed.some(canReturn) ? { reason: OTHER_POD } : { isUnproven: true }) };
+    return {
+      ...result,
+      message,
+      ...(missed.some(canReturn) ? { reason: OTHER_POD } : { isUnproven: unproven('OtherPod') }),
+    };
   }
   const where = names.length === 0 ? 'a pod that is not recorded' : `pod ${changed}`;
   const message = `the action ran in ${where}, but its rollback only in ${others}; check that pod, and set exec.pod.reselect to true if any pod that matches the selector will do`;

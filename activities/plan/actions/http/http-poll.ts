@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isMissingFieldError, isNoValueError, quoteCondition } from '../../../../api/core/expressions/cel.js';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { countOf } from '../../../../api/core/text.js';
+import { unproven } from '../../../../api/core/warning.js';
 import { pollIntervalOf } from '../../../../api/plan/actions/poll.js';
 import type { ActionOutputs, HTTPAction } from '../../../../api/plan/types.js';
 import { clampTimerDelay, sleepUnlessAborted } from '../../../../runtime/poll.js';
@@ -215,7 +216,13 @@ function evaluateAnswer(
   const isUnasked = (response.status < 200 || response.status > 299) && !READS_STATUS.test(until);
   const isUnguarded = guard?.error !== undefined && !isNoValueError(guard.error);
   if (holds && (!(isUnasked || isUnguarded) || isWorkOfEarlierRelease(attempt.task.run)))
-    return { kind: 'succeeded', outputs, message: message + note, source, ...(isUnproven && { isUnproven }) };
+    return {
+      kind: 'succeeded',
+      outputs,
+      message: message + note,
+      source,
+      ...(isUnproven && { isUnproven: unproven('NoEvidence.failWhen') }),
+    };
   // A service that is not ready may redirect to a maintenance page.
   const objection = isUnasked ? ' (that status counts only if http.until tests response.status)' : note;
   const why = refusal?.message ?? message + (holds ? objection : error === undefined ? '' : ` (${error})`);

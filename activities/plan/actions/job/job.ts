@@ -1,4 +1,5 @@
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { decisionNeeded } from '../../../../api/plan/continuation.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../../../kube/error.js';
 import { hookId } from '../../attempt/clean-up.js';
@@ -69,13 +70,16 @@ async function writes(attempt: Attempt): Promise<PlannedWrites> {
 async function warnIfPodsForbidden(
   namespace: string,
   { kube, identity, signal }: Attempt,
-): Promise<string | undefined> {
+): Promise<Warning | undefined> {
   try {
     await kube.list({ apiVersion: 'v1', kind: 'Pod' }, { namespace, limit: 1, signal });
     return undefined;
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 403) return undefined;
-    return `${identity} may not list pods in namespace ${namespace}: after a timeout or cancellation Drover cannot confirm that the Job's pods have stopped, so the action waits for their grace period and ends with StopUnconfirmed, and it cannot report why a pod is not running; grant it get and list on pods, and get on pods/log`;
+    return asWarning(
+      'PodsNotReadable',
+      `${identity} may not list pods in namespace ${namespace}: after a timeout or cancellation Drover cannot confirm that the Job's pods have stopped, so the action waits for their grace period and ends with StopUnconfirmed, and it cannot report why a pod is not running; grant it get and list on pods, and get on pods/log`,
+    );
   }
 }
 

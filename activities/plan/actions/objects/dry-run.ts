@@ -3,6 +3,7 @@
  * findings match what the action itself would report.
  */
 import { findLostItems } from '../../../../api/core/documents/named-lists.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { adviseOnServerFields } from '../../../../api/plan/validate/manifest-advice.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -77,7 +78,7 @@ function reviewed(write: ReviewedWrite, what: string, warnings: readonly Preflig
   const notes = reviewWrite(write).map(({ reason, message }): PreflightFinding => ({
     level: 'warning',
     reason,
-    message: `${what}, but ${message}`,
+    message: asWarning(reason, `${what}, but ${message}`),
   }));
   const [first, ...more] = [...warnings, ...notes];
   return first === undefined ? accepted(what) : [first, ...more];
@@ -129,7 +130,7 @@ async function attemptWrite(task: ObjectTask, options: DryRunOptions): Promise<F
               {
                 level: 'warning',
                 reason: 'ReplacesList',
-                message: `${message}; but ${formatLostListItems(lost)}`,
+                message: asWarning('ReplacesList', `${message}; but ${formatLostListItems(lost)}`),
               },
             ];
       return reviewed({ task, manager, before: current, stored }, message, warnings);
@@ -171,7 +172,7 @@ async function trySubresource(task: SubresourceTask, options: DryRunOptions): Pr
   const what = `the ${subresource} of ${describeKey(key)} would be written`;
   if (written.takenOver === undefined) return accepted(what);
   const message = `${what}, taking ownership from other managers: ${written.takenOver}`;
-  return [{ level: 'warning', reason: 'TakesOver', message }];
+  return [{ level: 'warning', reason: 'TakesOver', message: asWarning('TakesOver', message) }];
 }
 
 async function tryApply(task: ObjectTask, options: DryRunOptions): Promise<Findings> {
@@ -202,13 +203,13 @@ async function tryApply(task: ObjectTask, options: DryRunOptions): Promise<Findi
     stored = await apply(true);
     if (others.length > 0) {
       const message = `${what}, taking ownership from other managers: ${shownConflicts}`;
-      warnings.push({ level: 'warning', reason: 'TakesOver', message });
+      warnings.push({ level: 'warning', reason: 'TakesOver', message: asWarning('TakesOver', message) });
     }
   }
   const taken = findRemovedFields(current, stored, manager);
   if (taken.length > 0) {
     const message = `${what}, which ${formatRemovedFields('removes', describeRemovedFields(taken))}`;
-    warnings.push({ level: 'warning', reason: 'TakesAway', message });
+    warnings.push({ level: 'warning', reason: 'TakesAway', message: asWarning('TakesAway', message) });
   }
   return reviewed({ task, manager, before: current, stored }, what, warnings);
 }

@@ -17,6 +17,7 @@ import { isSameKey, keyFromReference, getObjectIfServed } from '../../objects/ob
 import { renderObjectOperation } from './operations.js';
 import { waitForCrdServed } from './crd-served.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
+import { unproven } from '../../../../api/core/warning.js';
 import { renderSelector } from '../../../../api/plan/template/render-selector.js';
 import type { KubernetesResourceAction } from '../../../../api/plan/types.js';
 import {
@@ -54,7 +55,9 @@ export function createKubernetesResourceHandler(options: Partial<ObjectHandlerOp
         const doubt = missing?.kind === 'failed' ? missing.message : undefined;
         const result = succeededWithNotes(performed, [doubt, performed.notes]);
         const flagged: AttemptResult =
-          doubt !== undefined && result.kind === 'succeeded' ? { ...result, isUnproven: true } : result;
+          doubt !== undefined && result.kind === 'succeeded'
+            ? { ...result, isUnproven: unproven('NoEvidence.namespace') }
+            : result;
         return withObjectSource(flagged, performed.effects, attempt);
       },
       async perform(task, tracked, { written }) {

@@ -1,6 +1,7 @@
 /** The generic handler for actions on Kubernetes objects. Each action type supplies its own rules. */
 import type { Refusal } from '../../../../api/core/refusal.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
@@ -30,7 +31,7 @@ export interface ObjectPlan {
   ok: true;
   tasks: ObjectTask[];
   /** A warning to show before the action runs. */
-  warning?: string;
+  warning?: Warning;
   /** Names the workloads that the action would scale up, if they existed. */
   notStarted?: string | undefined;
   /** Set if a label selector found the objects, of which there may be none: a message that counts them. */
@@ -103,7 +104,10 @@ export function createObjectHandler<Plan extends ObjectPlan>(
     async writes(attempt) {
       const plan = await render(attempt);
       if (!plan.ok) return plan;
-      const { tasks, warning = tasks.length === 0 ? plan.selection : undefined } = plan;
+      const { tasks, selection } = plan;
+      const warning =
+        plan.warning ??
+        (tasks.length === 0 && selection !== undefined ? asWarning('NothingSelected', selection) : undefined);
       return { ok: true, tasks, notStarted: plan.notStarted, ...(warning !== undefined && { warning }) };
     },
     run: (attempt) => withDrillClaimsDeleted(attempt, () => run(attempt)),

@@ -9,6 +9,7 @@ import { isObject } from '../../../../api/core/json.js';
 import { isNamedList } from '../../../../api/core/documents/named-lists.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
+import type { WarningCode } from '../../../../api/core/warning.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { withoutMarks } from '../../objects/marks.js';
 import type { ObjectTask } from '../../objects/object-task.js';
@@ -25,10 +26,14 @@ export interface ReviewedWrite {
   stored: KubeObject;
 }
 
+interface WriteNote extends Refusal {
+  reason: WarningCode;
+}
+
 const NAMED_FIELDS = 8;
 
 /** Lists everything about a write that must be reported. */
-export const reviewWrite = (write: ReviewedWrite): Refusal[] => [
+export const reviewWrite = (write: ReviewedWrite): WriteNote[] => [
   ...findIgnoredParts(write),
   ...findReplacedValues(write),
 ];
@@ -78,9 +83,9 @@ const hasOnlyNulls = (value: unknown): boolean =>
   value === null ||
   (isObject(value) && Object.keys(value).length > 0 && Object.values(value).every(hasOnlyNulls));
 
-function findIgnoredParts(write: ReviewedWrite): Refusal[] {
+function findIgnoredParts(write: ReviewedWrite): WriteNote[] {
   const { task, before, stored } = write;
-  const found: Refusal[] = [];
+  const found: WriteNote[] = [];
   if (isStatusIgnored(write)) {
     const message = `status is not written, because ${task.object.kind} has a status subresource, which needs a write of its own; use an action with resource.subresource: status`;
     found.push({ reason: 'StatusIgnored', message });
@@ -118,7 +123,7 @@ function findKeptNulls(body: unknown, before: unknown, now: unknown, path: strin
   );
 }
 
-function findReplacedValues({ task, manager, before, stored }: ReviewedWrite): Refusal[] {
+function findReplacedValues({ task, manager, before, stored }: ReviewedWrite): WriteNote[] {
   if (task.operation !== 'Apply' || before === undefined) return [];
   return findAtomicValues(before, stored, manager).flatMap(({ path, was, is }) => {
     const lost = findLostParts(was, is, path);

@@ -22,6 +22,7 @@ import {
 import { describeDeclaredAction, wouldPromoteTest } from '../../../../api/placement/promotion.js';
 import { findPrimaryOutage } from '../../../../api/placement/waits.js';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { isSameRunsKey } from '../../../../api/plan/naming.js';
 import {
   recordedPlanOf,
@@ -395,6 +396,6 @@ async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding
     : {
         level: 'warning',
         reason: 'NotChecked',
-        message: `${object.name}: ${doubt}`,
+        message: asWarning('PlacementDoubt', `${object.name}: ${doubt}`),
       };
 }

@@ -1,6 +1,7 @@
 import { toCel } from '../../../../api/core/expressions/cel.js';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { errorMessage } from '../../../../api/core/errors.js';
+import { unproven } from '../../../../api/core/warning.js';
 import { renderSelector } from '../../../../api/plan/template/render-selector.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { WaitAction } from '../../../../api/plan/types.js';
@@ -12,7 +13,7 @@ import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { withBoundedSignal } from '../../../core/bounded-signal.js';
 import { isKindNotFound, KubeError } from '../../../../kube/error.js';
-import { acceptedFinding, warningFinding } from '../../../core/finding.js';
+import { softenedFinding, acceptedFinding, warningFinding } from '../../../core/finding.js';
 import type { PreflightFinding } from '../../../core/finding.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
 import { sleepUnlessAborted } from '../../../../runtime/poll.js';
@@ -103,7 +104,7 @@ async function inspect(attempt: Attempt, watches: WatchPool): Promise<PreflightF
     if (!(error instanceof KubeError)) throw error;
     const { reason, message } = fromKubeError(error, { identity, effect: 'None' });
     if (reason === 'Forbidden') return { ...warningFinding('failed', reason, message), isSure: true };
-    return warningFinding(isKindNotFound(error) ? 'notChecked' : 'failed', reason, message);
+    return softenedFinding(isKindNotFound(error) ? 'notChecked' : 'failed', 'Timeout', { reason, message });
   }
 }
 
@@ -164,7 +165,7 @@ async function watchUntilDecided(
       return {
         kind: 'succeeded',
         message: `${watched.shown}: ${shown}${notes}`,
-        ...(verdict.doubt !== undefined && { isUnproven: true }),
+        ...(verdict.doubt !== undefined && { isUnproven: unproven('NoEvidence.wait') }),
         ...source,
       };
     }

@@ -1,6 +1,7 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { JOURNAL_CONFIG_MAP, updateJournalState } from '../../../../shared/records/journal-state.js';
 import { countOf } from '../../../../api/core/text.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import type { ObjectKey } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
@@ -157,11 +158,16 @@ function summarizeInstallation(found: Installation, keepKinds: boolean): [string
 const describeKeptGroup = (group: string): string =>
   `the CRDs of ${group}, whose objects will no longer be reconciled; to remove these CRDs too, delete the objects while a bridge is running`;
 
-function buildWarnings(live: readonly FoundExecution[], options: UninstallOptions): string[] {
+function buildWarnings(live: readonly FoundExecution[], options: UninstallOptions): Warning[] {
   if (live.length === 0) return [];
   const what = `${describeUnfinished(live)}: ${formatNames(live)}`;
-  if (options.cancelRuns === true) return [`${what}; they will be canceled`];
-  return [options.abandonRuns === true ? `${what}; they will be abandoned` : what];
+  const fate =
+    options.cancelRuns === true
+      ? '; they will be canceled'
+      : options.abandonRuns === true
+        ? '; they will be abandoned'
+        : '';
+  return [asWarning('UninstallWithRuns', `${what}${fate}`)];
 }
 
 const describeUnfinished = ({ length }: readonly FoundExecution[]): string =>

@@ -1,4 +1,5 @@
 import { cutText } from '../../../../api/core/text.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { isHubKey } from '../../../../api/migration/hub-key.js';
 import {
   HUB_KINDS,
@@ -65,7 +66,7 @@ export async function trustHubAgent(
     throw new CliError(`hub "${name}" not found`, { hints: [context.formatCommand('migration agents')] });
   const warnings = ['', publicKey].includes(readHubLink(hub).key)
     ? []
-    : ['this replaces another key; running migrations keep using the old one'];
+    : [asWarning('AgentKeyReplaced', 'this replaces another key; running migrations keep using the old one')];
   await confirmAction(
     context.terminal,
     {

@@ -1,5 +1,6 @@
 import { describeDeclaredAction } from '../../../../api/placement/promotion.js';
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { findRamenCondition, primaryClusterOf, vrgNamespaceOf } from '../../../../api/placement/control.js';
 import {
   requestsMove,
@@ -23,7 +24,7 @@ import { drpcConfirmationFacts, loadDrpc, type LoadedDrpc } from '../control.js'
 import { readAvailability } from './evacuation/selection.js';
 import { watchLoadedDrpc } from './watch.js';
 import { buildChangeCause } from '../../core/change-cause.js';
-import { describeMoveRisk, findCopyRisk } from '../../../../api/placement/copy-risk.js';
+import { classifyMoveRisk, describeMoveRisk, findCopyRisk } from '../../../../api/placement/copy-risk.js';
 
 /** The hub notices that a cluster is down only after five missed heartbeats. */
 function describeAvailability(isAvailable: boolean | undefined): string {
@@ -43,8 +44,10 @@ export interface PlacementMoveOptions {
   strict?: boolean;
 }
 
-export const LOSS_WARNING =
-  'claims that the target cannot restore start empty, an incomplete copy replaces the whole one, and their data is lost';
+export const LOSS_WARNING = asWarning(
+  'LossAccepted',
+  'claims that the target cannot restore start empty, an incomplete copy replaces the whole one, and their data is lost',
+);
 
 /** Shows the consequences of a move, asks for confirmation and writes the move to the spec. */
 export async function movePlacement(
@@ -167,23 +170,38 @@ async function buildIntent(
     ],
     warnings: [
       ...(isLeaving && availability.get(home) === true
-        ? [`the hub still considers ${home} available; if it is healthy, a relocate would lose no data`]
+        ? [
+            asWarning(
+              'SourceAvailable',
+              `the hub still considers ${home} available; if it is healthy, a relocate would lose no data`,
+            ),
+          ]
         : []),
       ...(protectedClaimsOf(control)?.length === 0 && (isLeaving || (verb === 'relocate' && cluster !== home))
         ? [
-            `check spec.pvcSelector: the move will wait for your confirmation before it removes the application from ${home}`,
+            asWarning(
+              'MoveWaits',
+              `check spec.pvcSelector: the move will wait for your confirmation before it removes the application from ${home}`,
+            ),
           ]
         : []),
-      ...(risk === undefined ? [] : [oneLine(describeMoveRisk(risk, move, control))]),
+      ...(risk === undefined
+        ? []
+        : [asWarning(classifyMoveRisk(risk, move), oneLine(describeMoveRisk(risk, move, control)))]),
       ...(verb === 'relocate' && control.spec.preferredCluster !== cluster
         ? [describeDeclaredCluster(cluster)]
         : []),
       ...(isLeaving ? [describeDeclaredAction(control) ?? []].flat() : []),
       ...needed
         .filter((name) => availability.get(name) === false)
-        .map((name) => `the move will wait until ${name} is available`),
+        .map((name) => asWarning('MoveWaits', `the move will wait until ${name} is available`)),
       ...(peer?.status === 'False' && control.spec.dryRun !== true
-        ? [`the peer is not ready, so the move may have to wait: ${oneLine(peer.message ?? '')}`]
+        ? [
+            asWarning(
+              'MoveWaits',
+              `the peer is not ready, so the move may have to wait: ${oneLine(peer.message ?? '')}`,
+            ),
+          ]
         : []),
     ],
   };

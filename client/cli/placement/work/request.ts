@@ -1,5 +1,6 @@
 import { describeAbandonedCopy } from '../../../../api/placement/evacuation.js';
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { findRamenCondition } from '../../../../api/placement/control.js';
 import { PLACEMENT_ANNOTATIONS } from '../../../../api/placement/names.js';
 import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
@@ -51,7 +52,7 @@ export async function sendPlacementRequest(
       ? [LOSS_WARNING]
       : listRequestWarnings(parsed);
   const loss = parsed.verb === 'abandon' ? describeAbandonedCopy(control, parsed.what) : undefined;
-  if (loss !== undefined) warnings.unshift(loss);
+  if (loss !== undefined) warnings.unshift(asWarning('AbandonsOnlyCopy', loss));
   await confirmAction(
     context.terminal,
     { question: `Send this request to ${name}?`, facts, warnings },
@@ -95,25 +96,51 @@ export async function annotateRequest(
 
 export function listRequestWarnings(
   parsed: Exclude<ParsedPlacementRequest, { verb: 'malformed' }>,
-): string[] {
+): Warning[] {
   switch (parsed.verb) {
     case 'retry':
       return parsed.step === 'pause'
-        ? ['if the spec requests a Failover, it starts now: writes since the last sync are lost']
+        ? [
+            asWarning(
+              'PauseReleased',
+              'if the spec requests a Failover, it starts now: writes since the last sync are lost',
+            ),
+          ]
         : [];
     case 'skip':
       if (outlineOf(parsed.step).discardsTestCopy)
-        return ['the test copy is discarded, although it may have data that the primary cluster has lost'];
-      return [`if ${parsed.step} can be skipped, the plan continues without what that step is waiting for`];
+        return [
+          asWarning(
+            'StepSkipped',
+            'the test copy is discarded, although it may have data that the primary cluster has lost',
+          ),
+        ];
+      return [
+        asWarning(
+          'StepSkipped',
+          `if ${parsed.step} can be skipped, the plan continues without what that step is waiting for`,
+        ),
+      ];
     case 'acceptLoss':
       return [LOSS_WARNING];
     case 'adopt':
-      return ['a new workflow takes over; the one in the other Temporal can no longer write'];
+      return [
+        asWarning(
+          'WorkflowReplaced',
+          'a new workflow takes over; the one in the other Temporal can no longer write',
+        ),
+      ];
     case 'abandon':
       return [
         parsed.what === 'plan'
-          ? 'the plan ends in its current state: the application may run on neither cluster, or on both; if it is stopped, its VolumeReplicationGroups stay'
-          : `if ${parsed.what} returns, the application may run there until it is cleaned up; after a failover, its volumes there are then deleted`,
+          ? asWarning(
+              'Abandoned',
+              'the plan ends in its current state: the application may run on neither cluster, or on both; if it is stopped, its VolumeReplicationGroups stay',
+            )
+          : asWarning(
+              'Abandoned',
+              `if ${parsed.what} returns, the application may run there until it is cleaned up; after a failover, its volumes there are then deleted`,
+            ),
       ];
   }
 }

@@ -1,6 +1,7 @@
 /** Inspects the target cluster of a restore: what it already contains, and whether it can accept the objects. */
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import { clusterId } from '../../../../api/core/cluster-id.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { TRIGGER_KIND_NAME } from '../../../../api/plan/triggers/names.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
@@ -94,9 +95,12 @@ async function listObjectNames(
   return names;
 }
 
-export const warnAboutRestoredTriggers = (archive: Pick<Archive, 'count'>): string[] =>
+export const warnAboutRestoredTriggers = (archive: Pick<Archive, 'count'>): Warning[] =>
   archive.count(TRIGGER_KIND_NAME.plural) === 0
     ? []
     : [
-        'triggers are restored suspended: once their originals no longer fire, set spec.suspend to false as the user that each should act as',
+        asWarning(
+          'TriggersSuspended',
+          'triggers are restored suspended: once their originals no longer fire, set spec.suspend to false as the user that each should act as',
+        ),
       ];

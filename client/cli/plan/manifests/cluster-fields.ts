@@ -3,6 +3,7 @@ import { errorsOf } from '../../../../api/core/problem.js';
 import type { Problem } from '../../../../api/core/problem.js';
 import { buildShapes } from '../../../../api/core/schemas/shape.js';
 import { isAccountName } from '../../../../api/core/service-account.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import type { DRWorkflow } from '../../../../api/plan/types.js';
 import { validateWorkflow } from '../../../../api/plan/validate/index.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -46,5 +47,12 @@ async function findAccountProblems(
   if (typeof name !== 'string' || !isAccountName(name) || accounts.has(`${namespace}/${name}`)) return [];
   const message = await checkServiceAccountExists(kube, { namespace, name });
   if (message === undefined) return [];
-  return [{ severity: 'warning', path: 'spec.serviceAccountName', reason: 'AccountNotFound', message }];
+  return [
+    {
+      severity: 'warning',
+      path: 'spec.serviceAccountName',
+      reason: 'AccountNotFound',
+      message: asWarning('ReferenceMissing', message),
+    },
+  ];
 }

@@ -1,7 +1,8 @@
 /** Validation rules for each kind. They use the same functions as the admission webhook and the bridge. */
 import { isObject } from '../../../../api/core/json.js';
-import { errorsOf, rejectMistakes, type Problem } from '../../../../api/core/problem.js';
+import { downgradeProblem, errorsOf, rejectMistakes, type Problem } from '../../../../api/core/problem.js';
 import { validateSpecSchema } from '../../../../api/core/schemas/spec-problems.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import type { DrKind } from '../../../../api/plan/kind-names.js';
 import { describeUnfencedDrill } from '../../../../api/plan/drill/fenced.js';
 import { readableWorkflows, readPlanDefinition } from '../../../../api/plan/mistakes/definition.js';
@@ -129,7 +130,9 @@ function checkPlanRef(spec: unknown, namespace: string, { files, around: externa
     ? `plan "${namespace}/${planRef}" does not exist; create it or correct the name`
     : `plan "${namespace}/${planRef}" is not in the files, so the execution's parameters could not be validated`;
   const severity = external.complete ? 'error' : 'warning';
-  return [{ severity, path: 'spec.planRef', reason: 'PlanNotFound', message }];
+  return [
+    { severity, path: 'spec.planRef', reason: 'PlanNotFound', message: asWarning('PlanNotFound', message) },
+  ];
 }
 
 /** Returns the problems that the bridge would report when it starts the execution. */
@@ -197,7 +200,7 @@ const textOf = ({ path, message }: Problem): string => `${path}\n${message}`;
  */
 function downgradeMissingReference(problem: Problem): Problem {
   const isMissingReference = problem.reason === 'WorkflowNotFound' || problem.reason === 'NestedPlanNotFound';
-  return isMissingReference ? { ...problem, severity: 'warning' } : problem;
+  return isMissingReference ? downgradeProblem('ReferenceMissing', problem) : problem;
 }
 
 /** Without a cluster, a missing workflow may still exist, so the message must not claim otherwise. */
@@ -207,7 +210,7 @@ function rewordForOffline(problem: Problem): Problem {
     'does not exist; create it or correct the reference',
     'is not in the files; add its file, correct the reference, or look it up with --cluster',
   );
-  return { ...problem, message };
+  return { ...problem, message: asWarning('ReferenceMissing', message) };
 }
 
 /** Whether this is an error depends on the installation's configuration (S1.5). */
@@ -215,5 +218,12 @@ function checkAccount(plan: Record<string, unknown>): Problem[] {
   if (!isObject(plan.spec) || Boolean(plan.spec.serviceAccountName)) return [];
   const message =
     'is missing: the plan becomes Ready only if the installation sets --default-service-account or --controller-identity; specify the ServiceAccount that the actions run as';
-  return [{ severity: 'warning', path: 'spec.serviceAccountName', reason: 'NoServiceAccount', message }];
+  return [
+    {
+      severity: 'warning',
+      path: 'spec.serviceAccountName',
+      reason: 'NoServiceAccount',
+      message: asWarning('ReferenceMissing', message),
+    },
+  ];
 }

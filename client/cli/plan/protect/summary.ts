@@ -1,5 +1,6 @@
 /** What `drover init --from-namespace` reports about the plans that it has generated. The functions are pure. */
 import { countOf, formatTruncatedList } from '../../../../api/core/text.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { hasReplicas, isRunning, nameOwner, nameWorkload } from '../../../../api/plan/workloads.js';
 import { describeKey } from '../../../../kube/object.js';
 import { MAX_NAMED, type Application } from './application.js';
@@ -43,7 +44,7 @@ const listLeftRunning = ({ workloads, replicaSets, pods }: Site): string[] =>
     .map(nameWorkload);
 
 /** What the user must do, or must know before a run. */
-export function listWarnings(app: Application, sites: readonly Site[]): string[] {
+export function listWarnings(app: Application, sites: readonly Site[]): Warning[] {
   const idle = sites.filter((site) => site !== app.live);
   return [
     ...idle.flatMap((site) => warnAboutStandby(app, site)),
@@ -53,16 +54,19 @@ export function listWarnings(app: Application, sites: readonly Site[]): string[]
 }
 
 /** Only a Planned run copies the time of the last Job. */
-function warnAboutMissedSchedules({ cronJobs }: Application): string[] {
+function warnAboutMissedSchedules({ cronJobs }: Application): Warning[] {
   const names = cronJobs.filter(({ spec }) => spec?.startingDeadlineSeconds === undefined).map(nameWorkload);
   return names.length === 0
     ? []
     : [
-        `when an Emergency run or a revert resumes ${formatNames(names)}, that site at once repeats its last scheduled Job, which the other site has run; set spec.startingDeadlineSeconds on both sites to prevent that`,
+        asWarning(
+          'CronJobRunsTwice',
+          `when an Emergency run or a revert resumes ${formatNames(names)}, that site at once repeats its last scheduled Job, which the other site has run; set spec.startingDeadlineSeconds on both sites to prevent that`,
+        ),
       ];
 }
 
-function warnAboutStandby({ started, cronJobs, scaledObjects }: Application, site: Site): string[] {
+function warnAboutStandby({ started, cronJobs, scaledObjects }: Application, site: Site): Warning[] {
   const present = new Map([...site.workloads, ...site.scaledObjects].map((one) => [nameWorkload(one), one]));
   const missing = [...started, ...cronJobs, ...scaledObjects]
     .map(nameWorkload)
@@ -75,24 +79,37 @@ function warnAboutStandby({ started, cronJobs, scaledObjects }: Application, sit
     ...(missing.length === 0
       ? []
       : [
-          `${site.name} lacks ${formatNames(missing)}, so both plans would fail; deploy that there, or pass --exclude`,
+          asWarning(
+            'StandbyLacksWorkload',
+            `${site.name} lacks ${formatNames(missing)}, so both plans would fail; deploy that there, or pass --exclude`,
+          ),
         ]),
     ...(active.length === 0
       ? []
-      : [`${formatNames(active)} is active on both sites; suspend it on ${site.name}`]),
+      : [
+          asWarning(
+            'CronJobRunsTwice',
+            `${formatNames(active)} is active on both sites; suspend it on ${site.name}`,
+          ),
+        ]),
   ];
 }
 
-function warnAboutGitOps(app: Application, site: Site): string[] {
+function warnAboutGitOps(app: Application, site: Site): Warning[] {
   const resumed = listResumedSyncers(app, site);
   const kept = listSyncers(app, site).filter((one) => !resumed.includes(one));
   return [
-    ...site.gitOps.doubts.map(
-      (doubt) => `on ${site.name}, ${doubt}; suspend it by other means, or it undoes a run`,
+    ...site.gitOps.doubts.map((doubt) =>
+      asWarning(
+        'GitOpsNotSuspended',
+        `on ${site.name}, ${doubt}; suspend it by other means, or it undoes a run`,
+      ),
     ),
-    ...kept.map(
-      ({ key, mayApplyOthers }) =>
+    ...kept.map(({ key, mayApplyOthers }) =>
+      asWarning(
+        'GitOpsStaysSuspended',
         `plan ${namePlan(app, site)} leaves ${describeKey(key)} suspended on ${site.name}, because it could reset the replicas${mayApplyOthers ? ' of other namespaces too, even after a revert' : ''}; change them in Git after a run, and then resume it`,
+      ),
     ),
   ];
 }

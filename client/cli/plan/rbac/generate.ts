@@ -10,6 +10,7 @@ import { listRequirementsByPlan } from './plan-files.js';
 import type { PlanFiles } from './plan-files.js';
 import { buildBinding, buildRoles } from './roles.js';
 import type { Subject } from './roles.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 
 interface RbacSettings {
   params: Parameter[];
@@ -30,7 +31,7 @@ export interface GeneratedRbac {
   /** Those warnings that ask for nothing while the plans stay as they are. */
   advice: Set<string>;
   /** Each message, with the parts of plans that it applies to. */
-  warnings: Map<string, Set<string>>;
+  warnings: Map<Warning, Set<string>>;
 }
 
 type Account = Extract<Subject, { kind: 'ServiceAccount' }>;
@@ -51,7 +52,7 @@ export function generateRbac(files: PlanFiles, settings: RbacSettings): Generate
     const account = findAccount(plan, settings);
     // No name of a plan or namespace has a colon, so the objects of two plans never collide.
     const name = `drover-plan:${account.namespace}:${plan.metadata.name}`;
-    const warn = (source: string, message: string): void =>
+    const warn = (source: string, message: Warning): void =>
       void warnings.set(
         message,
         (warnings.get(message) ?? new Set<string>()).add(`${source} of plan "${plan.metadata.name}"`),
@@ -91,16 +92,19 @@ function findAccount({ metadata, spec }: DRPlan, { serviceAccount }: RbacSetting
 function collectGrants(
   requirements: readonly RunRequirement[],
   { manifests }: PlanFiles,
-  warn: (source: string, message: string) => void,
+  warn: (source: string, message: Warning) => void,
 ): Map<string | undefined, Grant[]> {
   const byTarget = new Map<string | undefined, Grant[]>();
   for (const found of requirements) {
-    if (found.kind === 'gap') warn(found.source, found.message);
+    if (found.kind === 'gap') warn(found.source, asWarning('RbacIncomplete', found.message));
     if (found.kind !== 'need') continue;
     if (isUnknown(found.target)) {
       warn(
         found.source,
-        'nothing is granted in a target that is known only in a run; pass the value with -p',
+        asWarning(
+          'RbacIncomplete',
+          'nothing is granted in a target that is known only in a run; pass the value with -p',
+        ),
       );
       continue;
     }

@@ -3,6 +3,7 @@ import { isUnknown } from '../../../../activities/plan/preflight/needs/need.js';
 import type { Need } from '../../../../activities/plan/preflight/needs/need.js';
 import { isLabel } from '../../../../api/plan/validate/names.js';
 import { resolveResource } from './resource-types.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 
 /** One verb. An absent namespace or name means all of them. */
 export interface Grant {
@@ -19,11 +20,14 @@ const REMEDY = 'pass the value with -p, or add the rule by hand';
 export function deriveGrants(
   { verbs, on, subresource, createsByName }: Need,
   manifests: readonly Record<string, unknown>[],
-  warn: (message: string) => void,
+  warn: (message: Warning) => void,
 ): Grant[] {
   const leaveOut = (field: string, value = ''): Grant[] => {
     warn(
-      `nothing is granted where ${field} is ${isUnknown(value) ? 'known only in a run' : `${JSON.stringify(value)}, which is invalid`}; ${REMEDY}`,
+      asWarning(
+        'RbacIncomplete',
+        `nothing is granted where ${field} is ${isUnknown(value) ? 'known only in a run' : `${JSON.stringify(value)}, which is invalid`}; ${REMEDY}`,
+      ),
     );
     return [];
   };
@@ -39,11 +43,17 @@ export function deriveGrants(
     return leaveOut(`the name of a ${on.kind}`, on.name);
   if (isUnnamed)
     warn(
-      `the name of a ${on.kind} is known only in a run, so the rule covers all ${plural} in namespace ${namespace}`,
+      asWarning(
+        'RbacBroad',
+        `the name of a ${on.kind} is known only in a run, so the rule covers all ${plural} in namespace ${namespace}`,
+      ),
     );
   if (isAssumed)
     warn(
-      `${on.kind} is assumed to be the namespaced resource ${plural}.${group}; to be sure, add its CRD to the files`,
+      asWarning(
+        'RbacIncomplete',
+        `${on.kind} is assumed to be the namespaced resource ${plural}.${group}; to be sure, add its CRD to the files`,
+      ),
     );
   const resource = subresource === undefined ? plural : `${plural}/${subresource}`;
   const createsAny = subresource === undefined && createsByName !== true;

@@ -2,6 +2,7 @@
 import { updateJournalState, type JournalState } from '../../../../shared/records/journal-state.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { TakeoverSession } from './restore.js';
+import { asWarning } from '../../../../api/core/warning.js';
 
 /** Whether the bridge of this active site has been given the URL of an empty bucket. */
 export const awaitsMove = ({ site, report }: JournalState, url: string, claims: readonly string[]): boolean =>
@@ -25,7 +26,10 @@ export async function moveJournal(
         ['to', store.url],
       ],
       warnings: [
-        'give every standby the new URL first: a takeover from the earlier one would repeat finished actions, and would not stop this site',
+        asWarning(
+          'OldSiteNotFenced',
+          'give every standby the new URL first: a takeover from the earlier one would repeat finished actions, and would not stop this site',
+        ),
       ],
     },
     yes === true || dryRun === true,

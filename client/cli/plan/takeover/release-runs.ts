@@ -1,5 +1,6 @@
 /** Lets the open runs of a site that was off go on, although it cannot read the claims (S10.12). */
 import { formatTruncatedList } from '../../../../api/core/text.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { isOpenRun, isPreview } from '../../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { listObjects } from '../../../../restore/takeover/restore-definitions.js';
@@ -40,9 +41,12 @@ export async function releaseRuns(
         ['open before', formatTruncatedList(names, MAX_NAMED) || 'none'],
       ],
       warnings: [
-        'if another site has continued or reverted one of them, it acts a second time; "drover doctor" at the standby shows whether that is active',
+        asWarning(
+          'RunsReleased',
+          'if another site has continued or reverted one of them, it acts a second time; "drover doctor" at the standby shows whether that is active',
+        ),
         ...(runs.some(({ status }) => status?.journal?.mode === 'Required')
-          ? ['runs in mode Required still wait for the bucket']
+          ? [asWarning('JournalNotWritable', 'runs in mode Required still wait for the bucket')]
           : []),
       ],
     },

@@ -5,6 +5,7 @@ import type { Survey } from '../../../../restore/takeover/survey.js';
 import { describeKeyringLocation, locateKeyring, readInstalledKeyring } from '../backup/keyring.js';
 import { readReportKeys } from '../backup/report-keys.js';
 import type { SiteSession } from './restore.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 
 const listPublicKeys = (objects: readonly KubeObject[]): string[] =>
   Object.keys(objects.find(({ kind }) => kind === 'ConfigMap')?.['data'] ?? {});
@@ -13,14 +14,17 @@ const listPublicKeys = (objects: readonly KubeObject[]): string[] =>
 export async function warnOfRemovedKeys(
   { cluster, namespace }: Pick<SiteSession, 'cluster' | 'namespace'>,
   { sealKeys, reportKeys }: Pick<Survey, 'sealKeys' | 'reportKeys'>,
-): Promise<string[]> {
+): Promise<Warning[]> {
   const location = locateKeyring(cluster, namespace);
-  const warn = (own: string[], current: string[], where: string): string[] => {
+  const warn = (own: string[], current: string[], where: string): Warning[] => {
     const removed = own.filter((id) => !current.includes(id));
     return removed.length === 0 || current.length === 0
       ? []
       : [
-          `${where} has keys that the other site no longer has: ${removed.join(', ')}; if they were revoked there, remove them here too`,
+          asWarning(
+            'RemovedKeys',
+            `${where} has keys that the other site no longer has: ${removed.join(', ')}; if they were revoked there, remove them here too`,
+          ),
         ];
   };
   return [

@@ -1,6 +1,7 @@
 /** What `drover takeover` shows before it asks, and once this site is active. */
 import { formatDuration } from '../../../../api/core/duration.js';
 import { countOf, formatTruncatedList, printable } from '../../../../api/core/text.js';
+import { asWarning, rewordWarning, type Warning, type WarningCode } from '../../../../api/core/warning.js';
 import { checkContinuable } from '../../../../api/plan/continuation.js';
 import { hasStarted, parentNameOf } from '../../../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
@@ -26,8 +27,8 @@ const ALIVE_MS = 15_000;
 const NOTABLE_LAG_SECONDS = 5;
 
 const nameOf = ({ metadata }: DRPlanExecution): string => `${metadata.namespace}/${metadata.name}`;
-const warnAbout = (names: readonly string[], text: string): string[] =>
-  names.length === 0 ? [] : [`${text}: ${formatTruncatedList(names, MAX_NAMED)}`];
+const warnAbout = (code: WarningCode, names: readonly string[], text: string): Warning[] =>
+  names.length === 0 ? [] : [asWarning(code, `${text}: ${formatTruncatedList(names, MAX_NAMED)}`)];
 
 const formatAge = (time: string, now: number): string =>
   formatDuration(Math.max(0, Math.round((now - Date.parse(time)) / 1000)) * 1000);
@@ -66,60 +67,83 @@ export function listTakeoverWarnings(
   survey: Survey,
   target: TargetFindings,
   facts: { now: number; isWhole: boolean; replaces: boolean },
-): string[] {
+): Warning[] {
   return [
     ...(isOldSiteFenced(survey)
       ? []
       : [
-          'in mode BestEffort, whole runs may be missing, and an old site that reaches its targets but not the bucket is not stopped; make sure that it is off',
+          asWarning(
+            'OldSiteNotFenced',
+            'in mode BestEffort, whole runs may be missing, and an old site that reaches its targets but not the bucket is not stopped; make sure that it is off',
+          ),
         ]),
     ...(facts.isWhole
       ? []
-      : ['the old site had not finished its first copy, so plans and finished runs may be missing']),
+      : [
+          asWarning(
+            'RunsMissing',
+            'the old site had not finished its first copy, so plans and finished runs may be missing',
+          ),
+        ]),
     ...warnAboutHeartbeat(survey.heartbeat, facts.now),
-    ...warnAbout(survey.missing, 'these executions were deleted or never copied; check their targets'),
     ...warnAbout(
+      'RunsMissing',
+      survey.missing,
+      'these executions were deleted or never copied; check their targets',
+    ),
+    ...warnAbout(
+      'RunsMissing',
       target.unknownRuns,
       "these executions have run here, but the journal lacks them or their end; they ran while the bucket did not answer, or the other site has deleted them; check their targets, because the journal's state of their plans counts",
     ),
     ...warnAbout(
+      facts.replaces ? 'DefinitionsReplaced' : 'DefinitionsDiffer',
       target.differing.map(describeObject),
       `these objects differ from the journal, and ${facts.replaces ? 'are replaced' : 'stay as they are here unless you pass --replace-definitions'}`,
     ),
     ...warnAbout(
+      'DefinitionsDiffer',
       target.extra,
       'the journal lacks these plans, which stay; the other site may have deleted them',
     ),
     ...warnAbout(
+      'TriggersSuspended',
       target.toSuspend,
       'these triggers are suspended, because the other site has suspended or deleted them',
     ),
     ...warnAboutPlans(target.plans),
     ...warnAbout(
+      'NotReadyHere',
       target.newNamespaces,
       'these namespaces are created without the ServiceAccounts, RBAC and Secrets that their plans need',
     ),
     ...warnAbout(
+      'OtherStateMissing',
       target.otherKinds,
       'the journal does not cover these kinds, and their controllers start now; restore their state first',
     ),
-    ...survey.catalog.damage,
-    ...target.collisions,
-    ...target.rejections,
-  ].map(printable);
+    ...[...survey.catalog.damage, ...target.collisions, ...target.rejections].map((text) =>
+      asWarning('NotRestored', text),
+    ),
+  ].map((warning) => rewordWarning(warning, printable(warning)));
 }
 
-const warnAboutPlans = (plans: PlanFindings): string[] => [
-  ...plans.problems.slice(0, MAX_NAMED).map((problem) => `not ready here: plan ${problem}`),
+const warnAboutPlans = (plans: PlanFindings): Warning[] => [
+  ...plans.problems
+    .slice(0, MAX_NAMED)
+    .map((problem) => asWarning('NotReadyHere', `not ready here: plan ${problem}`)),
   ...warnAbout(
+    'WritesToSurvivor',
     plans.writeToOwnCluster,
     "these plans write to Drover's own cluster, so a new run of them acts on this one, and an interrupted run continues only with --in-this-cluster; give steps that mean one site a target, or else set spec.writesFollowTakeover",
   ),
   ...warnAbout(
+    'NotReadyHere',
     plans.targetThisCluster,
     "these plans have this cluster as a target, which a worker refuses at the address that it uses itself; allow that address with the workers' DROVER_EGRESS_ALLOW",
   ),
   ...warnAbout(
+    'OtherStateMissing',
     plans.useOtherSystems,
     'these plans use Terraform or placements, whose state the journal does not have; restore that before you run them here',
   ),
@@ -128,16 +152,19 @@ const warnAboutPlans = (plans: PlanFindings): string[] => [
 export const describeReadiness = ({ ready, problems, notChecked }: PlanFindings): string =>
   `${ready.length} ready here, ${problems.length} not ready, ${notChecked.length} not checked${notChecked.length === 0 ? '' : ` (${formatTruncatedList(notChecked, MAX_NAMED)})`}`;
 
-function warnAboutHeartbeat(heartbeat: JournalHeartbeat | undefined, now: number): string[] {
+function warnAboutHeartbeat(heartbeat: JournalHeartbeat | undefined, now: number): Warning[] {
   if (heartbeat === undefined) return [];
   return [
     ...(now - Date.parse(heartbeat.time) < ALIVE_MS
       ? [
-          'the old site was writing moments ago; if it is alive, it becomes a standby and its runs are stopped',
+          asWarning(
+            'SiteStopped',
+            'the old site was writing moments ago; if it is alive, it becomes a standby and its runs are stopped',
+          ),
         ]
       : []),
     ...(heartbeat.lagSeconds >= NOTABLE_LAG_SECONDS
-      ? [`the old site had not copied some changes for ${heartbeat.lagSeconds}s`]
+      ? [asWarning('RunsMissing', `the old site had not copied some changes for ${heartbeat.lagSeconds}s`)]
       : []),
   ];
 }

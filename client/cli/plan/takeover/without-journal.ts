@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { clusterId } from '../../../../api/core/cluster-id.js';
 import { canonicalJson } from '../../../../api/core/json.js';
 import { countOf, printable } from '../../../../api/core/text.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { listObjects, resetTriggers } from '../../../../restore/takeover/restore-definitions.js';
 import { createRestorer } from '../../../../restore/takeover/restorer.js';
@@ -92,21 +93,38 @@ function assertReason(reason: string, isOptional: boolean): void {
     throw usageError(`--reason has ${reason.length} characters; at most ${MAX_REASON} are allowed`);
 }
 
-function listWarnings(site: SiteState, report: JournalReport, after: string | undefined): string[] {
+function listWarnings(site: SiteState, report: JournalReport, after: string | undefined): Warning[] {
   const newest = report.newestRecord === undefined ? '' : `, up to ${report.newestRecord} or later`;
   const missing =
     site.claim === undefined
       ? `all runs of the old site are missing here${newest}, so every plan looks as if it had never run`
       : `the runs since this site was last active are missing here${newest}, so its plans show the state of that time`;
   return [
-    'the old site is not fenced: if it runs, both sites act until the bucket answers; make sure that it is off',
-    `${missing}; a run may be half done, so check the targets before you start one`,
-    "plans and triggers count as they are here, without the old site's changes",
+    asWarning(
+      'OldSiteNotFenced',
+      'the old site is not fenced: if it runs, both sites act until the bucket answers; make sure that it is off',
+    ),
+    asWarning('RunsMissing', `${missing}; a run may be half done, so check the targets before you start one`),
+    asWarning(
+      'DefinitionsDiffer',
+      "plans and triggers count as they are here, without the old site's changes",
+    ),
     after === undefined
-      ? 'this site has never seen a claim, so it becomes a standby again, and stops its runs, if the bucket returns with one'
-      : 'if another site has taken over meanwhile, this one becomes a standby again, and stops its runs, once the bucket answers',
+      ? asWarning(
+          'SiteStopped',
+          'this site has never seen a claim, so it becomes a standby again, and stops its runs, if the bucket returns with one',
+        )
+      : asWarning(
+          'SiteStopped',
+          'if another site has taken over meanwhile, this one becomes a standby again, and stops its runs, once the bucket answers',
+        ),
     ...((report.problem ?? report.accessProblem) === undefined
-      ? ['the bridge can read the bucket; a takeover with the journal would also restore the runs']
+      ? [
+          asWarning(
+            'RunsMissing',
+            'the bridge can read the bucket; a takeover with the journal would also restore the runs',
+          ),
+        ]
       : []),
   ];
 }

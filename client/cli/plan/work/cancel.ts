@@ -5,6 +5,7 @@ import { FORCED_CANCEL } from '../../../../api/plan/steering/request.js';
 import { errorMessage } from '../../../../api/core/errors.js';
 import type { CancelKind } from '../../../../api/core/cancel.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { UNCANCELABLE_REASONS } from '../../../../api/plan/view/cancel-operations.js';
 import { requestCancel } from '../../../shared/executions.js';
@@ -96,8 +97,14 @@ const getCancelKind = (options: CancelOptions): CancelKind =>
 
 /** Nothing can be settled for a run that cannot be reached. */
 const TEMPORAL_LOST_WARNINGS = [
-  'if the recorded Temporal still exists, the run continues there: make sure that it is permanently lost',
-  'actions that the run had started are not stopped: check their effects before the plan runs again',
+  asWarning(
+    'TemporalLost',
+    'if the recorded Temporal still exists, the run continues there: make sure that it is permanently lost',
+  ),
+  asWarning(
+    'TemporalLost',
+    'actions that the run had started are not stopped: check their effects before the plan runs again',
+  ),
 ];
 
 /** The bridge's termination steps, in order. */
@@ -110,16 +117,19 @@ const TERMINATION_STEPS = [
   ['then', 'the execution fails with RunTerminated, and the plan is unlocked'],
 ] as const;
 
-function listTerminationWarnings({ metadata, spec, status }: DRPlanExecution): string[] {
+function listTerminationWarnings({ metadata, spec, status }: DRPlanExecution): Warning[] {
   const reason = status?.conditions?.find(({ type }) => type === 'Progressing')?.reason ?? '';
   return [
     ...(UNCANCELABLE_REASONS.has(reason)
       ? []
       : [
-          `the status shows that workers are still executing this run: "cancel ${metadata.name}" stops it gracefully`,
+          asWarning(
+            'Terminated',
+            `the status shows that workers are still executing this run: "cancel ${metadata.name}" stops it gracefully`,
+          ),
         ]),
     ...(spec.operationType === 'Revert' || spec.mode === 'Rollback'
-      ? ['changes that are not undone yet remain; you can run the revert again']
+      ? [asWarning('Terminated', 'changes that are not undone yet remain; you can run the revert again')]
       : []),
   ];
 }

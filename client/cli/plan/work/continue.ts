@@ -1,4 +1,5 @@
 import { printable } from '../../../../api/core/text.js';
+import { asWarning, relayWarning, type Warning } from '../../../../api/core/warning.js';
 import { checkContinuable, needsOverride, splitOutline } from '../../../../api/plan/continuation.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
@@ -79,10 +80,10 @@ async function continueRun(
     );
   const wanted = { namespace, name: options.name ?? generateExecutionName(spec.planRef, 'Execute'), spec };
   // Only the bridge may read the snapshot, which the outline depends on.
-  const answers: string[] = [];
+  const answers: Warning[] = [];
   await createExecution(kube, wanted, {
     dryRun: true,
-    onWarning: (answer) => answers.push(printable(answer)),
+    onWarning: (answer) => answers.push(relayWarning(printable(answer))),
   });
   const outline = readOutline(answers) ?? guessOutline(predecessor, answers);
   const facts: ConfirmationPrompt['facts'] = [
@@ -123,14 +124,14 @@ function listRepeated(
 
 type Outline = Pick<ConfirmationPrompt, 'facts' | 'warnings'>;
 
-function readOutline(answers: readonly string[]): Outline | undefined {
+function readOutline(answers: readonly Warning[]): Outline | undefined {
   const { outline, warnings } = splitOutline(answers);
   return outline.length === 0
     ? undefined
     : { facts: outline.map(({ label, value }) => [label, value]), warnings };
 }
 
-function guessOutline({ status }: DRPlanExecution, answers: readonly string[]): Outline {
+function guessOutline({ status }: DRPlanExecution, answers: readonly Warning[]): Outline {
   const actions = listPlacedActions(status?.stageStatuses ?? []);
   const phases = [...new Set(actions.map((action) => action.status.phase))];
   return {
@@ -140,7 +141,10 @@ function guessOutline({ status }: DRPlanExecution, answers: readonly string[]): 
     ]),
     warnings: [
       ...answers,
-      'admission is off, so these are the recorded phases; the start decides what is kept and what runs',
+      asWarning(
+        'Outline',
+        'admission is off, so these are the recorded phases; the start decides what is kept and what runs',
+      ),
     ],
   };
 }

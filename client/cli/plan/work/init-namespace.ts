@@ -1,5 +1,6 @@
 /** `drover init --from-namespace` (O12.15). */
 import { withoutControls } from '../../../../api/core/text.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { isLabel } from '../../../../api/plan/validate/names.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import {
@@ -132,9 +133,11 @@ function printChanges(context: CommandContext, dir: string, changes: readonly Fi
   else if (kept.length === 0) out(`the files in ${dir} match the clusters`);
   printWarnings(
     context,
-    kept.map(
-      ({ file }) =>
+    kept.map(({ file }) =>
+      asWarning(
+        'FileKept',
         `${file} has your edits, so it was not written; merge the difference above into it, including the digest`,
+      ),
     ),
   );
 }

@@ -1,5 +1,6 @@
 /** `drover join` (O12.16). */
 import { countOf } from '../../../../api/core/text.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { describeKey } from '../../../../kube/object.js';
 import { keyOf } from '../../../../kube/client.js';
@@ -149,15 +150,28 @@ function buildPrompt(
     ],
     warnings: [
       ...(plan.movesSecret
-        ? [`Secret ${account.secret.name} leads to another cluster now, whose account stays`]
+        ? [
+            asWarning(
+              'TargetMoved',
+              `Secret ${account.secret.name} leads to another cluster now, whose account stays`,
+            ),
+          ]
         : []),
       ...(server === own.kube.server
         ? [
-            `${server} is Drover's own cluster; if the workers use this address for it too, they refuse it unless DROVER_EGRESS_ALLOW lists it`,
+            asWarning(
+              'TargetUnreachable',
+              `${server} is Drover's own cluster; if the workers use this address for it too, they refuse it unless DROVER_EGRESS_ALLOW lists it`,
+            ),
           ]
         : []),
       ...(isUnreachable
-        ? [`a worker in a pod cannot reach ${server}; pass --server with an address that it can`]
+        ? [
+            asWarning(
+              'TargetUnreachable',
+              `a worker in a pod cannot reach ${server}; pass --server with an address that it can`,
+            ),
+          ]
         : []),
     ],
   };

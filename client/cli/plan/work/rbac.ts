@@ -9,6 +9,7 @@ import { defaultSystemNamespace, generateRbac } from '../rbac/generate.js';
 import { type PlanFiles, readPlanFiles } from '../rbac/plan-files.js';
 import { formatManifests } from '../rbac/roles.js';
 import { describeGaps, describeTargets, printWarnings } from '../rbac/warnings.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 
 export interface RbacOptions {
   param?: string[];
@@ -70,7 +71,7 @@ function assertValidOptions({
 }
 
 /** With a misspelled name, the rules would be those for the default value. */
-function describeUndeclared(params: readonly Parameter[], { plans, workflows }: PlanFiles): string[] {
+function describeUndeclared(params: readonly Parameter[], { plans, workflows }: PlanFiles): Warning[] {
   const declared = [
     ...workflows.flatMap(({ spec }) => spec.parameters ?? []),
     ...plans.flatMap(({ spec }) => spec.globalParams ?? []),
@@ -82,8 +83,10 @@ function describeUndeclared(params: readonly Parameter[], { plans, workflows }: 
   const names = new Set(declared.map(({ name }) => name));
   return params
     .filter(({ name }) => !names.has(name))
-    .map(
-      ({ name }) =>
+    .map(({ name }) =>
+      asWarning(
+        'RbacIncomplete',
         `no file declares the parameter "${name}"; they declare ${[...names].join(', ') || 'none'}`,
+      ),
     );
 }

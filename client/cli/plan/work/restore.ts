@@ -1,4 +1,5 @@
 import { errorMessage } from '../../../../api/core/errors.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { KINDS } from '../../../../api/kinds.js';
 import { CLAIM_CONFIG_MAP } from '../../../../kube/claim-tokens.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -201,13 +202,16 @@ function assertNamespacesExist(
 }
 
 /** Lists warnings to show before the restore: what the archive lacks, and which runs will not resume. */
-async function listWarnings({ archive, found, cluster, namespace }: RestoreSession): Promise<string[]> {
+async function listWarnings({ archive, found, cluster, namespace }: RestoreSession): Promise<Warning[]> {
   const { manifest } = archive;
-  const warnings: string[] = [];
+  const warnings: Warning[] = [];
   const keyring = locateKeyring(cluster, namespace);
   if (manifest.secrets === 'left out') {
     warnings.push(
-      'the archive has no Secrets: reverts that restore objects fail (PriorStateMissing), unless the prior-state Secrets are restored from another backup',
+      asWarning(
+        'BackupIncomplete',
+        'the archive has no Secrets: reverts that restore objects fail (PriorStateMissing), unless the prior-state Secrets are restored from another backup',
+      ),
     );
   }
   if (
@@ -215,20 +219,29 @@ async function listWarnings({ archive, found, cluster, namespace }: RestoreSessi
     (await readInstalledKeyring(cluster.kube, keyring)) === undefined
   ) {
     warnings.push(
-      `the archive has no seal keys, and ${describeKeyringLocation(keyring)} does not exist: runs that are active in Temporal stall (NotSealed); restore the Secret before the first bridge starts`,
+      asWarning(
+        'BackupIncomplete',
+        `the archive has no seal keys, and ${describeKeyringLocation(keyring)} does not exist: runs that are active in Temporal stall (NotSealed); restore the Secret before the first bridge starts`,
+      ),
     );
   }
   if (manifest.live.length > 0) {
     const named = manifest.live.slice(0, MAX_NAMED).map(({ execution }) => execution);
     const more = manifest.live.length > MAX_NAMED ? ', …' : '';
     warnings.push(
-      `${manifest.live.length} executions had not finished at backup time: their copies fail with RestoredCopy and do not resume: ${named.join(', ')}${more}`,
+      asWarning(
+        'RunsNotResumed',
+        `${manifest.live.length} executions had not finished at backup time: their copies fail with RestoredCopy and do not resume: ${named.join(', ')}${more}`,
+      ),
     );
   }
   warnings.push(...warnAboutRestoredTriggers(archive));
   if (found.cluster.uid === manifest.cluster.uid) {
     warnings.push(
-      'the backup was taken from this cluster: the bridge cancels Temporal runs whose execution is gone, even if a restored copy exists',
+      asWarning(
+        'RunsNotResumed',
+        'the backup was taken from this cluster: the bridge cancels Temporal runs whose execution is gone, even if a restored copy exists',
+      ),
     );
   }
   return warnings;

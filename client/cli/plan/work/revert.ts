@@ -21,6 +21,7 @@ import { keyFor } from '../resources.js';
 import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
 import { parseExecutionArgument } from '../name-argument.js';
 import { describeProblems } from '../../../../api/core/problem.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { resolveRevertChoices } from '../../../../api/plan/undo/revert-choices.js';
 import { listAttemptsBefore, warnBeforeRevert } from '../../../../api/plan/effects/attempts.js';
@@ -89,7 +90,7 @@ export async function runRevertCommand(
         ? []
         : [target, ...attempts].flatMap((run) => describeLostCommands(run.status) ?? [])),
       ...(takesAttempts ? [] : warnBeforeRevert(plan, target)),
-      ...(restored?.missing === undefined ? [] : [restored.missing]),
+      ...(restored?.missing === undefined ? [] : [asWarning('BackupIncomplete', restored.missing)]),
     ],
   };
   const execution = await confirmAndCreateExecution(context, kube, {

@@ -19,6 +19,7 @@ import { fallBackToPreview } from '../preview.js';
 import { getObject, keyFor } from '../resources.js';
 import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
 import { describeProblems } from '../../../../api/core/problem.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { readableWorkflows, readPlanDefinition } from '../../../../api/plan/mistakes/definition.js';
 import { checkRunParameters } from '../../../../api/plan/mistakes/parameter-names.js';
 import { formatPreflightFindings, formatPreflightSummary } from './preflight.js';
@@ -118,11 +119,14 @@ function assertPreemptOptions({ preempt = false, runMode = 'Planned', reason = '
     throw usageError('--preempt needs a reason for the audit trail', 'add --reason');
 }
 
-const describePreemption = ({ status }: DRPlan): string[] =>
+const describePreemption = ({ status }: DRPlan): Warning[] =>
   status?.currentExecution === undefined
     ? []
     : [
-        `execution "${status.currentExecution.name}" is stopped and undoes nothing; what it has sent may still take effect`,
+        asWarning(
+          'StopsOtherRun',
+          `execution "${status.currentExecution.name}" is stopped and undoes nothing; what it has sent may still take effect`,
+        ),
       ];
 
 /** `--dry-run` previews the run that the other flags describe (O12.10). */
@@ -235,15 +239,16 @@ function describeSize({ spec, status }: DRPlan): string {
 }
 
 /** Lists the warnings to show in the confirmation prompt. */
-async function listWarnings(kube: KubeClient, plan: DRPlan): Promise<string[]> {
-  const warnings: string[] = [];
-  if (plan.status?.phase === undefined) warnings.push('the bridge has not validated this plan yet');
+async function listWarnings(kube: KubeClient, plan: DRPlan): Promise<Warning[]> {
+  const warnings: Warning[] = [];
+  if (plan.status?.phase === undefined)
+    warnings.push(asWarning('PlanNotValidated', 'the bridge has not validated this plan yet'));
   const { namespace = 'default' } = plan.metadata;
   const name = plan.spec.serviceAccountName ?? '';
   const missing = isAccountName(name)
     ? await checkServiceAccountExists(kube, { namespace, name })
     : undefined;
-  if (missing !== undefined) warnings.push(missing);
+  if (missing !== undefined) warnings.push(asWarning('ReferenceMissing', missing));
   return warnings;
 }
 

@@ -48,6 +48,7 @@ import {
 import { surveyJournal, type Survey } from '../../../../restore/takeover/survey.js';
 import { inspectTarget } from '../../../../restore/takeover/target.js';
 import { countOf, printable } from '../../../../api/core/text.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { probeBucket } from '../../../../runtime/journal/probe.js';
 import { pollUntil } from '../../../../runtime/poll.js';
 import { releaseRuns } from '../takeover/release-runs.js';
@@ -250,7 +251,7 @@ async function confirmTakeover(session: Session, source: string): Promise<Survey
         ['plans', printable(describeReadiness(target.plans))],
       ],
       warnings: [
-        ...(undeletable === undefined ? [] : [undeletable]),
+        ...(undeletable === undefined ? [] : [asWarning('JournalNotWritable', undeletable)]),
         ...(session.state.site.claim === undefined ? [] : await warnOfRemovedKeys(session, found)),
         ...listTakeoverWarnings(found, target, {
           now,

@@ -12,6 +12,7 @@ import { awaitStatusChange } from '../../core/await-change.js';
 import { buildChangeCause, buildOptionalChangeCause } from '../../core/change-cause.js';
 import { typeOfKind } from '../../core/kind-words.js';
 import { findFlowExitCode, watchFlow } from './watch.js';
+import { asWarning } from '../../../../api/core/warning.js';
 
 export type FlowVerb = 'retry' | 'skip' | 'reset' | 'cancel' | 'abandon' | 'pause' | 'resume' | 'protect';
 
@@ -74,7 +75,10 @@ export async function runFlowVerb(
           ['namespace', namespace],
         ],
         warnings: [
-          'Kubernetes deletes the objects that it owns, also their volumes, unless its operator keeps them',
+          asWarning(
+            'RescueDeletes',
+            'Kubernetes deletes the objects that it owns, also their volumes, unless its operator keeps them',
+          ),
         ],
       },
       flags.yes === true,

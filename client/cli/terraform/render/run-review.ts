@@ -3,6 +3,7 @@ import type { RunTaskOutcomes, TaskOutcome } from '../../../../api/terraform/rev
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import { oneLine } from '../../core/render/text.js';
 import { hasTaskFailed, type RunTaskResult } from '../../../../api/terraform/run-summary.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 
 /** Returns a task's link and outcomes, one per line. */
 export function taskDetailLines(
@@ -24,11 +25,14 @@ const formatOutcome = ({ id, description, tags, url = '' }: TaskOutcome): string
   );
 
 /** An advisory task does not stop the run, so its failure is easy to miss. */
-export const listAdvisoryWarnings = ({ status }: TerraformRun): string[] =>
+export const listAdvisoryWarnings = ({ status }: TerraformRun): Warning[] =>
   (status?.taskResults ?? [])
     .filter((task) => task.enforcementLevel === 'advisory' && hasTaskFailed(task))
     .map(({ name, stage, status: result, message }) =>
-      oneLine(
-        `advisory task ${name} did not pass at ${stage} (${result})${message === undefined ? '' : `: ${message}`}`,
+      asWarning(
+        'AdvisoryTaskFailed',
+        oneLine(
+          `advisory task ${name} did not pass at ${stage} (${result})${message === undefined ? '' : `: ${message}`}`,
+        ),
       ),
     );

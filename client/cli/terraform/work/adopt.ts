@@ -1,4 +1,5 @@
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
 import type { SlotView } from '../../../../api/terraform/run-pin.js';
 import { CliError } from '../../core/cli-error.js';
@@ -62,16 +63,24 @@ export async function adoptWorkspaceState(
         ],
         warnings: [
           ...(state.serial < (workspace.status?.stateVersion?.serial ?? 0)
-            ? ['the workspace status records a newer state than this one']
+            ? [asWarning('AdoptsOlderState', 'the workspace status records a newer state than this one')]
             : []),
           ...(held === undefined
             ? []
             : [
-                'its last apply may have created resources that are not in this state; review the next plan carefully',
+                asWarning(
+                  'AdoptsOlderState',
+                  'its last apply may have created resources that are not in this state; review the next plan carefully',
+                ),
               ]),
           ...(options.from === undefined
             ? []
-            : ['if that workspace still exists, both workspaces will manage the same resources']),
+            : [
+                asWarning(
+                  'AdoptsSharedState',
+                  'if that workspace still exists, both workspaces will manage the same resources',
+                ),
+              ]),
         ],
       },
       options.yes === true,

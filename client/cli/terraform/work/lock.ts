@@ -1,4 +1,5 @@
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import { CliError } from '../../core/cli-error.js';
 import { confirmAction } from '../../core/confirm.js';
@@ -83,7 +84,10 @@ export async function resolveWorkspace(
           inDoubt.length === 0
             ? []
             : [
-                'resources in doubt that are not in the state will be created again by the next apply, or orphaned',
+                asWarning(
+                  'ResolvesInDoubt',
+                  'resources in doubt that are not in the state will be created again by the next apply, or orphaned',
+                ),
               ],
       },
       yes: options.yes === true,

@@ -7,6 +7,7 @@ import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { getTf, parseTfName } from '../objects.js';
 import { confirmAndSubmitTfRequest } from '../request.js';
+import { asWarning } from '../../../../api/core/warning.js';
 
 /** Options of `drover tf release-variables`. */
 export interface ReleaseVariablesOptions {
@@ -42,7 +43,10 @@ export async function releaseVariables(
           ['reason', options.reason],
         ],
         warnings: [
-          "the next run uses the workspace's own values, and may destroy what the recovery has built",
+          asWarning(
+            'ReleasesVariables',
+            "the next run uses the workspace's own values, and may destroy what the recovery has built",
+          ),
         ],
       },
       yes: options.yes === true,

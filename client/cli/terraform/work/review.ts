@@ -1,4 +1,5 @@
 import { countOf } from '../../../../api/core/text.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
@@ -178,15 +179,17 @@ const formatApprovers = ({ status }: TerraformRun): string =>
     .map(({ user }) => oneLine(user))
     .join(', ') || 'none';
 
-function buildWarnings(run: TerraformRun, answer: 'approve' | 'reject'): string[] {
+function buildWarnings(run: TerraformRun, answer: 'approve' | 'reject'): Warning[] {
   if (answer === 'reject') return [];
   const { status } = run;
   const destroys = status?.changesDestroy ?? 0;
   return [
-    ...(destroys > 0 ? [`${countOf(destroys, 'resource')} will be destroyed`] : []),
+    ...(destroys > 0
+      ? [asWarning('ApprovedDestroy', `${countOf(destroys, 'resource')} will be destroyed`)]
+      : []),
     ...listAdvisoryWarnings(run),
     ...(status?.acknowledge ?? []).map(({ word, why }) =>
-      oneLine(`pass --ack ${word} to acknowledge: ${why}`),
+      asWarning('NotAcknowledged', oneLine(`pass --ack ${word} to acknowledge: ${why}`)),
     ),
   ];
 }

@@ -1,4 +1,5 @@
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import { asWarning } from '../../../../api/core/warning.js';
 import type { EngineLogLevel } from '../../../../api/terraform/engine/log-levels.js';
 import type { VariableSpec } from '../../../../api/terraform/schema/common.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../../api/terraform/schema/run.js';
@@ -191,22 +192,40 @@ function buildConfirmation(
         : []),
     ],
     warnings: [
-      ...(spec.isDestroy === true && applies ? ['all resources in the workspace will be destroyed'] : []),
+      ...(spec.isDestroy === true && applies
+        ? [asWarning('ApprovedDestroy', 'all resources in the workspace will be destroyed')]
+        : []),
       ...(workspaceSpec.overrideBackend === true && applies && (count ?? 0) === 0
         ? [
-            'the workspace overrides its backend and its state is empty; upload the existing state with "tf state push", or approve the plan with --ack EmptyState',
+            asWarning(
+              'NotAcknowledged',
+              'the workspace overrides its backend and its state is empty; upload the existing state with "tf state push", or approve the plan with --ack EmptyState',
+            ),
           ]
         : []),
       ...(status?.lock === undefined
         ? []
         : [
-            `the state is locked by ${status.lock.kind} ${oneLine(status.lock.holder)}; the run will wait for the lock`,
+            asWarning(
+              'RunWaits',
+              `the state is locked by ${status.lock.kind} ${oneLine(status.lock.holder)}; the run will wait for the lock`,
+            ),
           ]),
       ...(workspaceSpec.locked === true
-        ? [`the workspace is locked (${workspaceSpec.lockReason ?? 'no reason given'}); the run will wait`]
+        ? [
+            asWarning(
+              'RunWaits',
+              `the workspace is locked (${workspaceSpec.lockReason ?? 'no reason given'}); the run will wait`,
+            ),
+          ]
         : []),
       ...(status?.state === 'needs_reconcile' && applies && spec.reconcile !== true
-        ? ['this run will wait until an apply with an unknown outcome has been reconciled']
+        ? [
+            asWarning(
+              'RunWaits',
+              'this run will wait until an apply with an unknown outcome has been reconciled',
+            ),
+          ]
         : []),
     ],
   };

@@ -1,5 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { errorMessage } from '../../../../api/core/errors.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';
@@ -154,7 +155,10 @@ async function rollback(command: StateCommandContext): Promise<void> {
   const [current, wanted] = await Promise.all([states.read(), states.read(to)]);
   const changes = diffStates(current.toString('utf8'), wanted.toString('utf8')) ?? [];
   await confirm(command, `Roll back to version ${to}?`, [['to', `version ${to}`]], changes, [
-    'only the state is rolled back: resources created since then remain, and the next plan may create them again',
+    asWarning(
+      'ReplacesState',
+      'only the state is rolled back: resources created since then remain, and the next plan may create them again',
+    ),
   ]);
   const created = await states.withLock('rollback', (lock) => states.rollBack(lock, to, options));
   context.terminal.note(
@@ -177,7 +181,12 @@ async function unlock(command: StateCommandContext): Promise<void> {
     'Remove the state lock?',
     [['held by', held]],
     [],
-    ['make sure that the engine has stopped; otherwise two engines may write the state'],
+    [
+      asWarning(
+        'EngineMayRun',
+        'make sure that the engine has stopped; otherwise two engines may write the state',
+      ),
+    ],
   );
   await states.unlock(options.id);
   context.terminal.note('unlocked');
@@ -189,7 +198,7 @@ async function confirm(
   question: string,
   facts: readonly (readonly [string, string])[],
   changes: readonly StateChange[],
-  warnings: readonly string[] = [],
+  warnings: readonly Warning[] = [],
 ): Promise<void> {
   const omitted = changes.length - MAX_SHOWN;
   await confirmAction(
@@ -207,7 +216,13 @@ async function confirm(
       ],
       warnings:
         options.replaceLineage === true
-          ? [...warnings, 'a state of another lineage may replace the current one, which stays as a version']
+          ? [
+              ...warnings,
+              asWarning(
+                'ReplacesState',
+                'a state of another lineage may replace the current one, which stays as a version',
+              ),
+            ]
           : warnings,
     },
     options.yes === true,

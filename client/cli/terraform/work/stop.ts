@@ -8,6 +8,7 @@ import { confirmAndSubmitTfRequest } from '../request.js';
 import { watchAfterTfRequest } from '../watch/watch-run.js';
 import { pollUntil } from '../../../../runtime/poll.js';
 import type { ClusterConnection } from '../../core/cluster.js';
+import { asWarning, type Warning } from '../../../../api/core/warning.js';
 
 /** Options of `drover tf cancel`, `kill` and `release`. */
 export interface StopOptions {
@@ -95,26 +96,52 @@ async function requireKillAccepted(
     });
 }
 
-function buildWarnings(verb: Verb, { metadata, status }: TerraformRun, { interrupt }: StopOptions): string[] {
+function buildWarnings(
+  verb: Verb,
+  { metadata, status }: TerraformRun,
+  { interrupt }: StopOptions,
+): Warning[] {
   const isApplying = status?.stage === 'applying';
   switch (verb) {
     case 'cancel':
       if (!isApplying) return [];
       return interrupt === true
-        ? ['the engine will finish only the operations it has started, so the plan will be partially applied']
+        ? [
+            asWarning(
+              'ApplyStopped',
+              'the engine will finish only the operations it has started, so the plan will be partially applied',
+            ),
+          ]
         : [
-            `the apply is in progress and will continue; to interrupt it, run "tf cancel ${metadata.name} --interrupt"`,
+            asWarning(
+              'ApplyContinues',
+              `the apply is in progress and will continue; to interrupt it, run "tf cancel ${metadata.name} --interrupt"`,
+            ),
           ];
     case 'kill':
       return [
-        'the outcome of operations in progress will be lost: the run will end as apply_unknown and must be reconciled',
-        'a kill that comes too soon after the interrupt (one minute by default) is refused, and must be repeated',
+        asWarning(
+          'ApplyStopped',
+          'the outcome of operations in progress will be lost: the run will end as apply_unknown and must be reconciled',
+        ),
+        asWarning(
+          'KillTooSoon',
+          'a kill that comes too soon after the interrupt (one minute by default) is refused, and must be repeated',
+        ),
       ];
     case 'release':
       return [
-        'make sure that the host is gone; otherwise two engines may change the same resources',
+        asWarning(
+          'EngineMayRun',
+          'make sure that the host is gone; otherwise two engines may change the same resources',
+        ),
         ...(isApplying
-          ? ['the run will end as apply_unknown, and a reconcile run will determine which resources exist']
+          ? [
+              asWarning(
+                'ApplyStopped',
+                'the run will end as apply_unknown, and a reconcile run will determine which resources exist',
+              ),
+            ]
           : []),
       ];
   }

@@ -36,6 +36,7 @@ import {
 } from '../hub.js';
 import { toPortableObjects, type MovedObjects } from '../moved-objects.js';
 import { deleteManagedCluster, deleteHubObject, describePendingDeletion } from '../removal.js';
+import { asWarning } from '../../../../api/core/warning.js';
 
 const { guard, klusterletConfig } = CLUSTER_ANNOTATIONS;
 
@@ -111,7 +112,10 @@ async function dropUnknownKlusterletConfig(
     return cluster;
   warn({
     reason: CONFIG_DROPPED,
-    message: `${context.name} has no KlusterletConfig ${name}, so cluster ${cluster.metadata.name} is migrated without it`,
+    message: asWarning(
+      'KlusterletConfigDropped',
+      `${context.name} has no KlusterletConfig ${name}, so cluster ${cluster.metadata.name} is migrated without it`,
+    ),
   });
   return withHubAnnotations(cluster, { [klusterletConfig]: undefined });
 }

@@ -6,6 +6,7 @@ import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
 import { rejectUnsupported, violationUnless, warnIfMissing } from '../rules.js';
 import { nextOccurrence } from './schedule.js';
+import type { Warning } from '../warnings.js';
 
 type Policy = typeof OBTenantBackupPolicy;
 type Spec = SpecOf<Policy>;
@@ -86,7 +87,7 @@ export function validate(spec: Spec, { name }: Resource['metadata']): Violation[
   ];
 }
 
-export const warn = async (c: AdmissionContext<Policy>): Promise<Violation[]> => [
+export const warn = async (c: AdmissionContext<Policy>): Promise<Warning[]> => [
   ...(await warnIfMissing(c, OBCluster, 'spec.obClusterName', c.spec.obClusterName)),
   ...(await warnIfMissing(c, OBTenant, 'spec.tenantCRName', c.spec.tenantCRName)),
 ];

@@ -6,6 +6,7 @@ import { GIB, quantityToNumber } from '../kinds/shared.js';
 import { requireDistinct, violationUnless, rejectUnsupported } from '../rules.js';
 import { findUnknownVariables } from '../server/pod-fields.js';
 import { TWO_TO_ONE } from '../tenant/locality.js';
+import { asWarnings, warnUnless, type Warning } from '../warnings.js';
 
 type Spec = SpecOf<typeof OBCluster>;
 type Metadata = Resource['metadata'];
@@ -121,10 +122,11 @@ async function warnOfRemovedParameters({
   spec,
   name,
   get,
-}: AdmissionContext<typeof OBCluster>): Promise<Violation[]> {
+}: AdmissionContext<typeof OBCluster>): Promise<Warning[]> {
   const before = (await get(OBCluster, name))?.spec.parameters ?? [];
   return before.flatMap((old) =>
-    violationUnless(
+    warnUnless(
+      'ParameterRemoved',
       spec.parameters?.some((one) => one.name === old.name) === true,
       'spec.parameters',
       `no longer has ${old.name}, which keeps the value "${old.value}" in the database; to change that, list it with the value that you want`,
@@ -132,19 +134,22 @@ async function warnOfRemovedParameters({
   );
 }
 
-export const warn = async (c: AdmissionContext<typeof OBCluster>): Promise<Violation[]> => [
+export const warn = async (c: AdmissionContext<typeof OBCluster>): Promise<Warning[]> => [
   ...warnAboutSpec(c.spec),
   ...(await warnOfRemovedParameters(c)),
 ];
 
-const warnAboutSpec = (spec: Spec): Violation[] => [
-  ...violationUnless(
+const warnAboutSpec = (spec: Spec): Warning[] => [
+  ...warnUnless(
+    'ClusterIdZero',
     spec.clusterId > 0,
     'spec.clusterId',
     'is 0; OceanBase needs an ID of at least 1, which should differ between a primary and its standby',
   ),
-  ...findUnknownVariables(spec.observer, 'spec.observer'),
-  ...spec.topology.flatMap(({ observer }, index) =>
-    findUnknownVariables(observer, `spec.topology[${index}].observer`),
-  ),
+  ...asWarnings('UnknownPodVariable', [
+    ...findUnknownVariables(spec.observer, 'spec.observer'),
+    ...spec.topology.flatMap(({ observer }, index) =>
+      findUnknownVariables(observer, `spec.topology[${index}].observer`),
+    ),
+  ]),
 ];

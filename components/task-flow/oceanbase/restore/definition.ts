@@ -6,6 +6,7 @@ import { MAX_RETRY } from '../relations.js';
 import { requireRoleName, sameRule, violationUnless, warnIfMissing } from '../rules.js';
 import { validateRestoreSource, warnAboutRestoreSource } from './source.js';
 import { activate, awaitRestore, readRestore, replayLog, startRestore } from './tasks.js';
+import type { Warning } from '../warnings.js';
 
 type Context = ReadContext<typeof OBTenantRestore>;
 const { flow } = builders(OBTenantRestore);
@@ -59,7 +60,7 @@ export const restore = defineResource(OBTenantRestore, {
       ),
       ...validateRestoreSource(source, 'spec.source'),
     ],
-    warn: async (c) => [
+    warn: async (c): Promise<Warning[]> => [
       ...(await warnIfMissing(c, OBCluster, 'spec.targetCluster', c.spec.targetCluster)),
       ...warnAboutRestoreSource(c.spec.source, c.spec.restoreRole, 'spec.source'),
     ],

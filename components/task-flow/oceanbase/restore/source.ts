@@ -4,6 +4,7 @@ import { rejectCredentials, resolveDestination, validateDestination } from '../b
 import type { LogPosition, StorageUri } from '../database/statements/backup.js';
 import type { RestorePoint, RestoreSource } from '../kinds/restore.js';
 import { violationUnless } from '../rules.js';
+import { warnUnless, type Warning } from '../warnings.js';
 
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(\.\d{1,9})?(Z|[+-]\d\d:\d\d)?$/;
 
@@ -53,14 +54,16 @@ export const validateRestoreSource = (source: RestoreSource, at: string): Violat
   ...(source.replayLogUntil ? validatePoint(source.replayLogUntil, `${at}.replayLogUntil`) : []),
 ];
 
-export const warnAboutRestoreSource = (source: RestoreSource, role: string, at: string): Violation[] => [
-  ...violationUnless(
+export const warnAboutRestoreSource = (source: RestoreSource, role: string, at: string): Warning[] => [
+  ...warnUnless(
+    'StandbyNotReplaying',
     role.toUpperCase() !== 'STANDBY' || source.replayEnabled === true,
     `${at}.replayEnabled`,
     'is not true, so the standby stays at the restored point and follows no primary',
   ),
   ...(['until', 'replayLogUntil'] as const).flatMap((field) =>
-    violationUnless(
+    warnUnless(
+      'TimestampWithoutOffset',
       parseRestorePoint(source[field])?.kind !== 'time',
       `${at}.${field}.timestamp`,
       `has no offset, so it is in the database's time zone, which is +08:00 by default; add "Z" for UTC`,

@@ -8,6 +8,7 @@ import { requireDistinct, requireRoleName, violationUnless, warnIfMissing } from
 import { desiredPlacement, isOtherCharset, isStandby, sourceTenantName } from './desired.js';
 import { endsWithTwoToOne, normalizeReplicaType, REPLICA_TYPES, TWO_TO_ONE } from './locality.js';
 import { isProtected } from '../protection.js';
+import { warnUnless, type Warning } from '../warnings.js';
 
 type Spec = SpecOf<typeof OBTenant>;
 
@@ -98,7 +99,7 @@ export function validateChange(
   ];
 }
 
-export async function warn(c: AdmissionContext<typeof OBTenant>): Promise<Violation[]> {
+export async function warn(c: AdmissionContext<typeof OBTenant>): Promise<Warning[]> {
   const { obcluster, source, tenantRole } = c.spec;
   return [
     ...(await warnIfMissing(c, OBCluster, 'spec.obcluster', obcluster)),
@@ -106,19 +107,17 @@ export async function warn(c: AdmissionContext<typeof OBTenant>): Promise<Violat
   ];
 }
 
-export async function warnDelete({
-  get,
-  spec,
-  name,
-}: AdmissionContext<typeof OBTenant>): Promise<Violation[]> {
+export async function warnDelete({ get, spec, name }: AdmissionContext<typeof OBTenant>): Promise<Warning[]> {
   const [cluster, tenant] = await Promise.all([get(OBCluster, spec.obcluster), get(OBTenant, name)]);
   return [
-    ...violationUnless(
+    ...warnUnless(
+      'TenantNotProtected',
       cluster === undefined || !isProtected(cluster),
       'spec.obcluster',
       `OBCluster "${spec.obcluster}" is protected, but this tenant is not, so its data is dropped; protect each OBTenant too`,
     ),
-    ...violationUnless(
+    ...warnUnless(
+      'PromotedStandbyDeleted',
       spec.tenantRole !== 'STANDBY' || tenant?.status?.tenantRole !== 'PRIMARY',
       'spec.tenantRole',
       'is STANDBY, but the tenant has become a primary since, and its data is dropped',

@@ -15,6 +15,7 @@ import {
   waitForScaledWorkloads,
 } from './scaled-workloads.js';
 import type { ScaleResult } from './scaled-workloads.js';
+import { unproven } from '../../../../../api/core/warning.js';
 
 type Ended = Extract<AttemptResult, { kind: 'succeeded' | 'skipped' }>;
 
@@ -76,7 +77,7 @@ function concludeUndo(
     ...(attempt.custom === true && result),
     kind: 'succeeded',
     message,
-    ...(open.some(({ kind }) => kind === 'late') && { isUnproven: true }),
+    ...(open.some(({ kind }) => kind === 'late') && { isUnproven: unproven('NoEvidence.undo') }),
     ...(stopUnconfirmed.length > 0 && { outputs: { ...result.outputs, stopUnconfirmed } }),
   };
 }

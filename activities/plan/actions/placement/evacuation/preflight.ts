@@ -8,6 +8,7 @@ import {
   MAX_CONCURRENT_REQUESTS,
 } from '../../../../../api/placement/selection.js';
 import {
+  softenedFinding,
   acceptedFinding,
   problemFinding,
   warningFinding,
@@ -71,6 +72,9 @@ function toFinding(
     return all.every(({ stage }) => stage === 'leftOut')
       ? problemFinding({ reason: 'NotAllMoved', message })
       : warningFinding('failed', 'NotAllMoved', message);
-  if (gaps.length > 0) return warningFinding('notChecked', 'NotChecked', message);
-  return problems.length > 0 ? warningFinding('passed', 'Warning', message) : acceptedFinding(message);
+  if (gaps.length > 0)
+    return softenedFinding('notChecked', 'NotYetDecidable', { reason: 'NotChecked', message });
+  return problems.length > 0
+    ? softenedFinding('passed', 'PlacementDoubt', { reason: 'Warning', message })
+    : acceptedFinding(message);
 }

@@ -3,6 +3,7 @@ import { NOTHING_TESTED } from '../../../../../api/plan/drill/incomplete.js';
 import { ANNOTATIONS } from '../../../../../api/core/group.js';
 import type { Refusal } from '../../../../../api/core/refusal.js';
 import { countOf } from '../../../../../api/core/text.js';
+import { unproven } from '../../../../../api/core/warning.js';
 import { lastMoveOf, moveOf } from '../../../../../api/placement/move.js';
 import type { PlacementAction } from '../../../../../api/placement/recorded-plan.js';
 import { describePlacementScope, explainEmptySelection } from '../../../../../api/placement/selection.js';
@@ -54,7 +55,11 @@ export async function runEvacuation(attempt: Attempt, action: PlacementAction): 
   const result = concludeMoves(attempt, polled, countEntries(journal, 'sent') > 0 ? 'Done' : unconfirmed);
   if (result.kind !== 'succeeded' || polled.all?.length !== 0) return result;
   const message = `no application ${describePlacementScope(selection.scope)} is on ${selection.from}`;
-  return { ...result, message, ...(selection.isTest ? { reason: NOTHING_TESTED } : { isUnproven: true }) };
+  return {
+    ...result,
+    message,
+    ...(selection.isTest ? { reason: NOTHING_TESTED } : { isUnproven: unproven('NoEvidence.noApplication') }),
+  };
 }
 
 /** Selects again each time, so that a success leaves nothing on the cluster, whatever has been deployed meanwhile. */

@@ -1,5 +1,6 @@
 /** `drover placement abandon --from` (P28.4). */
 import { countOf } from '../../../../../api/core/text.js';
+import { asWarning } from '../../../../../api/core/warning.js';
 import { findRamenCondition } from '../../../../../api/placement/control.js';
 import { awaitsCluster, cleanupProgressOf, planEvacuation } from '../../../../../api/placement/evacuation.js';
 import { placementNameOf } from '../../../../../api/placement/selection.js';
@@ -31,13 +32,17 @@ export async function abandonCluster(
       `${terminal.outStyle.sign('Failed')} ${placementNameOf(control)} still uses ${from}, but does not wait to clean it up: ${formatDrpcPhase(control)}`,
     );
   const warnings = listRequestWarnings({ verb: 'abandon', what: from });
-  if (available.includes(from)) warnings.push(`the hub still considers ${from} available`);
+  if (available.includes(from))
+    warnings.push(asWarning('Abandoned', `the hub still considers ${from} available`));
   const onlyCopies = waiting.filter(
     (control) => findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary',
   );
   if (onlyCopies.length > 0)
     warnings.push(
-      `${from} has the only whole copy of ${onlyCopies.map(placementNameOf).join(', ')}, which is overwritten when it responds; to keep it, fail each back by name`,
+      asWarning(
+        'AbandonsOnlyCopy',
+        `${from} has the only whole copy of ${onlyCopies.map(placementNameOf).join(', ')}, which is overwritten when it responds; to keep it, fail each back by name`,
+      ),
     );
   const question = `Abandon ${from} for ${countOf(waiting.length, 'application')}?`;
   const facts = [

@@ -1,5 +1,6 @@
 /** `drover placement failover --from` and `relocate --from` (P28). */
 import { countOf } from '../../../../../api/core/text.js';
+import { asWarning, type Warning, type WarningCode } from '../../../../../api/core/warning.js';
 import {
   evacuationProgressOf,
   formatEvacuationTotals,
@@ -20,7 +21,7 @@ import { buildHubFact } from '../../control.js';
 import { LOSS_WARNING, requestMove, type PlacementMoveOptions } from '../move.js';
 import { selectPlacements, sendToEach, type PlacementSelection } from './selection.js';
 import { watchEvacuation, type WatchedPlacement } from './watch.js';
-import { describeMoveRisk, findCopyRisk } from '../../../../../api/placement/copy-risk.js';
+import { classifyMoveRisk, describeMoveRisk, findCopyRisk } from '../../../../../api/placement/copy-risk.js';
 import { describeDeclaredCluster } from '../../../../../api/placement/move.js';
 
 type EvacuateOptions = PlacementMoveOptions & SelectionOptions & { action: PlacementAction };
@@ -91,18 +92,24 @@ function buildPrompt(
   const isFailover = action === 'Failover';
   const warnings = moves.flatMap(({ control, move }) => {
     const risk = findCopyRisk(control);
-    // The table shows the last sync, which is all that is known of a lost cluster.
-    const problems = [
-      describeBadPriority(control),
-      risk && risk.kind !== 'Unknown' && describeMoveRisk(risk, move, control),
+    const warn = (code: WarningCode, problem: string | undefined): Warning[] =>
+      problem === undefined ? [] : [asWarning(code, oneLine(`${placementNameOf(control)}: ${problem}`))];
+    return [
+      ...warn('InvalidPriority', describeBadPriority(control)),
+      // The table shows the last sync, which is all that is known of a lost cluster.
+      ...(risk === undefined || risk.kind === 'Unknown'
+        ? []
+        : warn(classifyMoveRisk(risk, move), describeMoveRisk(risk, move, control))),
     ];
-    return problems.flatMap((problem) => (problem ? oneLine(`${placementNameOf(control)}: ${problem}`) : []));
   });
   if (!isFailover && moves.some(({ control }) => control.spec.preferredCluster === from))
     warnings.push(describeDeclaredCluster('the peer'));
   if (isFailover && available.includes(from))
     warnings.push(
-      `the hub still considers ${from} available; if it is healthy, a relocate would lose no data`,
+      asWarning(
+        'SourceAvailable',
+        `the hub still considers ${from} available; if it is healthy, a relocate would lose no data`,
+      ),
     );
   if (acceptLoss === true) warnings.push(LOSS_WARNING);
   return {

@@ -1,0 +1,19 @@
+import type { WarningEntries } from './entry.js';
+
+export const COMMON_WARNINGS = {
+  UnknownField: [
+    'Harmless',
+    'A manifest has a field that its kind does not define.',
+    'kubectl rejects the manifest. A client that turns field validation off drops the field.',
+  ],
+  NotAuthorized: [
+    'Requested',
+    'With `--authorization=Warn`, a user lacks a permission that `Enforce` would require.',
+    'The request is executed, as that setting asks.',
+  ],
+  UninstallWithRuns: [
+    'Requested',
+    '`drover uninstall` finds executions that have not finished.',
+    'The command removes nothing, unless `--cancel-runs` or `--abandon-runs` says what happens to them.',
+  ],
+} satisfies WarningEntries;
