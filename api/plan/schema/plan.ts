@@ -214,6 +214,7 @@ export const planStatusSchema = z
           })
           .describe('An execution of a plan for the other direction.'),
       )
+      .max(1000)
       .optional()
       .describe(
         'Executions of plans that reversedBy links to this one. Each locks this plan too, until it ends.',

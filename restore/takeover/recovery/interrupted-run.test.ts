@@ -212,7 +212,10 @@ describe('per-cluster actions [S10.6]', () => {
     const run = lose(BATCH, [listed(0), listed(1), ...inBoth()], {
       copied: [{ phase: 'Running' }, { phase: 'Running' }],
     });
-    expect([run.outline(), run.undoes()]).toEqual(['kept: a; runs: b', ['a']]);
+    expect([run.outline(), run.undoes()]).toEqual([
+      expect.stringMatching(/^kept: a; runs: b; undone: /),
+      ['a'],
+    ]);
   });
 
   it('one cluster may be ahead', () => {
