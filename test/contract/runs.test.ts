@@ -240,7 +240,7 @@ describe('an execution', () => {
       [
         http('a', `${recorder.url}/told?status={{ .params.status }}`, {
           rollback: {
-            http: { url: `${recorder.url}/told-undo?fail=1`, method: 'POST' },
+            http: { url: `${recorder.url}/told-undo?fail=1&of={{ .params.delay }}`, method: 'POST' },
             retryPolicy: { limit: 0 },
           },
         }),
