@@ -7,7 +7,7 @@ spec:
     - name: demote-primary
       type: KubernetesResource
       target: { kubeconfigSecretRef: { name: primary } }
-      emergency: { timeout: 8s, retryLimit: 0, tolerateFailure: true }
+      emergency: { timeout: 8s, retryLimit: 0, tolerateFailure: true, catchUp: true }
       resource:
         operation: Apply
         manifest: '{ apiVersion: v1, kind: ConfigMap, metadata: { name: ledger }, data: { role: standby } }'

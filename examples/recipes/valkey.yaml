@@ -38,7 +38,7 @@ spec:
     # A primary with too few replicas refuses writes, but keeps replicating.
     - name: fence
       type: Exec
-      emergency: { timeout: 10s, retryLimit: 0, tolerateFailure: true }
+      emergency: { timeout: 10s, retryLimit: 0, tolerateFailure: true, catchUp: true }
       # Drover cannot probe this server, but the rollback of promote fails unless it is back as a replica.
       accept: [TargetGivenUp]
       exec:

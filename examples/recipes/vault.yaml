@@ -95,7 +95,7 @@ spec:
         failWhen: response.status == 200 && size(response.json.data) == 0
     - name: seal-primary
       type: Exec
-      emergency: { timeout: 15s, retryLimit: 0, tolerateFailure: true }
+      emergency: { timeout: 15s, retryLimit: 0, tolerateFailure: true, catchUp: true }
       secrets: *login
       exec:
         pod: { name: '{{ .params.primaryPod }}' }

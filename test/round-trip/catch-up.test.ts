@@ -1,6 +1,6 @@
 /** The automatic catch-up, with Drover on the new site and a second cluster as the old one. */
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, it, type TestContext } from 'vitest';
 import type { DRPlan, DRPlanExecution, DRPlanSpec } from '../../api/plan/types.js';
@@ -37,6 +37,20 @@ const [BOTH, NEW_ONLY] = [
   [{ web: 2 }, { web: 2 }],
   [{ web: 0 }, { web: 2 }],
 ];
+
+async function serve(
+  { onTestFinished }: Pick<TestContext, 'onTestFinished'>,
+  answer: (request: IncomingMessage) => string | undefined,
+): Promise<string> {
+  const server = createServer((request, response) => {
+    const body = answer(request);
+    if (body === undefined) request.socket.destroy();
+    else response.end(body);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+}
 
 async function deploy({ onTestFinished }: Pick<TestContext, 'onTestFinished'>) {
   const stack = await openStack('catch-up');
@@ -191,17 +205,14 @@ describe.concurrent('a site that returns', () => {
     },
   );
 
-  it("is left alone while the run's last request shows the traffic elsewhere [S9.21]", async (test) => {
+  it("is left alone while a check before the run's last write shows the traffic elsewhere [S9.21]", async (test) => {
     let site = 'new';
-    const server = createServer((_, response) => response.end(site));
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    test.onTestFinished(() => void server.close());
-    const http = {
-      url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
-      until: 'response.body == "new"',
-    };
+    const url = await serve(test, ({ headers }) => (headers.accept === 'text/plain' ? site : ''));
+    const http = { url, headers: { Accept: 'text/plain' }, until: 'response.body == "new"' };
     const { relay, move, untilState, untilCaughtUp, readStates } = await deploy(test);
-    await move([STOP, ...START, { name: 'traffic', type: 'HTTP', http }]);
+    const pause = { name: 'pause', type: 'Wait', wait: { duration: '1s' } };
+    const announce = { name: 'announce', type: 'HTTP', http: { url, method: 'POST' } };
+    await move([STOP, ...START, { name: 'traffic', type: 'HTTP', http }, pause, announce]);
     site = 'old';
     await relay.restore();
     test.expect((await untilState('NewSiteNotProven')).message).toContain('action "traffic"');
@@ -209,6 +220,52 @@ describe.concurrent('a site that returns', () => {
     site = 'new';
     await untilCaughtUp();
     test.expect(await readStates()).toEqual(NEW_ONLY);
+  });
+
+  it('is left alone if a check cannot be repeated [S9.21]', async (test) => {
+    const { stack, relay, move, untilState, listCatchUps, readStates } = await deploy(test);
+    await stack.apply(
+      '{ apiVersion: v1, kind: Secret, metadata: { name: dns }, stringData: { key: abcdefgh } }',
+    );
+    const headersFrom = [{ name: 'X-Key', secretKeyRef: { name: 'dns', key: 'key' } }];
+    const http = { url: await serve(test, () => 'new'), headersFrom };
+    await move([STOP, ...START, { name: 'traffic', type: 'HTTP', http }]);
+    await relay.restore();
+    const { status, message } = await untilState('NewSiteNotProven');
+    test.expect([status, message]).toEqual(['False', test.expect.stringMatching(/cannot repeat .*traffic/)]);
+    test.expect([await readStates(), await listCatchUps()]).toEqual([BOTH, []]);
+  });
+
+  it('gets only the request that is marked as a fence [S9.20]', async (test) => {
+    let isUp = false;
+    const posted: unknown[] = [];
+    const url = await serve(test, ({ method, url: path }) => {
+      if (isUp && method === 'POST') posted.push(path);
+      return isUp ? '' : undefined;
+    });
+    const post = (name: string, more = {}) => ({
+      name,
+      type: 'HTTP',
+      http: { url: url + name, method: 'POST' },
+      emergency: { ...emergency, ...more },
+    });
+    const { move, untilPlan } = await deploy(test);
+    await move([post('fence', { catchUp: true }), post('push'), ...START]);
+    isUp = true;
+    await untilPlan((plan) =>
+      /push.*catchUp: true.*failover-catch-up-1/.test(condition(plan, 'CaughtUp')?.message),
+    );
+    test.expect(posted).toEqual(['/fence']);
+  });
+
+  it('is stopped although the run has stopped a maintenance page that it awaited [S9.21]', async (test) => {
+    const { stack, relay, move, untilCaughtUp, readStates } = await deploy(test);
+    await stack.create(workload('Deployment', stack.namespace, 'page', 0));
+    const shown = { name: 'shown', type: 'Wait', wait: { for: { ...WEB, name: 'page' }, ready: true } };
+    await move([STOP, scale('page', 1), shown, ...START, scale('page', 0)]);
+    await relay.restore();
+    await untilCaughtUp();
+    test.expect(await readStates()).toEqual([{ web: 0 }, { web: 2, page: 0 }]);
   });
 
   it('is left alone if the new site cannot be read [S9.21]', async (test) => {

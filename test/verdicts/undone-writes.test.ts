@@ -166,19 +166,25 @@ describe.concurrent('a run that has waited for a person', () => {
     expect(await read()).toEqual([2, 0]);
   });
 
-  it('asks about a write of the run around it [S14.12]', async ({ expect }) => {
-    const { id, old, stop, start, read } = await createSites();
-    await stack.simplePlan(`${id}-in`, [ASK, start]);
-    await stack.simplePlan(id, [stop, nest(`${id}-in`)]);
-    const outer = await untilWaiting(stack, await stack.execute(id), 'Nested');
-    await setReplicas(old, 2);
-    await approve({ ...outer, metadata: metadataOf(actionAt(outer, 0, 0, 1).outputs.planExecutionRef.name) });
-    const ended = await stack.ended(outer);
-    expect(ended.status.reason).toBe('DecisionNeeded');
-    expect(await read()).toEqual([2, 0]);
-    expect((await next(ended, { repeatActions: [stop.name] })).status.phase).toBe('Succeeded');
-    expect(await read()).toEqual([0, 2]);
-  });
+  it.for(['Planned', 'Emergency'])(
+    'asks about a write of the %s run around it [S14.12]',
+    async (runMode, { expect }) => {
+      const { id, old, stop, start, read } = await createSites();
+      await stack.simplePlan(`${id}-in`, [ASK, start]);
+      await stack.simplePlan(id, [stop, nest(`${id}-in`)]);
+      const outer = await untilWaiting(stack, await stack.execute(id, { runMode }), 'Nested');
+      await setReplicas(old, 2);
+      await approve({
+        ...outer,
+        metadata: metadataOf(actionAt(outer, 0, 0, 1).outputs.planExecutionRef.name),
+      });
+      const ended = await stack.ended(outer);
+      expect(ended.status.reason).toBe('DecisionNeeded');
+      expect(await read()).toEqual([2, 0]);
+      expect((await next(ended, { runMode, repeatActions: [stop.name] })).status.phase).toBe('Succeeded');
+      expect(await read()).toEqual([0, 2]);
+    },
+  );
 
   it('repeats the write of an earlier stage in an emergency, and can be reverted [S14.13]', async ({
     expect,
@@ -203,8 +209,35 @@ describe.concurrent('a run that has waited for a person', () => {
     const run = await untilWaiting(stack, await stack.execute(id, EMERGENCY), 'Approval');
     await setReplicas(old, 1);
     const ended = await stack.ended(await approve(run));
-    expect([ended.status.reason, actionAt(ended, 0, 0, 3).phase]).toEqual(['RecoveryUndone', 'Succeeded']);
+    expect([ended.status.reason, actionAt(ended, 0, 0, 3).phase]).toEqual(['DecisionNeeded', 'Failed']);
     expect(await read()).toEqual([1, 2]);
+  });
+
+  it('asks in an emergency about the write of a nested plan [S14.13] [S14.14]', async ({ expect }) => {
+    const { id, old, stop, start, read } = await createSites();
+    await stack.simplePlan(`${id}-in`, [stop]);
+    await stack.simplePlan(id, [nest(`${id}-in`), ASK, start]);
+    const run = await untilWaiting(stack, await stack.execute(id, EMERGENCY), 'Approval');
+    await setReplicas(old, 2);
+    const ended = await stack.ended(await approve(run));
+    expect([ended.status.reason, await read()]).toEqual(['DecisionNeeded', [2, 0]]);
+    expect(ended.status.message).toContain('--repeat 0/0/0');
+    expect([(await next(ended, EMERGENCY)).status.reason, await read()]).toEqual(['DecisionNeeded', [2, 0]]);
+    const { status } = await next(ended, { ...EMERGENCY, repeatActions: ['0/0/0'] });
+    expect([status.phase, await read()], status.message).toEqual(['Succeeded', [0, 2]]);
+  });
+
+  it('asks in an emergency if the repeat fails [S14.13]', async ({ expect }) => {
+    const { id, old, start, read } = await createSites();
+    const other = await createSites();
+    const stop = { ...scale(old, 0, other.old), retryPolicy: { limit: 0 } };
+    await stack.simplePlan(id, [stop, ASK, start]);
+    const run = await untilWaiting(stack, await stack.execute(id, EMERGENCY), 'Approval');
+    await setReplicas(old, 2);
+    await stack.kube.delete(keyOf(other.old));
+    const { status } = await stack.ended(await approve(run));
+    expect([status.reason, (await read())[1]], status.message).toEqual(['DecisionNeeded', 0]);
+    expect(status.message).toContain('its repeat failed');
   });
 });
 

@@ -5,12 +5,12 @@
 import { isObject } from '../../../api/core/json.js';
 import { untraced } from '../../../api/core/trace-context.js';
 import { resolveActionScope } from '../../../api/plan/actions/action-scope.js';
-import type { Comparison, WritingAction } from '../../../api/plan/read-back/types.js';
+import type { Comparison, Reading, WritingAction } from '../../../api/plan/read-back/types.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import { renderSelector } from '../../../api/plan/template/render-selector.js';
-import { renderUrl, type RenderScope } from '../../../api/plan/template/render.js';
+import { renderHeaderValue, renderUrl, type RenderScope } from '../../../api/plan/template/render.js';
 import type { HTTPAction, WaitAction } from '../../../api/plan/types.js';
-import type { KubeObject } from '../../../kube/object.js';
+import { describeKey, type KubeObject } from '../../../kube/object.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import { sendHttpRequest } from '../../core/http-exchange.js';
@@ -29,6 +29,12 @@ import { NotReadable, type ActionCluster } from './targets.js';
 const AUTOSCALER = 'kube-controller-manager';
 const PASSES: Comparison = { result: 'Holds', shows: 'passedCheck' };
 
+type CheckResult = Comparison & Pick<Reading, 'object'>;
+
+/** How a reading names an object. */
+export const describeObject = (key: Parameters<typeof describeKey>[0], { host }: ActionCluster): string =>
+  `${describeKey(key)}${host === '' ? '' : ` in cluster ${host}`}`;
+
 const replicasOf = (object: KubeObject | undefined): unknown =>
   isObject(object?.spec) ? object.spec.replicas : undefined;
 
@@ -44,6 +50,8 @@ export function compareWithLive(
     const comparison = comparisons[index] ?? { result: 'Ignored' };
     const requested = requests[index] ?? 0;
     const isScaled = comparison.result === 'Changed' && isOnlyScaled(write, live, requested);
+    if (index === last && requested === 0 && comparison.result === 'Holds')
+      return { ...comparison, shows: 'stoppedWorkload' };
     if (index !== last || requested === 0 || !(isScaled || comparison.result === 'Holds'))
       return isScaled ? { result: 'Ignored' } : comparison;
     if (replicasOf(live.scale ?? live.object) === 0) return { result: 'Ignored' };
@@ -83,7 +91,7 @@ export function repeatCheck(
   { run, source, body }: { run: RunIdentity; source: WritingAction; body: ActionBody },
   cluster: ActionCluster,
   context: { egress: EgressPolicy; signal: AbortSignal },
-): Promise<Comparison> {
+): Promise<CheckResult> {
   const view = { run, direction: 'forward', outputs: {}, phases: {}, overrides: source.overrides } as const;
   const { scope } = resolveActionScope(view, { ...body, passed: undefined });
   const { wait, http } = body.action;
@@ -97,7 +105,7 @@ async function repeatWait(
   scope: RenderScope,
   defaultNamespace: string,
   cluster: ActionCluster,
-): Promise<Comparison> {
+): Promise<CheckResult> {
   if (wait?.for === undefined) throw new NotReadable('it waits for no object');
   const { selector } = wait.for;
   const { namespace, name = '', ...type } = renderWaitSubject(wait.for, scope, defaultNamespace);
@@ -116,13 +124,22 @@ async function repeatWait(
   const { judge, shown } = createWaitJudge(wait, scope, { expectsStatus });
   if (judge(objects).kind !== 'met') return { result: 'Changed', detail: `it no longer passes: ${shown}` };
   // A workload without replicas is ready, and an absent object shows nothing.
-  if (wait.ready === true && objects.length > 0 && objects.every((object) => replicasOf(object) === 0))
-    return { result: 'Changed', detail: 'its workload has no replicas' };
+  if (wait.ready === true && objects.length > 0 && objects.every((object) => replicasOf(object) === 0)) {
+    const object = selector === undefined ? describeObject({ ...type, namespace, name }, cluster) : undefined;
+    return { result: 'Changed', object, detail: 'the workload has no replicas' };
+  }
   return objects.length === 0 ? { result: 'Ignored' } : PASSES;
 }
 
 async function repeatRequest(
-  { url: template = '', until, failWhen, successCodes = [], insecureSkipVerify }: HTTPAction,
+  {
+    url: template = '',
+    headers: own = {},
+    until,
+    failWhen,
+    successCodes = [],
+    insecureSkipVerify,
+  }: HTTPAction,
   scope: RenderScope,
   { policy }: ActionCluster,
   { egress, signal }: { egress: EgressPolicy; signal: AbortSignal },
@@ -130,7 +147,12 @@ async function repeatRequest(
   const url = new URL(renderUrl(template, scope));
   const refused = policy.refuseHost(url.hostname, Number(url.port) || (url.protocol === 'https:' ? 443 : 80));
   if (refused !== undefined) throw new NotReadable(refused);
-  const headers = new Map(Object.entries({ 'user-agent': 'drover', ...policy.headers }));
+  const headers = new Map([['user-agent', 'drover']]);
+  for (const [name, value] of Object.entries(own))
+    headers.set(name.toLowerCase(), renderHeaderValue(value, scope, name));
+  // The action has passed, so this header can only name the URL's host, which the client sets.
+  headers.delete('host');
+  for (const [name, value] of Object.entries(policy.headers ?? {})) headers.set(name.toLowerCase(), value);
   const request = { method: 'GET', url, headers, body: undefined, insecure: insecureSkipVerify === true };
   const answer = await sendHttpRequest(request, { egress, traceRequest: untraced }, signal);
   if (answer.kind !== 'answered') throw new NotReadable(`${url.host} does not answer`);

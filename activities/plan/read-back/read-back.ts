@@ -35,7 +35,7 @@ import type { ActionCluster, OpenCluster, TargetDeps } from './targets.js';
 import { forecastLosses, forecastUndos } from './undo-forecast.js';
 import { isNamespace } from '../../../api/plan/undo/contents.js';
 import type { EgressPolicy } from '../../core/egress.js';
-import { compareWithLive, repeatCheck } from './live-site.js';
+import { compareWithLive, describeObject, repeatCheck } from './live-site.js';
 import { probeTarget } from './probe.js';
 
 export interface ReadBackDeps extends TargetDeps {
@@ -272,7 +272,7 @@ async function compareInEffect(
 
 async function readObject({ cluster, writes }: ObjectWrites, context: Context): Promise<Reading[]> {
   const [{ key }] = writes;
-  const object = `${describeKey(key)}${cluster.host === '' ? '' : ` in cluster ${cluster.host}`}`;
+  const object = describeObject(key, cluster);
   const isScaled = writes.some(
     (write) => write.kind === 'Changed' && write.prior.part?.subresource === 'scale',
   );

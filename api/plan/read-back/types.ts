@@ -53,8 +53,8 @@ export interface Comparison {
   isUndeployed?: true | undefined;
   /** Running the action again would overwrite a later write, or would spare this object. */
   isUnrepeatable?: true | undefined;
-  /** For a catch-up: why `Holds` is evidence that the new site serves. */
-  shows?: 'readyWorkload' | 'passedCheck' | undefined;
+  /** For a catch-up: what `Holds` shows about the new site. */
+  shows?: 'readyWorkload' | 'passedCheck' | 'stoppedWorkload' | undefined;
   /** `Undone` is true of only some of the fields. */
   isPartial?: true | undefined;
   undo?:

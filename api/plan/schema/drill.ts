@@ -66,7 +66,7 @@ export const runModeStepFields = {
         .boolean()
         .optional()
         .describe(
-          'Whether Drover does the tolerated action by itself once its target answers again. Default: true for HTTP, Exec, Wait and changes to existing objects.',
+          'Whether Drover does the tolerated action by itself once its target answers again. Default: true for a step that only reads, and for a Patch or Delete of objects.',
         ),
     })
     .optional()

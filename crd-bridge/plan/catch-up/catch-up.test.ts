@@ -5,7 +5,7 @@ import type { Reading } from '../../../api/plan/read-back/types.js';
 import { listCatchUpNames } from '../../../api/plan/runs/automatic-catch-up.js';
 import type { Action, DRPlanExecution } from '../../../api/plan/types.js';
 import { decideEvidence } from './evidence.js';
-import { findRunObstacle, findStepObstacle, type Step } from './steps.js';
+import { findRunObstacle, findStepObstacle, listChecks, type Step } from './steps.js';
 
 const UID = '11111111-2222-3333-4444-555555555555';
 const runOf = (status: object, metadata = {}) =>
@@ -25,8 +25,8 @@ describe('the steps of an automatic catch-up [S9.20]', () => {
   it.each([
     write('Patch', 'Namespace'),
     write('Delete', 'Service'),
-    { type: 'HTTP', accept: ['NoRollback'] },
-    { type: 'Exec' },
+    { type: 'HTTP', accept: ['NoRollback'], emergency: { catchUp: true } },
+    { type: 'Exec', emergency: { catchUp: true } },
     { type: 'Job', emergency: { catchUp: true } },
   ])('include %j', (action) => {
     expect(findStepObstacle(stepOf(action), [])).toBeUndefined();
@@ -42,13 +42,16 @@ describe('the steps of an automatic catch-up [S9.20]', () => {
     ],
     [stepOf({ type: 'HTTP' }, { isInFinally: true }), 'finally'],
     [stepOf(write('Create', 'Backup')), 'catchUp: true'],
+    [stepOf(write('Apply', 'Job')), 'catchUp: true'],
     [stepOf({ type: 'Job' }), 'catchUp: true'],
+    [stepOf({ type: 'HTTP' }), 'catchUp: true'],
+    [stepOf({ type: 'Exec' }), 'catchUp: true'],
   ])('exclude case %#', (step, why) => {
     expect(findStepObstacle(step, [])).toContain(why);
   });
 
   it('exclude a request whose host answered a later step, but not an earlier one', () => {
-    const fence = stepOf({ type: 'HTTP' }, { host: 'db' });
+    const fence = stepOf({ type: 'HTTP', emergency: { catchUp: true } }, { host: 'db' });
     const answered = (completionTime: string) =>
       stepOf({}, { host: 'db', status: { name: 'check', phase: 'Succeeded', completionTime } });
     expect(findStepObstacle(fence, [answered('2027-01-01T00:00:09Z')])).toContain('new site');
@@ -61,6 +64,51 @@ describe('the steps of an automatic catch-up [S9.20]', () => {
     expect(findRunObstacle(runOf({ ...status, continues: { parts: [] } }))).toContain('earlier release');
     const copy = { uid: 'other', annotations: { [ANNOTATIONS.stamp]: UID } };
     expect(findRunObstacle(runOf(status, copy))).toContain('a copy');
+  });
+});
+
+describe('the checks that must pass again [S9.21]', () => {
+  const time = (second: number): string => `2027-01-01T00:00:0${second}Z`;
+  const ran = (second: number, action: Partial<Action>, more: Partial<Step> = {}, status = {}): Step =>
+    stepOf(action, {
+      isRead: true,
+      status: { name: 'x', type: action.type, phase: 'Succeeded', completionTime: time(second), ...status },
+      ...more,
+    });
+  const [GET, WAIT] = [{ type: 'HTTP' }, { type: 'Wait', wait: { for: { apiVersion: 'v1', kind: 'Pod' } } }];
+  const silent = { phase: 'Skipped', unreachable: {} };
+  const start = ran(2, write('Patch', 'Deployment'), { isRead: false });
+
+  it('are all that follow the first write, whatever comes after them', () => {
+    const checks = [
+      ran(3, GET, { host: 'dns', address: 'dns' }),
+      ran(3, { type: 'Exec' }),
+      ran(3, { type: 'HTTP', http: { method: 'POST', until: 'true' } }, { isRead: false }),
+      ran(3, GET, { isOwed: true }, { phase: 'Skipped' }),
+      ran(3, WAIT, { address: 'new' }),
+      ran(9, WAIT, { isInFinally: true }),
+    ];
+    const others = [
+      ran(1, GET),
+      ran(3, WAIT, { address: 'old' }),
+      ran(4, { type: 'Wait', wait: { duration: '1s' } }),
+      ran(4, { type: 'Notify' }),
+      ran(5, { type: 'HTTP' }, { isRead: false }),
+      ran(5, { type: 'HTTP' }, { isRead: false, isOwed: true, host: 'dns', address: 'dns' }, silent),
+      ran(5, {}, { isRead: false, isOwed: true, address: 'old' }, silent),
+      ran(5, {}, { isRead: false, isOwed: true, address: 'new' }, { phase: 'Skipped' }),
+    ];
+    expect(listChecks([start, ...checks, ...others])).toEqual(checks);
+  });
+
+  it('include one that came before a repeat of that write', () => {
+    const repeated = ran(
+      5,
+      start.action,
+      { isRead: false },
+      { earlierAttempts: [{ completionTime: time(2) }] },
+    );
+    expect(listChecks([repeated, ran(3, GET)])).toHaveLength(1);
   });
 });
 

@@ -1,8 +1,9 @@
 /** Has the workers read the targets of a recovery for a catch-up (S9.21). */
+import { formatTruncatedList } from '../../../api/core/text.js';
 import type { Reading, Readings } from '../../../api/plan/read-back/types.js';
 import { readBack, repeatChecks, type ReadBackDeps, type Subject } from '../read-back/request.js';
 import { withOtherRuns } from '../read-back/subjects.js';
-import { listRepeatableChecks, wasCaughtUp, type Step } from './steps.js';
+import { canRepeat, listChecks, wasCaughtUp, type Step } from './steps.js';
 
 export const PROBE_INTERVAL_MS = 15_000;
 const LIMIT_MS = 10_000;
@@ -42,8 +43,14 @@ export async function readNewSite(
   subjects: readonly Subject[],
   steps: readonly Step[],
 ): Promise<Evidence> {
+  const needed = listChecks(steps);
+  const unread = needed.filter((step) => !canRepeat(step)).map(({ path }) => path);
+  if (unread.length > 0) {
+    const cause = `Drover cannot repeat the check ${formatTruncatedList(unread, MAX_NAMED)}, because it repeats only a Wait or a GET of a URL, without credentials or outputs`;
+    return { kind: 'doubt', cause, isFinal: true };
+  }
   const request = { occasion: `catch-up ${Date.now()}`, limitMs: LIMIT_MS };
-  const checks = listRepeatableChecks(steps).map(({ source }) => ({ ...source, isCheck: true as const }));
+  const checks = needed.map(({ source }) => ({ ...source, isCheck: true as const }));
   const omitted = (name: string): string[] =>
     steps.flatMap((step) =>
       step.run.metadata.name === name && (step.isOwed || wasCaughtUp(step)) ? step.position : [],
@@ -60,15 +67,28 @@ export async function readNewSite(
       ? { listed: [], counts: {} }
       : repeatChecks(deps, { ...request, subjects, occasion: `${request.occasion} checks` }, checks),
   ]);
-  return decideEvidence(writes, checked);
+  // A host that owes a step may be the old site, so its answer counts only against a catch-up.
+  const old = new Set(steps.flatMap((step) => (step.isOwed || wasCaughtUp(step) ? (step.host ?? []) : [])));
+  const mayBeOld = ({ execution, at }: Reading): boolean =>
+    needed.some(
+      ({ source, host = '' }) => source.execution === execution && source.at === at && old.has(host),
+    );
+  const listed = checked.listed.map((one) => (mayBeOld(one) ? { ...one, shows: undefined } : one));
+  return decideEvidence(writes, { ...checked, listed });
 }
 
 /** A standby may pass its checks before and after a move, so they count only beside a write that a move back would undo. */
 export function decideEvidence(writes: Readings, checks: Readings): Evidence {
-  const listed = [...writes.listed, ...checks.listed];
+  // The run has itself stopped what such a check waited for, such as a maintenance page.
+  const ended = checks.listed.filter(
+    (check) =>
+      check.result === 'Changed' &&
+      writes.listed.some(({ shows, object }) => shows === 'stoppedWorkload' && object === check.object),
+  );
+  const listed = [...writes.listed, ...checks.listed.filter((check) => !ended.includes(check))];
   const count = (result: Reading['result']): number =>
     (writes.counts[result] ?? 0) + (checks.counts[result] ?? 0);
-  const doubts = count('Undone') + count('Changed') + count('NotChecked');
+  const doubts = count('Undone') + count('Changed') + count('NotChecked') - ended.length;
   if (doubts > 0) {
     const named = listed
       .filter(({ result }) => result !== 'Holds' && result !== 'Ignored')

@@ -84,11 +84,9 @@ const mayDeleteData = (action: Action): boolean =>
     action.resource?.manifest ?? '',
   );
 
-/** A Job, a new object or a Terraform run may well copy the old site's data over the new site's. */
+/** A request, a command, a Job or a new object may well copy the old site's data over the new site's. */
 const mayBeStop = (action: Action): boolean =>
-  action.type === 'KubernetesResource'
-    ? operationOf(action) !== 'Create'
-    : action.type === 'HTTP' || action.type === 'Exec';
+  action.type === 'KubernetesResource' && ['Patch', 'Delete'].includes(operationOf(action) ?? '');
 
 /**
  * @param all the steps of the whole recovery
@@ -129,10 +127,10 @@ export function findRunObstacle(run: DRPlanExecution): string | undefined {
     : `execution "${metadata.name}" is a copy, which may not know of later runs`;
 }
 
-const NOT_PLAIN = ['service', 'headers', 'headersFrom', 'auth', 'tls', 'body'] as const;
+const NOT_PLAIN = ['service', 'headersFrom', 'auth', 'tls', 'body'] as const;
 
 /** The read-back has neither outputs nor credentials. */
-function canRepeat({ action: { wait, http } }: Step): boolean {
+export function canRepeat({ action: { wait, http } }: Step): boolean {
   const text = JSON.stringify(wait ?? http ?? {});
   const { placeholders } = findPlaceholders(text);
   if (/\b(outputs|phases)\b/.test(text) || placeholders.some(({ reference }) => reference.kind !== 'param'))
@@ -141,16 +139,34 @@ function canRepeat({ action: { wait, http } }: Step): boolean {
   return (http.method || 'GET') === 'GET' && NOT_PLAIN.every((field) => http[field] === undefined);
 }
 
-/** A check before the last write may describe a state that the run has ended, such as that the standby is a replica. */
-export function listRepeatableChecks(all: readonly Step[]): Step[] {
-  const old = new Set(all.flatMap(({ isOwed, address }) => (isOwed ? (address ?? []) : [])));
-  const done = all.filter(
-    (step) => step.status.phase === 'Succeeded' && !step.isInFinally && !wasCaughtUp(step),
+/** A timer, an Approval and a message test nothing. A poll does, whatever it sends. */
+const isCheck = ({ action: { wait, http, exec }, status, isRead }: Step): boolean =>
+  isPassive(status) ? wait?.for !== undefined : isRead || (http ?? exec)?.until !== undefined;
+
+/** A continuation may have repeated the step after the checks that follow it. */
+const firstEndOf = (step: Step): number =>
+  Math.min(
+    endOf(step),
+    ...(step.status.earlierAttempts ?? []).map(({ completionTime }) => Date.parse(completionTime ?? '') || 0),
   );
-  const lastWrite = Math.max(...done.filter(({ isRead, type }) => !isRead && type !== 'Plan').map(endOf));
-  return done
-    .filter((step) => step.isRead && canRepeat(step) && !old.has(step.address ?? ''))
-    .filter((step) => step.action.wait?.ready === true || endOf(step) >= lastWrite);
+
+/**
+ * The checks that must pass again, also those whose failure was tolerated. Any write may be the start of the new site, so
+ * only a check before the first is known to describe a state that has ended, such as that the standby is a replica. One in
+ * the old cluster may wait for the owed stop.
+ */
+export function listChecks(all: readonly Step[]): Step[] {
+  const old = new Set(all.flatMap((step) => (step.isOwed && canProbe(step) ? (step.address ?? []) : [])));
+  const isInOldCluster = (step: Step): boolean =>
+    step.host === undefined && (wasCaughtUp(step) || old.has(step.address ?? ''));
+  const hasSucceeded = ({ status }: Step): boolean => status.phase === 'Succeeded';
+  const writes = all.filter(
+    (step) => hasSucceeded(step) && !step.isRead && step.type !== 'Plan' && !wasCaughtUp(step),
+  );
+  const start = Math.min(...writes.map(firstEndOf));
+  return all
+    .filter((step) => isCheck(step) && (hasSucceeded(step) || step.isOwed) && !isInOldCluster(step))
+    .filter((step) => step.action.wait?.ready === true || endOf(step) >= start);
 }
 
 /** Such a step belongs to the old site, and so shows nothing about the new one. */

@@ -55,7 +55,9 @@ function describeReadBack(request: ContinuationRequest, kept: readonly OutlinedA
   const hasWrite = kept.some(({ status }) => status.phase === 'Succeeded' && writesObjects(status));
   if (!hasWrite || catchesUp(request)) return [];
   const result =
-    request.snapshot.runMode === 'Emergency' ? 'is repeated without a question' : 'needs your decision';
+    request.snapshot.runMode === 'Emergency'
+      ? 'is repeated if that is safe, and otherwise needs your decision'
+      : 'needs your decision';
   return [
     asWarning('Outline', `undone: the kept writes are read back first, and one that is undone ${result}`),
   ];

@@ -81,8 +81,8 @@ export function decideTreatment(action: RecordedAction, circumstances: Circumsta
   // An Emergency run has gone past the end of this nested run, whose own continuation repeats what is undone.
   if (input.type === 'Plan' && status.reason === RECOVERY_UNDONE) return 'resume';
   // A person may have restarted that site on purpose (S14.14).
-  if (action.undone !== undefined && circumstances.isEmergency !== true) return 'undecided';
-  if (action.undone?.isRepeatable === true) return 'repeat';
+  if (action.undone !== undefined)
+    return circumstances.isEmergency === true && action.undone.isRepeatable ? 'repeat' : 'undecided';
   if (isFinished(status) && staysValid(action, circumstances)) return 'keep';
   if (status.reason === PASSED_OVER) return 'undecided';
   const effect = effectOf(action);

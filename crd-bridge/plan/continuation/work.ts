@@ -20,7 +20,7 @@ import { describeOutline } from './outline-text.js';
 /** @throws StartRejectedError */
 export function compileContinuation(request: ContinuationRequest): RunWork & { warnings: Warning[] } {
   const fresh = compileWork(request.snapshot, undefined);
-  const outline = outlineOrKeepUndone(request, fresh.input.stages);
+  const outline = outlineOrAsk(request, fresh.input.stages);
   const stages = carryStages(request, fresh.input.stages, outline);
   // That check would also refuse steps that are done or skipped.
   const { checksRisks: _, ...input } = fresh.input;
@@ -34,28 +34,26 @@ export function compileContinuation(request: ContinuationRequest): RunWork & { w
   };
 }
 
-/** An Emergency run is not refused for a repeat that its user has not asked for. */
-function outlineOrKeepUndone(request: ContinuationRequest, stages: readonly StageInput[]): OutlinedAction[] {
+/** If an Emergency run may not repeat an undone write, the refusal asks for a decision about that write. */
+function outlineOrAsk(request: ContinuationRequest, stages: readonly StageInput[]): OutlinedAction[] {
   try {
     return outlineContinuation(request, stages);
   } catch (error) {
     const hasOwnRepeats = request.snapshot.runMode === 'Emergency' && (request.undone ?? []).length > 0;
     if (!hasOwnRepeats || !(error instanceof StartRejectedError)) throw error;
-    return outlineContinuation({ ...request, undone: [] }, stages);
+    const undone = request.undone?.map((action) => ({ ...action, isRepeatable: false }));
+    return outlineContinuation({ ...request, undone }, stages);
   }
 }
 
 function buildAuditEntry(
-  { spec, requester, predecessor, undone }: ContinuationRequest,
+  { spec, requester, predecessor }: ContinuationRequest,
   outline: readonly OutlinedAction[],
 ): Intervention {
   const choices = (['repeat', 'skip'] as const).flatMap((choice) => {
     const chosen = outline.filter(({ treatment }) => treatment === choice);
     return chosen.length === 0 ? [] : `${choice}s ${formatActions(chosen)}`;
   });
-  const left = outline.filter(
-    ({ treatment, position }) => treatment === 'keep' && undone?.some(({ at }) => at === position),
-  );
   return {
     id: 'continue',
     verb: 'continue',
@@ -68,7 +66,6 @@ function buildAuditEntry(
     message: [
       `continues execution "${predecessor.metadata.name}"${spec.inThisCluster === true ? ' in this cluster' : ''}`,
       ...choices,
-      ...(left.length === 0 ? [] : [`keeps ${formatActions(left)}, which is no longer in effect`]),
     ].join('; '),
   };
 }

@@ -35,12 +35,14 @@ export function createWriteCheckActivity(deps: Deps): Pick<BridgeActivities, 'ch
       const occasion = `open ${stage} ${deps.kube.now()}`;
       if (stage === undefined) return { failure: (await readRecovery(deps, execution, occasion)).failure };
       const isEmergency = run.runMode === 'Emergency';
-      const outer = isEmergency ? [] : await readOuterRuns(deps, execution);
+      const outer = await readOuterRuns(deps, execution);
       const undone = await readUndoneActions(deps, [execution, ...outer], { occasion, isEmergency });
       const actions = undone.find((some) => some.length > 0);
       if (actions === undefined) return {};
-      return isEmergency
-        ? { repeats: await buildRepeats(deps, { run, stage, execution }, actions) }
+      // All or none, because the repeat of a start without that of the stop would run both sites.
+      const repeats = isEmergency ? await buildRepeats(deps, { run, stage, execution }, undone[0] ?? []) : [];
+      return repeats.length === undone.flat().length
+        ? { repeats }
         : { failure: `not started, because an earlier write is ${describeUndoneActions(actions)}` };
     },
   };
@@ -61,19 +63,20 @@ async function readCurrentExecution(deps: Deps, run: RunIdentity): Promise<DRPla
   return { ...execution, status: { ...execution.status, stageStatuses: merged ?? known } };
 }
 
-/** Innermost first. An Emergency run, which includes a catch-up, never asks. */
+/** Innermost first. A catch-up comes weeks later, and answers only for its own steps. */
 async function readOuterRuns({ kube }: Deps, execution: DRPlanExecution): Promise<DRPlanExecution[]> {
   const outer: DRPlanExecution[] = [];
   while (outer.length < MAX_NESTING) {
     const link = parentLinkOf(outer.at(-1) ?? execution);
     const parent = link && (await readLiveExecution(kube, execution.metadata.namespace, link.name));
     if (parent === undefined || parent.metadata.uid !== link?.uid || !isOpenRun(parent)) break;
-    if (parent.spec.operationType !== 'Execute' || parent.spec.runMode === 'Emergency') break;
+    if (parent.spec.operationType !== 'Execute' || isCatchUp(parent.status)) break;
     outer.push(parent);
   }
   return outer;
 }
 
+/** Leaves out the actions that need a user's decision. */
 async function buildRepeats(
   deps: Deps,
   { run, stage: caller, execution }: { run: RunIdentity; stage: number; execution: DRPlanExecution },

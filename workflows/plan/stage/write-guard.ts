@@ -57,7 +57,8 @@ export function createWriteGuard(setup: WriteGuardSetup): WriteGuard {
     const covered = waits;
     const found = (await awaitStatus(setup)) ? await checkWrites(run, stage.index) : {};
     failure = found.failure;
-    for (const repeat of found.repeats ?? []) if (!isCancelled()) await repeatAction(setup, repeat, controls);
+    for (const repeat of found.repeats ?? [])
+      if (!isCancelled()) failure ??= await repeatAction(setup, repeat, controls);
     if (failure === undefined && !isCancelled()) checkedWaits = covered;
   }
 
@@ -93,12 +94,16 @@ async function awaitStatus({ input, flush }: WriteGuardSetup): Promise<boolean> 
   }
 }
 
-/** The action keeps its status, and its record for the undo. The run goes on even if the repeat fails (S14.13). */
+/**
+ * The action keeps its status, and its record for the undo (S14.13).
+ *
+ * @returns why the run must not go on
+ */
 async function repeatAction(
   { input: { run, bounds }, trail }: WriteGuardSetup,
   { input, task, detail }: Repeat,
   controls: ActionControls,
-): Promise<void> {
+): Promise<string | undefined> {
   const action = { ...input, ...input.emergency };
   const time = now();
   const outcome = await executeAction({
@@ -132,4 +137,7 @@ async function repeatAction(
           message: `${cause}, and its repeat failed: ${outcome.message}`,
         }),
   });
+  if (outcome.phase === 'Succeeded' || input.emergency?.tolerateFailure === true || isCancelled())
+    return undefined;
+  return `not started, because ${cause}, and its repeat failed: ${outcome.message}; check the targets, then run "drover continue ${run.name} --reason TEXT" with --repeat ${at} to write again, or with --skip ${at} to accept that`;
 }

@@ -112,7 +112,7 @@ export const NEW_RULES: readonly NewRule[] = [
   },
   {
     id: 'automatic-catch-up',
-    step: 'Drover now repeats a tolerated request, command or change by itself once its target answers again; set emergency.catchUp: false on one that is no stop or fence, or whose address can lead to the new site',
+    step: 'Drover now repeats a tolerated Patch or Delete by itself once its target answers again, and raises an alert for other tolerated writes; set emergency.catchUp: false on a Patch or Delete that is no stop, and true on a request, command or Apply that only fences the old site',
     findAffected: findWorkflowsWith(
       ({ type, emergency }) =>
         emergency?.tolerateFailure === true && ['HTTP', 'Exec', 'KubernetesResource'].includes(type),
