@@ -71,6 +71,7 @@ describe('the checks that must pass again [S9.21]', () => {
   const time = (second: number): string => `2027-01-01T00:00:0${second}Z`;
   const ran = (second: number, action: Partial<Action>, more: Partial<Step> = {}, status = {}): Step =>
     stepOf(action, {
+      run: runOf({}),
       isRead: true,
       status: { name: 'x', type: action.type, phase: 'Succeeded', completionTime: time(second), ...status },
       ...more,
