@@ -8,6 +8,7 @@ import { drover } from '../support/drover.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { resourceAction } from '../support/resource-actions.js';
 import { openStack, poll, unique, type Stack } from '../support/stack.js';
+import { API_VERSION } from '../../api/core/group.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -135,24 +136,40 @@ describe.concurrent('the printed command [S16.10]', { timeout: 300_000 }, () => 
 });
 
 describe.concurrent('a second attempt with only requests [S5.65]', { timeout: 300_000 }, () => {
-  it('lifts the fence after the first attempt is demoted', async ({ expect }) => {
-    const id = unique('order');
-    const post = (path: string, undo?: string) =>
-      request(
-        `${id}/${path}`,
-        'POST',
-        undo === undefined ? {} : { rollback: request(`${id}/${undo}`, 'POST') },
-      );
-    const name = unique('plan');
-    await stack.simplePlan(name, [
-      post('fence', 'unfence'),
-      post('promote', 'demote'),
-      request(`${id}/check?status=409`),
-    ]);
-    await stack.ended(await stack.execute(name), 120_000);
-    const second = await stack.ended(await stack.execute(name), 120_000);
-    expect((await stack.ended(await stack.revert(second), 120_000)).status.phase).toBe('Succeeded');
-    const undos = recorder.requests.filter(({ path }) => new RegExp(`^/${id}/(unfence|demote)`).test(path));
-    expect(undos.map(({ path }) => path.split('/').at(-1))).toEqual(['demote', 'unfence']);
-  });
+  it.for([
+    ['the same plan', '', false, undefined],
+    ['a step before the fence', '', true, undefined],
+    ['a rollback that names its run', '?by={{ .executionName }}', false, 'NoRollback'],
+  ] as const)(
+    'lifts the fence after the demotion, with %s',
+    async ([, query, isEdited, refusal], { expect }) => {
+      const [id, name] = [unique('order'), unique('plan')];
+      const post = (path: string, undo: string) =>
+        request(`${id}/${path}`, 'POST', { rollback: request(`${id}/${undo}`, 'POST') });
+      const actions = [
+        post('fence', `unfence${query}`),
+        post('promote', 'demote'),
+        request(`${id}/check?status=409`),
+      ];
+      await stack.simplePlan(name, actions);
+      await stack.ended(await stack.execute(name), 120_000);
+      if (isEdited) {
+        const key = { apiVersion: API_VERSION, kind: 'DRWorkflow', namespace: stack.namespace, name };
+        await stack.kube.patch(
+          key,
+          { spec: { actions: [request(`${id}/look`), ...actions] } },
+          { kind: 'merge' },
+        );
+      }
+      const second = await stack.ended(await stack.execute(name), 120_000);
+      expect(recorder.of(`/${id}/look`)).toHaveLength(isEdited ? 1 : 0);
+      const first = await stack.ended(await stack.revert(second), 120_000);
+      const accept = first.status?.unaccepted;
+      expect(accept && first.status?.reason).toBe(refusal);
+      const last = accept ? await stack.ended(await stack.revert(second, { accept }), 120_000) : first;
+      expect(last.status?.phase, last.status?.message).toBe('Succeeded');
+      const undos = recorder.requests.filter(({ path }) => new RegExp(`^/${id}/(unfence|demote)`).test(path));
+      expect(undos.map(({ path }) => path.split('/').at(-1))).toEqual(['demote', 'unfence']);
+    },
+  );
 });

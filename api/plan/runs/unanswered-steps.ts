@@ -13,9 +13,9 @@ const NO_ANSWER: ReadonlySet<string | undefined> = new Set([
 ]);
 
 /** A gateway sends these for a backend that is down. */
-export const isGatewayError = (status: number | undefined): boolean => [502, 503, 504].includes(status ?? 0);
+export const isGatewayError = (status: number | undefined): boolean => (status ?? 0) >= 502;
 
-const metDeadBackend = ({ outputs }: ActionStatus): boolean =>
+export const metDeadBackend = ({ outputs }: ActionStatus): boolean =>
   isGatewayError(outputs?.httpResponse?.statusCode);
 
 export const hasFailedUnanswered = (action: ActionStatus): boolean =>

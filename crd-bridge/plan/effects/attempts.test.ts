@@ -33,6 +33,8 @@ const RUNS: Record<string, [SampleStep[], object?]> = {
   T: [[scale(1), writeDeployment('other', { spec: { replicas: 1 } })]],
   /** A catch-up that has failed. */
   X: [[scale(1), wait('Failed')], { status: { continues: { parts: [{ name: 'y', phase: 'Succeeded' }] } } }],
+  /** Another plan, which only edits a workload. */
+  L: [[writeDeployment('web', { spec: { paused: false } })], { plan: 'other' }],
   /** The failback of another plan. */
   B: [[scale(0)], { plan: 'failback' }],
 };
@@ -63,6 +65,7 @@ it.each([
   ['SU', []],
   ['RBR', []],
   ['TBT', []],
+  ['TLT', ['T0']],
   ['TBTT', ['T2']],
   ['FX', ['F0']],
   ['FDS', []],

@@ -28,7 +28,7 @@ import { isFencedDrill } from '../drill/result.js';
 import { readLiveExecution } from '../executions.js';
 import type { CachedExecution } from '../types.js';
 import type { EffectDeps } from './load.js';
-import { isPartlyOverwritten, readWritesInEffect } from './query.js';
+import { hasWorkloadMoved, readWritesInEffect } from './query.js';
 import { findExecutionInEffect } from '../../../crd-bridge/plan/lock/plan-state.js';
 import { isRevertedOrReversed } from '../../../api/plan/runs/reversal.js';
 import type { Warning } from '../../../api/core/warning.js';
@@ -127,24 +127,27 @@ export function listRepeatedRuns(
   return repeated;
 }
 
-/** A run does not repeat a successful one that another plan, such as a failback, has changed in between. */
+/** A run does not repeat a successful one that was moved back in between, even if the failback has left some of its objects. */
 async function listUnreversedRuns(deps: EffectDeps, run: CachedExecution): Promise<CachedExecution[]> {
   const repeated = listRepeatedRuns(deps, run);
-  for (const [index, earlier] of repeated.entries()) {
-    if (!hasRecovered(earlier)) continue;
-    const family = listUnrevertedFamily(deps.caches, earlier);
-    const isOfOtherPlan = selectOtherPlans([earlier, ...family]);
-    const isBetween = (later: CachedExecution): boolean =>
-      isOfOtherPlan(later) && startedAt(later) < startedAt(run);
-    try {
-      for (const one of family)
-        if (await isPartlyOverwritten(deps, one, isBetween)) return repeated.slice(0, index);
-    } catch (error) {
-      // Nothing shows that it has ended.
-      if (!(error instanceof KubeError)) throw error;
-    }
-  }
+  for (const [index, earlier] of repeated.entries())
+    if (hasRecovered(earlier) && (await wasMovedBack(deps, earlier, startedAt(run))))
+      return repeated.slice(0, index);
   return repeated;
+}
+
+/** Without `reversedBy`, only another plan's write to a workload shows a failback. Any plan may write a ConfigMap. */
+async function wasMovedBack(deps: EffectDeps, run: CachedExecution, before = Infinity): Promise<boolean> {
+  const family = listUnrevertedFamily(deps.caches, run);
+  const isOfOtherPlan = selectOtherPlans([run, ...family]);
+  const counts = (later: CachedExecution): boolean => isOfOtherPlan(later) && startedAt(later) < before;
+  try {
+    for (const one of family) if (await hasWorkloadMoved(deps, one, counts)) return true;
+  } catch (error) {
+    // Nothing shows that it has ended.
+    if (!(error instanceof KubeError)) throw error;
+  }
+  return false;
 }
 
 /** Selects the runs of all plans but those of these runs. */
@@ -192,20 +195,23 @@ export async function isInEffect(
 ): Promise<boolean> {
   const { namespace = '' } = attempt.metadata;
   const family = listUnrevertedFamily(deps.caches, attempt);
-  // No failback ends a request, which would keep a run in effect for ever although all its objects were written again.
-  const hasOnlyRequests = !hasRecovered(attempt) && listObjectKeys(deps.caches, attempt).length === 0;
+  const routes: readonly WriteRoute[] = hasRecovered(attempt)
+    ? lasting
+    : [...lasting, 'controller', 'request'];
   const counts = ({ isUndo, isFinally, via }: Write): boolean =>
-    !isUndo &&
-    !isFinally &&
-    (lasting.includes(via) || hasOnlyRequests || (via === 'controller' && !hasRecovered(attempt)));
+    !isUndo && !isFinally && routes.includes(via);
   const isOfOtherPlan = selectOtherPlans([attempt, ...family]);
+  let hasRequests = false;
   try {
     for (const run of family) {
       const found = await readWritesInEffect(deps, run, namespace, isOfOtherPlan);
       if (found === undefined) continue;
-      if (!found.hasSnapshot || found.writes.some(counts)) return true;
+      const writes = found.writes.filter(counts);
+      if (!found.hasSnapshot || writes.some(({ via }) => via !== 'request')) return true;
+      hasRequests ||= writes.length > 0;
     }
-    return false;
+    // No later write ends a request, so it lasts until the run is moved back.
+    return hasRequests && !(await wasMovedBack(deps, attempt));
   } catch (error) {
     // Its status shows effects, and nothing shows that they have ended.
     if (error instanceof KubeError) return true;

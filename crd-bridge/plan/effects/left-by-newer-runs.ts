@@ -14,6 +14,7 @@ import type { EffectDeps } from './load.js';
 
 export interface LeftAction {
   run: DRPlanExecution;
+  /** In the attempt. */
   position: string;
   status: ActionStatus;
 }
@@ -36,6 +37,9 @@ export async function listActionsLeftTo(
     )
     .sort(byNewestStart)
     .slice(-MAX_ATTEMPTS);
+  const places = new Map(
+    listPlacedActions(target.status?.stageStatuses ?? []).map((one) => [one.path, one.position]),
+  );
   const actions: LeftAction[] = [];
   for (const cached of newer) {
     // A revert that resumes another one shows the action as already undone.
@@ -55,8 +59,8 @@ export async function listActionsLeftTo(
     const run =
       left.size === 0 ? undefined : await readLiveExecution(kube, metadata.namespace, cached.metadata.name);
     if (run === undefined) continue;
-    for (const { position, status } of listPlacedActions(expandStages(run)))
-      if (left.has(position)) actions.push({ run, position, status });
+    for (const { position, path, status } of listPlacedActions(expandStages(run)))
+      if (left.has(position)) actions.push({ run, position: places.get(path) ?? position, status });
   }
   return actions;
 }

@@ -4,6 +4,7 @@ import { compileWork } from '../start/work.js';
 import { createHistory, writeDeployment, type SampleStep } from '../testing/histories.js';
 import { listActionsLeftTo, withPodsOf } from './left-by-newer-runs.js';
 import { findActionsOfAttempts, findRunBeneath } from './left-to-attempts.js';
+import { listContestedUndos } from '../start/contested-undos.js';
 
 const request = (path: string) => ({
   type: 'HTTP',
@@ -51,7 +52,7 @@ it.each([
       metadata: { ...run.metadata, name: 'undo', uid: 'undo' },
       spec: { ...run.spec, allAttempts },
     };
-    const leftTo = await findActionsOfAttempts(history.deps, revert, run, snapshot);
+    const { equal: leftTo } = await findActionsOfAttempts(history.deps, revert, run, snapshot);
     const [step] = listActionStatuses(compileWork(snapshot, run, {}, { leftTo }).statuses);
     return step?.reason ?? step?.phase;
   };
@@ -69,7 +70,7 @@ it.each([
   const history = createHistory();
   const { run } = history.add('first', steps, { plan: 'p' });
   const next = { metadata: { ...run.metadata, name: 'next', uid: 'next' }, spec: { ...run.spec, mode } };
-  expect(await findRunBeneath(history.deps, next, undefined)).toBe(expected);
+  expect((await findRunBeneath(history.deps, next, undefined))?.metadata.name).toBe(expected);
   expect(await findRunBeneath(history.deps, next, run)).toBeUndefined();
 });
 
@@ -96,3 +97,30 @@ it.each([
     expect(listActionStatuses(status?.stageStatuses)[0]?.outputs?.execPods).toEqual(pods);
   },
 );
+
+const promote: SampleStep = { ...request('promote'), rollback: request('demote') };
+const refused: SampleStep = { ...promote, status: { phase: 'Failed', effect: 'None' } };
+const slowFence: SampleStep = { ...fence(), rollback: { ...request('unfence'), timeout: '9m' } };
+
+it.each([
+  ['has the same rollback', [fence(), promote, failed], [fence(), refused], ['0/0/0'], []],
+  ['had another timeout', [fence(), promote, failed], [slowFence, refused], ['0/0/0'], []],
+  [
+    'had another rollback',
+    [fence('other'), promote, failed],
+    [fence(), refused],
+    [],
+    ['NoRollback:p/s/w/a0'],
+  ],
+  ['had another rollback, and nothing after it', [fence('other'), failed], [fence(), refused], [], []],
+  ['has succeeded with only requests', [fence(), promote], [fence(), refused], [], ['NoRollback:p/s/w/a0']],
+  ['has succeeded, like this one', [fence(), promote], [fence(), promote], [], []],
+])('a fence, if the run before %s [S5.65]', async (_, earlier, own, left, asked) => {
+  const history = createHistory();
+  history.add('first', earlier, { plan: 'p' });
+  const { run: target, snapshot } = history.add('second', own, { plan: 'p' });
+  const revert = { metadata: { ...target.metadata, name: 'undo', uid: 'undo' }, spec: target.spec };
+  const { equal } = await findActionsOfAttempts(history.deps, revert, target, snapshot);
+  const risks = await listContestedUndos(history.deps, revert, { target, snapshot });
+  expect([[...equal.keys()], risks.map(({ entry }) => entry)]).toEqual([left, asked]);
+});

@@ -6,14 +6,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { rollbackOf } from '../../../api/plan/actions/action-defaults.js';
 import { takesAllAttempts } from '../../../api/plan/effects/attempts.js';
 import { listPlannedActions } from '../../../api/plan/effects/planned-actions.js';
-import {
-  isControllerKey,
-  isObjectKey,
-  planKeyOf,
-  type WriteRoute,
-} from '../../../api/plan/effects/recorded.js';
+import { isControllerKey, isObjectKey, planKeyOf } from '../../../api/plan/effects/recorded.js';
 import { listWrites } from '../../../api/plan/effects/writes.js';
-import { isOpenRun } from '../../../api/plan/runs/links.js';
+import { isOpenRun, startedAt } from '../../../api/plan/runs/links.js';
 import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
 import { findRoot } from '../../../api/plan/runs/relations.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
@@ -31,12 +26,21 @@ import {
   runsWholePlan,
 } from './attempts.js';
 import { readSnapshot, toComparedRun, type EffectDeps } from './load.js';
-import { isUnobserved } from '../../../api/plan/undo/action-effect.js';
+import { isUnobserved, mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
+import { formatTarget } from '../../../api/plan/effects/targets.js';
+import type { CachedExecution } from '../types.js';
+
+/** The undos of a run that concern an earlier one. Each names that run, by position. */
+interface SharedUndos {
+  /** The earlier run has the same undo. */
+  equal: Map<string, string>;
+  /** A rollback could lift what the earlier run relies on, and it is not certain that the revert of that run replaces it. */
+  contested: Map<string, string>;
+}
 
 /**
- * Finds the actions that a revert leaves to the revert of an earlier attempt.
+ * Finds the actions that a revert leaves to an earlier run. It starts only with consent for the contested ones.
  *
- * @returns the name of that attempt, by position
  * @throws KubeError
  */
 export async function findActionsOfAttempts(
@@ -44,7 +48,7 @@ export async function findActionsOfAttempts(
   revert: DRPlanExecution,
   target: DRPlanExecution,
   snapshot: Snapshot,
-): Promise<Map<string, string>> {
+): Promise<SharedUndos> {
   const { graph } = deps.caches;
   const request = findRoot<DRPlanExecution>(graph, revert);
   const isNested = request !== revert;
@@ -53,7 +57,13 @@ export async function findActionsOfAttempts(
   const takesOuter =
     isNested && !isOpenRun(root) && [revert, request].some(({ spec }) => spec.allAttempts === true);
   const outer = takesOuter ? await listAttemptsBeneath(deps, root, false) : [];
-  return findSharedActions(deps, [...own, ...outer], target, snapshot);
+  const attempts = [...own, ...outer];
+  if (attempts.length > 0 || isNested || !takesAllAttempts(revert) || hasRecovered(target))
+    return findSharedActions(deps, attempts, target, snapshot);
+  // The revert does not take a successful run of which only requests are left. A failed rerun has not repeated them all.
+  const beneath = await findRunBeneath(deps, target, undefined);
+  const { equal, contested } = await findSharedActions(deps, beneath ? [beneath] : [], target, snapshot);
+  return { equal: new Map(), contested: new Map([...equal, ...contested]) };
 }
 
 /** @param attempts newest first */
@@ -62,51 +72,85 @@ export async function findSharedActions(
   attempts: readonly DRPlanExecution[],
   target: DRPlanExecution,
   snapshot: Snapshot,
-): Promise<Map<string, string>> {
+): Promise<SharedUndos> {
   const { caches, kube } = deps;
-  const left = new Map<string, string>();
-  if (isFencedDrill(target.status)) return left;
+  const shared: SharedUndos = { equal: new Map(), contested: new Map() };
+  if (attempts.length === 0 || isFencedDrill(target.status)) return shared;
   const own = describeUndos(target, snapshot, true);
   for (const { metadata, spec } of attempts.flatMap((attempt) => listUnrevertedFamily(caches, attempt))) {
     if (spec.planRef !== target.spec.planRef) continue;
     const attempt = await readLiveExecution(kube, metadata.namespace, metadata.name);
     const itsSnapshot = attempt && (await readSnapshot(deps, attempt));
-    for (const [position, undo] of attempt && itsSnapshot ? describeUndos(attempt, itsSnapshot, false) : [])
-      if (isDeepStrictEqual(undo, own.get(position))) left.set(position, metadata.name);
-  }
-  return left;
-}
-
-/** Describes, by position, the undos that two runs can share: equal rollbacks, and those of equal writes. */
-function describeUndos(run: DRPlanExecution, snapshot: Snapshot, isNewer: boolean): Map<string, unknown> {
-  const compared = toComparedRun(run, snapshot);
-  const writes = listWrites(compared);
-  const statuses = new Map(
-    listPlacedActions(run.status?.stageStatuses ?? []).map((one) => [one.position, one.status]),
-  );
-  const undos = new Map<string, unknown>();
-  for (const { position, action, scope } of listPlannedActions(compared)) {
-    const isCustom = rollbackOf(action) !== undefined;
-    const targets = writes
-      .filter((write) => write.position === position && write.isUndo === isCustom)
-      .map(({ target, fields, body }) => ({ name: action.name, target, fields, body }));
-    const status = statuses.get(position);
-    // The revert of a lost run leaves out what it may have done unobserved.
-    if (status !== undefined && isUnobserved(status)) continue;
-    const { phase, outputs } = status ?? {};
-    // Only the run that has created an object deletes it.
-    const isShared = phase === 'Succeeded' && !(isNewer && (outputs?.created ?? []).length > 0);
-    try {
-      if (isCustom && targets.length > 0)
-        undos.set(position, [targets, renderValue(rollbackOf(action), scope)]);
-      else if (!isCustom && isShared && action.resource !== undefined)
-        undos.set(position, [targets, renderValue(action.resource, scope)]);
-    } catch (error) {
-      // It wrote the outputs of its own run.
-      if (!(error instanceof RenderError)) throw error;
+    for (const theirs of attempt && itsSnapshot ? describeUndos(attempt, itsSnapshot, false) : []) {
+      // The plan may have been edited between the attempts, which moves or renames its actions.
+      const mine =
+        own.find(({ path }) => path === theirs.path) ??
+        own.find((one) => hasSubjectOf(one, theirs) && isDeepStrictEqual(one.undo, theirs.undo));
+      if (mine === undefined) continue;
+      if (isDeepStrictEqual(mine.undo, theirs.undo)) shared.equal.set(mine.position, metadata.name);
+      else if (theirs.isBuiltOn && hasSubjectOf(mine, theirs))
+        shared.contested.set(mine.position, metadata.name);
     }
   }
-  return undos;
+  for (const position of shared.equal.keys()) shared.contested.delete(position);
+  return shared;
+}
+
+interface Undo {
+  position: string;
+  path: string;
+  /** Equal in two runs if one undo serves both. */
+  undo: unknown;
+  /** What an action with a rollback has changed, without the query of a URL. */
+  subjects: string[];
+  /** The run has changed something after this action. */
+  isBuiltOn: boolean;
+}
+
+const hasSubjectOf = (one: Undo, other: Undo): boolean =>
+  one.subjects.some((subject) => other.subjects.includes(subject));
+
+/** Describes the undos that two runs can share: rollbacks, and those of writes. */
+function describeUndos(run: DRPlanExecution, snapshot: Snapshot, isNewer: boolean): Undo[] {
+  const compared = toComparedRun(run, snapshot);
+  const writes = listWrites(compared);
+  const placed = listPlacedActions(run.status?.stageStatuses ?? []);
+  const indexes = new Map(placed.map(({ position }, index) => [position, index]));
+  const changing = new Set(writes.filter((one) => !one.isUndo && !one.isFinally).map((one) => one.position));
+  const last = placed.findLastIndex(
+    ({ position, type, status }) => mayHaveEffect(status) && (changing.has(position) || type === 'Plan'),
+  );
+  return listPlannedActions(compared).flatMap(({ position, action, scope }): Undo[] => {
+    const index = indexes.get(position) ?? -1;
+    const { path, status } = placed[index] ?? {};
+    // The revert of a lost run leaves out what it may have done unobserved.
+    if (path === undefined || status === undefined || isUnobserved(status)) return [];
+    const rollback = rollbackOf(action);
+    const own = writes.filter((write) => write.position === position);
+    const targets = own
+      .filter(({ isUndo }) => isUndo === (rollback !== undefined))
+      .map(({ target, fields, body }) => ({ target, fields, body }));
+    const common = { position, path, isBuiltOn: index < last };
+    try {
+      if (rollback === undefined) {
+        // Only the run that has created an object deletes it.
+        const isShared =
+          status.phase === 'Succeeded' && !(isNewer && (status.outputs?.created ?? []).length > 0);
+        return isShared && action.resource !== undefined
+          ? [{ ...common, undo: [action.name, targets, renderValue(action.resource, scope)], subjects: [] }]
+          : [];
+      }
+      const { name: _n, timeout: _t, totalTimeout: _o, retryPolicy: _r, ...effect } = rollback;
+      const subjects = own
+        .filter(({ isUndo }) => !isUndo)
+        .map(({ target }) => formatTarget(target).replace(/\?.*/, ''));
+      return targets.length > 0 ? [{ ...common, undo: [targets, renderValue(effect, scope)], subjects }] : [];
+    } catch (error) {
+      // It wrote the outputs of its own run.
+      if (error instanceof RenderError) return [];
+      throw error;
+    }
+  });
 }
 
 /**
@@ -118,17 +162,19 @@ export async function findRunBeneath(
   deps: EffectDeps,
   run: DRPlanExecution,
   predecessor: DRPlanExecution | undefined,
-): Promise<string | undefined> {
+): Promise<CachedExecution | undefined> {
   const own = [run, predecessor].map((one) => one?.metadata.uid);
   for (const earlier of deps.caches.writes.walk(planKeyOf(run.metadata.namespace, run.spec.planRef))) {
-    if (own.includes(earlier.metadata.uid)) continue;
+    if (own.includes(earlier.metadata.uid) || (!isOpenRun(run) && startedAt(earlier) > startedAt(run)))
+      continue;
     const hasState = listWriteKeys(deps.caches, earlier).some(
       (key) => isObjectKey(key) || isControllerKey(key),
     );
-    // Without state, nothing shows that a request has ended, and it may have been a promotion.
-    const lasting: WriteRoute[] = hasState ? ['object', 'controller'] : ['request'];
-    const isBeneath = [earlier, run].every(runsWholePlan) && (await isInEffect(deps, earlier, lasting));
-    if (isBeneath) return earlier.metadata.name;
+    if (
+      [earlier, run].every(runsWholePlan) &&
+      (await isInEffect(deps, earlier, ['object', 'controller', 'request']))
+    )
+      return earlier;
     if (hasState || hasRecovered(earlier)) return undefined;
   }
   return undefined;

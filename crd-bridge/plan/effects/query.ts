@@ -141,15 +141,23 @@ export async function readWritesInEffect(
   return { ...loaded, writes: listWritesCountedIn(namespace, { run: loaded.run, writes }) };
 }
 
-/** Whether one of these later runs has overwritten something that a finished run wrote. */
-export async function isPartlyOverwritten(
+/** Whether one of these later runs has scaled, replaced or deleted a workload that a finished run wrote, as a failback does. */
+export async function hasWorkloadMoved(
   deps: EffectDeps,
   cached: CachedExecution,
   counts: (later: CachedExecution) => boolean,
 ): Promise<boolean> {
   const loaded = await loadRun(deps, cached);
   const ends = loaded === undefined ? [] : await findLaterWrites(deps, loaded, counts);
-  return ends.some(({ by }) => by !== cached.metadata.name);
+  return ends.some(
+    ({ by, target, fields }) =>
+      by !== cached.metadata.name &&
+      fields.some((field) =>
+        field.length === 0
+          ? ['Deployment', 'StatefulSet'].includes(target?.kind ?? '')
+          : field.includes('replicas'),
+      ),
+  );
 }
 
 const findLaterDeletion = ({ caches }: EffectDeps, run: DRPlanExecution): CachedExecution | undefined =>

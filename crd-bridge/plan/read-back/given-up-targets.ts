@@ -3,7 +3,11 @@ import { formatRisk, type Risk } from '../../../api/plan/consent.js';
 import { describeTarget } from '../../../api/plan/outage.js';
 import type { WritingAction } from '../../../api/plan/read-back/types.js';
 import { findNewestNested, followChain } from '../../../api/plan/runs/relations.js';
-import { hasFailedUnanswered, listPassedUnanswered } from '../../../api/plan/runs/unanswered-steps.js';
+import {
+  hasFailedUnanswered,
+  listPassedUnanswered,
+  metDeadBackend,
+} from '../../../api/plan/runs/unanswered-steps.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { readLiveExecution } from '../executions.js';
@@ -31,8 +35,12 @@ export async function listSilentTargets(
     execution,
   }));
   const { listed } = await probeTargets(deps, { subjects, occasion, limitMs: LIMIT_MS }, probes);
-  return givenUp.map(({ execution, position, path, name, status: { unreachable } }) => {
-    const silence = listed.find((one) => one.execution === execution.metadata.name && one.at === position);
+  return givenUp.map(({ execution, position, path, name, status }) => {
+    const { unreachable } = status;
+    // A gateway may answer a probe itself.
+    const silence = metDeadBackend(status)
+      ? { detail: 'only the step itself reaches what is behind its gateway, so catch up on it first' }
+      : listed.find((one) => one.execution === execution.metadata.name && one.at === position);
     const target = unreachable === undefined ? `the target of action "${name}"` : describeTarget(unreachable);
     return {
       entry: formatRisk('TargetGivenUp', unreachable?.name ?? `${execution.spec.planRef}/${path}`),

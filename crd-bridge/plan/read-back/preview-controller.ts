@@ -132,7 +132,7 @@ async function planUnreadSteps(
         undone,
         undoneElsewhere,
         unfinishedHooks,
-        leftTo: await findSharedActions(deps, attempts, execution, snapshot),
+        leftTo: (await findSharedActions(deps, attempts, execution, snapshot)).equal,
         isLost: hasUnknownEnd(reason),
         isDrill: isFencedDrill(status),
         isFollowed: nestingOf(execution) !== undefined,

@@ -30,7 +30,12 @@ export async function findRepairedRuns(
   attempts: readonly DRPlanExecution[],
   { newer, occasion }: { newer: readonly DRPlanExecution[]; occasion: string },
 ): Promise<DRPlanExecution[]> {
-  const families = await Promise.all(attempts.map((attempt) => readFamily(deps, attempt)));
+  // Read-back cannot see a request, so one counts only if a newer run has repeated it and will undo it.
+  const repeated = new Set(newer.flatMap(listRequests));
+  const families = (await Promise.all(attempts.map((attempt) => readFamily(deps, attempt)))).filter(
+    (family) => family.flatMap(listRequests).every((request) => repeated.has(request)),
+  );
+  if (families.length === 0) return [];
   const readings = await readBack(deps, {
     subjects: [...newer, ...families.flat()].map((execution) => ({ execution })),
     occasion: `attempts ${occasion}`,
@@ -50,10 +55,12 @@ const readFamily = async (deps: ReadBackDeps, run: DRPlanExecution): Promise<DRP
 const listEffects = ({ status }: DRPlanExecution): PlacedAction[] =>
   listPlacedActions(status?.stageStatuses ?? []).filter((action) => mayHaveEffect(action.status));
 
-/**
- * Records the actions of repaired attempts as undone, so that the nested reverts and every later one agree. Read-back cannot
- * see a request, so one counts only if the target has repeated it and will undo it. Workspaces and placements stay.
- */
+const listRequests = (run: DRPlanExecution): string[] =>
+  listEffects(run)
+    .filter(({ status }) => !isPassive(status) && findRoute(status) === 'request')
+    .map(({ path }) => `${run.spec.planRef} ${path}`);
+
+/** Records the actions of repaired attempts as undone, so that the nested reverts and every later one agree. Workspaces and placements stay. */
 export async function recordRepairedAttempts(
   deps: ReadBackDeps & Pick<DrDeps, 'writer'>,
   target: DRPlanExecution,
@@ -63,14 +70,9 @@ export async function recordRepairedAttempts(
   // An undo that has begun may have left actions to the attempts.
   if (attempts.length === 0 || (target.status?.undone ?? []).length > 0) return;
   const newer = await readFamily(deps, target);
-  const listPaths = (run: DRPlanExecution): string[] =>
-    listEffects(run).map(({ path }) => `${run.spec.planRef} ${path}`);
-  const repeated = new Set(newer.flatMap(listPaths));
   for (const run of await findRepairedRuns(deps, attempts, { newer, occasion })) {
-    const isSettled = ({ status, path }: PlacedAction): boolean =>
-      isPassive(status) ||
-      findRoute(status) === 'object' ||
-      (findRoute(status) === 'request' && repeated.has(`${run.spec.planRef} ${path}`));
+    const isSettled = ({ status }: PlacedAction): boolean =>
+      isPassive(status) || ['object', 'request'].includes(findRoute(status) ?? '');
     const positions = listEffects(run)
       .filter(isSettled)
       .map(({ position }) => position);

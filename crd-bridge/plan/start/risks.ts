@@ -21,6 +21,7 @@ import { readSnapshot, type WorkSource } from './work-source.js';
 import type { UndoStep } from '../../../api/plan/snapshot/run.js';
 import { passChoicesOn } from '../../../api/plan/undo/revert-choices.js';
 import type { DrDeps } from '../types.js';
+import { listContestedUndos } from './contested-undos.js';
 
 type Deps = ReadBackDeps & Pick<DrDeps, 'writer'>;
 
@@ -32,7 +33,7 @@ interface Undone {
 }
 
 /**
- * A nested execution is checked with its parent. A new run makes this check in its workflow.
+ * A nested execution is checked with its parent, except for its own attempts. A new run makes this check in its workflow.
  *
  * @throws StartRejectedError if a revert cannot be compiled
  */
@@ -41,7 +42,11 @@ export async function checkStartRisks(
   execution: DRPlanExecution,
   { target, attempts = [], predecessor, snapshot }: WorkSource,
 ): Promise<ConsentRefusal | undefined> {
-  if (nestingOf(execution) !== undefined || isSkipAllRevert(execution.spec)) return undefined;
+  if (isSkipAllRevert(execution.spec)) return undefined;
+  if (nestingOf(execution) !== undefined) {
+    const contested = target && (await listContestedUndos(deps, execution, { target, attempts, snapshot }));
+    return checkConsent(execution.spec.accept ?? [], contested ?? [], () => false);
+  }
   if (target !== undefined) return checkRevertRisks(deps, execution, { target, attempts, snapshot });
   const { unaccepted = [], phase } = predecessor?.status ?? {};
   const asked = [...unaccepted, ...(predecessor?.spec.accept ?? [])].map((entry) => ({ entry }));
@@ -59,9 +64,10 @@ async function checkRevertRisks(
   const { target, snapshot, attempts = [] } = undone;
   const { accept = [] } = spec;
   const occasion = `start ${metadata.uid}`;
-  const [earlier, missing, silent, blocked, preview] = await Promise.all([
+  const [earlier, missing, contested, silent, blocked, preview] = await Promise.all([
     accept.length === 0 ? [] : listEarlierConsent(deps, target),
     listMissingUndos(deps, undone, isUndoFollowed(revert, target), spec),
+    listContestedUndos(deps, revert, undone),
     Promise.all([target, ...attempts].map((run) => listSilentTargets(deps, run, occasion))),
     listBlockedReturns(deps, [target, ...attempts], spec, occasion),
     accept.every(isUndoRisk) ? undefined : previewRevert(deps, target, occasion),
@@ -80,7 +86,11 @@ async function checkRevertRisks(
   const isChecked = (entry: string): boolean =>
     !isInherited &&
     (isUndoRisk(entry) || !(hasUnread || (hasTerraform && parseRisk(entry).reason === 'DestroysResource')));
-  return checkConsent(accept, [...missing, ...silent.flat(), ...blocked, ...kept, ...earlier], isChecked);
+  return checkConsent(
+    accept,
+    [...missing, ...contested, ...silent.flat(), ...blocked, ...kept, ...earlier],
+    isChecked,
+  );
 }
 
 /** A revert repeats the entries of the one that it resumes, which may have deleted their objects already, and adds those that it lacked. */

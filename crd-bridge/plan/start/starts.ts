@@ -261,6 +261,7 @@ async function lockAndPrepare(
   const located = deps.snapshots.locate(snapshot);
   if (!located.ok) throw new StartRejectedError(located.refusal);
   const left = target === undefined ? [] : await listActionsLeftTo(deps, target);
+  const shared = target && (await findActionsOfAttempts(deps, execution, target, snapshot));
   const compiled =
     predecessor === undefined
       ? compileWork(snapshot, target && withPodsOf(left, target), execution.spec, {
@@ -269,7 +270,7 @@ async function lockAndPrepare(
           attempts: takesAllAttempts(execution) ? attempts : undefined,
           // Without a journal, a restored cluster replaces the old one.
           cluster: deps.journal && deps.cluster,
-          leftTo: target && (await findActionsOfAttempts(deps, execution, target, snapshot)),
+          leftTo: shared && new Map([...shared.equal, ...shared.contested]),
         })
       : compileContinuation({
           snapshot,
@@ -284,7 +285,7 @@ async function lockAndPrepare(
         });
   const rollsBack =
     target === undefined && compiled.fence === undefined && compiled.input.onFailure === 'Rollback';
-  const repeats = rollsBack ? await findRunBeneath(deps, execution, predecessor) : undefined;
+  const repeats = rollsBack ? (await findRunBeneath(deps, execution, predecessor))?.metadata.name : undefined;
   if (repeats !== undefined && !(await isRepaired(deps, execution, repeats)))
     compiled.input.repeats = repeats;
   const own = {

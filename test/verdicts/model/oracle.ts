@@ -196,7 +196,9 @@ function hasCause(entry: string, context: Context): boolean {
       steps.some((step) => mayStaySilent(step, context))
     );
   // Without undoUnknown, a step after the backup stays even if it has an undo.
-  const stays = (step: Step) => needsConsent(step) || context.copies.length > 0;
+  // The rollback of a command names its run, so it differs between two attempts.
+  const isContested = context.generated.route === 'exec' && listRealRuns(context).length > 1;
+  const stays = (step: Step) => needsConsent(step) || context.copies.length > 0 || isContested;
   return steps.some((step) => isEntryOf(entry, step) && stays(step) && mayBeInEffect(step, context));
 }
 
