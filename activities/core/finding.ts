@@ -47,6 +47,10 @@ export interface AbsentObject {
   shown: string;
 }
 
+/** A run would retry it, or the check has had no answer. */
+export const isUnanswered = ({ isTransient, reason }: PreflightFinding): boolean =>
+  isTransient === true || reason === 'Timeout';
+
 export const acceptedFinding = (message: string): PreflightFinding => ({
   level: 'ok',
   reason: 'Accepted',

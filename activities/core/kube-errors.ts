@@ -85,6 +85,9 @@ const ADMISSION_REFUSALS: readonly (readonly [pattern: RegExp, advice: string])[
   [/admission webhook ".*" denied|ValidatingAdmissionPolicy '|violates PodSecurity /, ''],
 ];
 
+export const isAdmissionRefusal = (message: string): boolean =>
+  ADMISSION_REFUSALS.some(([pattern]) => pattern.test(message));
+
 const JOINED_ACCOUNTS = 'system:serviceaccount:drover-access:';
 
 function explain(error: KubeError, identity: string): string {

@@ -35,12 +35,16 @@ export async function inspectWorkspace(
   workspace: Workspace,
   variables: readonly VariableSpec[],
   signal: AbortSignal,
+  { onlySure = false } = {},
 ): Promise<PreflightFinding[]> {
   const { metadata, spec, status } = workspace;
+  if (onlySure && spec.configuration.files === undefined) return [];
   const account = spec.serviceAccountName ?? status?.defaultServiceAccount;
   const identity = { namespace: metadata.namespace ?? '', workspaceName: metadata.name, account };
   const findings: PreflightFinding[] = [];
-  for (const check of [checkValues, checkRepository, checkDeclarations, checkLastPlan]) {
+  for (const check of onlySure
+    ? [checkDeclarations]
+    : [checkValues, checkRepository, checkDeclarations, checkLastPlan]) {
     try {
       const reader = createAccountReader(deps.cluster, identity, signal);
       findings.push(...(await check({ ...deps, workspace, variables, reader, signal })));
@@ -81,9 +85,10 @@ async function checkDeclarations(inspection: Inspection): Promise<PreflightFindi
   if (declared === undefined)
     return [untriedFinding('no run has fetched its configuration yet; plan it once')];
   const undeclared = findUndeclaredVariables({ workspace: workspace.spec, run: { variables } }, declared);
-  return undeclared.length === 0
-    ? []
-    : [warningFinding('failed', 'UndeclaredVariable', describeUndeclaredVariables(undeclared))];
+  if (undeclared.length === 0) return [];
+  const finding = warningFinding('failed', 'UndeclaredVariable', describeUndeclaredVariables(undeclared));
+  // Any other source may have changed by the time that the run fetches it.
+  return [{ ...finding, isSure: workspace.spec.configuration.files !== undefined }];
 }
 
 function checkLastPlan({ workspace: { spec, status } }: Inspection): Promise<PreflightFinding[]> {

@@ -8,7 +8,7 @@ describe('checkConsent [S16.9]', () => {
   it('lists every cause that is not accepted, and no other', () => {
     expect(checkConsent(['DeletesData:shop/a'], ['a', 'b', 'c'].map(claim), () => true)).toEqual({
       reason: 'DeletesData',
-      message: expect.stringMatching(/^b would go; c would go; nothing was changed/),
+      message: expect.stringMatching(/^b would go; c would go; this run has changed nothing/),
       unaccepted: ['DeletesData:shop/b', 'DeletesData:shop/c'],
     });
   });

@@ -111,6 +111,6 @@ export function checkConsent(
   if (!isRiskReason(reason)) return undefined;
   const causes = [...new Set(refused.map(({ refusal }) => refusal))];
   const more = causes.length > MAX_NAMED ? [`and ${causes.length - MAX_NAMED} more`] : [];
-  const advice = `nothing was changed; to go on anyway, accept ${formatTruncatedList(unaccepted, MAX_NAMED)}`;
+  const advice = `this run has changed nothing; to go on anyway, accept ${formatTruncatedList(unaccepted, MAX_NAMED)}`;
   return { reason, message: [...causes.slice(0, MAX_NAMED), ...more, advice].join('; '), unaccepted };
 }

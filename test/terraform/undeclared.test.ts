@@ -1,6 +1,6 @@
 /** Variables and targets that the configuration does not declare, with the real engine (T14.9). */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { actionAt, openStack, type Stack } from '../support/stack.js';
+import { actionAt, condition, openStack, type Stack } from '../support/stack.js';
 import { active, createRecoveryHelpers, STANDBY, terraform } from './support/recoveries.js';
 import { createWorkspaceHelpers, type WorkspaceHelpers } from './support/workspaces.js';
 
@@ -38,6 +38,18 @@ describe.concurrent('an undeclared variable [T14.9]', () => {
     const urgent = await stack.ended(await dr.start([action], EMERGENCY));
     expect(actionAt(urgent, 0, 0, 0)).toMatchObject({ phase: 'Failed', reason: 'UndeclaredVariable' });
     expect(await dr.listResources(site)).toEqual(['net']);
+  });
+
+  it('of an action refuses a Planned run before its earlier steps [O5.21]', async () => {
+    const site = await tf.workspace(STANDBY);
+    await tf.untilWorkspace(site, (now) => condition(now, 'Ready')?.status === 'True');
+    const actions = [
+      { name: 'first', type: 'Wait', wait: { duration: '1ms' } },
+      terraform(site, { variables: set('failover') }),
+    ];
+    await stack.simplePlan('checked', actions, { plan: { readiness: undefined } });
+    const { status } = await stack.ended(await stack.execute('checked'));
+    expect([status?.reason, status?.message]).toEqual(['Refused', expect.stringContaining('"failover"')]);
   });
 
   it('that is surplus does not stop an Emergency run, nor its repetition, and is not kept', async () => {

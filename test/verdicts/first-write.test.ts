@@ -20,6 +20,9 @@ afterAll(() => Promise.all([second.close(), recorder.close()]));
 const [STOP, START, MISSING] = [scale('old', 0), scale('new', 2), scale('gone', 2)];
 const SYNC = { apiVersion: 'v1', kind: 'ConfigMap', name: 'sync' };
 const objectives = { rpo: '5m', lastSyncFrom: { manifestRef: { ...SYNC, jsonPath: '{.data.last}' } } };
+const APPROVE: Action = { name: 'move-data', type: 'Approval', approval: { message: 'Move the data' } };
+const nest = (name: string, plan: object = {}): Action => ({ name, type: 'Plan', plan: { name, ...plan } });
+const GATED = { plan: { readiness: undefined } };
 const write = (name: string, operation: string, object: object, more: object = {}): Action => ({
   name,
   type: 'KubernetesResource',
@@ -65,6 +68,20 @@ describe.concurrent('a Planned run', () => {
     test.expect(await state()).toEqual({ old: 0, new: 0 });
   });
 
+  it('is refused for a missing permission, whatever comes before [O5.21]', async (test) => {
+    const actions = [STOP, APPROVE, http('promote', recorder.url), START];
+    const { stack, run, state } = await deploy(test, actions, { serviceAccountName: 'dr', readiness: {} });
+    const apps = { apiGroups: ['apps'], resources: ['deployments', 'deployments/scale'] };
+    await createAccount(stack.kube, { namespace: stack.namespace, name: 'dr' }, [
+      { ...apps, verbs: ['get', 'list', 'watch'] },
+      { ...apps, verbs: ['*'], resourceNames: ['old'] },
+    ]);
+    test.expect((await checkNow(stack, 'p')).code).toBe(1);
+    test
+      .expect([(await run()).status?.unaccepted, await state()])
+      .toEqual([['PlanNotReady:p/stage/p/start-new'], { old: 2, new: 0 }]);
+  });
+
   it('is refused for a permission that no dry run shows [O5.21]', async (test) => {
     const wait = { name: 'up', type: 'Wait', wait: { for: SYNC, condition: 'object != null' } };
     const { stack, run } = await deploy(test, [STOP, wait], { serviceAccountName: 'dr', readiness: {} });
@@ -96,16 +113,21 @@ describe.concurrent('a Planned run', () => {
     test.expect((await stack.getPlan('p')).status?.readiness).toBeUndefined();
   });
 
-  it('pauses at the step instead, if the plan says so [O5.21]', async (test) => {
-    const { stack } = await deploy(test, [STOP, MISSING], {
-      onFailure: 'Pause',
-      objectives: { ...objectives, rpo: '900000h' },
-    });
-    const waiting = await stack.until(
-      await stack.execute('p'),
-      ({ status }) => status?.waitingFor !== undefined,
-    );
-    test.expect(actionAt(waiting, 0, 0, 0)?.phase).toBe('Succeeded');
+  it.for<[string, () => Action[], Partial<DRPlanSpec>]>([
+    ['an Approval comes first', () => [STOP, APPROVE, MISSING], {}],
+    ['a request announces the stop', () => [http('tell', recorder.url), STOP, MISSING], {}],
+    ['the plan pauses on failure', () => [STOP, MISSING], { onFailure: 'Pause' }],
+    [
+      'a request follows it by its place in the list',
+      () => [STOP, { ...MISSING, dependsOn: [STOP.name] }, http('tell', recorder.url)],
+      {},
+    ],
+  ])('agrees with ready about a missing object if %s [O5.21]', async ([, actions, plan], test) => {
+    const { stack, run, state } = await deploy(test, actions(), { readiness: {}, ...plan });
+    test.expect((await checkNow(stack, 'p')).code).toBe(1);
+    test
+      .expect([(await run()).status?.unaccepted, await state()])
+      .toEqual([['PlanNotReady:p/stage/p/start-gone'], { old: 2, new: 0 }]);
   });
 
   it('passes what an earlier step creates [O5.21]', async (test) => {
@@ -144,13 +166,87 @@ describe.concurrent('a Planned run', () => {
     test.expect((await run()).status?.phase).toBe('Succeeded');
   });
 
-  it('passes on the refusal of a nested plan [O5.20]', async (test) => {
-    const { stack, state } = await deploy(test, [STOP, START], { objectives });
-    await stack.simplePlan('outer', [{ name: 'move', type: 'Plan', plan: { name: 'p' } }]);
+  it('is refused for the old data of a nested plan before its own stop [O5.25]', async (test) => {
+    const { stack, cli, state } = await deploy(test, [START], { objectives });
+    await stack.simplePlan('outer', [STOP, nest('p')]);
+    const preview = await cli('run', 'outer', '--dry-run', '--watch');
+    test.expect([preview.code, preview.out + preview.err]).toEqual([1, test.expect.stringContaining('RPO')]);
     const { status } = await stack.ended(await stack.execute('outer'));
-    test.expect([status?.unaccepted, await state()]).toEqual([['PlanNotReady:p/rpo'], { old: 2, new: 0 }]);
+    test
+      .expect([status?.reason, status?.unaccepted, await state()])
+      .toEqual(['Refused', ['PlanNotReady:p/rpo'], { old: 2, new: 0 }]);
     const accepted = await stack.ended(await stack.execute('outer', { accept: status?.unaccepted }));
-    test.expect(accepted.status?.phase).toBe('Succeeded');
+    test.expect([accepted.status?.phase, await state()]).toEqual(['Succeeded', { old: 0, new: 2 }]);
+  });
+
+  it('is refused for a failure two plans below, after a nested stop [O5.25]', async (test) => {
+    const { stack, state } = await deploy(test, [MISSING]);
+    await stack.simplePlan('stop', [STOP], GATED);
+    await stack.simplePlan('middle', [nest('p')], GATED);
+    await stack.simplePlan('outer', [nest('stop'), nest('middle')], GATED);
+    const { status } = await stack.ended(await stack.execute('outer'));
+    test
+      .expect([status?.reason, status?.unaccepted, await state()])
+      .toEqual(['Refused', ['PlanNotReady:p/stage/p/start-gone'], { old: 2, new: 0 }]);
+  });
+
+  it('passes what it prepares for a nested plan, which is not checked again [O5.25]', async (test) => {
+    const { stack, state } = await deploy(test, [MISSING, START], { objectives });
+    const create = write('create', 'Create', workload('Deployment', '', 'gone', 0));
+    const sync: Action = {
+      name: 'sync',
+      type: 'Wait',
+      wait: { for: SYNC, condition: 'object.data.last != ""' },
+    };
+    await stack.simplePlan('prepare', [create], GATED);
+    await stack.simplePlan('outer', [STOP, sync, nest('prepare'), nest('p')], GATED);
+    const { status } = await stack.ended(await stack.execute('outer'));
+    test
+      .expect([status?.phase, await state()], status?.message)
+      .toEqual(['Succeeded', { old: 0, new: 2, gone: 2 }]);
+  });
+
+  it('leaves a plan whose name only a run knows to its own check [O5.25]', async (test) => {
+    const { stack, state } = await deploy(test, [STOP, START], { objectives });
+    const pick: Action = {
+      name: 'pick',
+      type: 'Wait',
+      wait: { for: SYNC, condition: 'true' },
+      outputs: { plan: '"p"' },
+    };
+    await stack.simplePlan(
+      'outer',
+      [pick, { ...nest('{{ .outputs.pick.values.plan }}'), name: 'move' }],
+      GATED,
+    );
+    const ended = await stack.ended(await stack.execute('outer'));
+    test
+      .expect([actionAt(ended, 0, 0, 1)?.phase, ended.status?.unaccepted, await state()])
+      .toEqual(['Failed', ['PlanNotReady:p/rpo'], { old: 2, new: 0 }]);
+  });
+
+  it('leaves a workload unchecked that it awaits after a request, and no other [O5.10]', async (test) => {
+    const { stack } = await deploy(test, [START]);
+    const { namespace } = stack;
+    await second.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+    await Promise.all([
+      second.kube.create(workload('Deployment', namespace, 'new', 2)),
+      second.kube.create(workload('Deployment', namespace, 'old', 2)),
+      stack.create({
+        apiVersion: 'v1',
+        kind: 'Secret',
+        metadata: { namespace, name: 'primary' },
+        stringData: { kubeconfig: second.kubeconfig },
+      }),
+    ]);
+    const wait = { for: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'new' }, ready: true };
+    const protects = { namespace, from: { kubeconfigSecretRef: { name: 'primary' } } };
+    await stack.simplePlan('move', [http('sync', recorder.url), { name: 'up', type: 'Wait', wait }], {
+      plan: { readiness: { protects } },
+    });
+    test.expect(await checkNow(stack, 'move')).toMatchObject({
+      results: { 'Deployment/new': 'NotChecked', 'Deployment/old': 'RunsOnBoth' },
+    });
   });
 
   it('is refused for a gap beside steps that read outputs, which an outage does not hide [O5.10] [O5.23]', async (test) => {

@@ -129,6 +129,8 @@ export interface RunIdentity {
   revision?: number;
   /** The parent run's action that started this run. */
   nesting?: Nesting;
+  /** The positions of the actions whose plans are checked before the first write. */
+  checkedPlans?: string[];
   /** The UIDs of the preempted runs that this run replaces. A Create accepts their objects. */
   supersedes?: string[];
   /** For a real run: the UIDs of the plan's drills that have not cleaned up. A Create replaces their objects. */
@@ -213,6 +215,14 @@ export interface DrillTimes {
   timeoutMs: number;
 }
 
+/** A nested plan that is checked before its parent's first write (O5.25). */
+export interface NestedCheck extends Pick<RunInput, 'staleData' | 'nestedChecks'> {
+  /** The position of the action that runs it. */
+  at: string;
+  /** Its run mode is Preview, so its seal authorizes no action. */
+  run: RunIdentity;
+}
+
 /** Input of `drPlanExecution`. */
 export interface RunInput {
   run: RunIdentity;
@@ -240,6 +250,8 @@ export interface RunInput {
   checksRisks?: true;
   /** For that check: the bridge has found the data to be older than the RPO. */
   staleData?: string | undefined;
+  /** For that check: the nested plans that are known before the run. */
+  nestedChecks?: NestedCheck[] | undefined;
   /** Set for the Execute of a fenced drill. */
   drill?: DrillTimes;
   mirror: MirrorOptions;

@@ -41,9 +41,13 @@ export async function runPreflight(run: RunIdentity): Promise<PreflightOutcome> 
 }
 
 /** A check that fails or is cancelled refuses nothing. Each step checks again before it deletes. */
-export const runRiskCheck = ({ run, staleData }: RiskCheckTask): Promise<ConsentRefusal | undefined> =>
+export const runRiskCheck = ({
+  run,
+  staleData,
+  nestedChecks,
+}: RiskCheckTask): Promise<ConsentRefusal | undefined> =>
   openActivities(run)
-    .checkRisks({ run, staleData })
+    .checkRisks({ run, staleData, nestedChecks })
     .catch((error: unknown) => {
       if (isCancellation(error) || error instanceof ActivityFailure) return undefined;
       throw error;

@@ -49,9 +49,8 @@ export function createPreflightActivities(
         ? checkSnapshot(run, checkDeps, 'run')
         : { kind: 'failed', reason: 'NotSealed', message };
     },
-    // The first action of a forged run reports the seal.
-    checkRisks: async (task) =>
-      (await findSealProblem(task.run)) === undefined ? checkSnapshotRisks(task, checkDeps) : undefined,
+    checkRisks: (task) =>
+      checkSnapshotRisks(task, checkDeps, async (run) => (await findSealProblem(run)) === undefined),
     async checkReadiness(input) {
       await assertSealedInput(input, { sealer, purpose: 'readiness', covered: sealedReadinessInput });
       const outcome = await checkSnapshot(input.run, checkDeps, 'readiness');

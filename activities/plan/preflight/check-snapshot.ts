@@ -26,7 +26,7 @@ import type { WorkspaceInspector } from './preflight-workspace.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { ConsentRefusal } from '../../../api/plan/consent.js';
 import { provesFinalSync } from './final-sync.js';
-import { checkRisks } from './risks.js';
+import { checkRisks, type RiskCheckOptions } from './risks.js';
 
 export interface SnapshotCheckDeps extends PlanAccountDeps {
   snapshots: SnapshotStore;
@@ -58,23 +58,41 @@ export const checkSnapshot = (
     },
   );
 
-/** If the account or the snapshot is unusable, the first action fails with that cause. */
 export const checkSnapshotRisks = (
-  { run, staleData }: RiskCheckTask,
+  task: RiskCheckTask,
   deps: SnapshotCheckDeps,
+  isSealed: (run: RunIdentity) => Promise<boolean>,
 ): Promise<ConsentRefusal | undefined> =>
   monitorCheck(RISK_CHECK_MS, async (signal) => {
-    const options = await openPreflight(run, signal, deps);
-    if ('reason' in options) return undefined;
-    return checkRisks({
-      ...options,
+    const { inspectWorkspace: inspect } = deps;
+    // If the seal, the account or the snapshot is unusable, the first action fails with that cause.
+    async function open({
+      run,
       staleData,
-      executionName: run.name,
-      allowsSurplus: run.nesting !== undefined,
-    });
-  }).catch((error: unknown) => {
-    if (error instanceof SnapshotError) return undefined;
-    throw error;
+      nestedChecks = [],
+    }: RiskCheckTask): Promise<RiskCheckOptions | undefined> {
+      if (!(await isSealed(run))) return undefined;
+      const options = await openPreflight(run, signal, deps).catch((error: unknown) => {
+        if (error instanceof SnapshotError) return undefined;
+        throw error;
+      });
+      if (options === undefined || 'reason' in options) return undefined;
+      return {
+        ...options,
+        staleData,
+        executionName: run.name,
+        allowsSurplus: run.nesting !== undefined,
+        isCheckedByParent: run.nesting?.isChecked === true,
+        inspectWorkspace:
+          inspect && ((workspace, variables) => inspect(workspace, variables, signal, { onlySure: true })),
+        async openNested(position) {
+          const nested = nestedChecks.find(({ at }) => at === position);
+          return nested && open(nested);
+        },
+      };
+    }
+    const options = await open(task);
+    return options && checkRisks(options);
   });
 
 async function monitorCheck<T>(timeoutMs: number, check: (signal: AbortSignal) => Promise<T>): Promise<T> {

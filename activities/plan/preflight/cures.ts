@@ -1,8 +1,20 @@
-/** Decides whether an earlier step of a run may remove the cause of a problem that a dry run has found (O5.9). */
-import { isPassive } from '../../../api/plan/undo/action-effect.js';
-import type { PreflightFinding } from '../../core/finding.js';
-import type { CheckedStep } from './preflight.js';
+/**
+ * Decides whether another step of a run may remove the cause of a problem that a dry run has found (O5.21). A problem without
+ * such a step fails readiness and refuses a Planned run. The functions are pure.
+ */
+import { isObject } from '../../../api/core/json.js';
 import { isRollbackHook } from '../../../api/plan/order/hooks.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { isPassive } from '../../../api/plan/undo/action-effect.js';
+import { keyOf } from '../../../kube/client.js';
+import { isUnanswered } from '../../core/finding.js';
+import type { PreflightFinding } from '../../core/finding.js';
+import { isAdmissionRefusal } from '../../core/kube-errors.js';
+import { isSameKey } from '../objects/objects.js';
+import type { CheckedStep } from './preflight.js';
+
+/** What these kinds create is known. Any other may have a controller, or may change what the API server admits. */
+const PLAIN_KINDS = /^(ConfigMap|Secret|Service|Ingress|Deployment|StatefulSet|DaemonSet|CronJob|Pod)$/;
 
 /** Reasons that hold only as long as some object is missing, or present. */
 const ABOUT_EXISTENCE: ReadonlySet<string> = new Set([
@@ -12,8 +24,92 @@ const ABOUT_EXISTENCE: ReadonlySet<string> = new Set([
   'AlreadyExists',
 ]);
 
+const ABOUT_ACCESS: ReadonlySet<string> = new Set(['Forbidden', 'Unauthorized', 'PolicyRefused']);
+
+/** @param before the steps that may run first, in order */
+export function findCure(
+  problem: PreflightFinding,
+  own: CheckedStep,
+  before: readonly CheckedStep[],
+): CheckedStep | undefined {
+  // A request before the stop is taken for an announcement. A plan that needs its result waits for that.
+  const firstStop = before.findIndex(stopsWorkload);
+  const announces = ({ step: { body } }: CheckedStep, index: number): boolean =>
+    index < firstStop && body.action.http !== undefined && body.action.http.until === undefined;
+  return before.findLast(
+    (other, index) =>
+      !isUnrelated(other, own) &&
+      !announces(other, index) &&
+      (mayCure(other, problem) || mayChangeState(other, own, problem)),
+  );
+}
+
+/**
+ * The earlier steps, and the later ones that may run at the same time.
+ *
+ * @param steps those that the run may take, in order
+ */
+export function listStepsThatMayRunFirst(
+  own: CheckedStep,
+  steps: readonly CheckedStep[],
+  { plan: { spec } }: Snapshot,
+): CheckedStep[] {
+  const { at, stage, body, siblings } = own.step;
+  const isGraph = siblings.some(({ dependsOn }) => dependsOn !== undefined);
+  // Dependencies come first in the list, so one pass finds all dependents.
+  const after = { stages: new Set([stage]), actions: new Set([body.action.name]) };
+  const follows = (names: Set<string>, name: string, dependsOn: readonly string[] = []): boolean =>
+    dependsOn.some((one) => names.has(one)) && Boolean(names.add(name));
+  const runsBeside = ({ step }: CheckedStep): boolean => {
+    if (step.at.stage !== at.stage)
+      return (
+        (spec.maxConcurrentStages ?? 1) > 1 &&
+        step.body.finally !== true &&
+        !follows(after.stages, step.stage, spec.stages[step.at.stage]?.dependsOn)
+      );
+    if (step.at.workflow !== at.workflow) return spec.stages[at.stage]?.parallel === true;
+    const { name, dependsOn = [] } = step.body.action;
+    return isGraph && !follows(after.actions, name, [...dependsOn, ...step.follows]);
+  };
+  const index = steps.indexOf(own);
+  // Two steps that would both fail must not excuse each other.
+  const beside = steps.slice(index + 1).filter((other) => runsBeside(other) && !hasProblem(other));
+  return [...steps.slice(0, index), ...beside];
+}
+
+export const hasProblem = ({ result }: CheckedStep): boolean =>
+  result.findings.some(({ level }) => level === 'problem');
+
+const stopsWorkload = ({ result }: CheckedStep): boolean =>
+  result.writes.some(({ object }) => 'spec' in object && isObject(object.spec) && object.spec.replicas === 0);
+
+const listKinds = ({ step, result }: CheckedStep): { apiVersion?: string; kind?: string }[] => {
+  const awaited = step.body.action.wait?.for;
+  return awaited === undefined ? result.writes.map(({ object }) => object) : [awaited];
+};
+
+/** For a problem with the state of something that exists. A missing permission or a mistake in the plan is none. */
+function mayChangeState(other: CheckedStep, own: CheckedStep, problem: PreflightFinding): boolean {
+  if (isUnanswered(problem) || hasProblem(other)) return false;
+  const kinds = listKinds(other).map(({ kind = '' }) => kind);
+  if (own.result.type === 'Terraform') return kinds.includes('Workspace');
+  const mayChangeAnything =
+    kinds.some((kind) => !PLAIN_KINDS.test(kind)) ||
+    ['Plan', 'Terraform', 'Failover', 'Relocate'].includes(other.result.type);
+  if (isAdmissionRefusal(problem.message)) return mayChangeAnything || sharesAnObject(other, own);
+  if (['Failover', 'Relocate'].includes(own.result.type))
+    return mayChangeAnything && !ABOUT_ACCESS.has(problem.reason);
+  return ['Invalid', 'Conflict'].includes(problem.reason) && sharesAnObject(other, own);
+}
+
+const sharesAnObject = (one: CheckedStep, other: CheckedStep): boolean =>
+  one.result.server === other.result.server &&
+  one.result.writes.some(({ object }) =>
+    other.result.writes.some((write) => isSameKey(keyOf(object), keyOf(write.object))),
+  );
+
 /** Whether a step cannot matter for a later one's problem, although it has no writes that would show that. */
-export function isUnrelated({ step: { body }, result }: CheckedStep, later: CheckedStep): boolean {
+function isUnrelated({ step: { body }, result }: CheckedStep, later: CheckedStep): boolean {
   const { type, server, writes, findings } = result;
   const isElsewhere = server !== undefined && server !== later.result.server;
   const { resource, wait } = body.action;
@@ -33,11 +129,12 @@ export function isUnrelated({ step: { body }, result }: CheckedStep, later: Chec
 }
 
 export function mayCure(
-  { step, result: { type, writes } }: CheckedStep,
+  other: CheckedStep,
   { reason, message, objectKind = '' }: Pick<PreflightFinding, 'reason' | 'message' | 'objectKind'>,
 ): boolean {
-  const { wait, http } = step.body.action;
-  const kinds = wait?.for === undefined ? writes.map(({ object }) => object) : [wait.for];
+  const { type, writes } = other.result;
+  const { wait, http } = other.step.body.action;
+  const kinds = listKinds(other);
   const hasKind = (pattern: RegExp): boolean => kinds.some(({ kind = '' }) => pattern.test(kind));
   // oxlint-disable-next-line decisions/messages -- the API server reports this only as text
   if (message.includes('exceeded quota') && writes.some(({ operation }) => operation !== 'Create'))

@@ -9,7 +9,7 @@ import type { EmergencyVerdict } from '../../../workflows/plan/contract/prefligh
 import type { PreflightFinding } from '../../core/finding.js';
 import type { ActionPreflight, CheckedStep } from './preflight.js';
 import { countVerdicts } from './report.js';
-import { isTaken, listPlannedSteps } from './steps.js';
+import { isTaken, listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
 import { isTolerated } from './tolerated.js';
 
 /** A step that would fail. `cause` follows "with". */

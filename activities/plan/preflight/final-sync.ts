@@ -5,8 +5,8 @@ import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { RenderError } from '../../../api/plan/template/render.js';
 import type { Action } from '../../../api/plan/types.js';
-import { buildStandInScope, isTaken, listPlannedSteps } from './steps.js';
-import type { PlannedStep } from './steps.js';
+import { buildStandInScope, isTaken, listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
+import type { PlannedStep } from '../../../api/plan/forecast/planned-steps.js';
 
 export const formatStaleDataRisk = ({ plan }: Snapshot): string =>
   formatRisk('PlanNotReady', `${plan.name}/rpo`);
@@ -21,9 +21,13 @@ export function listAcceptedByStep(step: PlannedStep, snapshot: Snapshot): strin
   }
 }
 
-/** Drover cannot see what a command or a request does, so such a step declares its final sync by accepting the risk. */
-export const provesFinalSync = (snapshot: Snapshot): boolean =>
-  [...listPlannedSteps(snapshot)]
+/**
+ * Drover cannot see what a command or a request does, so such a step declares its final sync by accepting the risk.
+ *
+ * @param outer the steps of other plans that run before a nested one
+ */
+export const provesFinalSync = (snapshot: Snapshot, outer: readonly PlannedStep[] = []): boolean =>
+  [...outer, ...listPlannedSteps(snapshot)]
     .filter((step) => isTaken(step) && findModeSkip(step.body.action, snapshot, step.leftOut) === undefined)
     .some(
       (step) =>

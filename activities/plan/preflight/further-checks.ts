@@ -10,7 +10,7 @@ import type { ObjectTask } from '../objects/object-task.js';
 import { checkCredentials, TOKEN_EXPIRING } from './credentials.js';
 import { checkJobPods } from './job-pods.js';
 import { listActionNeeds } from './needs/action-needs.js';
-import { STAND_IN } from './needs/need.js';
+import { STAND_IN } from '../../../api/plan/forecast/planned-steps.js';
 import { createPermissionCheck, listTaskNeeds, SURE_TYPES } from './permissions.js';
 import type { PermissionCheck } from './permissions.js';
 import { listLatestWrites } from './predicted.js';

@@ -14,7 +14,9 @@ export interface PredictedWrite extends Pick<ObjectTask, 'operation' | 'object'>
   by: string;
 }
 
-const toPredictedWrite = ({ operation, object }: ObjectTask, action: string): PredictedWrite => ({
+type Write = Pick<PredictedWrite, 'operation' | 'object'>;
+
+const toPredictedWrite = ({ operation, object }: Write, action: string): PredictedWrite => ({
   operation,
   object,
   key: keyOf(object),
@@ -22,7 +24,7 @@ const toPredictedWrite = ({ operation, object }: ObjectTask, action: string): Pr
 });
 
 /** The task's own write comes last, after the deletion that `hookCleanup.beforeCreate` makes. */
-export const predictTask = (task: ObjectTask, { name, hookCleanup }: Action): PredictedWrite[] => [
+export const predictTask = (task: Write, { name, hookCleanup }: Action): PredictedWrite[] => [
   ...(hookCleanup?.beforeCreate === true && task.operation !== 'Patch'
     ? [toPredictedWrite({ ...task, operation: 'Delete' }, name)]
     : []),

@@ -13,14 +13,15 @@ import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 import { describeWorkspaceBlocker } from '../../../api/terraform/blockers.js';
 import type { VariableSpec } from '../../../api/terraform/schema/common.js';
-import { STAND_IN } from './needs/need.js';
+import { STAND_IN } from '../../../api/plan/forecast/planned-steps.js';
 import { errorMessage } from '../../../api/core/errors.js';
 
-/** Tries what a run with these variables would read. It returns no problems, so no run is refused for it. */
+/** Tries what a run with these variables would read. With `onlySure`, it sends no request. */
 export type WorkspaceInspector = (
   workspace: Workspace,
   variables: readonly VariableSpec[],
   signal: AbortSignal,
+  options?: { onlySure: boolean },
 ) => Promise<PreflightFinding[]>;
 
 /**
@@ -58,7 +59,11 @@ export async function preflightWorkspace(
     return [acceptedFinding(`${what} is ready${wait === undefined ? '' : `; ${wait}`}`)];
   const inputs = await inspectInputs(found, attempt, readiness.inspect);
   const findings = [
-    ...inputs.map((finding) => rewordFinding(finding, `${what}: ${finding.message}`)),
+    ...inputs.map((finding) => ({
+      ...rewordFinding(finding, `${what}: ${finding.message}`),
+      // A destroy goes on despite its variables.
+      isSure: finding.isSure === true && action.terraform?.isDestroy !== true,
+    })),
     ...(wait === undefined
       ? []
       : [warningFinding('notChecked', 'WorkspaceWaits', `${what} is ready; ${wait}`)]),

@@ -18,7 +18,6 @@ import type { Action, ActionType } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
-import type { KubeObject } from '../../../kube/object.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
@@ -41,8 +40,8 @@ import type { TriedStep } from './further-checks.js';
 import { checkPodQuota } from './pod-quota.js';
 import { listPredictedCrds, predictTask } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';
-import { listPlannedSteps } from './steps.js';
-import type { PlannedStep } from './steps.js';
+import { listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
+import type { PlannedStep } from '../../../api/plan/forecast/planned-steps.js';
 import type { TargetConnector } from '../attempt/target.js';
 import { createTargetConnector } from '../attempt/target.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
@@ -90,6 +89,8 @@ export interface PreflightOptions {
   skipsSites?: boolean;
   /** The positions of the actions that an assumed outage affects. They are not tried. */
   leaveOut?: ReadonlySet<string> | undefined;
+  /** For a nested plan that is checked with its parent: the steps of other plans that may run first. */
+  outerSteps?: readonly CheckedStep[];
   /** Adds findings to those of a step's dry run. */
   checkFurther?: (step: TriedStep) => Promise<PreflightFinding[]>;
   /** Absent if this process does not serve Terraform runs. */
@@ -112,7 +113,7 @@ export interface ActionPreflight {
   /** The API server that it acts on, once that is known. */
   server?: string;
   /** The writes that the action would perform, without marks. */
-  writes: { operation: string; object: KubeObject }[];
+  writes: Pick<PredictedWrite, 'operation' | 'object'>[];
 }
 
 export interface CheckedStep {
@@ -144,7 +145,7 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
     ...options,
     run: buildPreflightRun(options),
     targets: createTargetConnector(options.egress),
-    predicted: new Map(),
+    predicted: predictOuterWrites(options),
     servers: new Set(),
   };
   const checks: Promise<ActionPreflight>[] = [];
@@ -164,6 +165,16 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
   }
   const { compare } = new Intl.Collator('en', { numeric: true });
   return (await Promise.all(checks)).sort((a, b) => compare(a.at, b.at));
+}
+
+function predictOuterWrites({ outerSteps = [] }: PreflightOptions): Pass['predicted'] {
+  const predicted: Pass['predicted'] = new Map();
+  for (const { step, result } of outerSteps) {
+    if (result.server === undefined) continue;
+    const writes = result.writes.flatMap((write) => predictTask(write, step.body.action));
+    predicted.set(result.server, [...(predicted.get(result.server) ?? []), ...writes]);
+  }
+  return predicted;
 }
 
 async function checkStep(step: PlannedStep, pass: Pass): Promise<ActionPreflight> {

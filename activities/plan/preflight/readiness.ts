@@ -10,7 +10,7 @@ import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import { softenedFinding, warningFinding } from '../../core/finding.js';
 import type { PreflightFinding, StepVerdict } from '../../core/finding.js';
 import { warnOfAbsentObjects } from './absent-objects.js';
-import { isUnrelated, mayCure } from './cures.js';
+import { findCure, hasProblem, listStepsThatMayRunFirst } from './cures.js';
 import { createFurtherChecks } from './further-checks.js';
 import { warnOfNestedPlansUsedTwice } from './nested-twice.js';
 import { preflight } from './preflight.js';
@@ -18,8 +18,8 @@ import type { ActionPreflight, CheckedStep, PreflightOptions } from './preflight
 import { warnOfSecretQuota } from './secret-quota.js';
 import type { SecretRoom } from './secret-quota.js';
 import { createSilenceCheck } from './silent-clusters.js';
-import { isTaken, listPlannedSteps } from './steps.js';
-import type { PlannedStep } from './steps.js';
+import { isTaken, listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
+import type { PlannedStep } from '../../../api/plan/forecast/planned-steps.js';
 
 export type PredictionOptions = PreflightOptions & { secretRoom: SecretRoom };
 
@@ -81,10 +81,11 @@ async function checkOnce(options: PredictionOptions): Promise<ActionPreflight[]>
 export async function predictSteps(
   options: PreflightOptions,
 ): Promise<{ actions: ActionPreflight[]; steps: CheckedStep[] }> {
+  const { snapshot, outerSteps = [] } = options;
   const tried = await preflight({ ...options, checkSilence: createSilenceCheck() });
   const results = new Map(tried.map((action) => [action.at, action]));
-  const earlier: CheckedStep[] = [];
-  for (const step of listPlannedSteps(options.snapshot)) {
+  const steps: CheckedStep[] = [];
+  for (const step of listPlannedSteps(snapshot)) {
     const result = results.get(positionOf(step.at));
     if (result === undefined || !isTaken(step)) continue;
     if (Object.values(step.conditions).includes('broken'))
@@ -98,14 +99,21 @@ export async function predictSteps(
     const findings = result.findings.map((finding): PreflightFinding =>
       finding.isSure === true ? { ...finding, level: 'problem' } : finding,
     );
-    const softened = soften(
-      { ...result, findings },
-      (problem) => findCure(problem, { step, result }, earlier) ?? findExcuse(step, options.snapshot),
-    );
-    results.set(result.at, softened);
-    earlier.push({ step, result: softened });
+    steps.push({ step, result: { ...result, findings } });
   }
-  return { actions: [...results.values()], steps: earlier };
+  for (const own of steps) {
+    if (hasProblem(own)) {
+      const before = [...outerSteps, ...listStepsThatMayRunFirst(own, steps, snapshot)];
+      own.result = soften(own.result, (problem) => {
+        const cure = findCure(problem, own, before)?.result.action;
+        return cure === undefined
+          ? findExcuse(own.step, snapshot)
+          : ['notChecked', `unless action "${cure}" changes this first`];
+      });
+    }
+    results.set(own.result.at, own.result);
+  }
+  return { actions: [...results.values()], steps };
 }
 
 /** Adds the findings that no step shows by itself. */
@@ -149,13 +157,4 @@ function findExcuse({ body: { action }, conditions }: PlannedStep, snapshot: Sna
       `a run without a mode skips this ${action.hookType} hook`,
     ]
   );
-}
-
-function findCure(
-  problem: PreflightFinding,
-  own: CheckedStep,
-  earlier: readonly CheckedStep[],
-): Excuse | undefined {
-  const cure = earlier.findLast((one) => !isUnrelated(one, own) && mayCure(one, problem));
-  return cure && ['notChecked', `unless action "${cure.result.action}" changes this first`];
 }

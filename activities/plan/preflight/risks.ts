@@ -12,14 +12,19 @@ import { createFurtherChecks } from './further-checks.js';
 import type { ActionPreflight, CheckedStep, PreflightOptions } from './preflight.js';
 import { predictSteps } from './readiness.js';
 import { createPlanRedactor } from './report.js';
-import { isTaken, listPlannedSteps } from './steps.js';
-import { findSureFailure, isUnanswered } from './sure-failures.js';
+import { goesOnAfterFailure, isTaken, listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
+import { isUnanswered } from '../../core/finding.js';
+import { listStepsThatMayRunFirst } from './cures.js';
 
 export interface RiskCheckOptions extends PreflightOptions {
   /** Entries of `accept` may match nothing, as in a nested run, which has all those of its parent. */
   allowsSurplus?: boolean;
   /** Set if the data is older than the plan's RPO. */
   staleData?: string | undefined;
+  /** The parent has checked this plan before its own first write, so only consent for deletions is left. */
+  isCheckedByParent?: boolean;
+  /** Opens the check of the plan that the action at a position runs, if that is known before the run. */
+  openNested?: (at: string) => Promise<RiskCheckOptions | undefined>;
 }
 
 /** Only the run itself finds the risks of these types. */
@@ -27,31 +32,9 @@ const UNCHECKED_TYPES = new Set(['Plan', 'Terraform']);
 const CONCURRENT_STEPS = 8;
 const MAX_CAUSE_CHARACTERS = 1000;
 
-export async function checkRisks({
-  accept = [],
-  allowsSurplus = false,
-  staleData,
-  ...options
-}: RiskCheckOptions): Promise<ConsentRefusal | undefined> {
-  const { snapshot } = options;
-  const gated = isGated(snapshot.plan.spec);
-  const { actions, steps } = await predictSteps({
-    ...options,
-    concurrency: CONCURRENT_STEPS,
-    ...(gated
-      ? { checkFurther: createFurtherChecks({ onlySure: true }) }
-      : { leaveOut: listStepsWithoutManifest(snapshot) }),
-  });
-  const application = gated ? await checkApplication(actions, options, staleData) : undefined;
-  const planned = new Set(steps.flatMap(({ step }) => listAcceptedByStep(step, snapshot)));
-  const notReady = [...(gated ? listFailures(steps, snapshot) : []), ...(application?.risks ?? [])].map(
-    (risk) => (planned.has(risk.entry) ? { entry: risk.entry } : risk),
-  );
-  const redact = createPlanRedactor(actions, snapshot);
-  const risks = [...listLosses(steps), ...notReady].map(({ entry, refusal }) => ({
-    entry,
-    refusal: refusal && quoteLiveText(redact(refusal), MAX_CAUSE_CHARACTERS),
-  }));
+export async function checkRisks(options: RiskCheckOptions): Promise<ConsentRefusal | undefined> {
+  const { accept = [], allowsSurplus = false } = options;
+  const { risks, steps, application } = await findRisks(options);
   const types = new Set(steps.map(({ result }) => result.type));
   const isChecked = (entry: string): boolean => {
     const { reason } = parseRisk(entry);
@@ -62,6 +45,61 @@ export async function checkRisks({
       : !steps.some(hasUnreadObjects);
   };
   return checkConsent(accept, risks, (entry) => !allowsSurplus && isChecked(entry));
+}
+
+interface PlanRisks {
+  /** Those of nested plans too. */
+  risks: Risk[];
+  steps: CheckedStep[];
+  /** `steps`, with the steps of each checked nested plan in the place of its action. */
+  expanded: CheckedStep[];
+  application: { isComplete: boolean } | undefined;
+}
+
+async function findRisks(options: RiskCheckOptions): Promise<PlanRisks> {
+  const { snapshot, isCheckedByParent = false, openNested, outerSteps = [] } = options;
+  const gated = isGated(snapshot.plan.spec) && !isCheckedByParent;
+  const { actions, steps } = await predictSteps({
+    ...options,
+    concurrency: CONCURRENT_STEPS,
+    ...(gated
+      ? { checkFurther: createFurtherChecks({ onlySure: true }) }
+      : { leaveOut: listStepsWithoutManifest(snapshot) }),
+  });
+  const application = gated ? await checkApplication(actions, options) : undefined;
+  const notReady = [...(gated ? listFailures(steps, snapshot) : []), ...(application?.risks ?? [])];
+  const inner = new Map<CheckedStep, PlanRisks>();
+  const expand = (some: readonly CheckedStep[]): CheckedStep[] =>
+    some.flatMap((one) => inner.get(one)?.expanded ?? one);
+  const nestedRisks: Risk[] = [];
+  for (const own of steps.filter(({ result }) => result.type === 'Plan')) {
+    const nested = options.signal.aborted ? undefined : await openNested?.(own.result.at);
+    if (nested === undefined) continue;
+    const before = [...outerSteps, ...expand(listStepsThatMayRunFirst(own, steps, snapshot))];
+    const found = await findRisks({ ...nested, outerSteps: before });
+    inner.set(own, found);
+    // What the action accepts is consent for its plan.
+    const accepted = listAcceptedByStep(own.step, snapshot);
+    for (const { entry, refusal } of found.risks)
+      nestedRisks.push({
+        entry,
+        refusal:
+          refusal !== undefined && !accepted.includes(entry)
+            ? `plan "${nested.snapshot.plan.name}": ${refusal}`
+            : undefined,
+      });
+  }
+  const planned = new Set(steps.flatMap(({ step }) => listAcceptedByStep(step, snapshot)));
+  const redact = createPlanRedactor(actions, snapshot);
+  const risks = [
+    ...listLosses(steps),
+    ...notReady.map((risk): Risk => (planned.has(risk.entry) ? { entry: risk.entry } : risk)),
+    ...nestedRisks,
+  ].map(({ entry, refusal }) => ({
+    entry,
+    refusal: refusal && quoteLiveText(redact(refusal), MAX_CAUSE_CHARACTERS),
+  }));
+  return { risks, steps, expanded: expand(steps), application };
 }
 
 const listStepsWithoutManifest = (snapshot: Snapshot): Set<string> =>
@@ -102,9 +140,11 @@ const listDeletedClaims = ({ writes, findings }: ActionPreflight): string[] =>
 
 const listFailures = (steps: readonly CheckedStep[], snapshot: Snapshot): Risk[] =>
   steps.flatMap((own) => {
-    const { at, stage, workflow, action } = own.result;
-    const failure = findSureFailure(own, steps, snapshot);
-    if (failure === undefined) return [];
+    const { at, stage, workflow, action, findings } = own.result;
+    const failure = findings.find(
+      (finding) => finding.level === 'problem' && finding.unaccepted === undefined && !isUnanswered(finding),
+    );
+    if (failure === undefined || goesOnAfterFailure(own.step, snapshot)) return [];
     return {
       entry: formatRisk('PlanNotReady', `${snapshot.plan.name}/${stage}/${workflow}/${action}`),
       refusal: `action "${action}" (${at}) would fail with ${failure.reason}: ${failure.message}`,
@@ -114,10 +154,9 @@ const listFailures = (steps: readonly CheckedStep[], snapshot: Snapshot): Risk[]
 /** Coverage and the age of the data. They do not matter to a run that removes the application. */
 async function checkApplication(
   actions: readonly ActionPreflight[],
-  options: PreflightOptions,
-  staleData: string | undefined,
+  options: RiskCheckOptions,
 ): Promise<{ risks: Risk[]; isComplete: boolean }> {
-  const { snapshot } = options;
+  const { snapshot, staleData, outerSteps = [] } = options;
   const { name, spec } = snapshot.plan;
   if (snapshot.mode === 'Delete') return { risks: [], isComplete: true };
   const { protects } = spec.readiness ?? {};
@@ -126,11 +165,12 @@ async function checkApplication(
     entry: formatRisk('PlanNotReady', `${name}/${workload}`),
     refusal: `${workload} is not covered: ${message}`,
   }));
+  const outer = outerSteps.map(({ step }) => step);
   // The lag changes by itself, so its entry is no mistake while the lag is low.
   if (spec.objectives?.rpo !== undefined)
     risks.push({
       entry: formatStaleDataRisk(snapshot),
-      refusal: staleData !== undefined && !provesFinalSync(snapshot) ? staleData : undefined,
+      refusal: staleData !== undefined && !provesFinalSync(snapshot, outer) ? staleData : undefined,
     });
   return { risks, isComplete: coverage?.notChecked === undefined };
 }

@@ -70,7 +70,9 @@ describe('the forecast of an outage [O5.8]', () => {
       verdict: 'TooSlow',
       timeLost: '30s',
     });
-    expect(await predict([wait, old('a', { dependsOn: ['ttl'] }), old('b')], { spec })).toMatchObject({
+    expect(
+      await predict([wait, old('a', { dependsOn: ['ttl'] }), old('b', { dependsOn: [] })], { spec }),
+    ).toMatchObject({
       verdict: 'Recovers',
       timeLost: '15s',
     });

@@ -21,7 +21,7 @@ import { readSecretKey } from '../../core/secrets.js';
 import type { SecretKey } from '../../core/secrets.js';
 import { mailPortOf } from '../../core/messaging/mail.js';
 import { DEFAULT_KUBECONFIG_KEY, readTargetKubeconfig } from '../../../kube/target-kubeconfig.js';
-import { predictStageCondition } from './steps.js';
+import { predictStageCondition, STAND_IN } from '../../../api/plan/forecast/planned-steps.js';
 import { listTokenUses } from '../../../api/plan/cloud/token-uses.js';
 
 export interface SurveyDeps {
@@ -31,9 +31,6 @@ export interface SurveyDeps {
   definitions: KubeClient;
   signal: AbortSignal;
 }
-
-/** Stands for a value that exists only in a run. It is valid in a host name, so the rest of a URL can still be parsed. */
-const UNKNOWN = 'known-only-in-a-run';
 
 /** Something about a step cannot be found out. */
 class Doubt extends Error {}
@@ -130,7 +127,7 @@ function toHost(text: string): StepTarget {
 }
 
 function requireKnown(text: string, what: string): string {
-  if (text.includes(UNKNOWN)) throw new Doubt(`${what} depends on a value that exists only in a run`);
+  if (text.includes(STAND_IN)) throw new Doubt(`${what} depends on a value that exists only in a run`);
   return text;
 }
 
@@ -143,7 +140,7 @@ function render(text: string, { body: { params, passed = {} }, snapshot }: StepC
         : isPlanName
           ? snapshot.plan.name
           : undefined;
-    return `${rendered.slice(0, start)}${value ?? UNKNOWN}${rendered.slice(end)}`;
+    return `${rendered.slice(0, start)}${value ?? STAND_IN}${rendered.slice(end)}`;
   }, text);
 }
 

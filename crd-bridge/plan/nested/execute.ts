@@ -38,7 +38,7 @@ export async function pollNestedExecute(
     return handleDeletedExecution(objects, run, { ...known, uid: known.uid }, stopOptions);
   if (found !== undefined) return nestedFailedState(executionNameTaken(name));
 
-  const spec = buildExecutionSpec(action, scope, task);
+  const spec = buildNestedSpec(action, scope, task);
   const uid = await objects.findUidInHistory(run, spec.planRef, name);
   // A lost attempt created the execution, and it has since been deleted. An action never runs its plan twice.
   if (uid !== undefined)
@@ -142,10 +142,10 @@ async function handleDeletedExecution(
   return nestedFailedState({ reason: 'ExecutionDeleted', message }, 'Unknown', { ...ref, phase: 'Deleted' });
 }
 
-function buildExecutionSpec(
+export function buildNestedSpec(
   action: Action,
   scope: RenderScope,
-  task: NestedTask['task'],
+  task: Pick<NestedTask['task'], 'run' | 'direction'>,
 ): DRPlanExecutionSpec {
   const { name = '', params = [], runMode } = action.plan ?? {};
   const accept = listAcceptedRisks(task.run, { action, scope }).filter((entry) => !isUndoRisk(entry));
@@ -165,7 +165,10 @@ function buildExecutionSpec(
 }
 
 /** A nested plan runs in its parent's mode. The undo of a run that had a mode uses mode Rollback. */
-function modeOf({ run, direction }: NestedTask['task']): Pick<DRPlanExecutionSpec, 'mode'> {
+function modeOf({
+  run,
+  direction,
+}: Pick<NestedTask['task'], 'run' | 'direction'>): Pick<DRPlanExecutionSpec, 'mode'> {
   const given = (run.target === undefined ? run.mode : run.target.mode) as DRPlanExecutionSpec['mode'];
   const mode = direction === 'forward' ? (run.mode as typeof given) : given && 'Rollback';
   return mode === undefined ? {} : { mode };

@@ -249,7 +249,12 @@ export const executionNameTaken = (name: string): Refusal => ({
 
 /** Identifies the action that a nested execution belongs to. */
 export function buildNesting({ run, at }: Pick<ActionTask, 'run' | 'at'>): Nesting {
+  const isChecked =
+    run.checkedPlans?.includes(positionOf(at)) === true ||
+    run.chain !== undefined ||
+    run.operation === 'Revert';
   return {
+    ...(isChecked && { isChecked }),
     parent: { name: run.name, uid: run.uid },
     at: positionOf(at),
     plans: [...(run.nesting?.plans ?? []), run.plan.name],

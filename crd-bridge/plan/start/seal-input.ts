@@ -3,7 +3,7 @@ import type { ActionInput, UndoStageInput, UndoStep } from '../../../api/plan/sn
 import type { Sealer } from '../../../api/core/seal.js';
 import { resolveStepViews } from '../../../api/plan/undo/shared-views.js';
 import { buildClusterUndoRecord } from '../../../api/plan/undo/trace.js';
-import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
+import type { NestedCheck, RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
 import { digestText } from '../../../workflows/plan/seals/run-digest.js';
 import {
   runSealPurpose,
@@ -22,8 +22,18 @@ import { sealCarriedStages } from '../continuation/seals.js';
  */
 export function sealRunInput(input: RunInput, workflowId: string, sealer: Pick<Sealer, 'seal'>): RunInput {
   const { uid } = input.run;
+  const sealRun = (run: RunIdentity): RunIdentity => ({
+    ...run,
+    seal: sealer.seal(runSealPurpose(run), sealedRun(run)),
+  });
+  const sealCheck = (check: NestedCheck): NestedCheck => ({
+    ...check,
+    run: sealRun({ ...check.run, workflowId }),
+    nestedChecks: check.nestedChecks?.map(sealCheck),
+  });
   const sealed: RunInput = {
     ...input,
+    ...(input.nestedChecks && { nestedChecks: input.nestedChecks.map(sealCheck) }),
     ...(input.run.chain !== undefined && { vouchers: sealCarriedStages(input.stages, uid, sealer) }),
     stages: input.stages.map((stage) => ({
       ...stage,
@@ -51,7 +61,7 @@ export function sealRunInput(input: RunInput, workflowId: string, sealer: Pick<S
     ...(input.run.operation === 'Execute' &&
       (input.onFailure === 'Rollback' || input.drill !== undefined) && { rollsBack: true }),
   };
-  return { ...sealed, run: { ...run, seal: sealer.seal(runSealPurpose(run), sealedRun(run)) } };
+  return { ...sealed, run: sealRun(run) };
 }
 
 /** Size in bytes of a seal, including its field name. */

@@ -29,6 +29,7 @@ import { holdExecution, claimExecution, holdExecutionAndRequeue } from './hold.j
 import { executionIdentityOf } from './identity.js';
 import { checkPlanPhase, planNotFound, usesRecordedSnapshot } from './plan-checks.js';
 import { passMistakeCheck, tolerateAmbiguity, type MistakeDeps } from './mistakes.js';
+import { prepareNestedChecks } from './nested-checks.js';
 import { prepareRun, type RunToStart } from './prepared-run.js';
 import { checkRequest, checkStillWanted, wasWithdrawn } from './rules.js';
 import { StartRejectedError, throwIfRejected } from './start-rejected.js';
@@ -334,7 +335,7 @@ async function lockAndPrepare(
     ]);
   const staleData = work.input.checksRisks && (await findStaleData(deps.kube, starting, objectives));
   if (staleData !== undefined) work.input.staleData = staleData;
-  const run = buildRunIdentity(deps, {
+  const planned = buildRunIdentity(deps, {
     execution,
     plan: { ...plan, status: locks.status },
     identity,
@@ -343,6 +344,13 @@ async function lockAndPrepare(
     snapshot: located.ref,
     journal: await findJournalTerms(deps, execution),
   });
+  const isNew = target === undefined && predecessor === undefined && !isResumed;
+  const nestedChecks = isNew ? await prepareNestedChecks(deps, execution, planned, snapshot) : [];
+  const checkedPlans = nestedChecks.map(({ at }) => at);
+  const run = checkedPlans.length === 0 ? planned : { ...planned, checkedPlans };
+  // A nested run only passes on that the plans below it have been checked.
+  if (checkedPlans.length > 0 && run.nesting?.isChecked !== true)
+    work.input = { ...work.input, checksRisks: true, nestedChecks };
   return {
     kind: 'locked',
     toStart: {

@@ -44,6 +44,7 @@ export interface RunWork {
     | 'drill'
     | 'checksRisks'
     | 'staleData'
+    | 'nestedChecks'
   >;
   statuses: StageStatus[];
   actions: number;
@@ -203,7 +204,7 @@ function mustCheckRisks(
   // An only step fails before the first write by itself, unless its manifest has several objects.
   const mayFailLate = (action: Action): boolean =>
     steps > 1 ? canBeChecked(action) : action.resource !== undefined;
-  return spec.onFailure !== 'Pause' && actions.some(mayFailLate);
+  return actions.some(mayFailLate);
 }
 
 const canBeChecked = ({ type, wait, notify }: Action): boolean =>

@@ -10,7 +10,7 @@ export interface PreflightTask {
   run: RunIdentity;
 }
 
-export type RiskCheckTask = PreflightTask & Pick<RunInput, 'staleData'>;
+export type RiskCheckTask = PreflightTask & Pick<RunInput, 'staleData' | 'nestedChecks'>;
 
 /** Whether an Emergency run would get through its steps now. */
 export interface EmergencyVerdict {

@@ -9,8 +9,8 @@ import { isRetryable } from '../../../../kube/error.js';
 import { isWorkOfEarlierRelease } from '../../../../workflows/plan/contract.js';
 import { withBoundedSignal } from '../../../core/bounded-signal.js';
 import type { Attempt } from '../../attempt/handler.js';
-import { STAND_IN } from '../../preflight/needs/need.js';
-import { listPlannedSteps } from '../../preflight/steps.js';
+import { STAND_IN } from '../../../../api/plan/forecast/planned-steps.js';
+import { listPlannedSteps } from '../../../../api/plan/forecast/planned-steps.js';
 import { readManifest } from './documents.js';
 
 export interface NamespaceDoubt {

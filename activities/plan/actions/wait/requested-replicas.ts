@@ -15,9 +15,10 @@ import { effectOwnerOf } from '../../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../../workflows/plan/contract/tasks.js';
 import type { Attempt } from '../../attempt/handler.js';
 import type { PriorState } from '../../objects/prior.js';
-import { isUnknown, STAND_IN } from '../../preflight/needs/need.js';
-import { listPlannedSteps } from '../../preflight/steps.js';
-import type { PlannedStep } from '../../preflight/steps.js';
+import { isUnknown } from '../../preflight/needs/need.js';
+import { STAND_IN } from '../../../../api/plan/forecast/planned-steps.js';
+import { listPlannedSteps } from '../../../../api/plan/forecast/planned-steps.js';
+import type { PlannedStep } from '../../../../api/plan/forecast/planned-steps.js';
 import { readManifest } from '../objects/documents.js';
 import { forwardOwner } from '../objects/object-action.js';
 

@@ -108,7 +108,8 @@ async function compareClusters(
   // A kind that only one cluster shows would look missing in the other.
   const listComparable = (own: typeof to, other: typeof to): Workload[] =>
     [...own].flatMap(([kind, items]) => (other.has(kind) ? items : []));
-  const there = actions.filter(({ server }) => server === destination.kube.server);
+  const outer = (context.outerSteps ?? []).map(({ result }) => result);
+  const there = [...outer, ...actions].filter(({ server }) => server === destination.kube.server);
   return compareWorkloads({
     destination: destination.name,
     from: from && listComparable(from, to),
@@ -121,7 +122,7 @@ async function compareClusters(
         ({ operation, object }) => operation !== 'Delete' && object.metadata.namespace === protects.namespace,
       )
       .map(({ object }) => object),
-    unknownSteps: listUnknownSteps(actions, context.snapshot, destination.kube.server),
+    unknownSteps: listUnknownSteps(actions, context, destination.kube.server),
     exclude: protects.exclude ?? [],
   });
 }

@@ -1,9 +1,7 @@
 /** This folder lists the Kubernetes requests of the action handlers, for both readiness and `drover rbac` (O12.12). */
+import { STAND_IN } from '../../../../api/plan/forecast/planned-steps.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../../api/plan/template/render.js';
-
-/** Takes the place of a value that only a run has, so that the rest of a manifest can be read. */
-export const STAND_IN = 'known-only-in-a-run';
 
 export const isUnknown = (text: string | undefined): boolean => text?.includes(STAND_IN) === true;
 

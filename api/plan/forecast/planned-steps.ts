@@ -1,38 +1,45 @@
 /** Lists the steps of a plan in an order in which they can run, and predicts their conditions. */
-import { topologicalOrder } from '../../../api/plan/order/hooks.js';
-import { toOrderedNodes } from '../../../api/plan/order/list-order.js';
-import { workflowLabel } from '../../../api/plan/progress.js';
-import { hasNoItems } from '../../../api/plan/snapshot/references.js';
-import type { ActionBody } from '../../../api/plan/snapshot/run.js';
-import { mergeStageParameters, resolveBody, workflowAt } from '../../../api/plan/snapshot/snapshot.js';
-import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { topologicalOrder } from '../order/hooks.js';
+import { toOrderedNodes } from '../order/list-order.js';
+import { workflowLabel } from '../progress.js';
+import { hasNoItems } from '../snapshot/references.js';
+import type { ActionAddress, ActionBody } from '../snapshot/run.js';
+import { mergeStageParameters, resolveBody, workflowAt } from '../snapshot/snapshot.js';
+import type { Snapshot } from '../snapshot/snapshot-types.js';
 import {
   collectWhenReferences,
   listUntypedParameters,
   readsPassedParameter,
-} from '../../../api/plan/template/references.js';
-import type { RenderScope } from '../../../api/plan/template/render.js';
-import type { Action } from '../../../api/plan/types.js';
-import { evaluateWhen, readsRunPhase } from '../../../api/plan/when/when.js';
-import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
-import { STAND_IN } from './needs/need.js';
+} from '../template/references.js';
+import type { RenderScope } from '../template/render.js';
+import type { Action } from '../types.js';
+import { evaluateWhen, readsRunPhase } from '../when/when.js';
+
+/** Stands for a value that exists only in a run. It is valid in a host name, so the rest of a URL can still be parsed. */
+export const STAND_IN = 'known-only-in-a-run';
 
 /** `open`: it depends on how earlier steps end. `broken`: it cannot be evaluated. */
 type Prediction = 'true' | 'false' | 'open' | 'broken';
 
 export interface PlannedStep {
-  at: ActionTask['at'];
+  at: ActionAddress;
   stage: string;
   workflow: string;
   body: ActionBody;
   /** All actions of its workflow. */
   siblings: readonly Action[];
+  /** The actions that it follows because of its place in the list. */
+  follows: readonly string[];
   /** The actions of its workflow that mode Delete leaves out. */
   leftOut: readonly string[];
   conditions: { stage: Prediction; own: Prediction };
 }
 
 export const isTaken = ({ conditions }: PlannedStep): boolean => !Object.values(conditions).includes('false');
+
+/** The plan asks for its other stages to run whatever becomes of this step. */
+export const goesOnAfterFailure = ({ at }: PlannedStep, { plan: { spec } }: Snapshot): boolean =>
+  (spec.stages[at.stage]?.failurePolicy ?? spec.failurePolicy) === 'Continue';
 
 /** Renders what is known of a step before a run, with a stand-in for the rest. */
 export const buildStandInScope = (
@@ -70,6 +77,7 @@ export function* listPlannedSteps(snapshot: Snapshot): Generator<PlannedStep> {
           workflow: workflowLabel({ ...reference, item: item === undefined ? undefined : String(item) }),
           body,
           siblings,
+          follows: found?.listOrder?.[action] ?? [],
           leftOut: found?.skipped ?? [],
           conditions: { stage: stageCondition, own: predictCondition(body.action.when, body, snapshot) },
         };
