@@ -20,7 +20,11 @@ afterAll(() => Promise.all([second.close(), recorder.close()]));
 const [STOP, START, MISSING] = [scale('old', 0), scale('new', 2), scale('gone', 2)];
 const SYNC = { apiVersion: 'v1', kind: 'ConfigMap', name: 'sync' };
 const objectives = { rpo: '5m', lastSyncFrom: { manifestRef: { ...SYNC, jsonPath: '{.data.last}' } } };
-const APPROVE: Action = { name: 'move-data', type: 'Approval', approval: { message: 'Move the data' } };
+const APPROVE: Action = {
+  name: 'move-data',
+  type: 'Approval',
+  approval: { approvers: { users: ['ana'] }, message: 'Move the data' },
+};
 const nest = (name: string, plan: object = {}): Action => ({ name, type: 'Plan', plan: { name, ...plan } });
 const GATED = { plan: { readiness: undefined } };
 const write = (name: string, operation: string, object: object, more: object = {}): Action => ({
