@@ -1515,6 +1515,7 @@ spec:
                     - name
                 oppositeRuns:
                   description: Executions of plans that reversedBy links to this one. Each locks this plan too, until it ends.
+                  maxItems: 1000
                   type: array
                   items:
                     description: An execution of a plan for the other direction.

@@ -110,10 +110,16 @@ it.each([
     [fence('other'), promote, failed],
     [fence(), refused],
     [],
-    ['NoRollback:p/s/w/a0'],
+    ['NoRollback:p/s/shop-s/a0'],
   ],
   ['had another rollback, and nothing after it', [fence('other'), failed], [fence(), refused], [], []],
-  ['has succeeded with only requests', [fence(), promote], [fence(), refused], [], ['NoRollback:p/s/w/a0']],
+  [
+    'has succeeded with only requests',
+    [fence(), promote],
+    [fence(), refused],
+    [],
+    ['NoRollback:p/s/shop-s/a0'],
+  ],
   ['has succeeded, like this one', [fence(), promote], [fence(), promote], [], []],
 ])('a fence, if the run before %s [S5.65]', async (_, earlier, own, left, asked) => {
   const history = createHistory();
