@@ -89,6 +89,8 @@ export const ANNOTATIONS = {
   cancelStamp: `${GROUP}/cancel-stamp`,
   /** On objects whose CRD has no `status.waits`: what they wait for, as JSON. */
   waits: `${GROUP}/waits`,
+  /** On a claim with a data source that an undo has kept: the undone execution's UID. */
+  keptByUndo: `${GROUP}/kept-by-undo`,
   /** On an object that a fenced drill created: the drill's UID. */
   createdByDrill: `${GROUP}/created-by-drill`,
   /** The UID of a fenced drill. It equals the execution label until a real run writes the object. */

@@ -15,6 +15,7 @@ import { condition, openStack, poll, unique, type Stack } from '../support/stack
 type Live = KubeObject & {
   spec: Workload['spec'] & { persistentVolumeClaimRetentionPolicy: { whenScaled: string } };
   status: { replicas: number };
+  data: Record<string, string>;
 };
 
 let stack: Stack;
@@ -226,9 +227,57 @@ describe.concurrent('an undo [S16.1] [S16.3] [S16.5]', { timeout: 120_000 }, () 
     expect((await run([write('Create', claim)], { runMode: 'Emergency' })).steps[0].reason).toBe(
       'AlreadyExists',
     );
-    await edit(secret, { stringData: { a: 'other' } });
-    expect((await again('Emergency')).steps[1].reason).toBe('AlreadyExists');
   });
+
+  it("gives an edited ConfigMap the manifest's values in the next run [S3.9]", async ({ expect }) => {
+    const config = build('ConfigMap', { data: { pool: '10' } });
+    const ran = await run([write('Create', config)]);
+    await edit(config, { data: { pool: '50', added: 'kept' } });
+    expect((await revert(ran)).full).toBe('False');
+    const again = (runMode: string) => finish(stack.execute(ran.ended.spec.planRef, { runMode }));
+    const preview = JSON.stringify((await again('Preview')).ended.status.preflight);
+    expect(preview).toContain("the manifest's values replace");
+    expect((await read(config)).data.pool).toBe('50');
+    const next = await again('Emergency');
+    expect([next.phase, (await read(config)).data]).toEqual(['Succeeded', { pool: '10', added: 'kept' }]);
+    expect([(await revert(next)).full, await isKept(config)]).toEqual(['False', true]);
+  });
+
+  it.for(['Create', 'Apply'])(
+    'leaves no claim with a data source that the next %s would use [S3.9]',
+    async (operation, { expect }) => {
+      const dataSourceRef = { apiGroup: 'volsync.backube', kind: 'ReplicationDestination', name: 'orders' };
+      const claim = build('PersistentVolumeClaim', { spec: { ...CLAIM, dataSourceRef } });
+      const ran = await run([write(operation, claim)]);
+      const { uid } = (await bind(claim)).metadata;
+      await revert(ran);
+      const again = (runMode: string) => finish(stack.execute(ran.ended.spec.planRef, { runMode }));
+      const wayOut = `kubectl delete pvc ${claim.metadata.name}`;
+      expect(JSON.stringify((await again('Preview')).ended.status.preflight)).toContain(wayOut);
+      const { phase, steps } = await again('Emergency');
+      expect([phase, steps[0].message]).toEqual(['Failed', expect.stringContaining(wayOut)]);
+      expect((await read(claim)).metadata.uid).toBe(uid);
+      await stack.kube.delete(keyOf(claim));
+      await poll(async () => (await read(claim)) === undefined);
+      expect((await again('Emergency')).phase).toBe('Succeeded');
+    },
+  );
+
+  it.for([{ subresource: 'scale' }, {}])(
+    'returns to zero from the count of an autoscaler after a Patch %j [S3.16]',
+    async (how, { expect }) => {
+      const web = await stack.kube.create(buildWorkload('Deployment', { replicas: 0 }));
+      const ran = await run([write('Patch', only(web, { spec: { replicas: 1 } }), how)]);
+      const options = {
+        kind: 'merge',
+        subresource: 'scale',
+        fieldManager: 'kube-controller-manager',
+      } as const;
+      await stack.kube.patch(keyOf(web), { spec: { replicas: 3 } }, options);
+      expect((await foresee(ran))[0].undo).toBe('Restore');
+      expect([(await revert(ran)).full, (await read(web)).spec.replicas]).toEqual(['True', 0]);
+    },
+  );
 
   it("keeps a Namespace with another team's Secret [S16.4]", async ({ expect }) => {
     const namespace = build('Namespace');
@@ -297,11 +346,25 @@ describe.concurrent('a StatefulSet whose policy deletes claims [S16.2]', { timeo
     expect(await areKept(...claims)).toEqual([true, true]);
   });
 
-  it('keeps them if the policy is put back while its pods still exist', async ({ expect }) => {
-    const set = await stack.kube.create(buildSet({ whenScaled: 'Delete' }));
+  const policy = (whenScaled: string) => ({ spec: { persistentVolumeClaimRetentionPolicy: { whenScaled } } });
+  it.for<[string, (set: Live) => Action[], ((set: Live) => Promise<unknown>)?]>([
+    ['one scale-down', (set: Live) => [scale(set, 0)]],
+    ['two scale-downs', (set: Live) => [scale(set, 1), scale(set, 0)]],
+    [
+      'a stop, its revert and a stop',
+      (set: Live) => [scale(set, 0)],
+      async (set: Live) => revert(await run([scale(set, 0)])),
+    ],
+    ["the plan's own Retain", (set: Live) => [write('Patch', only(set, policy('Retain'))), scale(set, 0)]],
+    ["a user's Retain", (set: Live) => [scale(set, 0)], (set: Live) => edit(set, policy('Retain'))],
+  ])('keeps them if Delete is put back after %s', async ([, stop, before], { expect }) => {
+    const set = await stack.kube.create(buildSet({ whenScaled: 'Delete' }), {
+      fieldManager: 'argocd-controller',
+    });
     const claims = await bindClaims(set);
+    await before?.(set);
     const pods = [0, 1].map((ordinal) => build('Pod', {}, { name: `${set.metadata.name}-${ordinal}` }));
-    await waitForPods(set, 2);
+    await poll(async () => !(await areKept(...pods)).includes(false));
     const setFinalizers = (finalizers: string[] | null) =>
       Promise.all(pods.map((pod) => edit(pod, { metadata: { finalizers } })));
     const listOwners = async (): Promise<string[]> =>
@@ -310,9 +373,12 @@ describe.concurrent('a StatefulSet whose policy deletes claims [S16.2]', { timeo
         .map(({ kind }) => kind);
     // As on a dead node, the pods outlast the run.
     await setFinalizers(['example.com/dead-node']);
-    const ran = await run([scale(set, 0)], { runMode: 'Emergency' });
+    const ran = await run(stop(set), { runMode: 'Emergency' });
     expect(ran.phase).toBe('Succeeded');
-    await edit(set, { spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } } });
+    await stack.kube.patch(keyOf(set), policy('Delete'), {
+      kind: 'merge',
+      fieldManager: 'argocd-controller',
+    });
     await poll(async () => (await listOwners()).filter((kind) => kind === 'Pod').length === 2);
     await setFinalizers(null);
     await waitForPods(set, 0);
@@ -345,6 +411,17 @@ describe.concurrent('a StatefulSet whose policy deletes claims [S16.2]', { timeo
     const claims = await bindClaims(set);
     expect([(await revert(ran)).full, ...(await areKept(...claims))]).toEqual(['True', true, true]);
   });
+
+  it.for([undefined, { whenScaled: 'Retain' }])(
+    'does not write to the claims of one whose manifest has the policy %j',
+    async (own, { expect }) => {
+      const set = await stack.kube.create(buildSet(own), { fieldManager: 'argocd-controller' });
+      const claims = await bindClaims(set);
+      const ran = await run([scale(set, 1), write('Patch', only(set, { spec: { replicas: 0 } }))]);
+      expect(ran.phase).toBe('Succeeded');
+      for (const claim of claims) expect((await read(claim)).metadata.ownerReferences).toBeUndefined();
+    },
+  );
 
   it('loses them with keepClaims: false', async ({ expect }) => {
     const set = await stack.kube.create(buildSet({ whenScaled: 'Delete' }));

@@ -468,6 +468,48 @@ describe.concurrent('an undo that stops workloads [S3.77]', () => {
     },
   );
 
+  it.for(['Create', 'Patch', 'custom rollback'])(
+    'waits for the pods of a custom resource that do not block its deletion, after %s',
+    { timeout: 120_000 },
+    async (how, { expect }) => {
+      const { crd, writer } = buildCrd();
+      const [db, next] = [
+        writer('v1', { spec: { replicas: 0 } }),
+        workload('Deployment', 1, { stop: '10s' }),
+      ];
+      await stack.kube.create(crd);
+      await poll(() => isServed(db), Boolean);
+      if (how === 'Patch') await stack.kube.create(db);
+      const old = await stack.create(workload('Deployment', 1));
+      const begin = write(how === 'Patch' ? how : 'Create', withFields(db, { spec: { replicas: 1 } }));
+      const rollback = how === 'custom rollback' ? write('Delete', withFields(db)) : undefined;
+      const ran = await run([scale(old, 0), { ...begin, rollback }]);
+      const { name, uid } = (await read(db)).metadata;
+      const owner = { apiVersion: db.apiVersion, kind: db.kind, name, uid, blockOwnerDeletion: false };
+      await stack.create({ ...next, metadata: { ...next.metadata, ownerReferences: [owner] } });
+      const reverting = revertAndListPods(ran, old, next);
+      if (how === 'Patch') {
+        // The test plays the operator.
+        await poll(async () => (await read(db)).spec.replicas === 0);
+        await edit(next, { spec: { replicas: 0 } });
+      }
+      expect(await reverting).toEqual({ pods: [], full: 'True' });
+    },
+  );
+
+  it('waits for the pods of a workload that a user has just deleted', async ({ expect }) => {
+    const [old, next] = [
+      await stack.create(workload('Deployment', 1)),
+      workload('Deployment', 1, { stop: '15s' }),
+    ];
+    const ran = await run([scale(old, 0), write('Create', next)]);
+    await poll(async () => (await read(next)).status?.readyReplicas === 1);
+    await stack.kube.delete(keyOf(next));
+    const reverting = revert(ran);
+    await poll(async () => (await read(old)).spec.replicas === 1, undefined, 60_000);
+    expect([await listPods(next), (await reverting).full?.status]).toEqual([[], 'True']);
+  });
+
   it('fails while the pods of a deleted workload run, also in the next revert', async ({ expect }) => {
     const next = workload('Deployment', 1, { stop: '10m' });
     podSpecOf(next).terminationGracePeriodSeconds = 600;

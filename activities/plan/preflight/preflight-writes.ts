@@ -16,8 +16,8 @@ import type { KubeObject } from '../../../kube/object.js';
 import { findCrdSpec } from '../actions/objects/documents.js';
 import { findCreatingDrill } from '../actions/objects/drill-objects.js';
 import { dryRunWrite } from '../actions/objects/dry-run.js';
-import { readIfAllowed } from '../actions/objects/losses/claims.js';
-import { isKeptFromEarlierRun } from '../actions/objects/losses/kept-objects.js';
+import { isClaim, readIfAllowed } from '../actions/objects/losses/claims.js';
+import { checkStaleClaim, decideReuse, describeRewrite } from '../actions/objects/losses/kept-objects.js';
 import { buildLossRefusal, buildTaskCheck, previewTasks } from '../actions/objects/losses/tasks.js';
 import { isSameKey } from '../objects/objects.js';
 import { acceptedFinding, untriedFinding } from '../../core/finding.js';
@@ -27,7 +27,7 @@ import { refusesMistakes } from '../attempt/mistakes.js';
 import { withMarks } from '../objects/marks.js';
 import { readPriorDocuments } from '../actions/objects/object-capture.js';
 import { patchBody } from '../actions/objects/object-body.js';
-import type { ObjectTask } from '../objects/object-task.js';
+import { mayCreate, type ObjectTask } from '../objects/object-task.js';
 import { checkPriorStateSize } from '../objects/prior-store.js';
 import { explainAway, listLatestWrites, predictTask } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';
@@ -91,19 +91,34 @@ async function tryWrite(
   const key = keyOf(task.object);
   const marked: ObjectTask = { ...task, object: withMarks(task.object, attempt) };
   const hasMarks = task.operation !== 'Delete' && task.subresource === undefined;
-  const found = await dryRunWrite(hasMarks ? marked : task, {
-    kube: attempt.kube,
-    identity: attempt.identity,
-    manager: attempt.manager,
-    signal: attempt.signal,
-    replaceDeletes: findDescriptor(attempt.task.type)?.recreates === true,
-    refusesMistakes: refusesMistakes(attempt),
-  });
+  const found =
+    (await findStaleClaim(task, attempt)) ??
+    (await dryRunWrite(hasMarks ? marked : task, {
+      kube: attempt.kube,
+      identity: attempt.identity,
+      manager: attempt.manager,
+      signal: attempt.signal,
+      replaceDeletes: findDescriptor(attempt.task.type)?.recreates === true,
+      refusesMistakes: refusesMistakes(attempt),
+    }));
   const [{ level, reason, message }] = found;
   if (level !== 'problem') return found;
   const existing = reason === 'AlreadyExists' ? await readIfAllowed(key, attempt) : undefined;
-  if (typeof existing === 'object' && isKeptFromEarlierRun(existing, task.object, attempt))
+  const reuse = typeof existing === 'object' ? decideReuse(existing, task.object, attempt) : undefined;
+  if (reuse === 'use')
     return [acceptedFinding(`${describeKey(key)} is left from an earlier run, and would be used as it is`)];
+  if (reuse === 'rewrite' && typeof existing === 'object') {
+    const tried = await tryWrite(
+      { ...task, operation: 'Patch', patchType: 'merge' },
+      objects,
+      attempt,
+      predicted,
+    );
+    const warning = asWarning('TakesOver.kept', `${describeKey(key)} is ${describeRewrite(existing)}`);
+    return tried[0]?.level === 'problem'
+      ? tried
+      : [{ level: 'warning', reason: 'TakesOver', message: warning }];
+  }
   if (reason === 'KindNotFound' && findCrdSpec(task.object, objects) !== undefined)
     return [untriedFinding(`${describeKey(key)}: its kind is defined by the same manifest`)];
   const last = listLatestWrites(key, predicted).at(-1);
@@ -119,6 +134,19 @@ async function tryWrite(
   const why =
     explainAway(reason, task.object, predicted) ?? (await explainReplacement(reason, task, attempt));
   return why === undefined ? found.map((one) => ({ ...one, objectKind: key.kind })) : [untriedFinding(why)];
+}
+
+async function findStaleClaim(task: ObjectTask, attempt: Attempt): Promise<[PreflightFinding] | undefined> {
+  if (!isClaim(task.object) || !mayCreate(task)) return undefined;
+  try {
+    const existing = await readIfAllowed(keyOf(task.object), attempt);
+    const stale = typeof existing === 'object' ? checkStaleClaim(existing, task) : undefined;
+    return stale && [{ level: 'problem', ...stale }];
+  } catch (error) {
+    // The dry run reports an API server that fails.
+    if (attempt.signal.aborted || !(error instanceof KubeError)) throw error;
+    return undefined;
+  }
 }
 
 /** A Create or an Apply waits for an object that is being deleted, and replaces one that a drill has created. */

@@ -88,7 +88,7 @@ function forecastRecreate(write: WriteOf<'Deleted'>, state: State): Forecast {
   };
 }
 
-function forecastRestore(write: WriteOf<'Changed'>, { live, restored }: State): Forecast {
+function forecastRestore(write: WriteOf<'Changed'>, { live, restored, isDrill }: State): Forecast {
   const { prior, action } = write;
   const isSameObject = live?.object.metadata.uid === prior.object.metadata.uid;
   if (!isSameObject && prior.selectedBy !== undefined) return { forecast: 'Nothing', detail: 'it is gone' };
@@ -97,7 +97,10 @@ function forecastRestore(write: WriteOf<'Changed'>, { live, restored }: State): 
     .map((one) => (restored.has(one.field) ? { ...one, found: restored.get(one.field) } : one))
     .filter((one) => !isSame(one.found, one.prior));
   for (const one of open) restored.set(one.field, one.prior);
-  const changed = open.filter(({ found, written }) => !isSame(found, written));
+  const stopsAnyCount = isSameObject && !isDrill && action.resource?.onConflict !== 'Skip';
+  const changed = open.filter(
+    (one) => !isSame(one.found, one.written) && !(stopsAnyCount && one.field === REPLICAS && one.prior === 0),
+  );
   if (changed.length > 0 && !(isSameObject && action.resource?.onConflict === 'Overwrite'))
     return conflict(
       write,

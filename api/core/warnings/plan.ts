@@ -477,10 +477,15 @@ export const PLAN_WARNINGS = {
     'An Apply sets a field to null that it does not own.',
     'The field keeps its value and the action succeeds. If there is nothing else, it fails.',
   ],
+  'TakesOver.kept': [
+    'Harmless',
+    'A Create finds its own object, which a revert has kept because a user had edited it.',
+    "The fields that the manifest names get the plan's values, as in a new object. Other fields stay.",
+  ],
   KeepsClaims: [
     'Harmless',
-    'A write would delete claims through a retention policy.',
-    'Drover sets the policy to Retain first, so the claims stay.',
+    'A write could delete claims through a retention policy.',
+    'Drover holds the claims and sets the policy to Retain first, so they stay.',
   ],
   'NotChecked.fields': [
     'WrongResult',

@@ -69,7 +69,9 @@ export function mayScale(action: Action): boolean {
   const { resource } = action;
   if (resource === undefined || rollbackOf(action) !== undefined) return false;
   const { operation = 'Create', manifest } = resource;
-  return operation !== 'Create' && operation !== 'Delete' && manifest.includes('replicas');
+  const hasCount =
+    manifest.includes('replicas') || (MAY_BE_CUSTOM.test(manifest) && /[iI]nstances/.test(manifest));
+  return operation !== 'Create' && operation !== 'Delete' && hasCount;
 }
 
 /** The longest timeout of the plan's Waits for workloads or pods. Undefined if it has none. */

@@ -15,7 +15,7 @@ import { isMarkedBy } from '../../objects/marks.js';
 import { timeLeftToWait, waitUntilGone } from '../../objects/object-wait.js';
 import { matchesManifest, referenceTo } from '../../objects/objects.js';
 import { isCreatedByDrill } from './drill-objects.js';
-import { isKeptFromEarlierRun } from './losses/kept-objects.js';
+import { checkStaleClaim, decideReuse } from './losses/kept-objects.js';
 
 /** The result of one operation. `KubeError`s are thrown instead. */
 export type ObjectEffect =
@@ -45,7 +45,7 @@ export interface EffectBounds {
 
 /**
  * Returns why an existing object blocks a Create, or undefined if it does not. An object created by this action is
- * adopted, and so is an equal one that a revert keeps, or that a run has created which this run has preempted.
+ * adopted, and so is one that a revert keeps, or an equal one that a run has created which this run has preempted.
  */
 export function checkCreateCollision(
   found: KubeObject,
@@ -55,11 +55,13 @@ export function checkCreateCollision(
   const key = keyOf(wanted);
   if (isCreatedByDrill(found, attempt)) return undefined;
   if (found.metadata.deletionTimestamp !== undefined) return stillTerminating(found, 'None');
-  if (isMarkedBy(found, attempt.key) || isKeptFromEarlierRun(found, wanted, attempt)) return undefined;
+  if (isMarkedBy(found, attempt.key) || decideReuse(found, wanted, attempt) !== undefined) return undefined;
   const isOfPreempted = attempt.task.run.supersedes?.includes(
     found.metadata.labels?.[LABELS.execution] ?? '',
   );
   if (isOfPreempted === true && matchesManifest(wanted, found)) return undefined;
+  const stale = checkStaleClaim(found, { operation: 'Create', object: wanted });
+  if (stale !== undefined) return refuseAction(stale.reason, stale.message);
   return refuseAction(
     'AlreadyExists',
     `${describeKey(key)} already exists and does not belong to this action (${describeOrigin(found)}); it was not changed. Remove or rename it, or use operation Apply to take it over`,

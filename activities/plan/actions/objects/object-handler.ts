@@ -19,7 +19,7 @@ import { admitTasks, performChecked } from './losses/writes.js';
 import { executeObjectTask } from './object-write.js';
 import { mayCreate, type ObjectTask } from '../../objects/object-task.js';
 import type { PriorDocument } from '../../objects/prior.js';
-import { verifyRollback } from './undo/verify-undo.js';
+import { withRollbackWaits } from './undo/verify-undo.js';
 import { withObjectSource } from './object-source.js';
 import { recordPriorState } from './prior-record.js';
 
@@ -81,7 +81,7 @@ export function createObjectHandler<Plan extends ObjectPlan>(
     perform === undefined ? executeObjectTask(task, attempt, bounds) : perform(task, attempt, plan);
   const run = async (attempt: Attempt): Promise<AttemptResult> => {
     const plan = await render(attempt);
-    return plan.ok ? verifyRollback(await write(plan, attempt), plan.tasks, attempt) : refusalResult(plan);
+    return plan.ok ? withRollbackWaits(() => write(plan, attempt), plan.tasks, attempt) : refusalResult(plan);
   };
   const write = async (plan: Plan, attempt: Attempt): Promise<AttemptResult> => {
     const obstacle = await rules.obstacle?.(plan, attempt);
@@ -142,8 +142,8 @@ export function createObjectHandler<Plan extends ObjectPlan>(
       if (isAutomaticUndo(attempt)) return interruptedUndoResult();
       const plan = await rules.render(attempt, 'find');
       if (!plan.ok) return refusalResult(plan);
-      return verifyRollback(
-        await settleObjectTasks(plan.tasks, attempt, rules.outputsOf(plan)),
+      return withRollbackWaits(
+        () => settleObjectTasks(plan.tasks, attempt, rules.outputsOf(plan)),
         plan.tasks,
         attempt,
       );

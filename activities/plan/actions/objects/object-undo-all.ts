@@ -69,6 +69,7 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
     finalizerWaitMs: options.bounds.finalizerWaitMs,
     beforeDelete: options.beforeDelete,
     deletedWorkloads: [],
+    awaitedPods: [],
   };
   const repeated = await listRepeatedWrites(recorded.state, context);
   const isOwn = ({ key }: RepeatedWrite): boolean =>

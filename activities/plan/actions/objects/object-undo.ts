@@ -32,6 +32,7 @@ import {
   leaveToOtherRun,
   lossConflictEffect,
   mayOverwrite,
+  mayStopAnyCount,
   movedFieldEffect,
   unmarkedEffect,
   WRITE_TRIES,
@@ -121,7 +122,8 @@ async function restoreValues(
     if (isUnmarked && !overwrite) return unmarkedEffect(key, 'changed', context);
     const moved = findMovedField(prior, after, current, context);
     if (moved !== undefined) return movedFieldEffect(key, moved, current, context);
-    const plan = planObjectRestore(prior, after, current, context.forwardKey, { overwrite });
+    const stopsAnyCount = mayStopAnyCount(prior, current, context);
+    const plan = planObjectRestore(prior, after, current, context.forwardKey, { overwrite, stopsAnyCount });
     switch (plan.kind) {
       case 'nothing':
         return { kind: 'already', message: `${describeKey(key)} already has its previous values` };
@@ -189,7 +191,7 @@ export function planObjectRestore(
   after: AfterDocument | undefined,
   current: KubeObject,
   forwardKey: string,
-  { overwrite = false } = {},
+  { overwrite = false, stopsAnyCount = false } = {},
 ): ObjectRestore {
   const plan = planRestore({
     prior: comparable(prior.object),
@@ -198,6 +200,7 @@ export function planObjectRestore(
     mask: writtenFields(prior, current),
     exact: after?.exact,
     overwrite,
+    stopsAnyCount,
   });
   if (plan.kind === 'conflict') return plan;
   const values = plan.kind === 'change' ? (plan.desired as KubeObject) : comparable(current);

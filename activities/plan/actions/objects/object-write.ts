@@ -36,8 +36,9 @@ import { releaseDrillClaim } from './drill-claim.js';
 import { isCreatedByDrill, withDrillMark } from './drill-objects.js';
 import { deleteCausedClaims } from './drill-set-claims.js';
 import { checkDeletion } from './losses/check.js';
+import { checkStaleClaim, decideReuse, describeRewrite } from './losses/kept-objects.js';
 import { buildLossCheck, buildLossRefusal, isExemptRun } from './losses/tasks.js';
-import { deleteWorkload, mustAwaitPods } from './undo/deleted-workloads.js';
+import { deleteWorkload, listPodsToAwait, needsForeground } from './undo/deleted-workloads.js';
 
 /** Number of read-modify-write tries within one attempt. */
 const WRITE_TRIES = 5;
@@ -171,6 +172,11 @@ async function create(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
   }
   if (isCreatedByDrill(found, attempt)) return replaceDrillObject(found, task, attempt, bounds);
   const created = isMarkedBy(found, attempt.key);
+  if (!created && decideReuse(found, object, attempt) === 'rewrite') {
+    const body = patchBody(withMarks(withDrillMark(object, attempt), attempt));
+    const stored = await kube.patch(key, body, { kind: 'merge', ...writeOptions(task, attempt) });
+    return doneEffect(key, stored, { created: true, notes: [describeRewrite(found)] });
+  }
   const note = created
     ? 'already created by an earlier attempt'
     : 'already created by an earlier run, and used as it is';
@@ -212,6 +218,8 @@ async function apply(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): 
     return replaceDrillObject(before.object, task, attempt, bounds);
   if (mayCreate && before.object?.metadata.deletionTimestamp !== undefined)
     return (await waitForDeletion(before.object, 'None', attempt)) ?? apply(task, attempt, bounds);
+  const stale = before.object && checkStaleClaim(before.object, task);
+  if (stale !== undefined) return refuseAction(stale.reason, stale.message);
   const mistake = checkSelectorKept({ task, manager, before: before.object });
   if (mistake !== undefined && refusesMistakes(attempt))
     return refuseAction(mistake.reason, `${describeKey(key)} was not applied: ${mistake.message}`);
@@ -320,7 +328,7 @@ async function remove(
       ? undefined
       : await getObjectIfServed(attempt.kube, key, attempt.signal);
   const isTarget = current !== undefined && (uid === undefined || uid === current.metadata.uid);
-  if (isTarget && (await mustAwaitPods(key, current, attempt))) {
+  if (isTarget && needsForeground(key, current, await listPodsToAwait(key, attempt), attempt)) {
     const deleted = await deleteWorkload(key, current, attempt);
     return { kind: 'done', reference: referenceTo(key, deleted.uid), created: false, stored: null };
   }

@@ -43,13 +43,20 @@ export interface RestoreStates {
   exact?: boolean | undefined;
   /** Restores fields that another client has changed since, instead of reporting a conflict. */
   overwrite?: boolean | undefined;
+  /** Returns `spec.replicas` to zero from any count. */
+  stopsAnyCount?: boolean | undefined;
 }
 
 /** Plans the restore of one object. */
 export function planRestore(states: RestoreStates): RestorePlan {
   const conflicts: RestoreConflict[] = [];
-  const { prior, after, current, mask = true, exact = false, overwrite = false } = states;
-  const desired = restore({ prior, after, current, mask }, '', { conflicts, exact, overwrite });
+  const { prior, after, current, mask = true, exact = false, overwrite = false, stopsAnyCount } = states;
+  const desired = restore({ prior, after, current, mask }, '', {
+    conflicts,
+    exact,
+    overwrite,
+    stopsAnyCount,
+  });
   if (conflicts.length > 0 && !overwrite) return { kind: 'conflict', conflicts };
   if (isDeepStrictEqual(desired, current)) return { kind: 'nothing' };
   const fields = conflicts.map(({ field }) => field).join(', ');
@@ -138,6 +145,7 @@ interface RestoreContext {
   conflicts: RestoreConflict[];
   exact: boolean;
   overwrite: boolean;
+  stopsAnyCount?: boolean | undefined;
 }
 
 /** Computes the value to restore at one path. */
@@ -173,6 +181,7 @@ function restoreWhole(
   if (isAnyOf(current, prior, after)) return prior;
   // A field that the action did not write is restored if possible, but never causes a conflict.
   if (mask === undefined) return current;
+  if (context.stopsAnyCount === true && path === 'spec.replicas' && prior === 0) return prior;
   context.conflicts.push({ field: path, expected: after, found: current, prior });
   return context.overwrite ? prior : current;
 }

@@ -19,6 +19,7 @@ import {
   leaveToOtherRun,
   lossConflictEffect,
   mayOverwrite,
+  mayStopAnyCount,
   WRITE_TRIES,
 } from './undo-conflict.js';
 import type { UndoContext, UndoEffect } from './undo-conflict.js';
@@ -67,6 +68,7 @@ export async function restoreSubresource(
       current,
       mask: fieldMaskOf(intent),
       overwrite: mayOverwrite(prior, object, context),
+      stopsAnyCount: mayStopAnyCount(prior, object, context),
     });
     if (plan.kind === 'nothing')
       return { kind: 'already', message: `${describeKey(key)} already has its previous ${subresource}` };
@@ -75,7 +77,7 @@ export async function restoreSubresource(
     const change = { next, setsPolicy: false, existing: listClaimsBeforeDrill(prior, attempt) };
     const { losses, note } = await checkScaleDown(object, change, buildLossCheck(attempt));
     if (losses.length > 0) return lossConflictEffect(key, losses, context);
-    if (note !== undefined && tries < WRITE_TRIES) {
+    if (note !== undefined && retained === '' && tries < WRITE_TRIES) {
       // The new policy is a new version of the object.
       retained = `; ${note}`;
       continue;

@@ -36,6 +36,8 @@ export interface UndoContext {
   finalizerWaitMs: number;
   /** The workloads that this attempt has deleted, whose pods may still run. */
   deletedWorkloads: { key: ObjectKey; uid: string }[];
+  /** The pods of the created objects that this attempt has deleted or found gone. */
+  awaitedPods: KubeObject[];
   /** Called before an object is deleted. The returned text is added to the result message. */
   beforeDelete?: ((object: KubeObject) => Promise<string | undefined>) | undefined;
 }
@@ -59,6 +61,15 @@ export const isSameObject = (prior: RecordedObject, current: KubeObject, context
 
 export const mayOverwrite = (prior: RecordedObject, current: KubeObject, context: UndoContext): boolean =>
   conflictPolicyOf(context.attempt) === 'Overwrite' && isSameObject(prior, current, context);
+
+/**
+ * An autoscaler's count is no reason to leave a site running that the action has started. After a drill, however, the
+ * count may be that of a real run.
+ */
+export const mayStopAnyCount = (prior: RecordedObject, current: KubeObject, context: UndoContext): boolean =>
+  conflictPolicyOf(context.attempt) === 'Fail' &&
+  context.attempt.task.run.fence === undefined &&
+  isSameObject(prior, current, context);
 
 /** The result for an object whose fields have other values than the action left. */
 export function changedSinceEffect(

@@ -14,6 +14,7 @@ import type { Action, Parameter } from '../../../../api/plan/types.js';
 import { mayScale } from '../../../../api/plan/undo/undo-settings.js';
 import { isOperatorKind } from '../../actions/objects/losses/claims.js';
 import { isStatefulSet } from '../../actions/objects/losses/stateful-set.js';
+import { mayRunPods } from '../../actions/objects/undo/deleted-workloads.js';
 import { SCALABLE_KINDS } from '../../actions/objects/undo/scaled-workloads.js';
 import { listActionNeeds, listSecretNeeds } from './action-needs.js';
 import { coreObjects, optionalNeed, renderNamespace, STAND_IN } from './need.js';
@@ -210,8 +211,8 @@ function* listStep(
     ...listActionNeeds(action, context),
     ...writes.flatMap((write) => listWriteNeeds(write, action)),
   ];
-  for (const { on } of writes.filter((write) => isAwaitedByUndo(write, action, isRollback)))
-    needs.push({ ...optionalNeed(['list'], coreObjects('Pod', on.namespace)), isForUndo: !isRollback });
+  const awaited = writes.filter((write) => isAwaitedByUndo(write, action, isRollback));
+  needs.push(...awaited.flatMap(listPodNeeds).map((need) => ({ ...need, isForUndo: !isRollback })));
   if (context.hasReadiness) needs.push(...writes.flatMap(listQuotaNeeds));
   if (context.isFenced) needs.push(...listDrillNeeds(action, writes, needs));
   for (const need of needs) yield { kind: 'need', need, target };
@@ -232,16 +233,27 @@ function* listStep(
   yield { kind: 'nested', plan: render(action.plan.name), params };
 }
 
-/** An undo looks for the pods of a workload that it scales down, and of a custom resource that it deletes. */
+/** An undo looks for the pods of a workload or a custom resource that it scales down or deletes. */
 function isAwaitedByUndo(
   { on, operation, subresource, mayBeAbsent }: Write,
   action: Action,
   isRollback: boolean,
 ): boolean {
-  if (subresource === 'scale' || SCALABLE_KINDS.has(on.kind)) return mayScale(action);
+  const hasCount =
+    subresource === undefined ? SCALABLE_KINDS.has(on.kind) || isOperatorKind(on) : subresource === 'scale';
   const creates = operation === 'Create' || (operation === 'Apply' && mayBeAbsent);
   const deletes = isRollback ? operation === 'Delete' : creates && action.rollback === undefined;
-  return deletes && on.namespace !== undefined && isOperatorKind(on);
+  return (hasCount && mayScale(action)) || (deletes && mayRunPods(on));
+}
+
+/** The pods of a custom resource are found through the workloads that its operator creates. */
+function listPodNeeds({ on, subresource }: Write): Need[] {
+  const { namespace } = on;
+  const owners = isOperatorKind(on) && subresource === undefined ? [...SCALABLE_KINDS] : [];
+  return [
+    optionalNeed(['list'], coreObjects('Pod', namespace)),
+    ...owners.map((kind) => optionalNeed(['get'], { apiVersion: 'apps/v1', kind, namespace })),
+  ];
 }
 
 /** Readiness compares a scale-up with the quotas. */

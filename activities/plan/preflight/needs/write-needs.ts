@@ -5,6 +5,7 @@ import { hasContents, isNamespace } from '../../../../api/plan/undo/contents.js'
 import { APPS, CLUSTERS } from '../../actions/clusternet/clusternet.js';
 import { MANIFESTS } from '../../actions/clusternet/override-sources.js';
 import { usuallyOwnsClaims } from '../../actions/objects/losses/claims.js';
+import { isRewritable } from '../../actions/objects/losses/kept-objects.js';
 import { isStatefulSet } from '../../actions/objects/losses/stateful-set.js';
 import type { ObjectOperation } from '../../objects/object-task.js';
 import { coreObjects, optionalNeed } from './need.js';
@@ -70,6 +71,8 @@ function listObjectNeeds({ operation, on, mayBeAbsent, contains = [] }: Write, a
     { verbs: undo.filter((verb) => !forward.has(verb)), on, isForUndo: true },
     // A repeated Create reads what an earlier attempt left.
     optionalNeed(['get'], on),
+    // A Create writes its values to an object that a revert has kept for an edit.
+    ...(operation === 'Create' && isRewritable(on) ? [optionalNeed(['patch'], on)] : []),
     // The undo looks for what others have put there. A Role cannot exist in a Namespace that the plan has yet to create.
     ...(undo.includes('delete') ? contains : []).map((type) => ({
       ...optionalNeed(['list'], type),

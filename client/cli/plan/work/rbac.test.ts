@@ -72,7 +72,7 @@ const execRules = (namespace: string): string[] => [
 
 describe('drover rbac [O12.12]', () => {
   it.each<[string, object, string[]]>([
-    ['Create', write('Create'), ['shop configmaps c delete,get', 'shop configmaps * create']],
+    ['Create', write('Create'), ['shop configmaps c delete,get,patch', 'shop configmaps * create']],
     ['Apply', write('Apply'), ['shop configmaps c create,delete,get,patch']],
     ['Delete', write('Delete'), ['shop configmaps c delete,get,patch', 'shop configmaps * create']],
     [
@@ -269,6 +269,14 @@ describe('for a revert', () => {
     const { rules } = await generate([{ type: 'KubernetesResource', resource }]);
     expect(rules()).toContain(`shop statefulsets db ${keepClaims === false ? 'get' : 'get,patch'}`);
     expect(rules().includes('shop persistentvolumeclaims * list,patch')).toBe(keepClaims !== false);
+  });
+
+  it('grants what finds the pods of a custom resource that an undo stops [S3.77]', async () => {
+    const db = { apiVersion: 'postgresql.cnpg.io/v1', kind: 'Cluster', metadata: { name: 'db' } };
+    const resource = { operation: 'Patch', manifest: stringify({ ...db, spec: { instances: 1 } }) };
+    const { rules } = await generate([{ type: 'KubernetesResource', resource }]);
+    expect(rules()).toContain('shop pods * list');
+    expect(rules()).toContainEqual(expect.stringMatching(/^shop \S*replicasets\S* \* get$/));
   });
 
   it('grants list on the pods that a custom rollback stops [S3.77]', async () => {

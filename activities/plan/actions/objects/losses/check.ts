@@ -12,9 +12,9 @@ import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
 import { findDoomedClaims, type ClaimName } from './claims.js';
 import { findForeignContents, type RunRecords } from './contents.js';
 import { holdClaims } from './claim-holds.js';
-import { describeEdits, findPolicyController } from './edits.js';
+import { describeEdits, findPolicyController, isPolicyOverridden } from './edits.js';
 import { detachClaims, setRetain } from './retention.js';
-import { isStatefulSet, listScaledAwayClaims } from './stateful-set.js';
+import { deletesWhenScaled, isStatefulSet, listScaledAwayClaims } from './stateful-set.js';
 
 export interface LossCheck {
   kube: KubeClient;
@@ -128,6 +128,9 @@ async function findLossesOfOthers(object: KubeObject, check: LossCheck): Promise
 }
 
 /**
+ * Holds the claims of the pods that a write stops, unless the StatefulSet's own manifest retains them. A Retain from
+ * any other source proves nothing, because it lasts only until the next sync.
+ *
  * @param change.next the StatefulSet as the write would leave it
  * @param change.setsPolicy the write has the retention policy, so no earlier write could change it
  * @param change.existing for the clean-up of a drill: the names of the claims that the drill did not cause
@@ -138,6 +141,7 @@ export async function checkScaleDown(
   check: LossCheck,
 ): Promise<Clearance> {
   const { next, setsPolicy, existing } = change;
+  if (!deletesWhenScaled(current) && !deletesWhenScaled(next) && !isPolicyOverridden(current)) return CLEAR;
   const doomed = listScaledAwayClaims(current, next).filter(({ name }) => existing?.includes(name) !== false);
   const losses = withoutAccepted(
     doomed.map((claim) => toClaimLoss(claim)),
@@ -145,7 +149,6 @@ export async function checkScaleDown(
   );
   if (losses.length === 0) return CLEAR;
   const kept = doomed.filter((claim) => losses.some(({ entry }) => entry === formatClaimRisk(claim)));
-  // The hold comes first, because a repeated attempt that finds Retain sees no claim in danger.
   const isHeld = await holdClaims(current, kept, check);
   const unheld = 'the account may not list and patch its claims';
   const controller = isHeld || check.isEmergency === true ? undefined : findPolicyController(current);
@@ -154,6 +157,12 @@ export async function checkScaleDown(
   const doubt = isHeld
     ? ''
     : `, but ${unheld}, so they are lost if Delete is put back before its pods have ended`;
+  if (!deletesWhenScaled(next)) {
+    const held = isHeld
+      ? `, so its claims ${check.beforeEffect === undefined ? 'would be' : 'are'} held`
+      : doubt;
+    return { losses: [], note: `the next sync of ${nameObject(current)} may set whenScaled: Delete${held}` };
+  }
   const note = describeRetain(current, 'whenScaled', check) + doubt;
   if (setsPolicy) return { losses: [], note, mustRetain: true };
   const refusal = await setRetain(current, 'whenScaled', check);

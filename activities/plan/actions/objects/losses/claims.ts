@@ -44,7 +44,7 @@ export const listOtherOwners = ({
 }: KubeObject): NonNullable<KubeObject['metadata']['ownerReferences']> =>
   (metadata.ownerReferences ?? []).filter(({ uid }) => uid !== metadata.uid);
 
-const groupOf = ({ apiVersion = '' }: Typed): string => apiVersion.split('/').at(-2) ?? '';
+export const groupOf = ({ apiVersion = '' }: Typed): string => apiVersion.split('/').at(-2) ?? '';
 
 /**
  * A pod's own claims are ephemeral, a request such as a Velero Restore does not own what it makes, and the volumes of

@@ -60,11 +60,25 @@ export function describeEdits({ metadata: { managedFields = [] } }: KubeObject):
   return edits.length === 0 ? undefined : `${list('manager')} has edited ${list('field')}`;
 }
 
-/** Names a GitOps tool or an operator that manages `whenScaled` of a StatefulSet, and so would put it back. */
-export const findPolicyController = ({ metadata: { managedFields = [] } }: KubeObject): string | undefined =>
-  managedFields.find(
-    (entry) =>
-      !isDrover(entry) &&
-      CONTROLLER_NAMES.test(entry.manager ?? '') &&
-      pathsOf(entry.fieldsV1).some((path) => path.at(-1) === 'f:whenScaled'),
+const WHEN_SCALED = 'f:spec f:persistentVolumeClaimRetentionPolicy f:whenScaled';
+/** Every complete manifest has a selector, and because that is immutable, no later write takes it from its manager. */
+const SELECTOR = 'f:spec f:selector';
+
+const listOwners = ({ metadata: { managedFields = [] } }: KubeObject, field: string): ManagedFields[] =>
+  managedFields.filter(({ fieldsV1 }) => pathsOf(fieldsV1).some((path) => path.join(' ') === field));
+
+/**
+ * Whether `whenScaled` of a StatefulSet was set by another manager than the source of its manifest, such as Drover, a
+ * plan or a person. The next sync of that source can then change it back.
+ */
+export function isPolicyOverridden(set: KubeObject): boolean {
+  const [owners, all] = [listOwners(set, WHEN_SCALED), listOwners(set, SELECTOR)];
+  const sources = all.every(isDrover) ? all : all.filter((entry) => !isDrover(entry));
+  return owners.length > 0 && !owners.some(({ manager }) => sources.some((one) => one.manager === manager));
+}
+
+/** Names a GitOps tool or an operator that manages a StatefulSet or its `whenScaled`, and so would put that back. */
+export const findPolicyController = (set: KubeObject): string | undefined =>
+  [...listOwners(set, WHEN_SCALED), ...listOwners(set, SELECTOR)].find(
+    (entry) => !isDrover(entry) && CONTROLLER_NAMES.test(entry.manager ?? ''),
   )?.manager;

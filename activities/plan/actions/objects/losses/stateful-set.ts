@@ -19,6 +19,8 @@ export const isStatefulSet = ({ apiVersion, kind }: Pick<KubeObject, 'apiVersion
 export const readPolicy = (set: KubeObject, field: RetentionField): string | undefined =>
   specOf(set).persistentVolumeClaimRetentionPolicy?.[field];
 
+export const deletesWhenScaled = (set: KubeObject): boolean => readPolicy(set, 'whenScaled') === 'Delete';
+
 export const readReplicas = (set: KubeObject): number => specOf(set).replicas ?? 1;
 
 /** Each claim's name is one of these and the ordinal of its pod. */
@@ -43,14 +45,14 @@ function listOrdinals(set: KubeObject, count: number): number[] {
   return Array.from({ length: count }, (_, index) => start + index);
 }
 
-/** The claims that Kubernetes deletes if `current` becomes `next`. */
+/** The claims that `whenScaled: Delete` would delete if `current` becomes `next`. */
 export function listScaledAwayClaims(
   current: KubeObject,
   next: KubeObject,
 ): { namespace: string | undefined; name: string }[] {
-  if (!isStatefulSet(current) || readPolicy(next, 'whenScaled') !== 'Delete') return [];
+  if (!isStatefulSet(current)) return [];
   // A new policy also reaches the pods that an earlier scale-down has not ended yet.
-  const hasNewPolicy = readPolicy(current, 'whenScaled') !== 'Delete';
+  const hasNewPolicy = deletesWhenScaled(next) && !deletesWhenScaled(current);
   const pods = hasNewPolicy && isObject(current.status) ? Number(current.status.replicas ?? 0) : 0;
   const kept = new Set(listOrdinals(next, Math.min(readReplicas(next), MAX_REPLICAS)));
   const { namespace } = current.metadata;

@@ -15,6 +15,7 @@ import {
   mayKeepRunning,
   type Loss,
 } from '../losses/check.js';
+import { markIfStale } from '../losses/kept-objects.js';
 import { buildUndoCheck } from '../losses/tasks.js';
 import {
   conflictPolicyOf,
@@ -24,7 +25,7 @@ import {
   WRITE_TRIES,
 } from '../undo-conflict.js';
 import type { UndoContext, UndoEffect } from '../undo-conflict.js';
-import { deleteWorkload, mustAwaitPods } from './deleted-workloads.js';
+import { deleteWorkload, listPodsToAwait, needsForeground } from './deleted-workloads.js';
 
 /**
  * Deletes an object that the action created, unless that would lose data. A different object with the same name is
@@ -38,7 +39,7 @@ export async function deleteCreatedObject(
   const { kube, signal, task } = context.attempt;
   for (let tries = 1; ; tries += 1) {
     const current = await getObjectIfServed(kube, key, signal);
-    if (current === undefined) return { kind: 'already', message: `${describeKey(key)} is already gone` };
+    if (current === undefined) return passDeleted(key, `${describeKey(key)} is already gone`, context);
     if (key.kind === MIGRATION_NAME.kind && isUnfinishedMigration(current))
       return {
         kind: 'skipped',
@@ -49,7 +50,7 @@ export async function deleteCreatedObject(
     // A real run replaces what a drill created, and after a takeover the name is that of this site's own object.
     const isExpected = task.run.fence !== undefined || task.forward?.ranIn !== undefined;
     if (isReplacement && (isExpected || !mayKeepRunning(current)))
-      return { kind: 'already', message: replacedMessage(key, current) };
+      return passDeleted(key, replacedMessage(key, current), context);
     try {
       return (
         leaveToOtherRun(current, undefined, context) ??
@@ -59,6 +60,16 @@ export async function deleteCreatedObject(
       if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
     }
   }
+}
+
+/** The pods of an object that another client has deleted can outlast it. After a takeover, they are not in this cluster. */
+async function passDeleted(key: ObjectKey, message: string, context: UndoContext): Promise<UndoEffect> {
+  const { attempt } = context;
+  if (attempt.task.forward?.ranIn !== undefined) return { kind: 'already', message };
+  const { pods, isComplete } = await listPodsToAwait(key, attempt);
+  context.awaitedPods.push(...pods);
+  const doubt = isComplete ? '' : `, but ${attempt.identity} may not check whether it has left pods`;
+  return { kind: 'already', message: message + doubt };
 }
 
 /** Only the migration can finish the clusters that it has left pending, and deleting it undoes nothing. */
@@ -77,13 +88,18 @@ async function deleteChecked(
   const { uid, resourceVersion, deletionTimestamp } = current.metadata;
   const check = buildUndoCheck(attempt, { overwrites: conflictPolicyOf(attempt) === 'Overwrite' });
   const { losses, note: retained } = await checkDeletion(current, { ...check, isReplacement });
-  if (losses.length > 0) return keepObject(key, current, losses, context);
+  if (losses.length > 0) {
+    await markIfStale(current, attempt);
+    return keepObject(key, current, losses, context);
+  }
   const isDrill = attempt.task.run.fence !== undefined;
   // Once the StatefulSet is gone, a repeated attempt could not tell which claims it has caused.
   if (isDrill) await deleteCausedClaims({ set: current }, attempt);
   const note = deletionTimestamp === undefined ? await context.beforeDelete?.(current) : undefined;
   const message = [`${describeKey(key)} deleted`, retained, note].filter(Boolean).join('; ');
-  if (await mustAwaitPods(key, current, attempt)) {
+  const owned = await listPodsToAwait(key, attempt);
+  context.awaitedPods.push(...owned.pods);
+  if (needsForeground(key, current, owned, attempt)) {
     context.deletedWorkloads.push(await deleteWorkload(key, current, attempt));
     return { kind: 'undone', message };
   }

@@ -1,18 +1,20 @@
 /**
- * Deletes workloads for an undo or a custom rollback, and waits until their pods have ended (S3.77). A foreground deletion
- * keeps a workload until then, so the wait needs no permission for pods, and a later revert finds what is left.
+ * Deletes workloads for an undo or a custom rollback, and waits until their pods have ended (S3.77). The pods are listed
+ * first and awaited by UID, whoever deletes their owner and however. The deletion is in the foreground, which keeps a
+ * workload until its pods have ended, and so also serves an account that may not list pods.
  */
 import { isObject } from '../../../../../api/core/json.js';
 import { formatTruncatedList } from '../../../../../api/core/text.js';
 import { describeKey } from '../../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
+import { pollUntil } from '../../../../../runtime/poll.js';
 import type { Attempt } from '../../../attempt/handler.js';
 import { timeLeftToWait, waitUntilGone } from '../../../objects/object-wait.js';
 import { toServedKey } from '../../../objects/objects.js';
 import { isOperatorKind } from '../losses/claims.js';
 import type { UndoContext, UndoEffect } from '../undo-conflict.js';
-import { mayOwnPods } from './owned-pods.js';
-import { adviseOnRunningPods } from './scaled-workloads.js';
+import { listOwnedPods, listRunningPods, type OwnedPods } from './owned-pods.js';
+import { adviseOnRunningPods, formatPods } from './scaled-workloads.js';
 
 /** The field of status that shows that a controller may have started pods. Without a controller, nothing runs. */
 const POD_EVIDENCE: Record<string, string> = {
@@ -26,21 +28,35 @@ const POD_EVIDENCE: Record<string, string> = {
 };
 
 const MAX_NAMED = 5;
+const POLL_MS = 1000;
 
 type DeletedWorkload = UndoContext['deletedWorkloads'][number];
 
 export const isAwaitingDependents = ({ metadata }: KubeObject): boolean =>
   metadata.deletionTimestamp !== undefined && metadata.finalizers?.includes('foregroundDeletion') === true;
 
+export const mayRunPods = (type: Pick<ObjectKey, 'apiVersion' | 'kind' | 'namespace'>): boolean =>
+  `${type.apiVersion} ${type.kind}` in POD_EVIDENCE || (isOperatorKind(type) && type.namespace !== undefined);
+
+const awaitsPods = (key: ObjectKey, { task }: Attempt): boolean =>
+  task.workloadWaitMs !== undefined && task.run.fence === undefined && mayRunPods(key);
+
+/** The pods that must end with an object, which need not exist any more. */
+export const listPodsToAwait = (key: ObjectKey, attempt: Attempt): Promise<OwnedPods> =>
+  awaitsPods(key, attempt) ? listOwnedPods(key, attempt) : Promise.resolve({ pods: [], isComplete: true });
+
 /** A foreground deletion takes objects away under their operator, so a custom resource gets one only for its pods. */
-export async function mustAwaitPods(key: ObjectKey, current: KubeObject, attempt: Attempt): Promise<boolean> {
-  const { task } = attempt;
-  if (task.workloadWaitMs === undefined || task.run.fence !== undefined) return false;
+export function needsForeground(
+  key: ObjectKey,
+  current: KubeObject,
+  owned: OwnedPods,
+  attempt: Attempt,
+): boolean {
+  if (!awaitsPods(key, attempt)) return false;
   const field = POD_EVIDENCE[`${key.apiVersion} ${key.kind}`];
   if (field !== undefined) return isObject(current.status) && current.status[field] !== undefined;
-  if (!isOperatorKind(key) || current.metadata.namespace === undefined) return false;
   return current.metadata.deletionTimestamp === undefined
-    ? mayOwnPods(current, attempt)
+    ? owned.pods.length > 0 || !owned.isComplete
     : isAwaitingDependents(current);
 }
 
@@ -59,11 +75,12 @@ export async function deleteWorkload(
   return { key: served, uid };
 }
 
-/** Returns a failure if a workload is left when the attempt's time is up. */
+/** Returns a failure if a workload or a pod is left when the attempt's time is up. */
 export async function waitForDeletedWorkloads({
   attempt,
   deletedWorkloads,
-}: Pick<UndoContext, 'attempt' | 'deletedWorkloads'>): Promise<
+  awaitedPods,
+}: Pick<UndoContext, 'attempt' | 'deletedWorkloads' | 'awaitedPods'>): Promise<
   Extract<UndoEffect, { kind: 'failed' }> | undefined
 > {
   const { kube, signal } = attempt;
@@ -81,7 +98,28 @@ export async function waitForDeletedWorkloads({
     const message = `the pods of the deleted ${formatTruncatedList(running, MAX_NAMED)} have not ended; ${adviseOnRunningPods(attempt)}`;
     return { kind: 'failed', reason: 'StillRunning', message };
   }
+  const pods = await waitForPods(awaitedPods, attempt);
+  if (pods.length > 0) {
+    const message = `these pods of deleted objects have not ended: ${formatPods(pods)}; ${adviseOnRunningPods(attempt)}`;
+    return { kind: 'failed', reason: 'StillRunning', message };
+  }
   if (held.length === 0) return undefined;
   const message = `still Terminating: ${formatTruncatedList(held, MAX_NAMED)}; check that the responsible controller is running, then revert again`;
   return { kind: 'failed', reason: 'StillTerminating', message };
+}
+
+/** @returns the pods that still run when the attempt's time is up */
+function waitForPods(pods: readonly KubeObject[], attempt: Attempt): Promise<KubeObject[]> {
+  const uids = new Set(pods.map(({ metadata }) => metadata.uid));
+  async function listLeft(): Promise<KubeObject[]> {
+    const left: KubeObject[] = [];
+    for (const namespace of new Set(pods.map(({ metadata }) => metadata.namespace))) {
+      const running = (await listRunningPods({ namespace }, attempt)) ?? pods;
+      left.push(...running.filter(({ metadata }) => uids.has(metadata.uid)));
+    }
+    if (left.length > 0) attempt.reportProgress(`waiting: these pods have to end: ${formatPods(left)}`);
+    return left;
+  }
+  const options = { timeoutMs: timeLeftToWait(attempt), everyMs: POLL_MS, signal: attempt.signal };
+  return pollUntil(listLeft, (left) => left.length === 0, options);
 }

@@ -7,19 +7,22 @@ import { isObject } from '../../../../../api/core/json.js';
 import { countOf, formatTruncatedList } from '../../../../../api/core/text.js';
 import { positionOf } from '../../../../../api/plan/undo/undo.js';
 import { keyOf } from '../../../../../kube/client.js';
-import { isForbidden } from '../../../../../kube/error.js';
 import { describeKey } from '../../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
-import { listPages } from '../../../../../kube/pages.js';
 import { pollUntil } from '../../../../../runtime/poll.js';
 import type { Attempt } from '../../../attempt/handler.js';
 import type { ObjectTask } from '../../../objects/object-task.js';
 import { timeLeftToWait } from '../../../objects/object-wait.js';
 import { getObjectIfServed } from '../../../objects/objects.js';
 import type { AfterDocument } from '../../../objects/prior.js';
+import { isOperatorKind } from '../losses/claims.js';
 import type { RecordedObject } from '../written-fields.js';
+import { isPodOfWorkload, listOwnedPods, listRunningPods } from './owned-pods.js';
 
 export const SCALABLE_KINDS: ReadonlySet<string> = new Set(['Deployment', 'StatefulSet', 'ReplicaSet']);
+
+/** The fields of `spec` in which operators keep the number of a resource's pods. */
+const COUNT_FIELDS = ['replicas', 'instances', 'numberOfInstances'];
 
 const POLL_MS = 1000;
 const NAMED_PODS = 5;
@@ -29,6 +32,8 @@ export interface ScaledWorkload {
   key: ObjectKey;
   replicas: number;
   stops: boolean;
+  /** For a custom resource that is stopped without its scale: the field that has the count. */
+  field?: string;
 }
 
 /** Why a workload is not known to be at its count. */
@@ -44,6 +49,11 @@ export const adviseOnRunningPods = ({ task }: Attempt): string =>
 const numberAt = (map: unknown, field: string): number | undefined =>
   isObject(map) && typeof map[field] === 'number' ? map[field] : undefined;
 
+function findStoppedResource(key: ObjectKey, stops: (field: string) => boolean): ScaledWorkload | undefined {
+  const field = key.namespace === undefined ? undefined : COUNT_FIELDS.find(stops);
+  return field === undefined ? undefined : { key, replicas: 0, stops: true, field };
+}
+
 /** Returns undefined unless the action changed the replica count of a workload. */
 export function findScaledWorkload(
   prior: RecordedObject,
@@ -51,6 +61,13 @@ export function findScaledWorkload(
 ): ScaledWorkload | undefined {
   const isScale = prior.part?.subresource === 'scale';
   if (prior.operation === 'Delete' || after?.untouched === true) return undefined;
+  if (prior.part === undefined && isOperatorKind(prior.key)) {
+    const { spec } = after?.object ?? prior.intent;
+    return findStoppedResource(
+      prior.key,
+      (field) => numberAt(prior.object.spec, field) === 0 && (numberAt(spec, field) ?? 0) > 0,
+    );
+  }
   if (!isScale && (prior.part !== undefined || !SCALABLE_KINDS.has(prior.key.kind))) return undefined;
   const replicas = numberAt((prior.part?.value ?? prior.object).spec, 'replicas');
   const written = numberAt((after?.part ?? after?.object ?? prior.intent).spec, 'replicas');
@@ -65,6 +82,8 @@ export function findStoppedWorkload({
   subresource,
 }: ObjectTask): ScaledWorkload | undefined {
   const key = keyOf(object);
+  if (subresource === undefined && operation !== 'Delete' && isOperatorKind(key))
+    return findStoppedResource(key, (field) => numberAt(object.spec, field) === 0);
   const hasCount = subresource === undefined ? SCALABLE_KINDS.has(key.kind) : subresource === 'scale';
   const stops = hasCount && operation !== 'Delete' && numberAt(object.spec, 'replicas') === 0;
   return stops ? { key, replicas: 0, stops } : undefined;
@@ -81,8 +100,8 @@ export async function waitForScaledWorkloads(
   const results: ScaleResult[] = [];
   for (const workload of workloads) {
     // The undo has left this workload, or another client has scaled it since an earlier attempt.
-    if ((numberAt((await readCounts(workload, attempt))?.spec, 'replicas') ?? 0) !== workload.replicas)
-      continue;
+    const { field = 'replicas', replicas } = workload;
+    if ((numberAt((await readCounts(workload, attempt))?.spec, field) ?? 0) !== replicas) continue;
     const read = async (): Promise<ScaleResult | undefined> => {
       const found = await readScale(workload, attempt);
       if (isPending(found)) attempt.reportProgress(`waiting: ${found?.message}`);
@@ -101,17 +120,19 @@ const isPending = (result: ScaleResult | undefined): boolean =>
 
 /** Reads a workload, or the Scale of a custom resource, which can keep its counts and its selector in any field. */
 async function readCounts(
-  { key }: ScaledWorkload,
+  { key, field }: ScaledWorkload,
   { kube, signal }: Attempt,
 ): Promise<KubeObject | undefined> {
   const object = await getObjectIfServed(kube, key, signal);
-  if (object === undefined || SCALABLE_KINDS.has(key.kind)) return object;
+  if (object === undefined || field !== undefined || SCALABLE_KINDS.has(key.kind)) return object;
   return kube.get(keyOf(object), { subresource: 'scale', signal });
 }
 
 async function readScale(workload: ScaledWorkload, attempt: Attempt): Promise<ScaleResult | undefined> {
   const { key, replicas, stops } = workload;
   const counts = await readCounts(workload, attempt);
+  if (replicas === 0 && (counts === undefined || workload.field !== undefined))
+    return readOwnedPods(workload, counts, attempt);
   // An autoscaler can choose another count. A workload that must stop is awaited even if it is scaled up again.
   if (counts === undefined || (replicas > 0 && numberAt(counts.spec, 'replicas') !== replicas))
     return undefined;
@@ -129,9 +150,13 @@ async function readStop(
   const shown = describeKey(key);
   const kind = replicas === 0 ? 'running' : 'late';
   const labelSelector = readSelector(counts);
-  const pods = labelSelector === undefined ? undefined : await listRunningPods(key, labelSelector, attempt);
+  const { namespace } = key;
+  const selected =
+    labelSelector === undefined ? undefined : await listRunningPods({ namespace, labelSelector }, attempt);
+  // A selector can also match the pods of another workload, such as a Job with the same labels.
+  const pods = selected?.filter((pod) => !SCALABLE_KINDS.has(key.kind) || isPodOfWorkload(key, pod));
   if (pods !== undefined) {
-    const message = `${shown} is scaled to ${replicas}, but these pods are still running: ${formatTruncatedList(pods, NAMED_PODS)}`;
+    const message = `${shown} is scaled to ${replicas}, but these pods are still running: ${formatPods(pods)}`;
     return pods.length <= replicas ? undefined : { kind, message };
   }
   const terminating = key.kind === 'StatefulSet' ? 0 : numberAt(counts.status, 'terminatingReplicas');
@@ -151,41 +176,33 @@ async function readStop(
   return { kind: 'unconfirmed', message, place: `pod of ${shown}` };
 }
 
-/** @returns undefined if pods may not be listed */
-async function listRunningPods(
-  key: RecordedObject['key'],
-  labelSelector: string,
-  { kube, signal }: Attempt,
-): Promise<string[] | undefined> {
-  const names: string[] = [];
-  const options = { namespace: key.namespace, labelSelector, signal };
-  try {
-    for await (const { items } of listPages<KubeObject>(kube, { apiVersion: 'v1', kind: 'Pod' }, options))
-      names.push(...items.filter((pod) => isRunningPodOf(key, pod)).map(({ metadata }) => metadata.name));
-  } catch (error) {
-    if (isForbidden(error)) return undefined;
-    throw error;
-  }
-  return names;
+/** For an object whose own status cannot show its pods, because it is deleted or has no scale. */
+async function readOwnedPods(
+  { key, field }: ScaledWorkload,
+  object: KubeObject | undefined,
+  attempt: Attempt,
+): Promise<ScaleResult | undefined> {
+  const shown = describeKey(key);
+  const { pods, isComplete } = await listOwnedPods(key, attempt, object && readSelector(object));
+  if (pods.length > 0)
+    return {
+      kind: 'running',
+      message: `${shown} is stopped, but these pods are still running: ${formatPods(pods)}`,
+    };
+  if (isComplete || field === undefined) return undefined;
+  const message = `StopUnconfirmed: ${shown} is scaled to 0, but ${attempt.identity} may not list the pods in namespace ${key.namespace} or read their owners; make sure that its pods have stopped`;
+  return { kind: 'unconfirmed', message, place: `pod of ${shown}` };
 }
 
-export const hasPodEnded = ({ status }: KubeObject): boolean =>
-  isObject(status) && (status.phase === 'Succeeded' || status.phase === 'Failed');
-
-/** A selector can also match the pods of another workload, such as a Job with the same labels. */
-function isRunningPodOf({ kind, name }: RecordedObject['key'], pod: KubeObject): boolean {
-  const { metadata } = pod;
-  if (hasPodEnded(pod)) return false;
-  if (!SCALABLE_KINDS.has(kind)) return true;
-  const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
-  return kind === 'Deployment'
-    ? owner?.kind === 'ReplicaSet' && owner.name === `${name}-${metadata.labels?.['pod-template-hash']}`
-    : owner?.kind === kind && owner.name === name;
-}
+export const formatPods = (pods: readonly KubeObject[]): string =>
+  formatTruncatedList(
+    pods.map(({ metadata }) => metadata.name),
+    NAMED_PODS,
+  );
 
 /** The labels alone select a superset of a workload's pods, which their owners then narrow. */
 function readSelector({ kind, spec, status }: KubeObject): string | undefined {
-  if (kind === 'Scale')
+  if (!SCALABLE_KINDS.has(kind ?? ''))
     return isObject(status) && typeof status.selector === 'string' && status.selector !== ''
       ? status.selector
       : undefined;

@@ -1,12 +1,13 @@
 /** Checks what an undo has achieved after all of its writes, because one object can depend on another. */
 import { keyOf } from '../../../../../kube/client.js';
+import type { KubeObject } from '../../../../../kube/object.js';
 import type { Attempt, AttemptResult } from '../../../attempt/handler.js';
 import type { ObjectTask } from '../../../objects/object-task.js';
 import { getObjectIfServed, isSameKey, toServedKey } from '../../../objects/objects.js';
 import type { PriorState } from '../../../objects/prior.js';
 import { objectErrorToResult } from '../object-errors.js';
 import type { RecordedObject } from '../written-fields.js';
-import { isAwaitingDependents, waitForDeletedWorkloads } from './deleted-workloads.js';
+import { isAwaitingDependents, listPodsToAwait, waitForDeletedWorkloads } from './deleted-workloads.js';
 import { findMissingPart } from './recreate.js';
 import {
   adviseOnRunningPods,
@@ -33,23 +34,34 @@ export async function verifyUndo(result: Ended, state: PriorState, attempt: Atte
 /**
  * Gives a custom rollback the waits of the automatic undo. It reads what is left to wait for, so it also serves after
  * a lost attempt.
+ *
+ * @param act performs or settles the tasks
  */
-export async function verifyRollback(
-  result: AttemptResult,
+export async function withRollbackWaits(
+  act: () => Promise<AttemptResult>,
   tasks: readonly ObjectTask[],
   attempt: Attempt,
 ): Promise<AttemptResult> {
   const { workloadWaitMs } = attempt.task;
-  if (workloadWaitMs === undefined || (result.kind !== 'succeeded' && result.kind !== 'skipped'))
-    return result;
+  if (workloadWaitMs === undefined) return act();
+  const deletions = tasks.filter(({ operation }) => operation === 'Delete');
+  const awaitedPods: KubeObject[] = [];
+  try {
+    for (const { object } of deletions)
+      awaitedPods.push(...(await listPodsToAwait(keyOf(object), attempt)).pods);
+  } catch (error) {
+    return objectErrorToResult(error, undefined, attempt, 'Unknown');
+  }
+  const result = await act();
+  if (result.kind !== 'succeeded' && result.kind !== 'skipped') return result;
   try {
     const deletedWorkloads = [];
-    for (const { object } of tasks.filter(({ operation }) => operation === 'Delete')) {
+    for (const { object } of deletions) {
       const found = await getObjectIfServed(attempt.kube, keyOf(object), attempt.signal);
       if (found !== undefined && isAwaitingDependents(found))
         deletedWorkloads.push({ key: toServedKey(keyOf(object), found), uid: found.metadata.uid ?? '' });
     }
-    const failure = await waitForDeletedWorkloads({ attempt, deletedWorkloads });
+    const failure = await waitForDeletedWorkloads({ attempt, deletedWorkloads, awaitedPods });
     if (failure !== undefined)
       return { kind: 'failed', reason: failure.reason, message: failure.message, effect: 'Done' };
     const stopped = tasks.flatMap((task) => findStoppedWorkload(task) ?? []);
