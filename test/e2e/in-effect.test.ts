@@ -297,8 +297,9 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
   });
 
   it('does not start the old site beside the drift that a rerun has repaired [S5.65]', async ({ expect }) => {
-    const [old, standby] = [await createDeployment(1), await createDeployment(0)];
-    const plan = await createPlan([scale(old, 0), scale(standby, 1)]);
+    const [old, standby] = [await createDeployment(1), await createDeployment(1)];
+    // On the way back to zero, another count would be no conflict.
+    const plan = await createPlan([scale(old, 0), scale(standby, 2)]);
     const first = (await run(plan)).metadata.name;
     await Promise.all([setReplicas(old, 1), setReplicas(standby, 5)]);
     const second = (await run(plan, { rerun: 'Allowed' })).metadata.name;
@@ -316,7 +317,7 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
       '--watch',
       '--strict',
     );
-    expect([result.code, await replicasOf(old, standby)], result.text).toEqual([0, [1, 0]]);
+    expect([result.code, await replicasOf(old, standby)], result.text).toEqual([0, [1, 1]]);
   });
 
   it('restores an object that only the selector of a newer attempt has found [S5.65]', async ({ expect }) => {

@@ -60,7 +60,7 @@ export async function markIfStale(kept: KubeObject, attempt: Attempt): Promise<v
 export function checkStaleClaim(
   found: KubeObject,
   { operation, object }: Pick<ObjectTask, 'operation' | 'object'>,
-): Refusal | undefined {
+): Refusal<'Conflict'> | undefined {
   const { name, namespace, annotations = {}, deletionTimestamp } = found.metadata;
   const isStale =
     operation === 'Create'
