@@ -228,7 +228,7 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
     expect([skipped.code, await replicasOf(web)], skipped.text).toEqual([0, [4]]);
   });
 
-  it('sends the rollback of each attempt if they differ, if only in a header [S5.65]', async ({
+  it('asks if the rollbacks differ, if only in a header, and sends each one by one [S5.65]', async ({
     expect,
     onTestFinished,
   }) => {
@@ -245,9 +245,11 @@ describe.concurrent('a run that repeats a failed attempt [S5.63]', () => {
       awaitConfigMap(unique('missing')),
     ]);
     const attempts = [await run(plan), await run(plan)].map(({ metadata }) => metadata.name);
-    expect(await cli('revert', attempts[1]!, '--all-attempts', '--watch', '--strict')).toMatchObject({
-      code: 0,
-    });
+    const refused = await cli('revert', attempts[1]!, '--watch');
+    expect([refused.code, recorder.of('/unlock')], refused.text).toEqual([1, []]);
+    expect(refused.text).toContain('--no-all-attempts');
+    await cli('revert', attempts[1]!, '--no-all-attempts', '--watch');
+    expect(await cli('revert', attempts[0]!, '--watch')).toMatchObject({ code: 0 });
     expect(recorder.of('/unlock').map(({ headers }) => headers['x-owner'])).toEqual(attempts.toReversed());
   });
 

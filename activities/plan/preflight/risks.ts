@@ -61,6 +61,8 @@ async function findRisks(options: RiskCheckOptions): Promise<PlanRisks> {
   const gated = isGated(snapshot.plan.spec) && !isCheckedByParent;
   const { actions, steps } = await predictSteps({
     ...options,
+    // An accepted risk must be found too, or its entry would match nothing.
+    accept: undefined,
     concurrency: CONCURRENT_STEPS,
     ...(gated
       ? { checkFurther: createFurtherChecks({ onlySure: true }) }
