@@ -19,6 +19,10 @@ export const decisionNeeded = (
   message: `${cause}; check its target, then run "drover continue ${run.name} --reason TEXT" with --repeat ${positionOf(at)} or --skip ${positionOf(at)}`,
 });
 
+/** The flags that decide about these actions, to follow a printed command. */
+export const describeChoices = (positions: readonly string[]): string =>
+  `${positions.map((at) => `--repeat ${at}`).join(' ')} or ${positions.map((at) => `--skip ${at}`).join(' ')}${positions.length > 1 ? ', or one of the two for each' : ''}`;
+
 /** A newer release may have recorded effects and safeguards that this one would ignore (S8.21). */
 export function checkRunRelease({ metadata, status }: DRPlanExecution): PlanRefusal | undefined {
   const revision = status?.temporal?.revision ?? RELEASE_REVISION;

@@ -155,7 +155,7 @@ spec:
             "$STEP" "$PRIMARY" "$REPLICA"
     - name: fence
       type: Job
-      emergency: { timeout: 30s, retryLimit: 0, tolerateFailure: true }
+      emergency: { timeout: 30s, retryLimit: 0, tolerateFailure: true, catchUp: true }
       # Drover cannot probe this server, but the rollback of promote fails unless it is back as a replica.
       accept: [TargetGivenUp]
       secrets: *secrets

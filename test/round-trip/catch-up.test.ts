@@ -38,6 +38,15 @@ const [BOTH, NEW_ONLY] = [
   [{ web: 0 }, { web: 2 }],
 ];
 
+/** The arguments of the last `drover continue` in a message, and the choices that it offers. */
+function readCommand(message: string): { args: string[]; repeats: string[]; skips: string[] } {
+  const [, command = '', repeats = '', skips = ''] =
+    /.*"drover (continue [^"]+)"(?: with ((?:--repeat \S+ )+)or((?: --skip [\d/]+)+))?/s.exec(message) ?? [];
+  const split = (text: string): string[] => text.split(' ').filter(Boolean);
+  return { args: [...split(command), '--yes', '--watch'], repeats: split(repeats), skips: split(skips) };
+}
+const OWED = ['continue', 'failover', '--owed', '--reason', 'back', '--yes', '--watch'];
+
 async function serve(
   { onTestFinished }: Pick<TestContext, 'onTestFinished'>,
   answer: (request: IncomingMessage) => string | undefined,
@@ -111,12 +120,12 @@ describe.concurrent('a site that returns', () => {
     await untilState('TargetSilent');
     await stack.kube.patch(
       { ...WEB, namespace: stack.namespace },
-      { spec: { replicas: 3 } },
+      { spec: { replicas: 1 } },
       { kind: 'merge' },
     );
     await relay.restore();
     await untilCaughtUp();
-    expect(await readStates()).toEqual([{ web: 0 }, { web: 3 }]);
+    expect(await readStates()).toEqual([{ web: 0 }, { web: 1 }]);
     await stack.kube.patch(
       { ...WEB, namespace: stack.namespace },
       { spec: { replicas: 2 } },
@@ -190,9 +199,9 @@ describe.concurrent('a site that returns', () => {
     ['the workload', WEB, { spec: { replicas: 0 } }],
     ['the traffic', { apiVersion: 'v1', kind: 'ConfigMap', name: 'dns' }, { data: { site: 'old' } }],
   ] as const)(
-    'is left alone if the team has moved %s back [S9.21] [S9.23]',
+    'is left alone if the team has moved %s back, also by --owed [S9.21] [S9.23] [S9.26]',
     async ([, key, change], test) => {
-      const { stack, relay, move, untilState, listCatchUps, readStates } = await deploy(test);
+      const { stack, relay, cli, move, untilState, listCatchUps, readStates } = await deploy(test);
       await stack.apply('{ apiVersion: v1, kind: ConfigMap, metadata: { name: dns }, data: { site: old } }');
       await move([STOP, ...START, setMap('dns', 'new')]);
       await stack.kube.patch({ ...key, namespace: stack.namespace }, change, { kind: 'merge' });
@@ -202,8 +211,61 @@ describe.concurrent('a site that returns', () => {
         message: test.expect.stringContaining(`/${key.name}: `),
       });
       test.expect([(await readStates())[0], await listCatchUps()]).toEqual([{ web: 2 }, []]);
+      const { code, out, err } = await cli(...OWED);
+      test.expect([code, out + err]).toEqual([1, test.expect.stringContaining('the only live site')]);
+      test.expect((await readStates())[0]).toEqual({ web: 2 });
+      const named = await cli(...readCommand(out + err).args);
+      test.expect([named.code, (await readStates())[0]], named.out + named.err).toEqual([0, { web: 0 }]);
     },
   );
+
+  it('is left alone by --owed of a nested run if the outer run is undone [S9.26]', async (test) => {
+    const { stack, relay, cli, move, readStates } = await deploy(test);
+    await stack.simplePlan('inner', [STOP]);
+    await move([{ name: 'inner', type: 'Plan', plan: { name: 'inner' } }, ...START]);
+    await stack.kube.patch(
+      { ...WEB, namespace: stack.namespace },
+      { spec: { replicas: 0 } },
+      { kind: 'merge' },
+    );
+    await relay.restore();
+    const { message } = condition(await stack.getPlan('move'), 'EffectsHold') as { message: string };
+    const { code, out, err } = await cli(...readCommand(message).args);
+    test.expect([code, out + err]).toEqual([1, test.expect.stringContaining('the only live site')]);
+    test.expect(await readStates()).toEqual([{ web: 2 }, { web: 0 }]);
+  });
+
+  it.for([{}, { catchUp: true }])(
+    'is not started as a replica before a user has demoted it, with %j [S9.20] [S9.26]',
+    async (mark, test) => {
+      const { stack, relay, cli, move, untilState, readStates } = await deploy(test);
+      const demote = setMap('role', 'replica', { target, emergency });
+      await move(
+        [STOP, ...START, demote, scale('web', 1, { target, emergency: { ...emergency, ...mark } })].map(
+          (action, index) => ({ ...action, name: `step-${index}` }),
+        ),
+      );
+      await relay.restore();
+      const { message } = (await untilState('CatchUpHeld')) as { message: string };
+      test.expect(await readStates()).toEqual(NEW_ONLY);
+      const { args, repeats } = readCommand(message);
+      const { code, out, err } = await cli(...args, ...repeats);
+      test.expect([code, (await readStates())[0]], out + err).toEqual([0, { web: 1 }]);
+      const role = { apiVersion: 'v1', kind: 'ConfigMap', namespace: stack.namespace, name: 'role' };
+      test.expect(await second.kube.get(role)).toMatchObject({ data: { site: 'replica' } });
+    },
+  );
+
+  it('is left alone if the traffic is not read back [S9.21]', async (test) => {
+    const { relay, cli, move, untilState, readStates } = await deploy(test);
+    const dns = setMap('dns', 'new');
+    await move([STOP, ...START, { ...dns, resource: { ...dns.resource, readBack: false } }]);
+    await relay.restore();
+    const { message } = (await untilState('NewSiteNotProven')) as { message: string };
+    test.expect([message, await readStates()]).toEqual([test.expect.stringContaining('readBack'), BOTH]);
+    const { code, out, err } = await cli(...readCommand(message).args);
+    test.expect([code, await readStates()], out + err).toEqual([0, NEW_ONLY]);
+  });
 
   it("is left alone while a check before the run's last write shows the traffic elsewhere [S9.21]", async (test) => {
     let site = 'new';
@@ -236,7 +298,7 @@ describe.concurrent('a site that returns', () => {
     test.expect([await readStates(), await listCatchUps()]).toEqual([BOTH, []]);
   });
 
-  it('gets only the request that is marked as a fence [S9.20]', async (test) => {
+  it('gets only the request that is marked as a fence, also from --owed [S9.20] [S9.26]', async (test) => {
     let isUp = false;
     const posted: unknown[] = [];
     const url = await serve(test, ({ method, url: path }) => {
@@ -249,13 +311,17 @@ describe.concurrent('a site that returns', () => {
       http: { url: url + name, method: 'POST' },
       emergency: { ...emergency, ...more },
     });
-    const { move, untilPlan } = await deploy(test);
+    const { cli, move, untilPlan } = await deploy(test);
     await move([post('fence', { catchUp: true }), post('push'), ...START]);
     isUp = true;
     await untilPlan((plan) =>
       /push.*catchUp: true.*failover-catch-up-1/.test(condition(plan, 'CaughtUp')?.message),
     );
-    test.expect(posted).toEqual(['/fence']);
+    const refused = await cli(...OWED);
+    test.expect(refused.code).not.toBe(0);
+    const { args, skips } = readCommand(refused.out + refused.err);
+    const { code, out, err } = await cli(...args, ...skips);
+    test.expect([code, posted], out + err).toEqual([0, ['/fence']]);
   });
 
   it('is stopped although the run has stopped a maintenance page that it awaited [S9.21]', async (test) => {
@@ -268,8 +334,8 @@ describe.concurrent('a site that returns', () => {
     test.expect(await readStates()).toEqual([{ web: 0 }, { web: 2, page: 0 }]);
   });
 
-  it('is left alone if the new site cannot be read [S9.21]', async (test) => {
-    const { relay, store, move, untilPlan, listCatchUps, readStates, stack } = await deploy(test);
+  it('is left alone if the new site cannot be read, which does not refuse --owed [S9.21] [S9.26]', async (test) => {
+    const { relay, cli, store, move, untilPlan, listCatchUps, readStates, stack } = await deploy(test);
     const standby = await startRelay(parseKubeconfig(second.kubeconfig));
     test.onTestFinished(() => standby.close());
     await store('standby', standby.kubeconfig);
@@ -280,6 +346,8 @@ describe.concurrent('a site that returns', () => {
     const plan = await untilPlan((now) => condition(now, 'CaughtUp')?.status === 'False');
     test.expect(condition(plan, 'CaughtUp').reason).toBe('NewSiteNotProven');
     test.expect([(await readStates())[0].web, await listCatchUps()]).toEqual([2, []]);
+    const { code, out, err } = await cli(...OWED);
+    test.expect([code, (await readStates())[0].web], out + err).toEqual([0, 0]);
   });
 
   it('is left alone if its Secret now leads to another cluster [S9.20]', async (test) => {
@@ -293,8 +361,8 @@ describe.concurrent('a site that returns', () => {
   it('keeps a step that opts out for the user, who names the first run [S9.20] [S9.25]', async (test) => {
     const { stack, relay, cli, move, untilPlan, readStates } = await deploy(test);
     await move([
-      setMap('note', 'old', { target, emergency: { ...emergency, catchUp: false } }),
       STOP,
+      setMap('note', 'old', { target, emergency: { ...emergency, catchUp: false } }),
       ...START,
     ]);
     await relay.restore();
@@ -303,7 +371,7 @@ describe.concurrent('a site that returns', () => {
     );
     const note = { apiVersion: 'v1', kind: 'ConfigMap', namespace: stack.namespace, name: 'note' };
     test.expect([await readStates(), await second.kube.get(note)]).toEqual([NEW_ONLY, undefined]);
-    const { code, err } = await cli('continue', 'failover', '--owed', '--reason', 'back', '--yes', '--watch');
+    const { code, err } = await cli(...OWED, '--repeat', 'note');
     test.expect(code, err).toBe(0);
     test.expect(await second.kube.get(note)).toMatchObject({ data: { site: 'old' } });
   });

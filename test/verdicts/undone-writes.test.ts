@@ -227,6 +227,21 @@ describe.concurrent('a run that has waited for a person', () => {
     expect([status.phase, await read()], status.message).toEqual(['Succeeded', [0, 2]]);
   });
 
+  it('goes on in an emergency without a lost object, which is no stop [S14.13]', async ({ expect }) => {
+    const { id, stop, start, read } = await createSites();
+    const manifest = JSON.stringify({ ...MAP, metadata: metadataOf(id) });
+    await stack.simplePlan(id, [
+      { name: 'banner', type: 'KubernetesResource', resource: { manifest } },
+      stop,
+      ASK,
+      start,
+    ]);
+    const run = await untilWaiting(stack, await stack.execute(id, EMERGENCY), 'Approval');
+    await stack.kube.delete({ ...MAP, ...metadataOf(id) });
+    const { status } = await stack.ended(await approve(run));
+    expect([status.reason, await read()]).toEqual(['RecoveryUndone', [0, 2]]);
+  });
+
   it('asks in an emergency if the repeat fails [S14.13]', async ({ expect }) => {
     const { id, old, start, read } = await createSites();
     const other = await createSites();
@@ -298,6 +313,19 @@ describe.concurrent('the end of a run', () => {
     if (runMode === 'Planned') await setReplicas(standby, 2);
     expect((await next(ended, { runMode })).status.phase).toBe('Succeeded');
     expect(await read()).toEqual([0, 2]);
+  });
+
+  it('prints the commands that finish the run around it [S14.10]', async ({ expect }) => {
+    const { id, standby, stop, start, read } = await createSites();
+    await stack.simplePlan(`${id}-in`, [start, gate(id)]);
+    await stack.simplePlan(id, [nest(`${id}-in`), stop]);
+    const { message } = (await undoStart(id, standby)).status as { message: string };
+    for (const [, command, choice = ''] of message.matchAll(/"drover ([^"]+)"(?: with (--repeat \S+))?/g)) {
+      const args = `${command} ${choice} --yes --watch -n ${stack.namespace}`.split(/ +/);
+      const { code, out, err } = await drover(...args);
+      expect(code, out + err).toBe(0);
+    }
+    expect(await read(), message).toEqual([0, 2]);
   });
 
   it("succeeds with an autoscaler's zero [S14.1] [S14.10]", async ({ expect }) => {

@@ -2,6 +2,7 @@
 import { isObject } from '../../../api/core/json.js';
 import { formatTruncatedList } from '../../../api/core/text.js';
 import type { Comparison } from '../../../api/plan/read-back/types.js';
+import { isStoppedByDeletion, isStopValue } from '../../../api/plan/effects/stops.js';
 import { hasContents } from '../../../api/plan/undo/contents.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { findRecreatingController } from '../actions/objects/recreated.js';
@@ -49,6 +50,15 @@ export function isUnrepeatable(write: RecordedWrite, later: readonly RecordedWri
   return (
     own.some((field) => hasEnded(write, field)) ||
     later.some((one) => one.kind !== 'Changed' || listFields(one).some((field) => own.includes(field)))
+  );
+}
+
+/** Whether the old site may run again once the write is undone. */
+export function isStop(write: RecordedWrite): boolean {
+  if (write.action.emergency?.catchUp === true) return true;
+  if (write.kind !== 'Changed') return write.kind === 'Deleted' && isStoppedByDeletion(write.key.kind);
+  return listRequested(write, { object: write.prior.object }).some(({ field, requested }) =>
+    isStopValue(toFieldPath(field), requested),
   );
 }
 

@@ -49,7 +49,7 @@ export function compareWithLive(
   return writes.map((write, index) => {
     const comparison = comparisons[index] ?? { result: 'Ignored' };
     const requested = requests[index] ?? 0;
-    const isScaled = comparison.result === 'Changed' && isOnlyScaled(write, live, requested);
+    const isScaled = comparison.result === 'Changed' && isOnlyScaled(write, live);
     if (index === last && requested === 0 && comparison.result === 'Holds')
       return { ...comparison, shows: 'stoppedWorkload' };
     if (index !== last || requested === 0 || !(isScaled || comparison.result === 'Holds'))
@@ -71,15 +71,14 @@ function findRequestedReplicas(write: RecordedWrite, live: LiveObject): number |
   return typeof count === 'number' ? count : undefined;
 }
 
-/** A user who scales the new site down may be leaving it. */
-const isOnlyScaled = (write: RecordedWrite, live: LiveObject, requested: number): boolean =>
+/** Any count above zero will do, because the field manager does not always show who has set it. */
+const isOnlyScaled = (write: RecordedWrite, live: LiveObject): boolean =>
   write.kind === 'Changed' &&
   live.object.metadata.deletionTimestamp === undefined &&
   listChanges(write, live).every(
     ({ field, found, written }) =>
       isSame(found, written) ||
-      (field === REPLICAS &&
-        (Number(found) >= requested || findFieldManager(live.object, field) === AUTOSCALER)),
+      (field === REPLICAS && (Number(found) > 0 || findFieldManager(live.object, field) === AUTOSCALER)),
   );
 
 /**

@@ -23,6 +23,7 @@ import {
   compareWithFound,
   compareWithPrior,
   compareWithWritten,
+  isStop,
   isTransient,
   isUnrepeatable,
   replicasOf,
@@ -267,6 +268,7 @@ async function compareInEffect(
     result: 'Ignored',
     ...comparisons[index],
     isUnrepeatable: isUnrepeatable(write, writes.slice(index + 1)) || undefined,
+    isStop: (comparisons[index]?.result === 'Undone' && isStop(write)) || undefined,
   }));
 }
 

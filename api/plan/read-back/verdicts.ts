@@ -1,7 +1,7 @@
 /** Turns readings into conditions (S14.3, S14.4). */
 import { countOf, formatTruncatedList } from '../../core/text.js';
 import type { Reason } from '../reasons.js';
-import type { OwedStep } from '../runs/owed-steps.js';
+import { OTHER_WRITES, type OwedStep } from '../runs/owed-steps.js';
 import type { ReadBackVerdict, Reading, Readings } from './types.js';
 
 const MAX_NAMED = 3;
@@ -57,8 +57,10 @@ export function decideEffectsHold({ readings, unreadable, owed }: HoldFacts): Re
 
 function describeOwed(owed: HoldFacts['owed']): string {
   const paths = owed.map(({ path }) => path);
-  const commands = [...new Set(owed.map(({ execution }) => `"drover continue ${execution} --owed"`))];
-  return `tolerated and still owed: ${formatTruncatedList(paths, MAX_NAMED)} (${formatTruncatedList(commands, MAX_NAMED)})`;
+  const commands = [
+    ...new Set(owed.map(({ execution }) => `"drover continue ${execution} --owed --reason TEXT"`)),
+  ];
+  return `tolerated and still owed: ${formatTruncatedList(paths, MAX_NAMED)} (${formatTruncatedList(commands, MAX_NAMED)} does the stops; ${OTHER_WRITES})`;
 }
 
 /** After an undo, a write that holds contradicts it. */

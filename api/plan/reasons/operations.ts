@@ -77,19 +77,19 @@ export const CONDITIONS = {
     CatchingUp: ['Drover is doing the owed steps whose target answers again.'],
     CatchUpManual: [
       'Drover cannot tell when an owed step can be done.',
-      'When it can, run `drover continue NAME --owed`.',
+      'When it can, run the command in the message.',
     ],
     CatchUpHeld: [
       'The old site answers and may be running, but Drover may not do its owed steps by itself.',
-      'Check which site is live, then run `drover continue NAME --owed`.',
+      'Check which site is live, then run the command in the message. A write that is no stop needs `--repeat` or `--skip`.',
     ],
     CatchUpFailed: [
       'An automatic catch-up has not done an owed step.',
-      'Fix the cause in the message, then wait for the next attempt or run `drover continue NAME --owed`.',
+      'Fix the cause in the message, then wait for the next attempt or run the command in the message.',
     ],
     NewSiteNotProven: [
       'The old site answers, and is left alone because the new one is not known to be live.',
-      'If it is, run `drover continue NAME --owed`. If you have moved back, run `drover revert NAME --skip-all`.',
+      'If it is, run the command in the message. If you have moved back, run `drover revert NAME --skip-all`.',
     ],
     NameTaken: [
       'Something that Drover did not create has the name that it needs.',

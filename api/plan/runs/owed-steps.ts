@@ -6,6 +6,15 @@ import type { ActionStatus, DRPlanExecution, DRPlanExecutionStatus } from '../ty
 import { isFinished, isPassive } from '../undo/action-effect.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
 
+/** The entry of `repeatActions` for `--owed`. Only the bridge has the snapshot, which shows the steps that it stands for. */
+export const OWED_STOPS = '*';
+
+/** Follows a printed `--owed`, where the snapshot is not at hand. */
+export const OTHER_WRITES = 'it lists any other write, for which you add --repeat or --skip';
+
+export const repeatsOwedStops = ({ repeatActions }: DRPlanExecution['spec']): boolean =>
+  repeatActions?.includes(OWED_STOPS) === true;
+
 export interface OwedStep {
   /** `drover continue --repeat` takes this or the position. */
   path: string;

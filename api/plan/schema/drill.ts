@@ -66,7 +66,7 @@ export const runModeStepFields = {
         .boolean()
         .optional()
         .describe(
-          'Whether Drover does the tolerated action by itself once its target answers again. Default: true for a step that only reads, and for a Patch or Delete of objects.',
+          'Whether Drover does the tolerated action by itself once its target answers again. Default: true for a step that only reads or plainly stops, such as a Patch to 0 replicas. With true, continue --owed does it too.',
         ),
     })
     .optional()

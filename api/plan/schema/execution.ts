@@ -112,7 +112,9 @@ export const executionSpecSchema = z
       .optional()
       .describe('Revert: also undo the actions that a restored or lost run may have taken.'),
     skipActions: actionListField('Actions that a Revert does not undo, or that a continuation leaves out'),
-    repeatActions: actionListField('Continuation: actions that run although they may have taken effect'),
+    repeatActions: actionListField(
+      'Continuation: actions that run although they may have taken effect, or * for the owed stops',
+    ),
     overwriteActions: actionListField(
       'Revert: actions whose prior values are restored even if they have changed since',
     ),

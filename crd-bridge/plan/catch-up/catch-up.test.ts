@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
+import { isPlainStop } from '../../../api/plan/effects/stops.js';
 import { toReadings } from '../../../api/plan/read-back/readings.js';
 import type { Reading } from '../../../api/plan/read-back/types.js';
 import { listCatchUpNames } from '../../../api/plan/runs/automatic-catch-up.js';
 import type { Action, DRPlanExecution } from '../../../api/plan/types.js';
 import { decideEvidence } from './evidence.js';
-import { findRunObstacle, findStepObstacle, listChecks, type Step } from './steps.js';
+import { findRunObstacle, findStepObstacle, listChecks, listUnreadChanges, type Step } from './steps.js';
 
 const UID = '11111111-2222-3333-4444-555555555555';
 const runOf = (status: object, metadata = {}) =>
@@ -13,18 +14,28 @@ const runOf = (status: object, metadata = {}) =>
 const stepOf = (action: Partial<Action>, more: Partial<Step> = {}) =>
   ({
     action,
+    isStop: isPlainStop({ action: action as Action, params: { none: 0, some: 1 } }),
     status: { name: 'stop', phase: 'Skipped', completionTime: '2027-01-01T00:00:00Z' },
     ...more,
   }) as Step;
-const write = (operation: string, kind: string): Partial<Action> => ({
+const write = (operation: string, kind: string, fields = 'metadata: { name: web }'): Partial<Action> => ({
   type: 'KubernetesResource',
-  resource: { operation, manifest: `{ apiVersion: v1, kind: ${kind} }` },
+  resource: { operation, manifest: `{ apiVersion: v1, kind: ${kind}, ${fields} }` },
 });
 
 describe('the steps of an automatic catch-up [S9.20]', () => {
   it.each([
-    write('Patch', 'Namespace'),
-    write('Delete', 'Service'),
+    write('Patch', 'Deployment', 'spec: { replicas: 0 }'),
+    write(
+      'Patch',
+      'Deployment',
+      'metadata: { name: "{{ .outputs.find.values.name }}" }, spec: { replicas: 0 }',
+    ),
+    write('Patch', 'Deployment', 'spec: { replicas: {{ .params.none }} }'),
+    write('Patch', 'CronJob', 'spec: { suspend: true }'),
+    write('Patch', 'Application', 'spec: { syncPolicy: { automated: { enabled: false } } }'),
+    write('Patch', 'ScaledObject', 'metadata: { annotations: { autoscaling.keda.sh/paused: "true" } }'),
+    write('Delete', 'Deployment'),
     { type: 'HTTP', accept: ['NoRollback'], emergency: { catchUp: true } },
     { type: 'Exec', emergency: { catchUp: true } },
     { type: 'Job', emergency: { catchUp: true } },
@@ -41,6 +52,11 @@ describe('the steps of an automatic catch-up [S9.20]', () => {
       'destructive',
     ],
     [stepOf({ type: 'HTTP' }, { isInFinally: true }), 'finally'],
+    [stepOf(write('Patch', 'Deployment', 'spec: { replicas: 1 }')), 'catchUp: true'],
+    [stepOf(write('Patch', 'Deployment', 'spec: { replicas: {{ .params.some }} }')), 'catchUp: true'],
+    [stepOf(write('Patch', 'CronJob', 'spec: { suspend: false }')), 'catchUp: true'],
+    [stepOf(write('Patch', 'Database', 'spec: { replicas: 0, role: primary }')), 'catchUp: true'],
+    [stepOf(write('Delete', 'NetworkPolicy')), 'catchUp: true'],
     [stepOf(write('Create', 'Backup')), 'catchUp: true'],
     [stepOf(write('Apply', 'Job')), 'catchUp: true'],
     [stepOf({ type: 'Job' }), 'catchUp: true'],
@@ -111,6 +127,21 @@ describe('the checks that must pass again [S9.21]', () => {
     );
     expect(listChecks([repeated, ran(3, GET)])).toHaveLength(1);
   });
+});
+
+it('doubts a change that is not read back, unless it cannot have switched the traffic [S9.21]', () => {
+  const unread = ({ resource }: Partial<Action>, more = {}): Step =>
+    stepOf(
+      { type: 'KubernetesResource', resource: { manifest: '', ...resource, readBack: false, ...more } },
+      { status: { name: 'x', phase: 'Succeeded' } },
+    );
+  const traffic = unread(write('Patch', 'ConfigMap', 'data: { site: west }'));
+  const others = [
+    unread(write('Patch', 'Kustomization', 'spec: { suspend: true }')),
+    unread(write('Patch', 'CronJob'), { subresource: 'status' }),
+    unread(write('Create', 'Restore')),
+  ];
+  expect(listUnreadChanges([traffic, ...others])).toEqual([traffic]);
 });
 
 it('takes a passed check as evidence only beside a write that holds [S9.21]', () => {

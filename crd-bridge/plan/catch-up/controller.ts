@@ -20,7 +20,7 @@ import { StartRejectedError } from '../start/start-rejected.js';
 import { readSnapshot } from '../start/work-source.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { CAUGHT_UP, createCatchUpMetrics, type CatchUpState } from './condition.js';
-import { decideForRun, describeCommand, type DueCatchUp } from './decide.js';
+import { decideForRun, type DueCatchUp } from './decide.js';
 import { createProber, PROBE_INTERVAL_MS, readNewSite, type Evidence, type Prober } from './evidence.js';
 import { buildCatchUp, createCatchUp } from './executions.js';
 import { findRecovery, type Recovery } from './recovery.js';
@@ -196,9 +196,11 @@ function describeDoubt(
 ): CatchUpState {
   const since = known?.reason === 'NewSiteNotProven' ? Date.parse(known.lastTransitionTime ?? '') : Infinity;
   const asks = isFinal || Date.now() - since >= MAX_DOUBT_MS;
-  const name = execution.spec.continueExecutionRef;
+  // The steps are named, because an undone write refuses `--owed`.
+  const { continueExecutionRef: name, repeatActions = [] } = execution.spec;
+  const repeats = repeatActions.map((position) => `--repeat ${position}`).join(' ');
   const advice = asks
-    ? `if the new site is live, run ${describeCommand(name)}; if you have moved back, end the run with "drover revert --skip-all"`
+    ? `if the new site is live, run "drover continue ${name} ${repeats} --reason TEXT"; if you have moved back, end the run with "drover revert --skip-all"`
     : 'Drover reads it again for a minute';
   return {
     status: asks ? 'False' : 'Unknown',

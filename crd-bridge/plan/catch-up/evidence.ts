@@ -3,7 +3,7 @@ import { formatTruncatedList } from '../../../api/core/text.js';
 import type { Reading, Readings } from '../../../api/plan/read-back/types.js';
 import { readBack, repeatChecks, type ReadBackDeps, type Subject } from '../read-back/request.js';
 import { withOtherRuns } from '../read-back/subjects.js';
-import { canRepeat, listChecks, wasCaughtUp, type Step } from './steps.js';
+import { canRepeat, listChecks, listUnreadChanges, wasCaughtUp, type Step } from './steps.js';
 
 export const PROBE_INTERVAL_MS = 15_000;
 const LIMIT_MS = 10_000;
@@ -47,6 +47,11 @@ export async function readNewSite(
   const unread = needed.filter((step) => !canRepeat(step)).map(({ path }) => path);
   if (unread.length > 0) {
     const cause = `Drover cannot repeat the check ${formatTruncatedList(unread, MAX_NAMED)}, because it repeats only a Wait or a GET of a URL, without credentials or outputs`;
+    return { kind: 'doubt', cause, isFinal: true };
+  }
+  const hidden = listUnreadChanges(steps).map(({ path }) => path);
+  if (hidden.length > 0) {
+    const cause = `Drover cannot tell whether ${formatTruncatedList(hidden, MAX_NAMED)} still holds, because of readBack: false`;
     return { kind: 'doubt', cause, isFinal: true };
   }
   const request = { occasion: `catch-up ${Date.now()}`, limitMs: LIMIT_MS };

@@ -2,6 +2,7 @@
 import { formatTruncatedList } from '../../../api/core/text.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { isOpenRun } from '../../../api/plan/runs/links.js';
+import { OTHER_WRITES } from '../../../api/plan/runs/owed-steps.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { StartDecision } from '../../core/kind.js';
 import { findCondition } from '../../core/status/conditions.js';
@@ -34,13 +35,13 @@ export function findOwedStopsWait(
         message: `the run starts once execution "${catchUp.metadata.name}" has caught up on the steps that plan "${metadata.name}" owes`,
       };
     const commands = owing.flatMap((run) =>
-      run.stub?.owes === 'stops' ? `"drover continue ${run.metadata.name} --owed"` : [],
+      run.stub?.owes === 'stops' ? `"drover continue ${run.metadata.name} --owed --reason TEXT"` : [],
     );
     if (commands.length === 0) continue;
     const { reason } = findCondition(status?.conditions, CAUGHT_UP) ?? {};
     return {
       reason: 'StepsOwed',
-      message: `the site that this run moves to may still be running, so it waits for the steps that plan "${metadata.name}" owes${reason === undefined ? '' : ` (${CAUGHT_UP}: ${reason})`}; to do them now, or to --skip one, run ${formatTruncatedList(commands, MAX_NAMED)}`,
+      message: `the site that this run moves to may still be running, so it waits for the steps that plan "${metadata.name}" owes${reason === undefined ? '' : ` (${CAUGHT_UP}: ${reason})`}; to do the stops now, run ${formatTruncatedList(commands, MAX_NAMED)}; ${OTHER_WRITES}`,
     };
   }
   return undefined;

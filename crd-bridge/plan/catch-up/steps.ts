@@ -2,6 +2,7 @@
 import { SHARED_REVISION } from '../../../api/core/release.js';
 import { changesNothing, operationOf } from '../../../api/plan/actions/action-defaults.js';
 import { isUndoRisk } from '../../../api/plan/consent.js';
+import { isPlainStop } from '../../../api/plan/effects/stops.js';
 import type { WritingAction } from '../../../api/plan/read-back/types.js';
 import { TOLERATED } from '../../../api/plan/reasons/properties.js';
 import { isAutomaticCatchUp } from '../../../api/plan/runs/automatic-catch-up.js';
@@ -28,6 +29,7 @@ export interface Step extends PlacedAction {
   address: string | undefined;
   host: string | undefined;
   isRead: boolean;
+  isStop: boolean;
   isInFinally: boolean;
   isOwed: boolean;
 }
@@ -46,6 +48,7 @@ export function listSteps(run: DRPlanExecution, snapshot: Snapshot): Step[] {
       status.overrides ?? 0,
     );
     const host = findHost(body);
+    const changes = (overrides ?? []).flatMap(({ params }) => Object.entries(params));
     const written = JSON.stringify(action.target);
     const place = host ?? (action.target && (tryRenderWithParams(written, body.params) ?? written));
     const account = [run.metadata.namespace, snapshot.plan.spec.serviceAccountName];
@@ -57,6 +60,7 @@ export function listSteps(run: DRPlanExecution, snapshot: Snapshot): Step[] {
       address: place && JSON.stringify([...account, action.site?.name, place, overrides ?? []]),
       host,
       isRead: isPassive(status) || changesNothing(action),
+      isStop: isPlainStop({ ...body, params: { ...body.params, ...Object.fromEntries(changes) } }),
       isInFinally: stage?.finally === true,
       isOwed: owed.has(position),
     };
@@ -84,26 +88,27 @@ const mayDeleteData = (action: Action): boolean =>
     action.resource?.manifest ?? '',
   );
 
-/** A request, a command, a Job or a new object may well copy the old site's data over the new site's. */
-const mayBeStop = (action: Action): boolean =>
-  action.type === 'KubernetesResource' && ['Patch', 'Delete'].includes(operationOf(action) ?? '');
+/**
+ * Any other write may start the old site, or copy its data over the new site's. So neither the bridge nor `--owed` does it,
+ * and a user must name it.
+ */
+export const needsName = ({ action, status, isRead, isStop }: Step): boolean =>
+  status.outputs?.unaccepted !== undefined || !(isRead || isStop || action.emergency?.catchUp === true);
 
 /**
  * @param all the steps of the whole recovery
  * @returns why only a user may do the step, as a phrase
  */
 export function findStepObstacle(step: Step, all: readonly Step[]): string | undefined {
-  const { action, status, host, isRead } = step;
-  const { catchUp } = action.emergency ?? {};
-  if (catchUp === false) return 'it has emergency.catchUp: false';
+  const { action, status, host } = step;
+  if (action.emergency?.catchUp === false) return 'it has emergency.catchUp: false';
   if (step.isInFinally) return 'it is in a finally stage';
   const hasConsent = action.accept?.some((entry) => !isUndoRisk(entry)) === true;
   if (status.outputs?.unaccepted !== undefined || hasConsent || action.resource?.keepClaims === false)
     return 'it is destructive';
   if (mayDeleteData(action)) return 'it may delete data';
   if (action.type === 'Plan') return 'it runs a whole plan';
-  if (!isRead && !mayBeStop(action) && catchUp !== true)
-    return 'it may do more than stop the site, and lacks emergency.catchUp: true';
+  if (needsName(step)) return 'it may do more than stop the site, and lacks emergency.catchUp: true';
   const isTakenOver = (other: Step): boolean =>
     other.host === host &&
     other.status.phase === 'Succeeded' &&
@@ -112,6 +117,21 @@ export function findStepObstacle(step: Step, all: readonly Step[]): string | und
   return host !== undefined && all.some(isTakenOver)
     ? `host ${host} answered a later step, so it may belong to the new site`
     : undefined;
+}
+
+/**
+ * A later step may rely on a write that is left to a user, as the start of a replica relies on its demotion. The steps have
+ * ended in an order that all dependencies allow, also across nested runs.
+ *
+ * @param isHeld whether the bridge may not do an owed step, even if its target answers
+ */
+export function findHeldWriteBefore(
+  step: Step,
+  all: readonly Step[],
+  isHeld: (step: Step) => boolean,
+): Step | undefined {
+  const owed = all.filter(({ isOwed }) => isOwed).sort((a, b) => firstEndOf(a) - firstEndOf(b));
+  return owed.slice(0, owed.indexOf(step)).find((one) => !one.isRead && isHeld(one));
 }
 
 const endOf = ({ status }: Step): number => Date.parse(status.completionTime ?? '');
@@ -168,6 +188,18 @@ export function listChecks(all: readonly Step[]): Step[] {
     .filter((step) => isCheck(step) && (hasSucceeded(step) || step.isOwed) && !isInOldCluster(step))
     .filter((step) => step.action.wait?.ready === true || endOf(step) >= start);
 }
+
+/**
+ * The changes that the read-back leaves out, although one may have switched the traffic. A created object, a status and a
+ * stop cannot have.
+ */
+export const listUnreadChanges = (all: readonly Step[]): Step[] =>
+  all.filter((step) => {
+    const { action, status, isStop } = step;
+    if (action.resource?.readBack !== false || status.phase !== 'Succeeded' || wasCaughtUp(step))
+      return false;
+    return operationOf(action) !== 'Create' && action.resource.subresource !== 'status' && !isStop;
+  });
 
 /** Such a step belongs to the old site, and so shows nothing about the new one. */
 export const wasCaughtUp = ({ status }: Step): boolean =>

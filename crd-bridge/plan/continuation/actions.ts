@@ -26,6 +26,8 @@ export interface ContinuationRequest {
   nested?: ReadonlyMap<string, NestedRun>;
   /** The predecessor's writes that no longer hold. Admission has no time to read them back. */
   undone?: readonly UndoneAction[];
+  /** For `--owed`: the writes of the whole recovery that no longer hold, as a phrase. Also unknown at admission. */
+  undoneRecovery?: string | undefined;
   /** The plans that it may nest. */
   definitions?: Definitions;
 }

@@ -12,6 +12,7 @@ import { isFinished } from '../../../api/plan/undo/action-effect.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { readSnapshot, type EffectDeps } from '../effects/load.js';
+import { isOwed, repeatsOwedStops } from '../../../api/plan/runs/owed-steps.js';
 import { readLiveExecution } from '../executions.js';
 import { findLaterWriter } from '../effects/query.js';
 import { mayHaveActed } from '../status/stub.js';
@@ -27,7 +28,9 @@ export async function checkLaterWriters(
   const isListed = ({ name, path, position }: PlacedAction, entries: readonly string[] = []): boolean =>
     entries.some((entry) => [name, path, position].includes(entry));
   const reopened = listPlacedActions(predecessor.status?.stageStatuses ?? []).filter((action) =>
-    isFinished(action.status) ? isListed(action, spec.repeatActions) : !isListed(action, spec.skipActions),
+    isFinished(action.status) && !(repeatsOwedStops(spec) && isOwed(action.status))
+      ? isListed(action, spec.repeatActions)
+      : !isListed(action, spec.skipActions),
   );
   for (const action of reopened.filter((one) => !isLogin(snapshot, one))) {
     const later =

@@ -1,6 +1,8 @@
 /** Decides what a continuation does with every action, and checks that this is safe (S9.2, S9.3). Pure. */
 import { error, formatFieldValue } from '../../../api/core/schemas/fields.js';
+import { describeChoices } from '../../../api/plan/continuation.js';
 import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
+import { OWED_STOPS, repeatsOwedStops } from '../../../api/plan/runs/owed-steps.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
 import { isFinished } from '../../../api/plan/undo/action-effect.js';
 import { findPlacedAction, formatActions } from '../../../api/plan/undo/revert-choices.js';
@@ -12,7 +14,7 @@ import {
   type LocatedAction,
   type OutlinedAction,
 } from './actions.js';
-import { assertChoosesOwedStep, catchesUp } from './catch-up.js';
+import { assertChoosesOwedStep, catchesUp, chooseOwedStops, describeCommand } from './catch-up.js';
 import {
   assertOutputsKnown,
   assertOutputsReplaceable,
@@ -45,7 +47,11 @@ export function outlineContinuation(
   const actions = locateActions(request, stages);
   assertMayFollowFinally(request, actions);
   const chosen = resolveChoices(request, actions);
-  const choices = new Map([...listSkipsInAdvance(request, actions), ...chosen]);
+  const choices = new Map([
+    ...listSkipsInAdvance(request, actions),
+    ...chooseOwedStops(request, chosen),
+    ...chosen,
+  ]);
   const passed = findPositionsBefore(
     stages,
     actions.filter(hasMovedRunOn).map(({ at }) => at),
@@ -65,7 +71,7 @@ export function outlineContinuation(
   if (catchesUp(request)) assertChoosesOwedStep(request, outline);
   else reopenStaleConditions(outline, stages, common);
   for (const action of outline) assertNestedApprovals(request, action, chosen.get(action.position));
-  assertDecided(request, outline);
+  assertDecided(request, outline, chosen);
   for (const action of outline.filter(isReopened)) {
     assertSameTarget(request, action, outline);
     assertOutputsKnown(request, action, outline);
@@ -122,7 +128,7 @@ function listSkipsInAdvance(
 }
 
 function resolveChoices(
-  { spec, requester }: ContinuationRequest,
+  { spec, requester, predecessor }: ContinuationRequest,
   actions: readonly LocatedAction[],
 ): Map<string, Choice> {
   const choices = new Map<string, Choice>();
@@ -138,6 +144,7 @@ function resolveChoices(
   };
   const problems = (['repeat', 'skip'] as const).flatMap((choice) =>
     (spec[`${choice}Actions`] ?? []).flatMap((entry, index) => {
+      if (choice === 'repeat' && entry === OWED_STOPS && catchesUp({ predecessor })) return [];
       const found = findPlacedAction(entry, actions, 'the execution to continue');
       const why = typeof found === 'string' ? found : choose(found, choice);
       return why === undefined
@@ -186,15 +193,21 @@ function describeDoubt(action: OutlinedAction): string {
   return `${effectOf(action) === 'Done' ? 'took effect' : DOUBTS.Unknown} in cluster ${cluster}, where Drover ran before`;
 }
 
-function assertDecided(request: ContinuationRequest, outline: readonly OutlinedAction[]): void {
+function assertDecided(
+  request: ContinuationRequest,
+  outline: readonly OutlinedAction[],
+  chosen: ReadonlyMap<string, Choice>,
+): void {
   const undecided = outline.filter(({ treatment }) => treatment === 'undecided');
   const doubts = [...new Set([...Object.values(DOUBTS), ...undecided.map(describeDoubt)])].flatMap((what) => {
     const some = undecided.filter((one) => describeDoubt(one) === what);
     return some.length === 0 ? [] : `${formatActions(some, MAX_DECISIONS)} ${what}`;
   });
+  const positions = undecided.slice(0, MAX_DECISIONS).map(({ position }) => position);
+  const flags = repeatsOwedStops(request.spec) ? ['--owed'] : [];
   const parts = [
     doubts.length > 0 &&
-      `${doubts.join(', and ')}; check the targets, then run "drover continue ${request.predecessor.metadata.name} --reason TEXT" with --repeat ACTION or --skip ACTION for each (spec.repeatActions, spec.skipActions)`,
+      `${doubts.join(', and ')}; check the targets, then run ${describeCommand(request, chosen, flags)} with ${describeChoices(positions)} (spec.repeatActions, spec.skipActions)`,
     describeMovedWrites(request, outline),
   ].filter(Boolean);
   if (parts.length > 0) rejectStart(DECISION_NEEDED, parts.join('; also, '));

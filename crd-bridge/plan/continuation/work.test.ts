@@ -94,13 +94,13 @@ describe('the treatment of an action [S9.3]', () => {
     ['job', failed('Done')],
     ['job', failed('Unknown', 'DecisionNeeded')],
   ])('%s after %j needs a decision', (type, outcome) => {
-    expect(() => continueAfter([[ACTIONS[type], outcome]])).toThrow('--repeat ACTION or --skip ACTION');
+    expect(() => continueAfter([[ACTIONS[type], outcome]])).toThrow('--repeat 0/0/0 or --skip 0/0/0');
   });
 
   it('asks about a nested plan that its lost run may have retried [S9.6]', () => {
     const after = (outcome: object, workflow: string) => () =>
       continueAfter([[ACTIONS.plan, outcome, workflow]], {}, { reason: 'RestoredCopy' });
-    expect(after(failed('Done'), 'Running')).toThrow('--repeat ACTION');
+    expect(after(failed('Done'), 'Running')).toThrow('--repeat 0/0/0');
     expect(after(failed('Done'), 'Failed')).not.toThrow();
     expect(after({ phase: 'Running' }, 'Running')).not.toThrow();
   });
@@ -113,7 +113,7 @@ describe('the treatment of an action [S9.3]', () => {
         { reason },
         new Map([['0/0/0', { name: 'inner', approvals: [], hasUndoBegun }]]),
       );
-    expect(after('JournalGap', true)).toThrow('--repeat ACTION');
+    expect(after('JournalGap', true)).toThrow('--repeat 0/0/0');
     expect(after('JournalGap', false)).not.toThrow();
     expect(after('SiteLost', true)).not.toThrow();
   });
@@ -221,4 +221,20 @@ it('catches up with normal limits, and evaluates no other condition again [S9.9]
   );
   expect([first.phase, first.emergency]).toEqual(['Pending', undefined]);
   expect(warnings).toContain('kept: 1/0/0 (s1/1/b)');
+});
+
+it('does only fences with --owed, until the other writes are named [S9.26]', () => {
+  const owed = skipped('ToleratedInEmergency');
+  const steps: [object, object][] = [
+    [post('fence', { emergency: { tolerateFailure: true, catchUp: true } }), owed],
+    [post('push', { emergency: { tolerateFailure: true } }), owed],
+  ];
+  const after = (spec: object) => () =>
+    continueAfter(steps, { repeatActions: ['*'], runMode: 'Emergency', ...spec }, { phase: 'Succeeded' })
+      .warnings;
+  expect(after({})).toThrow('--reason TEXT" with --repeat 1/0/0 or --skip 1/0/0');
+  expect(after({ skipActions: ['push'] })()).toContain('repeats: 0/0/0 (s0/0/fence)');
+  expect(after({ repeatActions: ['push', '*'] })()).toContain(
+    'repeats: 0/0/0 (s0/0/fence), 1/0/0 (s1/1/push)',
+  );
 });

@@ -118,7 +118,10 @@ export async function readRecovery(
   ).filter(({ at }) => !carried.includes(at));
   return {
     verdict: decideEffectsHold({ ...facts, readings }),
-    failure: undone.length === 0 ? undefined : `the recovery is ${describeUndoneActions(undone)}`,
+    failure:
+      undone.length === 0
+        ? undefined
+        : `the recovery is ${describeUndoneActions(deps, execution.metadata.namespace, undone)}`,
   };
 }
 

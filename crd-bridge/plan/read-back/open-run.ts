@@ -8,6 +8,7 @@ import { withPassedValues } from '../../../api/plan/snapshot/passed-values.js';
 import { buildForwardViews } from '../../../api/plan/snapshot/views.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
+import { positionOf } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { BridgeActivities, Repeat } from '../../../workflows/plan/contract/bridge.js';
 import { sealedOverride, sealedRepeat } from '../../../workflows/plan/seals/sealed.js';
@@ -37,13 +38,18 @@ export function createWriteCheckActivity(deps: Deps): Pick<BridgeActivities, 'ch
       const isEmergency = run.runMode === 'Emergency';
       const outer = await readOuterRuns(deps, execution);
       const undone = await readUndoneActions(deps, [execution, ...outer], { occasion, isEmergency });
-      const actions = undone.find((some) => some.length > 0);
-      if (actions === undefined) return {};
-      // All or none, because the repeat of a start without that of the stop would run both sites.
+      if (undone.flat().length === 0) return {};
       const repeats = isEmergency ? await buildRepeats(deps, { run, stage, execution }, undone[0] ?? []) : [];
-      return repeats.length === undone.flat().length
-        ? { repeats }
-        : { failure: `not started, because an earlier write is ${describeUndoneActions(actions)}` };
+      const isRepeated = ({ execution: name, at }: UndoneAction): boolean =>
+        name === run.name && repeats.some(({ task }) => positionOf(task.at) === at);
+      // To go on without a stop would run both sites. To ask about any other write would leave an outage with none.
+      const needsUser = (action: UndoneAction): boolean =>
+        !isEmergency || (action.isStop && !isRepeated(action));
+      const actions = undone.find((some) => some.some(needsUser));
+      if (actions === undefined) return { repeats };
+      return {
+        failure: `not started, because an earlier write is ${describeUndoneActions(deps, run.namespace, actions)}`,
+      };
     },
   };
 }
@@ -76,7 +82,7 @@ async function readOuterRuns({ kube }: Deps, execution: DRPlanExecution): Promis
   return outer;
 }
 
-/** Leaves out the actions that need a user's decision. */
+/** Leaves out the actions that the run cannot repeat safely. */
 async function buildRepeats(
   deps: Deps,
   { run, stage: caller, execution }: { run: RunIdentity; stage: number; execution: DRPlanExecution },

@@ -3,13 +3,21 @@ import { formatTruncatedList } from '../../../api/core/text.js';
 import { findOverwrites, type RunWrites } from '../../../api/plan/effects/ends.js';
 import type { Reading, Readings, UndoneAction } from '../../../api/plan/read-back/types.js';
 import { isOpenRun, listPartLinks } from '../../../api/plan/runs/links.js';
-import { hasRecovered } from '../../../api/plan/runs/owed-steps.js';
-import { listFamily } from '../../../api/plan/runs/relations.js';
+import { hasRecovered, repeatsOwedStops } from '../../../api/plan/runs/owed-steps.js';
+import { followChain, listFamily, listNestingLevels } from '../../../api/plan/runs/relations.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { describeRun, readSnapshot } from '../effects/load.js';
+import { readLiveExecution } from '../executions.js';
 import { readBack, type ReadBackDeps, type Subject } from './request.js';
-import { findPlanAction, hasWrites, listEarlierAttempts, listSilent, listWithNested } from './subjects.js';
+import {
+  findPlanAction,
+  hasWrites,
+  listEarlierAttempts,
+  listSilent,
+  listWithNested,
+  withOtherRuns,
+} from './subjects.js';
 
 /** A run goes on that much later at most, if a target has just become silent. */
 export const LIMIT_MS = 4000;
@@ -51,18 +59,37 @@ export function listUndoneActions(
       type !== 'Plan' &&
       status.clusterStatuses === undefined &&
       !listed.some((one) => one.execution === name && one.at === at && one.isUnrepeatable === true);
-    return { execution: name, at, detail: `${found.object}: ${found.detail}`, isRepeatable };
+    const isStop = undone.some((one, index) => positions[index] === at && one.isStop === true);
+    return { execution: name, at, detail: `${found.object}: ${found.detail}`, isRepeatable, isStop };
   });
 }
 
-/** Names the actions, and the command that leads on. They belong to one execution. */
-export function describeUndoneActions(actions: readonly UndoneAction[]): string {
+/** The name of the last part of the outermost run around an execution. */
+function findOuterRun(
+  { caches: { graph } }: Pick<ReadBackDeps, 'caches'>,
+  namespace: string | undefined,
+  name: string,
+): string | undefined {
+  const run = graph.find(namespace, { name });
+  const outer = run && listNestingLevels(graph, run, 'chain').at(-1)?.outer;
+  return outer && followChain(graph, outer).last.metadata.name;
+}
+
+/** Names the actions, and the commands that lead on. They belong to one execution. */
+export function describeUndoneActions(
+  deps: Pick<ReadBackDeps, 'caches'>,
+  namespace: string | undefined,
+  actions: readonly UndoneAction[],
+): string {
+  const name = actions[0]?.execution ?? '';
+  const outer = findOuterRun(deps, namespace, name);
+  const rest = outer === undefined ? '' : `; then finish the run around it with "drover continue ${outer}"`;
   const found = formatTruncatedList(
     actions.map(({ at, detail }) => `${at} (${detail})`),
     MAX_NAMED,
   );
   const choice = (flag: string): string => actions.map(({ at }) => `${flag} ${at}`).join(' ');
-  return `no longer in effect: ${found}; check the targets, then run "drover continue ${actions[0]?.execution} --reason TEXT" with ${choice('--repeat')} to write again, or with ${choice('--skip')} to accept that`;
+  return `no longer in effect: ${found}; check the targets, then run "drover continue ${name} --reason TEXT" with ${choice('--repeat')} to write again, or with ${choice('--skip')} to accept that${rest}`;
 }
 
 /**
@@ -134,4 +161,31 @@ export async function readUndoneBeforeContinuation(
   if (hasRecovered(predecessor) || isOpenRun(predecessor)) return [];
   const options = { occasion: `continue ${metadata.uid}`, isEmergency: spec.runMode === 'Emergency' };
   return (await readUndoneActions(deps, [predecessor], options)).flat();
+}
+
+/**
+ * Reads the whole recovery before `--owed` (S9.26). A later run that has written the same fields may have moved back, so its
+ * writes end nothing here.
+ *
+ * @returns the writes that are undone, as a phrase
+ */
+export async function readUndoneRecovery(
+  deps: ReadBackDeps,
+  { metadata: { namespace, uid }, spec }: DRPlanExecution,
+  predecessor: DRPlanExecution,
+): Promise<string | undefined> {
+  if (!repeatsOwedStops(spec) || !hasRecovered(predecessor)) return undefined;
+  const outer = findOuterRun(deps, namespace, predecessor.metadata.name);
+  const root = outer === undefined ? undefined : await readLiveExecution(deps.kube, namespace, outer);
+  const all = await withOtherRuns(deps, await listWithNested(deps, root ?? predecessor));
+  const { listed } = await readBack(deps, {
+    subjects: all.map((subject) => ({ ...subject, ends: [] })),
+    occasion: `owed ${uid}`,
+    expects: 'written',
+    limitMs: LIMIT_MS,
+  });
+  const undone = listed.flatMap(({ result, object, detail }) =>
+    result === 'Undone' ? `${object}: ${detail}` : [],
+  );
+  return undone.length === 0 ? undefined : formatTruncatedList(undone, MAX_NAMED);
 }

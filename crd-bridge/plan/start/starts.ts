@@ -58,7 +58,7 @@ import { groupRepeats, listActionsLeftTo, withPodsOf } from '../effects/left-by-
 import { takesAllAttempts } from '../../../api/plan/effects/attempts.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { readAttemptsToRevert, readExecutions } from '../effects/attempts.js';
-import { readUndoneBeforeContinuation } from '../read-back/undone-actions.js';
+import { readUndoneBeforeContinuation, readUndoneRecovery } from '../read-back/undone-actions.js';
 import { findRepairedRuns, recordRepairedAttempts } from '../read-back/repaired-attempts.js';
 import { excludesOppositeRuns } from '../lock/opposite-lock.js';
 import { checkLaterOppositeRun, listRunsToStop, readOppositePlans } from '../reversal/opposite-runs.js';
@@ -283,6 +283,7 @@ async function lockAndPrepare(
           definitions: deps.caches,
           nested: await readNestedRuns(deps, predecessor),
           undone: await readUndoneBeforeContinuation(deps, execution, predecessor),
+          undoneRecovery: await readUndoneRecovery(deps, execution, predecessor),
         });
   const rollsBack =
     target === undefined && compiled.fence === undefined && compiled.input.onFailure === 'Rollback';

@@ -147,7 +147,7 @@ describe('with every record [S10.6]', () => {
     'an action that the run has passed needs a decision, case %#',
     (steps) => {
       const run = lose([job('a'), post('b')], [...steps, ...done(1)]);
-      expect(run.outline).toThrow('--repeat ACTION or --skip ACTION');
+      expect(run.outline).toThrow('--repeat 0/0/0 or --skip 0/0/0');
       expect(run.outline({ skipActions: ['a'] })).toBe('kept: b; skips: a');
     },
   );

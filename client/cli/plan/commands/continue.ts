@@ -24,7 +24,7 @@ export function addContinue(program: Command, perform: CommandRunner): void {
     )
     .option(
       '--owed',
-      'repeat every step that a successful Emergency run has tolerated, unless --skip names it or Drover has caught up on it',
+      'do the stops, reads and steps with catchUp: true that a successful Emergency run still owes; other owed writes need --repeat or --skip',
     )
     .option(
       '--in-this-cluster',

@@ -6,6 +6,7 @@ import { findGitOps, type LiveWorkload } from './gitops.js';
 import { generateFiles } from './manifests.js';
 import { nameSites } from './open-sites.js';
 import { describeApplication, listWarnings } from './summary.js';
+import { isPlainStop } from '../../../../api/plan/effects/stops.js';
 import { resolveListOrder } from '../../../../api/plan/order/list-order.js';
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
 import type { Site } from './site.js';
@@ -57,6 +58,11 @@ async function generate(east: Promise<Site>, west: Promise<Site>, exclude: strin
   const objects = generateFiles(app, sites, settings).flatMap(({ content }) =>
     parseAllDocuments(content).map((one) => one.toJSON() as DRPlan & DRWorkflow),
   );
+  // Drover catches up by itself only on such writes (S9.20).
+  const tolerated = objects
+    .flatMap(({ spec }) => spec?.actions ?? [])
+    .filter(({ type, emergency }) => type !== 'Wait' && emergency?.tolerateFailure === true);
+  expect(tolerated.filter((action) => !isPlainStop({ action, params: {} }))).toEqual([]);
   // A generated graph mentions each of its actions, so list order takes no concurrency from it.
   for (const { spec } of objects.filter(({ spec }) => spec?.actions !== undefined))
     expect(resolveListOrder(spec.actions)).toBeUndefined();

@@ -67,7 +67,7 @@ export function outcomeLines(
   const repeated = buildConsentedSpec(execution)?.repeatActions ?? [];
   if (listOwedSteps(execution).length > repeated.length && phase === 'Succeeded')
     next.push(
-      `to do the tolerated steps once their target is back: ${formatCommand(`continue ${metadata.name} --owed --reason TEXT`)}`,
+      `to do the tolerated stops once their target is back (other writes need --repeat or --skip): ${formatCommand(`continue ${metadata.name} --owed --reason TEXT`)}`,
     );
   if (canBeReverted)
     next.push(

@@ -2,6 +2,8 @@
  * The rules that a release applies to objects which users stored before it. `drover upgrade --check` names the objects
  * that each rule affects, so that users can prepare them. An affected object does not make the upgrade unsafe.
  */
+import { isPassive } from '../../../../api/plan/undo/action-effect.js';
+import { changesNothing } from '../../../../api/plan/actions/action-defaults.js';
 import { hasReadinessChecks } from '../../../../api/plan/readiness/names.js';
 import { rollbackOf } from '../../../../api/plan/actions/action-defaults.js';
 import { resolveListOrder } from '../../../../api/plan/order/list-order.js';
@@ -112,10 +114,9 @@ export const NEW_RULES: readonly NewRule[] = [
   },
   {
     id: 'automatic-catch-up',
-    step: 'Drover now repeats a tolerated Patch or Delete by itself once its target answers again, and raises an alert for other tolerated writes; set emergency.catchUp: false on a Patch or Delete that is no stop, and true on a request, command or Apply that only fences the old site',
+    step: 'Drover now repeats a tolerated stop, such as a Patch to 0 replicas, by itself once its target answers again; any other tolerated write raises an alert, and "continue --owed" needs --repeat or --skip for it; set emergency.catchUp: true on one that only fences the old site',
     findAffected: findWorkflowsWith(
-      ({ type, emergency }) =>
-        emergency?.tolerateFailure === true && ['HTTP', 'Exec', 'KubernetesResource'].includes(type),
+      (action) => action.emergency?.tolerateFailure === true && !isPassive(action) && !changesNothing(action),
     ),
   },
   {

@@ -19,7 +19,7 @@ import { parseExecutionArgument } from '../name-argument.js';
 import { parseParams } from '../params.js';
 import { getObject } from '../resources.js';
 import { createExecution, reportCreatedExecution } from '../start-execution.js';
-import { listOwedSteps, type OwedStep } from '../../../../api/plan/runs/owed-steps.js';
+import { listOwedSteps, OWED_STOPS } from '../../../../api/plan/runs/owed-steps.js';
 import { listAcceptFacts, parseAccept } from '../consent.js';
 
 /** Options of `drover continue`. */
@@ -106,20 +106,15 @@ async function continueRun(
 
 function listRepeated(
   predecessor: DRPlanExecution,
-  { repeat, skip = [], owed }: ContinueOptions,
+  { repeat, owed }: ContinueOptions,
 ): ContinueRequest['repeat'] {
   if (owed !== true) return repeat;
-  const steps = listOwedSteps(predecessor);
-  if (steps.length === 0)
+  if (listOwedSteps(predecessor).length === 0)
     throw new CliError(
       checkContinuable(predecessor)?.message ??
         `execution "${predecessor.metadata.name}" has not succeeded, so it owes no steps; omit --owed`,
     );
-  const isNamed = ({ path, position }: OwedStep): boolean =>
-    [...skip, ...(repeat ?? [])].some(
-      (name) => name === position || name === path || path.endsWith(`/${name}`),
-    );
-  return [...(repeat ?? []), ...steps.filter((step) => !isNamed(step)).map(({ position }) => position)];
+  return [...(repeat ?? []), OWED_STOPS];
 }
 
 type Outline = Pick<ConfirmationPrompt, 'facts' | 'warnings'>;

@@ -1,0 +1,63 @@
+/** Recognizes the writes that plainly stop something, and so can neither start a site nor copy its data (S9.20). Pure. */
+import { flattenManifests } from '../../core/documents/manifest.js';
+import { isObject } from '../../core/json.js';
+import { operationOf } from '../actions/action-defaults.js';
+import type { ActionBody } from '../snapshot/run.js';
+import { RenderError, renderDocuments } from '../template/render.js';
+import { listManifestFields, type FieldPath } from './fields.js';
+
+/** For workloads, CronJobs and Flux, Argo CD, and KEDA. */
+const STOP_VALUES: ReadonlyMap<string, unknown> = new Map<string, unknown>([
+  ['spec replicas', 0],
+  ['spec suspend', true],
+  ['spec syncPolicy automated enabled', false],
+  ['metadata annotations autoscaling.keda.sh/paused', 'true'],
+  ['metadata annotations autoscaling.keda.sh/paused-replicas', '0'],
+]);
+const WORKLOAD_KINDS: readonly unknown[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob'];
+const UNKNOWN = '?';
+
+export const isStopValue = (field: FieldPath, value: unknown): boolean =>
+  value !== undefined && STOP_VALUES.get(field.join(' ')) === value;
+
+export const isStoppedByDeletion = (kind: unknown): boolean => WORKLOAD_KINDS.includes(kind);
+
+/** A Patch that sets nothing but such values, or a Delete of nothing but workloads. */
+export function isPlainStop(body: Pick<ActionBody, 'action' | 'params' | 'passed'>): boolean {
+  const operation = operationOf(body.action);
+  if (operation !== 'Patch' && operation !== 'Delete') return false;
+  const isStop = (document: unknown): boolean =>
+    isObject(document) &&
+    (operation === 'Patch' ? setsOnlyStops(document) : isStoppedByDeletion(document.kind));
+  const documents = renderManifest(body);
+  return documents.length > 0 && documents.every(isStop);
+}
+
+function setsOnlyStops(document: Record<string, unknown>): boolean {
+  const fields = listManifestFields(document, { keepsListItems: false });
+  const read = (field: FieldPath): unknown =>
+    field.reduce<unknown>((value, key) => (isObject(value) ? value[key] : undefined), document);
+  return fields.length > 0 && fields.every((field) => isStopValue(field, read(field)));
+}
+
+/** A value that only the run knows may name an object, but is never a stop. */
+function renderManifest({
+  action,
+  params,
+  passed = {},
+}: Pick<ActionBody, 'action' | 'params' | 'passed'>): unknown[] {
+  const scope = {
+    params: { ...params, ...Object.fromEntries(Object.keys(passed).map((name) => [name, UNKNOWN])) },
+    planName: UNKNOWN,
+    executionName: UNKNOWN,
+    operation: 'Execute',
+    outputs: {},
+    outputStandIn: UNKNOWN,
+  };
+  try {
+    return flattenManifests(renderDocuments(action.resource?.manifest ?? '', scope));
+  } catch (error) {
+    if (error instanceof RenderError) return [];
+    throw error;
+  }
+}
