@@ -84,7 +84,7 @@ function isExcused(view: ActionView, { when }: Action, scope: RenderScope, isAbs
 }
 
 /** Applies the parameters that retries changed (O2.3). The bridge has converted them to their types. */
-const withOverrides = (body: ActionBody, overrides: readonly ParamOverride[]): ActionBody =>
+export const withOverrides = (body: ActionBody, overrides: readonly ParamOverride[]): ActionBody =>
   overrides.reduce(
     (merged, { params }): ActionBody => ({
       ...merged,

@@ -1,6 +1,7 @@
 /** Decides which owed steps the bridge may do by itself, and which checks show that the new site serves (S9.20, S9.21). Pure. */
 import { SHARED_REVISION } from '../../../api/core/release.js';
 import { changesNothing, operationOf } from '../../../api/plan/actions/action-defaults.js';
+import { withOverrides } from '../../../api/plan/actions/action-scope.js';
 import { isUndoRisk } from '../../../api/plan/consent.js';
 import { isPlainStop } from '../../../api/plan/effects/stops.js';
 import type { WritingAction } from '../../../api/plan/read-back/types.js';
@@ -48,7 +49,6 @@ export function listSteps(run: DRPlanExecution, snapshot: Snapshot): Step[] {
       status.overrides ?? 0,
     );
     const host = findHost(body);
-    const changes = (overrides ?? []).flatMap(({ params }) => Object.entries(params));
     const written = JSON.stringify(action.target);
     const place = host ?? (action.target && (tryRenderWithParams(written, body.params) ?? written));
     const account = [run.metadata.namespace, snapshot.plan.spec.serviceAccountName];
@@ -60,7 +60,7 @@ export function listSteps(run: DRPlanExecution, snapshot: Snapshot): Step[] {
       address: place && JSON.stringify([...account, action.site?.name, place, overrides ?? []]),
       host,
       isRead: isPassive(status) || changesNothing(action),
-      isStop: isPlainStop({ ...body, params: { ...body.params, ...Object.fromEntries(changes) } }),
+      isStop: isPlainStop(withOverrides(body, overrides ?? [])),
       isInFinally: stage?.finally === true,
       isOwed: owed.has(position),
     };
