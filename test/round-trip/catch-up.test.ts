@@ -238,7 +238,7 @@ describe.concurrent('a site that returns', () => {
   it.for([{}, { catchUp: true }])(
     'is not started as a replica before a user has demoted it, with %j [S9.20] [S9.26]',
     async (mark, test) => {
-      const { stack, relay, cli, move, untilState, readStates } = await deploy(test);
+      const { stack, relay, cli, move, untilPlan, readStates } = await deploy(test);
       const demote = setMap('role', 'replica', { target, emergency });
       await move(
         [STOP, ...START, demote, scale('web', 1, { target, emergency: { ...emergency, ...mark } })].map(
@@ -246,7 +246,10 @@ describe.concurrent('a site that returns', () => {
         ),
       );
       await relay.restore();
-      const { message } = (await untilState('CatchUpHeld')) as { message: string };
+      const plan = await untilPlan((now) =>
+        /to you.*failover-catch-up-1/.test(condition(now, 'CaughtUp')?.message),
+      );
+      const { message } = condition(plan, 'CaughtUp') as { message: string };
       test.expect(await readStates()).toEqual(NEW_ONLY);
       const { args, repeats } = readCommand(message);
       const { code, out, err } = await cli(...args, ...repeats);
