@@ -32,12 +32,19 @@ interface FindingFields {
   isSure?: boolean;
   /** For a problem: a run would retry. */
   isTransient?: true;
-  /** For a problem with an object: its kind. */
-  objectKind?: string | undefined;
+  /** The object that a problem is about, or for which a Wait would have to wait. */
+  object?: NamedObject | undefined;
   /** The object that a Delete or a Wait names and that does not exist. Readiness decides whether that is a fault. */
   absent?: AbsentObject;
   /** The entries that `accept` lacks for what the action would do. */
   unaccepted?: string[];
+}
+
+export interface NamedObject {
+  kind: string;
+  /** Undefined for a selector, and if only a run knows it. */
+  name?: string | undefined;
+  namespace?: string | undefined;
 }
 
 export interface AbsentObject {

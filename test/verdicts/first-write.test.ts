@@ -33,6 +33,15 @@ const write = (name: string, operation: string, object: object, more: object = {
   resource: { operation, manifest: JSON.stringify(object), ...more },
 });
 
+const GONE = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'gone' };
+const AWAIT: Action = { name: 'exists', type: 'Wait', timeout: '1s', wait: { for: GONE, ready: true } };
+const READ: Action = {
+  name: 'read',
+  type: 'Wait',
+  wait: { for: SYNC, condition: 'true' },
+  outputs: { lsn: '7' },
+};
+
 /** The plan has the default gate. Its data is years old. */
 async function deploy({ onTestFinished }: TestContext, actions: Action[], plan: Partial<DRPlanSpec> = {}) {
   const stack = await openStack('first');
@@ -99,14 +108,10 @@ describe.concurrent('a Planned run', () => {
   it.for<[string, () => Action[], Partial<DRPlanSpec>]>([
     ['the plan has no gate', () => [STOP, MISSING], { readiness: { gate: false }, objectives }],
     ['its stage may fail', () => [STOP, MISSING], { failurePolicy: 'Continue' }],
-    ['a request comes first', () => [STOP, http('make', recorder.url), MISSING], {}],
+    ['a Wait names it', () => [STOP, AWAIT, MISSING], {}],
     [
-      'a request runs beside the step',
-      () => [
-        STOP,
-        { ...MISSING, dependsOn: [STOP.name] },
-        http('make', recorder.url, { dependsOn: [STOP.name] }),
-      ],
+      'a Wait runs beside the step',
+      () => [STOP, { ...MISSING, dependsOn: [STOP.name] }, { ...AWAIT, dependsOn: [STOP.name] }],
       {},
     ],
     ['its condition is open', () => [STOP, { ...MISSING, when: 'phases["stop-old"] == "Succeeded"' }], {}],
@@ -120,18 +125,57 @@ describe.concurrent('a Planned run', () => {
   it.for<[string, () => Action[], Partial<DRPlanSpec>]>([
     ['an Approval comes first', () => [STOP, APPROVE, MISSING], {}],
     ['a request announces the stop', () => [http('tell', recorder.url), STOP, MISSING], {}],
+    ['a request follows the stop', () => [STOP, http('promote', recorder.url), MISSING], {}],
+    [
+      'a request comes before a Delete',
+      () => [
+        http('tell', recorder.url),
+        write('stop', 'Delete', workload('Deployment', '', 'old', 2)),
+        MISSING,
+      ],
+      {},
+    ],
     ['the plan pauses on failure', () => [STOP, MISSING], { onFailure: 'Pause' }],
     [
       'a request follows it by its place in the list',
       () => [STOP, { ...MISSING, dependsOn: [STOP.name] }, http('tell', recorder.url)],
       {},
     ],
-  ])('agrees with ready about a missing object if %s [O5.21]', async ([, actions, plan], test) => {
-    const { stack, run, state } = await deploy(test, actions(), { readiness: {}, ...plan });
-    test.expect((await checkNow(stack, 'p')).code).toBe(1);
+  ])(
+    'agrees with ready and preflight about a missing object if %s [O5.21]',
+    async ([, actions, plan], test) => {
+      const { stack, cli, run, state } = await deploy(test, actions(), { readiness: {}, ...plan });
+      test.expect([(await checkNow(stack, 'p')).code, (await cli('preflight', 'p')).code]).toEqual([1, 1]);
+      test
+        .expect([(await run()).status?.unaccepted, await state()])
+        .toEqual([['PlanNotReady:p/stage/p/start-gone'], { old: 2, new: 0 }]);
+    },
+  );
+
+  it('agrees with ready and preflight about an object that a Wait names [O5.21]', async (test) => {
+    const actions = [http('provision', recorder.url), AWAIT, STOP, MISSING];
+    const { stack, cli, run } = await deploy(test, actions, { readiness: {} });
+    test.expect([(await checkNow(stack, 'p')).code, (await cli('preflight', 'p')).code]).toEqual([0, 0]);
+    test.expect(actionAt(await run(), 0, 0, 1)?.reason).toBe('Timeout');
+  });
+
+  it('agrees with ready and preflight about an object that no nested plan creates [O5.21]', async (test) => {
+    const { stack, cli, state } = await deploy(test, [STOP]);
+    await stack.simplePlan('outer', [nest('p'), MISSING], { plan: { readiness: {} } });
     test
-      .expect([(await run()).status?.unaccepted, await state()])
-      .toEqual([['PlanNotReady:p/stage/p/start-gone'], { old: 2, new: 0 }]);
+      .expect([(await checkNow(stack, 'outer')).code, (await cli('preflight', 'outer')).code])
+      .toEqual([1, 1]);
+    const { status } = await stack.ended(await stack.execute('outer'));
+    test
+      .expect([status?.unaccepted, await state()])
+      .toEqual([['PlanNotReady:outer/stage/outer/start-gone'], { old: 2, new: 0 }]);
+  });
+
+  it('passes what a nested plan creates [O5.21]', async (test) => {
+    const { stack } = await deploy(test, [write('create', 'Create', workload('Deployment', '', 'gone', 0))]);
+    await stack.simplePlan('outer', [nest('p'), MISSING], { plan: { readiness: {} } });
+    test.expect((await checkNow(stack, 'outer')).code).toBe(0);
+    test.expect((await stack.ended(await stack.execute('outer'))).status?.phase).toBe('Succeeded');
   });
 
   it('passes what an earlier step creates [O5.21]', async (test) => {
@@ -181,6 +225,58 @@ describe.concurrent('a Planned run', () => {
       .toEqual(['Refused', ['PlanNotReady:p/rpo'], { old: 2, new: 0 }]);
     const accepted = await stack.ended(await stack.execute('outer', { accept: status?.unaccepted }));
     test.expect([accepted.status?.phase, await state()]).toEqual(['Succeeded', { old: 0, new: 2 }]);
+  });
+
+  it('is refused for the old data of a nested plan that takes an output [O5.25]', async (test) => {
+    const { stack, state } = await deploy(test, [START]);
+    await stack.simplePlan('inner', [START], {
+      workflow: { parameters: [{ name: 'lsn', type: 'number', required: true }] },
+      plan: { readiness: undefined, objectives },
+    });
+    const params = [{ name: 'lsn', value: '{{ .outputs.read.values.lsn }}' }];
+    await stack.simplePlan('outer', [STOP, READ, nest('inner', { params })], GATED);
+    const { status } = await stack.ended(await stack.execute('outer'));
+    test
+      .expect([status?.reason, status?.unaccepted, await state()])
+      .toEqual(['Refused', ['PlanNotReady:inner/rpo'], { old: 2, new: 0 }]);
+    const accepted = await stack.ended(await stack.execute('outer', { accept: status?.unaccepted }));
+    test
+      .expect([accepted.status?.phase, await state()], accepted.status?.message)
+      .toEqual(['Succeeded', { old: 0, new: 2 }]);
+  });
+
+  it.for(['p', 'other'])(
+    'is refused for a nested plan that plan %s has left Executed [O5.25]',
+    async (first, test) => {
+      const { stack, state } = await deploy(test, [START]);
+      await stack.simplePlan('other', [nest('p')], GATED);
+      await stack.simplePlan('outer', [STOP, READ, nest('p')], GATED);
+      await stack.ended(await stack.execute(first));
+      const { status } = await stack.ended(await stack.execute('outer'));
+      test.expect(status?.message).toContain('would fail with PlanExecuted');
+      test
+        .expect([status?.unaccepted, await state()])
+        .toEqual([['PlanNotReady:outer/stage/outer/p'], { old: 2, new: 2 }]);
+      const again = await stack.ended(await stack.execute('outer', { rerun: 'Allowed' }));
+      test.expect(again.status?.phase, again.status?.message).toBe('Succeeded');
+    },
+  );
+
+  it('passes an Executed nested plan that its action may repeat [O5.25]', async (test) => {
+    const { stack, run } = await deploy(test, [START]);
+    await stack.simplePlan('outer', [STOP, nest('p', { rerun: 'Allowed' })], GATED);
+    await run();
+    test.expect((await stack.ended(await stack.execute('outer'))).status?.phase).toBe('Succeeded');
+  });
+
+  it('is refused for a nested plan that is in use [O5.25]', async (test) => {
+    const { stack, state } = await deploy(test, [APPROVE]);
+    await stack.simplePlan('outer', [STOP, nest('p')], GATED);
+    await stack.until(await stack.execute('p'), ({ status }) => status?.waitingFor === 'Approval');
+    const { status } = await stack.ended(await stack.execute('outer'));
+    test
+      .expect([status?.message, await state()])
+      .toEqual([test.expect.stringContaining('would fail with PlanBusy'), { old: 2, new: 0 }]);
   });
 
   it('is refused for a failure two plans below, after a nested stop [O5.25]', async (test) => {

@@ -219,8 +219,12 @@ export interface DrillTimes {
 export interface NestedCheck extends Pick<RunInput, 'staleData' | 'nestedChecks'> {
   /** The position of the action that runs it. */
   at: string;
-  /** Its run mode is Preview, so its seal authorizes no action. */
-  run: RunIdentity;
+  /** Its run mode is Preview, so its seal authorizes no action. Absent with `refusal`. */
+  run?: RunIdentity | undefined;
+  /** Why the plan would not start now. */
+  refusal?: { reason: string; message: string };
+  /** A parameter is known only in a run, so the plan's own run checks its steps and its coverage. */
+  isPartial?: boolean;
 }
 
 /** Input of `drPlanExecution`. */

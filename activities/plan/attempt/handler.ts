@@ -7,7 +7,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import type { ActionTask, CaptureOutcome, TargetsOutcome } from '../../../workflows/plan/contract/tasks.js';
 import type { PermanentFailure, RetryableFailure } from '../../core/attempt-failure.js';
-import type { PreflightFinding } from '../../core/finding.js';
+import type { NamedObject, PreflightFinding } from '../../core/finding.js';
 import type { ObjectTask } from '../objects/object-task.js';
 import type { PriorStore } from '../objects/prior.js';
 import type { StepRecords } from '../objects/step-records.js';
@@ -166,7 +166,7 @@ export type AttemptResult =
 /** The writes that an action would send to the Kubernetes API, in order, or why they cannot be determined. */
 export type PlannedWrites =
   | { ok: true; tasks: ObjectTask[]; warning?: Warning; notStarted?: string | undefined }
-  | ({ ok: false; objectKind?: string } & Refusal);
+  | ({ ok: false; object?: NamedObject } & Refusal);
 
 export interface HandlerPreflightOptions {
   /** Whether the workers' egress lists may differ from those known here. */

@@ -1,8 +1,8 @@
 /** Foresees that a Delete or a Wait names an object that is gone or has been renamed (O5.9). */
 import { readsMode } from '../../../api/plan/when/when.js';
-import { warningFinding } from '../../core/finding.js';
+import { problemFinding, warningFinding } from '../../core/finding.js';
 import type { AbsentObject } from '../../core/finding.js';
-import { mayCure } from './cures.js';
+import { findCreator } from './creators.js';
 import type { CheckedStep } from './preflight.js';
 
 /**
@@ -17,9 +17,16 @@ export function warnOfAbsentObjects(
     if (!isCertain(checked) || dependsOnMode(checked)) continue;
     const { findings, type } = checked.result;
     for (const absent of findings.flatMap((finding) => finding.absent ?? [])) {
+      // Another Wait creates nothing, and gets its own warning.
+      const earlier = steps.slice(0, index).filter(({ result }) => result.type !== 'Wait');
+      const missing = {
+        ...problemFinding({ reason: 'NotFound', message: '' }),
+        object: { kind: absent.kind, name: absent.name },
+      };
       const isExpected =
         steps.some((other) => writes(other, absent)) ||
-        steps.slice(0, index).some((earlier) => mayCreate(earlier, absent));
+        earlier.some(hasUnseenEffects) ||
+        findCreator(missing, checked, earlier) !== undefined;
       if (isExpected) continue;
       const result = type === 'Wait' ? 'the wait depends on another client' : 'nothing would be deleted';
       const message = `${absent.shown} does not exist, and no earlier step creates it, so ${result}; check whether it has been renamed`;
@@ -42,7 +49,15 @@ const writes = ({ result }: CheckedStep, { kind, name }: AbsentObject): boolean 
       operation !== 'Delete' && object.kind === kind && (name === undefined || object.metadata.name === name),
   );
 
-/** A person may create it during an Approval. Another Wait creates nothing, and gets its own warning. */
-const mayCreate = (earlier: CheckedStep, { kind }: AbsentObject): boolean =>
-  earlier.result.type === 'Approval' ||
-  (earlier.result.type !== 'Wait' && mayCure(earlier, { reason: 'NotFound', message: '', objectKind: kind }));
+/** A Wait is how a plan names what such a step creates, so it must not be warned of. */
+function hasUnseenEffects({ step, result: { type, writes: written } }: CheckedStep): boolean {
+  const { http } = step.body.action;
+  if (http !== undefined) return !['GET', 'HEAD'].includes(http.method ?? 'GET') || http.until !== undefined;
+  return (
+    ['Approval', 'Exec', 'Job', 'Terraform'].includes(type) ||
+    written.some(
+      ({ object: { apiVersion = '', kind } }) =>
+        kind === 'Job' || (apiVersion.includes('.') && !apiVersion.includes('.k8s.io/')),
+    )
+  );
+}

@@ -53,7 +53,7 @@ export function createPreflightActivities(
       checkSnapshotRisks(task, checkDeps, async (run) => (await findSealProblem(run)) === undefined),
     async checkReadiness(input) {
       await assertSealedInput(input, { sealer, purpose: 'readiness', covered: sealedReadinessInput });
-      const outcome = await checkSnapshot(input.run, checkDeps, 'readiness');
+      const outcome = await checkSnapshot(input.run, checkDeps, 'readiness', input.nestedKinds);
       return { outcome, seal: sealer.seal('readiness', sealedReadinessResult(input.workflowId, outcome)) };
     },
   };

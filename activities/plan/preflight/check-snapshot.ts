@@ -1,6 +1,6 @@
 /** Runs the preflight inside an activity, with the identity, policy and egress rules that a run would have. */
 import { CancelledFailure } from '@temporalio/activity';
-import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import type { NestedCheck, RunIdentity } from '../../../workflows/plan/contract.js';
 import { PREFLIGHT_MS } from '../../../workflows/plan/contract/preflight.js';
 import type { PreflightOutcome, RiskCheckTask } from '../../../workflows/plan/contract/preflight.js';
 import type { AbortReason } from '../../core/abort.js';
@@ -50,8 +50,9 @@ export const checkSnapshot = (
   run: RunIdentity,
   deps: SnapshotCheckDeps,
   purpose: Purpose,
+  nestedKinds?: PreflightOptions['nestedKinds'],
 ): Promise<PreflightOutcome> =>
-  monitorCheck(PREFLIGHT_MS, (signal) => checkAsAccount(run, signal, deps, purpose)).catch(
+  monitorCheck(PREFLIGHT_MS, (signal) => checkAsAccount(run, signal, deps, { purpose, nestedKinds })).catch(
     (error: unknown) => {
       if (error instanceof SnapshotError) return failed('SnapshotLost', error.message);
       throw error;
@@ -69,9 +70,10 @@ export const checkSnapshotRisks = (
     async function open({
       run,
       staleData,
+      isPartial,
       nestedChecks = [],
-    }: RiskCheckTask): Promise<RiskCheckOptions | undefined> {
-      if (!(await isSealed(run))) return undefined;
+    }: Omit<NestedCheck, 'at'>): Promise<RiskCheckOptions | undefined> {
+      if (run === undefined || !(await isSealed(run))) return undefined;
       const options = await openPreflight(run, signal, deps).catch((error: unknown) => {
         if (error instanceof SnapshotError) return undefined;
         throw error;
@@ -80,11 +82,13 @@ export const checkSnapshotRisks = (
       return {
         ...options,
         staleData,
+        isPartial,
         executionName: run.name,
         allowsSurplus: run.nesting !== undefined,
         isCheckedByParent: run.nesting?.isChecked === true,
         inspectWorkspace:
           inspect && ((workspace, variables) => inspect(workspace, variables, signal, { onlySure: true })),
+        findNestedRefusal: (position) => nestedChecks.find(({ at }) => at === position)?.refusal,
         async openNested(position) {
           const nested = nestedChecks.find(({ at }) => at === position);
           return nested && open(nested);
@@ -138,7 +142,7 @@ async function checkAsAccount(
   run: RunIdentity,
   signal: AbortSignal,
   deps: SnapshotCheckDeps,
-  purpose: Purpose,
+  { purpose, nestedKinds }: { purpose: Purpose } & Pick<PreflightOptions, 'nestedKinds'>,
 ): Promise<PreflightOutcome> {
   const opened = await openPreflight(run, signal, deps);
   if ('reason' in opened) return failed(opened.reason, opened.message);
@@ -149,7 +153,7 @@ async function checkAsAccount(
   if (purpose === 'run' && outage?.forecast.verdict === 'Invalid')
     return failed('InvalidField', `spec.assumeDown: ${outage.forecast.message}`);
   // Readiness also checks a Planned run, with every target.
-  const options = { ...opened, leaveOut: purpose === 'run' ? outage?.leaveOut : undefined };
+  const options = { ...opened, nestedKinds, leaveOut: purpose === 'run' ? outage?.leaveOut : undefined };
   return purpose === 'run'
     ? withForecast(summarizePreflight(await preflight(options), snapshot), outage?.forecast)
     : checkReadiness(options, deps, outage);

@@ -2,47 +2,57 @@
  * Decides whether another step of a run may remove the cause of a problem that a dry run has found (O5.21). A problem without
  * such a step fails readiness and refuses a Planned run. The functions are pure.
  */
-import { isObject } from '../../../api/core/json.js';
 import { isRollbackHook } from '../../../api/plan/order/hooks.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
-import { isPassive } from '../../../api/plan/undo/action-effect.js';
 import { keyOf } from '../../../kube/client.js';
-import { isUnanswered } from '../../core/finding.js';
-import type { PreflightFinding } from '../../core/finding.js';
+import { isUnanswered, softenedFinding } from '../../core/finding.js';
+import type { PreflightFinding, StepVerdict } from '../../core/finding.js';
 import { isAdmissionRefusal } from '../../core/kube-errors.js';
 import { isSameKey } from '../objects/objects.js';
+import { findCreator, isAboutExistence } from './creators.js';
 import type { CheckedStep } from './preflight.js';
 
 /** What these kinds create is known. Any other may have a controller, or may change what the API server admits. */
 const PLAIN_KINDS = /^(ConfigMap|Secret|Service|Ingress|Deployment|StatefulSet|DaemonSet|CronJob|Pod)$/;
 
-/** Reasons that hold only as long as some object is missing, or present. */
-const ABOUT_EXISTENCE: ReadonlySet<string> = new Set([
-  'NotFound',
-  'KindNotFound',
-  'NothingSelected',
-  'AlreadyExists',
-]);
-
 const ABOUT_ACCESS: ReadonlySet<string> = new Set(['Forbidden', 'Unauthorized', 'PolicyRefused']);
 
 /** @param before the steps that may run first, in order */
-export function findCure(
+export const findCure = (
   problem: PreflightFinding,
   own: CheckedStep,
   before: readonly CheckedStep[],
-): CheckedStep | undefined {
-  // A request before the stop is taken for an announcement. A plan that needs its result waits for that.
-  const firstStop = before.findIndex(stopsWorkload);
-  const announces = ({ step: { body } }: CheckedStep, index: number): boolean =>
-    index < firstStop && body.action.http !== undefined && body.action.http.until === undefined;
-  return before.findLast(
-    (other, index) =>
-      !isUnrelated(other, own) &&
-      !announces(other, index) &&
-      (mayCure(other, problem) || mayChangeState(other, own, problem)),
-  );
-}
+  nestedKinds?: Record<string, string[]>,
+): CheckedStep | undefined =>
+  isAboutExistence(problem)
+    ? findCreator(problem, own, before, nestedKinds)
+    : before.findLast(
+        (other) =>
+          !isUnrelated(other, own) && (mayPermit(other, problem) || mayChangeState(other, own, problem)),
+      );
+
+export type Excuse = [verdict: StepVerdict, why: string];
+
+export const excuseBy = (cure: CheckedStep | undefined): Excuse | undefined =>
+  cure && ['notChecked', `unless action "${cure.result.action}" changes this first`];
+
+/** Turns each problem that has an excuse into a warning. */
+export const soften = (
+  findings: readonly PreflightFinding[],
+  excuse: (problem: PreflightFinding) => Excuse | undefined,
+): PreflightFinding[] =>
+  findings.map((finding) => {
+    const found = finding.level === 'problem' ? excuse(finding) : undefined;
+    return found === undefined
+      ? finding
+      : {
+          ...softenedFinding(found[0], 'NotYetDecidable', {
+            reason: finding.reason,
+            message: `${found[1]}: ${finding.message}`,
+          }),
+          unaccepted: finding.unaccepted,
+        };
+  });
 
 /**
  * The earlier steps, and the later ones that may run at the same time.
@@ -79,9 +89,6 @@ export function listStepsThatMayRunFirst(
 
 export const hasProblem = ({ result }: CheckedStep): boolean =>
   result.findings.some(({ level }) => level === 'problem');
-
-const stopsWorkload = ({ result }: CheckedStep): boolean =>
-  result.writes.some(({ object }) => 'spec' in object && isObject(object.spec) && object.spec.replicas === 0);
 
 const listKinds = ({ step, result }: CheckedStep): { apiVersion?: string; kind?: string }[] => {
   const awaited = step.body.action.wait?.for;
@@ -128,33 +135,12 @@ function isUnrelated({ step: { body }, result }: CheckedStep, later: CheckedStep
   return wait?.for !== undefined && (isElsewhere || holdsAlready || onlyReads || isRollbackHook(body.action));
 }
 
-export function mayCure(
-  other: CheckedStep,
-  { reason, message, objectKind = '' }: Pick<PreflightFinding, 'reason' | 'message' | 'objectKind'>,
-): boolean {
-  const { type, writes } = other.result;
-  const { wait, http } = other.step.body.action;
-  const kinds = listKinds(other);
-  const hasKind = (pattern: RegExp): boolean => kinds.some(({ kind = '' }) => pattern.test(kind));
+function mayPermit(other: CheckedStep, { reason, message }: PreflightFinding): boolean {
+  const mayFreeQuota = other.result.writes.some(({ operation }) => operation !== 'Create');
   // oxlint-disable-next-line decisions/messages -- the API server reports this only as text
-  if (message.includes('exceeded quota') && writes.some(({ operation }) => operation !== 'Create'))
-    return true;
-  if (reason === 'Forbidden') return hasKind(/Role(Binding)?$|^ResourceQuota$/);
-  if (reason !== 'SecretNotFound' && !ABOUT_EXISTENCE.has(reason)) return false;
-  // A Job, or the controller of a custom resource, can create anything.
-  if (
-    hasKind(/^Job$/) ||
-    kinds.some(({ apiVersion = '' }) => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/'))
-  )
-    return true;
-  if (reason === 'SecretNotFound' && (kinds.length > 0 || http !== undefined)) return hasKind(/^Secret$/);
-  if (http !== undefined) return !['GET', 'HEAD'].includes(http.method ?? 'GET') || http.until !== undefined;
-  // A plan waits for an object because something else creates or deletes it.
-  if (wait?.for !== undefined) return wait.for.kind === 'Namespace' || wait.for.kind === objectKind;
-  if (kinds.length > 0)
-    return hasKind(/^(Deployment|\w+Set|Service|Namespace)$/) && CREATED_BY_KUBERNETES.test(objectKind);
-  return !isPassive({ type });
+  if (mayFreeQuota && message.includes('exceeded quota')) return true;
+  return (
+    reason === 'Forbidden' &&
+    listKinds(other).some(({ kind = '' }) => /Role(Binding)?$|^ResourceQuota$/.test(kind))
+  );
 }
-
-const CREATED_BY_KUBERNETES =
-  /^(Pod|ReplicaSet|PersistentVolumeClaim|Endpoints|EndpointSlice|ServiceAccount)$/;

@@ -5,7 +5,7 @@ import { describeKey } from '../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { isCrd } from '../../../api/plan/undo/contents.js';
 import { findCrdSpec } from '../actions/objects/documents.js';
-import type { ObjectTask } from '../objects/object-task.js';
+import { mayCreate, type ObjectTask } from '../objects/object-task.js';
 import { isSameKey } from '../objects/objects.js';
 
 export interface PredictedWrite extends Pick<ObjectTask, 'operation' | 'object'> {
@@ -56,9 +56,10 @@ export const listPredictedCrds = (earlier: readonly PredictedWrite[]): KubeObjec
 /** Explains why the reason for which a dry run failed will not hold in the run. */
 export function explainAway(
   reason: string,
-  object: KubeObject,
+  task: ObjectTask,
   earlier: readonly PredictedWrite[],
 ): string | undefined {
+  const { object } = task;
   const key = keyOf(object);
   const shown = describeKey(key);
   switch (reason) {
@@ -67,7 +68,10 @@ export function explainAway(
       return definer && `${shown} is of a kind that ${definer.by} defines earlier`;
     }
     case 'NotFound': {
-      const creator = listWritesAround(key, earlier).find(({ operation }) => operation !== 'Delete');
+      // A new Namespace helps only a write that creates its object.
+      const creator = listWritesAround(key, earlier).find(
+        (one) => one.operation !== 'Delete' && (mayCreate(task) || isSameKey(one.key, key)),
+      );
       return creator && `${shown} depends on an object that ${creator.by} creates earlier`;
     }
     case 'AlreadyExists':

@@ -131,9 +131,11 @@ async function tryWrite(
     return [untriedFinding(`${describeKey(key)} is complete only after ${last.by}`)];
   // The dry run of a Create validates only the new object, so no deletion can make it valid.
   if (reason === 'Invalid' && (task.operation === 'Create' || !IMMUTABLE.test(message))) return found;
-  const why =
-    explainAway(reason, task.object, predicted) ?? (await explainReplacement(reason, task, attempt));
-  return why === undefined ? found.map((one) => ({ ...one, objectKind: key.kind })) : [untriedFinding(why)];
+  const why = explainAway(reason, task, predicted) ?? (await explainReplacement(reason, task, attempt));
+  if (why !== undefined) return [untriedFinding(why)];
+  const lacksNamespace = reason === 'NotFound' && mayCreate(task) && task.operation !== 'Replace';
+  const object = lacksNamespace ? { kind: 'Namespace', name: key.namespace } : key;
+  return found.map((one) => ({ ...one, object }));
 }
 
 async function findStaleClaim(task: ObjectTask, attempt: Attempt): Promise<[PreflightFinding] | undefined> {

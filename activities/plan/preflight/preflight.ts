@@ -22,13 +22,7 @@ import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 import { HANDLERS } from '../actions/index.js';
-import {
-  softenedFinding,
-  acceptedFinding,
-  problemFinding,
-  untriedFinding,
-  warningFinding,
-} from '../../core/finding.js';
+import { acceptedFinding, problemFinding, untriedFinding, warningFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { Attempt } from '../attempt/handler.js';
@@ -40,7 +34,7 @@ import type { TriedStep } from './further-checks.js';
 import { checkPodQuota } from './pod-quota.js';
 import { listPredictedCrds, predictTask } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';
-import { listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
+import { isTaken, listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
 import type { PlannedStep } from '../../../api/plan/forecast/planned-steps.js';
 import type { TargetConnector } from '../attempt/target.js';
 import { createTargetConnector } from '../attempt/target.js';
@@ -48,6 +42,8 @@ import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 import { isTolerated, tolerate, toleratedCheckMs, warnOfToleratedOutputs } from './tolerated.js';
 import type { CloudIdentity } from '../cloud/identity.js';
 import { checkCloudIdentity } from './cloud-identity.js';
+import { findCreator, isAboutExistence } from './creators.js';
+import { excuseBy, hasProblem, listStepsThatMayRunFirst, soften } from './cures.js';
 import type { SilenceCheck } from './silent-clusters.js';
 import type { WorkspaceInspector } from './preflight-workspace.js';
 import { RELEASE_REVISION } from '../../../api/core/release.js';
@@ -91,6 +87,8 @@ export interface PreflightOptions {
   leaveOut?: ReadonlySet<string> | undefined;
   /** For a nested plan that is checked with its parent: the steps of other plans that may run first. */
   outerSteps?: readonly CheckedStep[];
+  /** For readiness, which does not try the steps of nested plans: the kinds that each creates, by its name. */
+  nestedKinds?: Record<string, string[]> | undefined;
   /** Adds findings to those of a step's dry run. */
   checkFurther?: (step: TriedStep) => Promise<PreflightFinding[]>;
   /** Absent if this process does not serve Terraform runs. */
@@ -148,11 +146,11 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
     predicted: predictOuterWrites(options),
     servers: new Set(),
   };
-  const checks: Promise<ActionPreflight>[] = [];
+  const checks: Promise<CheckedStep>[] = [];
   for (const step of listPlannedSteps(options.snapshot)) {
     // A step needs the writes of those before it, but not the results of their dry runs.
     await new Promise<void>((onPredicted) => {
-      const check = checkStep(step, { ...pass, onPredicted });
+      const check = checkStep(step, { ...pass, onPredicted }).then((result) => ({ step, result }));
       checks.push(check);
       check.then(
         () => onPredicted(),
@@ -164,7 +162,24 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
     await setImmediate();
   }
   const { compare } = new Intl.Collator('en', { numeric: true });
-  return (await Promise.all(checks)).sort((a, b) => compare(a.at, b.at));
+  const steps = await Promise.all(checks);
+  excuseMissingObjects(
+    steps.filter(({ step }) => isTaken(step)),
+    options,
+  );
+  return steps.map(({ result }) => result).sort((a, b) => compare(a.at, b.at));
+}
+
+/** A nested plan excuses nothing here, because its steps are not known yet. */
+function excuseMissingObjects(steps: readonly CheckedStep[], { snapshot }: PreflightOptions): void {
+  for (const own of steps.filter(hasProblem)) {
+    const before = listStepsThatMayRunFirst(own, steps, snapshot).filter(
+      ({ result }) => result.type !== 'Plan',
+    );
+    own.result.findings = soften(own.result.findings, (problem) =>
+      isAboutExistence(problem) ? excuseBy(findCreator(problem, own, before)) : undefined,
+    );
+  }
 }
 
 function predictOuterWrites({ outerSteps = [] }: PreflightOptions): Pass['predicted'] {
@@ -390,14 +405,7 @@ async function tryHandler(
   }
   const writes = await handler.writes(attempt);
   if (!writes.ok) {
-    // The objects may be written by an earlier action, which has not run.
-    const mayAppear =
-      writes.reason === 'NothingSelected' && predicted.some(({ operation }) => operation !== 'Delete');
-    findings.push(
-      mayAppear
-        ? softenedFinding('notChecked', 'NotYetDecidable', writes)
-        : { ...problemFinding(writes), objectKind: writes.objectKind },
-    );
+    findings.push({ ...problemFinding(writes), object: writes.object });
     return;
   }
   result.writes.push(...writes.tasks.map(({ operation, object }) => ({ operation, object })));

@@ -7,10 +7,11 @@ import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
-import { softenedFinding, warningFinding } from '../../core/finding.js';
-import type { PreflightFinding, StepVerdict } from '../../core/finding.js';
+import { warningFinding } from '../../core/finding.js';
+import type { PreflightFinding } from '../../core/finding.js';
 import { warnOfAbsentObjects } from './absent-objects.js';
-import { findCure, hasProblem, listStepsThatMayRunFirst } from './cures.js';
+import { excuseBy, findCure, hasProblem, listStepsThatMayRunFirst, soften } from './cures.js';
+import type { Excuse } from './cures.js';
 import { createFurtherChecks } from './further-checks.js';
 import { warnOfNestedPlansUsedTwice } from './nested-twice.js';
 import { preflight } from './preflight.js';
@@ -37,9 +38,12 @@ export async function predictRun(options: PredictionOptions): Promise<ActionPref
   return actions.map((action, index) => {
     const other = others[index] ?? action;
     if (!urgent.has(action.at)) return action;
-    if (!planned.has(action.at))
-      return soften(other, () => ['failed', 'only an Emergency run takes this step']);
-    return fails(other) && !fails(action) ? soften(other, () => ['failed', 'in an Emergency run']) : action;
+    const softenOther = (why: string): ActionPreflight => ({
+      ...other,
+      findings: soften(other.findings, () => ['failed', why]),
+    });
+    if (!planned.has(action.at)) return softenOther('only an Emergency run takes this step');
+    return fails(other) && !fails(action) ? softenOther('in an Emergency run') : action;
   });
 }
 
@@ -68,7 +72,8 @@ const hasTransientProblem = ({ findings }: ActionPreflight): boolean =>
   findings.some(({ isTransient }) => isTransient);
 
 async function checkOnce(options: PredictionOptions): Promise<ActionPreflight[]> {
-  const { actions, steps } = await predictSteps({ ...options, checkFurther: createFurtherChecks() });
+  const { actions, steps } = await trySteps({ ...options, checkFurther: createFurtherChecks() });
+  excuseProblems(steps, options);
   warnOfWholeRun(steps, options);
   return actions;
 }
@@ -78,10 +83,10 @@ async function checkOnce(options: PredictionOptions): Promise<ActionPreflight[]>
  *
  * @returns all actions as they are defined, and the steps that a run may take in their order
  */
-export async function predictSteps(
+export async function trySteps(
   options: PreflightOptions,
 ): Promise<{ actions: ActionPreflight[]; steps: CheckedStep[] }> {
-  const { snapshot, outerSteps = [] } = options;
+  const { snapshot } = options;
   const tried = await preflight({ ...options, checkSilence: createSilenceCheck() });
   const results = new Map(tried.map((action) => [action.at, action]));
   const steps: CheckedStep[] = [];
@@ -96,24 +101,31 @@ export async function predictSteps(
           'its condition (when), or that of its stage, cannot be evaluated with these parameters',
         ),
       );
-    const findings = result.findings.map((finding): PreflightFinding =>
+    result.findings = result.findings.map((finding): PreflightFinding =>
       finding.isSure === true ? { ...finding, level: 'problem' } : finding,
     );
-    steps.push({ step, result: { ...result, findings } });
+    steps.push({ step, result });
   }
-  for (const own of steps) {
-    if (hasProblem(own)) {
-      const before = [...outerSteps, ...listStepsThatMayRunFirst(own, steps, snapshot)];
-      own.result = soften(own.result, (problem) => {
-        const cure = findCure(problem, own, before)?.result.action;
-        return cure === undefined
-          ? findExcuse(own.step, snapshot)
-          : ['notChecked', `unless action "${cure}" changes this first`];
-      });
-    }
-    results.set(own.result.at, own.result);
+  return { actions: tried, steps };
+}
+
+/**
+ * Leaves only the problems that nothing in the run is known to remove.
+ *
+ * @param expand replaces the action of each nested plan that has been checked with that plan's steps
+ */
+export function excuseProblems(
+  steps: readonly CheckedStep[],
+  { snapshot, outerSteps = [], nestedKinds }: PreflightOptions,
+  expand = (some: CheckedStep[]): CheckedStep[] => some,
+): void {
+  for (const own of steps.filter(hasProblem)) {
+    const before = [...outerSteps, ...expand(listStepsThatMayRunFirst(own, steps, snapshot))];
+    own.result.findings = soften(
+      own.result.findings,
+      (problem) => excuseBy(findCure(problem, own, before, nestedKinds)) ?? findExcuse(own.step, snapshot),
+    );
   }
-  return { actions: [...results.values()], steps };
 }
 
 /** Adds the findings that no step shows by itself. */
@@ -122,27 +134,6 @@ function warnOfWholeRun(steps: readonly CheckedStep[], { snapshot, secretRoom }:
   warnOfAbsentObjects(steps, isCertain);
   warnOfNestedPlansUsedTwice(steps.filter(isCertain), snapshot);
   warnOfSecretQuota(steps.filter(isCertain), secretRoom);
-}
-
-type Excuse = [verdict: StepVerdict, why: string];
-
-function soften(
-  action: ActionPreflight,
-  excuse: (problem: PreflightFinding) => Excuse | undefined,
-): ActionPreflight {
-  const findings = action.findings.map((finding) => {
-    const found = finding.level === 'problem' ? excuse(finding) : undefined;
-    return found === undefined
-      ? finding
-      : {
-          ...softenedFinding(found[0], 'NotYetDecidable', {
-            reason: finding.reason,
-            message: `${found[1]}: ${finding.message}`,
-          }),
-          unaccepted: finding.unaccepted,
-        };
-  });
-  return { ...action, findings };
 }
 
 /** Why a run may succeed although this step would fail. */

@@ -10,10 +10,11 @@ import { checkCoverage } from './coverage/check.js';
 import { formatStaleDataRisk, listAcceptedByStep, provesFinalSync } from './final-sync.js';
 import { createFurtherChecks } from './further-checks.js';
 import type { ActionPreflight, CheckedStep, PreflightOptions } from './preflight.js';
-import { predictSteps } from './readiness.js';
+import { excuseProblems, trySteps } from './readiness.js';
 import { createPlanRedactor } from './report.js';
 import { goesOnAfterFailure, isTaken, listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
-import { isUnanswered } from '../../core/finding.js';
+import type { Refusal } from '../../../api/core/refusal.js';
+import { isUnanswered, problemFinding } from '../../core/finding.js';
 import { listStepsThatMayRunFirst } from './cures.js';
 
 export interface RiskCheckOptions extends PreflightOptions {
@@ -23,6 +24,10 @@ export interface RiskCheckOptions extends PreflightOptions {
   staleData?: string | undefined;
   /** The parent has checked this plan before its own first write, so only consent for deletions is left. */
   isCheckedByParent?: boolean;
+  /** A parameter of this nested plan is known only in a run, so none of its steps is tried. */
+  isPartial?: boolean | undefined;
+  /** Why the plan that the action at a position runs would not start now. */
+  findNestedRefusal?: (at: string) => Refusal | undefined;
   /** Opens the check of the plan that the action at a position runs, if that is known before the run. */
   openNested?: (at: string) => Promise<RiskCheckOptions | undefined>;
 }
@@ -57,24 +62,26 @@ interface PlanRisks {
 }
 
 async function findRisks(options: RiskCheckOptions): Promise<PlanRisks> {
-  const { snapshot, isCheckedByParent = false, openNested, outerSteps = [] } = options;
+  const { snapshot, isCheckedByParent = false, isPartial = false, openNested, outerSteps = [] } = options;
   const gated = isGated(snapshot.plan.spec) && !isCheckedByParent;
-  const { actions, steps } = await predictSteps({
+  const { actions, steps } = await trySteps({
     ...options,
     // An accepted risk must be found too, or its entry would match nothing.
     accept: undefined,
     concurrency: CONCURRENT_STEPS,
-    ...(gated
+    ...(gated && !isPartial
       ? { checkFurther: createFurtherChecks({ onlySure: true }) }
-      : { leaveOut: listStepsWithoutManifest(snapshot) }),
+      : { leaveOut: listStepsToLeaveOut(snapshot, isPartial) }),
   });
   const application = gated ? await checkApplication(actions, options) : undefined;
-  const notReady = [...(gated ? listFailures(steps, snapshot) : []), ...(application?.risks ?? [])];
   const inner = new Map<CheckedStep, PlanRisks>();
   const expand = (some: readonly CheckedStep[]): CheckedStep[] =>
     some.flatMap((one) => inner.get(one)?.expanded ?? one);
   const nestedRisks: Risk[] = [];
   for (const own of steps.filter(({ result }) => result.type === 'Plan')) {
+    const unstarted = options.findNestedRefusal?.(own.result.at);
+    if (unstarted !== undefined)
+      own.result.findings.push({ ...problemFinding(unstarted), object: { kind: 'DRPlan' } });
     const nested = options.signal.aborted ? undefined : await openNested?.(own.result.at);
     if (nested === undefined) continue;
     const before = [...outerSteps, ...expand(listStepsThatMayRunFirst(own, steps, snapshot))];
@@ -91,6 +98,8 @@ async function findRisks(options: RiskCheckOptions): Promise<PlanRisks> {
             : undefined,
       });
   }
+  excuseProblems(steps, options, expand);
+  const notReady = [...(gated ? listFailures(steps, snapshot) : []), ...(application?.risks ?? [])];
   const planned = new Set(steps.flatMap(({ step }) => listAcceptedByStep(step, snapshot)));
   const redact = createPlanRedactor(actions, snapshot);
   const risks = [
@@ -104,10 +113,11 @@ async function findRisks(options: RiskCheckOptions): Promise<PlanRisks> {
   return { risks, steps, expanded: expand(steps), application };
 }
 
-const listStepsWithoutManifest = (snapshot: Snapshot): Set<string> =>
+/** Without a gate, only the manifests matter, for what they delete. */
+const listStepsToLeaveOut = (snapshot: Snapshot, isPartial: boolean): Set<string> =>
   new Set(
     [...listPlannedSteps(snapshot)]
-      .filter((step) => isTaken(step) && step.body.action.resource === undefined)
+      .filter((step) => isTaken(step) && (isPartial || step.body.action.resource === undefined))
       .map(({ at }) => positionOf(at)),
   );
 
@@ -147,9 +157,10 @@ const listFailures = (steps: readonly CheckedStep[], snapshot: Snapshot): Risk[]
       (finding) => finding.level === 'problem' && finding.unaccepted === undefined && !isUnanswered(finding),
     );
     if (failure === undefined || goesOnAfterFailure(own.step, snapshot)) return [];
+    const advice = failure.reason === 'NotFound' ? ' (if it appears during the run, add a Wait for it)' : '';
     return {
       entry: formatRisk('PlanNotReady', `${snapshot.plan.name}/${stage}/${workflow}/${action}`),
-      refusal: `action "${action}" (${at}) would fail with ${failure.reason}: ${failure.message}`,
+      refusal: `action "${action}" (${at}) would fail with ${failure.reason}: ${failure.message}${advice}`,
     };
   });
 
@@ -162,7 +173,8 @@ async function checkApplication(
   const { name, spec } = snapshot.plan;
   if (snapshot.mode === 'Delete') return { risks: [], isComplete: true };
   const { protects } = spec.readiness ?? {};
-  const coverage = protects && (await checkCoverage(protects, actions, options));
+  const coverage =
+    options.isPartial === true ? undefined : protects && (await checkCoverage(protects, actions, options));
   const risks: Risk[] = (coverage?.workloads ?? []).filter(isCoverageGap).map(({ workload, message }) => ({
     entry: formatRisk('PlanNotReady', `${name}/${workload}`),
     refusal: `${workload} is not covered: ${message}`,

@@ -25,6 +25,7 @@ import { findWorkSource } from '../start/work-source.js';
 import { checkRunInputSize, compileWork } from '../start/work.js';
 import type { DrDeps } from '../types.js';
 import type { ReadinessFacts } from './facts.js';
+import { listNestedKinds } from './nested.js';
 
 export type EvaluationDeps = Pick<
   DrDeps,
@@ -87,7 +88,9 @@ async function prepareAndStart(
   const startedAt = deps.kube.now();
   const workflowId = deriveWorkflowId(deps, plan, { inputDigest, snapshot: located.ref.digest, startedAt });
   const run = buildIdentity(deps.cluster, snapshot, { name: executionName, account, ref: located.ref });
-  const input = { workflowId, run, notAfter: new Date(startedAt + READINESS_TIMEOUT_MS).toISOString() };
+  const nestedKinds = listNestedKinds(snapshot, deps.caches);
+  const notAfter = new Date(startedAt + READINESS_TIMEOUT_MS).toISOString();
+  const input = { workflowId, run, notAfter, ...(nestedKinds && { nestedKinds }) };
   await deps.workflows.start({
     type: READINESS_WORKFLOW_TYPE,
     workflowId,

@@ -1,7 +1,8 @@
 /**
  * Prepares the check of nested plans before their parent's first write (O5.25). Each has the snapshot and the account that its
- * run would have now. A plan that cannot be prepared is left out, and its own run checks it.
+ * run would have now, or the reason why it would not start. A plan that cannot be prepared is left out, and its own run checks it.
  */
+import { cutText } from '../../../api/core/text.js';
 import {
   buildStandInScope,
   goesOnAfterFailure,
@@ -12,10 +13,12 @@ import type { PlannedStep } from '../../../api/plan/forecast/planned-steps.js';
 import { nestsPlans } from '../../../api/plan/order/nested-plans.js';
 import { MAX_NESTING } from '../../../api/plan/order/nesting.js';
 import { isGated } from '../../../api/plan/readiness/names.js';
+import type { PlanRefusal } from '../../../api/plan/reasons.js';
+import { isOpenRun, isPreview } from '../../../api/plan/runs/links.js';
 import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { RenderError } from '../../../api/plan/template/render.js';
-import type { DRPlanExecution } from '../../../api/plan/types.js';
+import type { DRPlan, DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { KubeError } from '../../../kube/error.js';
 import type { NestedCheck, RunIdentity } from '../../../workflows/plan/contract.js';
@@ -23,11 +26,14 @@ import { findCondition } from '../../core/status/conditions.js';
 import { buildNestedSpec } from '../nested/execute.js';
 import { authorizeNestedExecution } from '../nested/permission.js';
 import { describeStaleData, readReplicationLag } from '../objectives/replication-lag.js';
+import { listSuperseded } from '../preemption/family.js';
 import { createPlanAuthorizer } from '../review/authorizer.js';
 import type { DrDeps } from '../types.js';
 import { resolvePlanServiceAccount } from './account.js';
 import { buildAccountContext } from './account-context.js';
 import { readLivePlan } from './find-plan.js';
+import { executionIdentityOf } from './identity.js';
+import { checkPlanPhase, planBusy, planNotFound } from './plan-checks.js';
 import { resolveParameterValues } from './resolve-values.js';
 import { StartRejectedError } from './start-rejected.js';
 import { areWorkflowsOutdated, findWorkSource } from './work-source.js';
@@ -35,6 +41,7 @@ import { compileWork } from './work.js';
 
 /** Each adds less than 1 KB to the run's input. */
 const MAX_NESTED_CHECKS = 50;
+const MAX_REFUSAL_CHARACTERS = 800;
 
 interface Parent {
   deps: DrDeps;
@@ -44,7 +51,20 @@ interface Parent {
   snapshot: Snapshot;
   /** The plans above this one. */
   ancestors: readonly string[];
+  /** The plans that the run may have executed before this one's first step. */
+  earlier: readonly string[];
+  /** Its nested plans inherit it. */
+  rerun: DRPlanExecutionSpec['rerun'];
+  /** Its snapshot has a stand-in for a parameter. */
+  isPartial: boolean;
   budget: { left: number };
+}
+
+/** A Plan action, and the execution that it would create. */
+interface Use {
+  step: PlannedStep;
+  spec: DRPlanExecutionSpec;
+  earlier: readonly string[];
 }
 
 export const prepareNestedChecks = (
@@ -59,26 +79,34 @@ export const prepareNestedChecks = (
     run,
     snapshot,
     ancestors: run.nesting?.plans ?? [],
+    earlier: [],
+    // A preview does not need it for its own plan, although the run that it stands for does.
+    rerun:
+      isPreview(execution) &&
+      deps.caches.plans.get(run.namespace, run.plan.name)?.status?.phase === 'Executed'
+        ? 'Allowed'
+        : execution.spec.rerun,
+    isPartial: false,
     budget: { left: MAX_NESTED_CHECKS },
   });
 
 async function prepareChecksBelow(parent: Parent): Promise<NestedCheck[]> {
   const { snapshot, ancestors, budget } = parent;
   if (snapshot.runMode !== 'Planned' || !nestsAnyPlan(snapshot) || ancestors.length >= MAX_NESTING) return [];
-  const steps = [...listPlannedSteps(snapshot)]
-    .filter(
-      ({ body: { action }, conditions, leftOut }) =>
-        action.plan !== undefined &&
-        Object.values(conditions).every((condition) => condition === 'true') &&
-        findModeSkip(action, snapshot, leftOut) === undefined,
-    )
-    .filter((step) => !goesOnAfterFailure(step, snapshot))
-    .slice(0, budget.left);
-  budget.left -= steps.length;
+  const uses: Use[] = [];
+  const earlier = [...parent.earlier];
+  for (const step of listPlannedSteps(snapshot)) {
+    const spec = step.body.action.plan && predictSpec(step, parent);
+    if (spec === undefined) continue;
+    if (isCertain(step, parent) && uses.length < budget.left)
+      uses.push({ step, spec, earlier: [...earlier] });
+    if (!earlier.includes(spec.planRef)) earlier.push(spec.planRef);
+  }
+  budget.left -= uses.length;
   const checks = await Promise.all(
-    steps.map((step) =>
-      prepareCheck(step, parent).catch((error: unknown) => {
-        if ([StartRejectedError, RenderError, KubeError].some((type) => error instanceof type))
+    uses.map((use) =>
+      prepareCheck(use, parent).catch((error: unknown) => {
+        if (error instanceof StartRejectedError || error instanceof RenderError || error instanceof KubeError)
           return undefined;
         throw error;
       }),
@@ -87,21 +115,75 @@ async function prepareChecksBelow(parent: Parent): Promise<NestedCheck[]> {
   return checks.filter((check) => check !== undefined);
 }
 
-async function prepareCheck(step: PlannedStep, parent: Parent): Promise<NestedCheck | undefined> {
-  const { deps, execution, run: outer } = parent;
-  const { cluster, namespace, name, uid, mode, revision } = outer;
-  const { params, passed = {} } = step.body;
+/** Whether the run takes the step, and fails with it. */
+function isCertain(step: PlannedStep, { snapshot, isPartial }: Parent): boolean {
+  const { at, body, conditions, leftOut } = step;
+  // A condition may have read the stand-in.
+  if (isPartial && (body.action.when ?? snapshot.plan.spec.stages[at.stage]?.when) !== undefined)
+    return false;
+  return (
+    Object.values(conditions).every((condition) => condition === 'true') &&
+    findModeSkip(body.action, snapshot, leftOut) === undefined &&
+    !goesOnAfterFailure(step, snapshot)
+  );
+}
+
+/** @returns undefined if only a run knows the name of the plan */
+function predictSpec(step: PlannedStep, parent: Parent): DRPlanExecutionSpec | undefined {
+  const { action, params, passed = {}, finally: isFinal } = step.body;
   // What another stage passes replaces a default.
   const unknown = Object.fromEntries(Object.keys(passed).map((key) => [key, STAND_IN]));
   const scope = { ...buildStandInScope(step, parent.snapshot), params: { ...params, ...unknown } };
-  const task = { run: { ...outer, runMode: 'Planned' }, direction: 'forward' } as const;
-  const spec = buildNestedSpec(step.body.action, scope, task);
+  const task = { run: { ...parent.run, runMode: 'Planned' }, direction: 'forward' } as const;
+  try {
+    const spec = buildNestedSpec(action, scope, task);
+    const rerun = isFinal === true ? 'Allowed' : (action.plan?.rerun ?? parent.rerun);
+    return spec.planRef.includes(STAND_IN) ? undefined : { ...spec, ...(rerun !== undefined && { rerun }) };
+  } catch (error) {
+    if (error instanceof RenderError) return undefined;
+    throw error;
+  }
+}
+
+/** What the start of the nested execution would refuse for the state of its plan. */
+function checkPlanState(
+  plan: DRPlan | undefined,
+  { spec, earlier }: Use,
+  { deps: { caches }, execution, run: { namespace } }: Parent,
+): PlanRefusal | undefined {
+  if (plan === undefined || plan.metadata.deletionTimestamp !== undefined)
+    return planNotFound(namespace, spec.planRef);
+  const { executedBy, currentExecution } = plan.status ?? {};
+  const mayRepeat =
+    earlier.some((name) => plan.spec.reversedBy?.includes(name)) ||
+    listSuperseded(caches, execution, spec.planRef).includes(executedBy?.uid ?? '');
+  const nested: DRPlanExecution = {
+    metadata: { name: '' },
+    spec: mayRepeat ? { ...spec, rerun: 'Allowed' } : spec,
+  };
+  const refusal = checkPlanPhase(nested, plan, executionIdentityOf(execution), caches.graph);
+  // A preemption frees the nested plans too, and a drill gives way.
+  const mustBeFree = execution.spec.preempt !== true && spec.runMode !== 'Drill';
+  const holder = currentExecution && caches.graph.find(namespace, currentExecution);
+  if (!mustBeFree || holder === undefined || !isOpenRun(holder) || holder.spec.runMode === 'Drill')
+    return refusal;
+  return refusal ?? planBusy(spec.planRef, `execution "${holder.metadata.name}" has not ended; wait for it`);
+}
+
+async function prepareCheck(use: Use, parent: Parent): Promise<NestedCheck | undefined> {
+  const { deps, execution, run: outer } = parent;
+  const { cluster, namespace, name, uid, mode, revision } = outer;
+  const { step, spec, earlier } = use;
+  const at = positionOf(step.at);
   const ancestors = [...parent.ancestors, outer.plan.name];
-  const isKnown = !JSON.stringify(spec).includes(STAND_IN);
-  if (!isKnown || spec.runMode !== 'Planned' || ancestors.includes(spec.planRef)) return undefined;
+  if (ancestors.includes(spec.planRef)) return undefined;
   const plan = await readLivePlan(deps, namespace, spec.planRef);
-  if (plan === undefined || findCondition(plan.status?.conditions, 'Ready')?.status === 'False')
-    return undefined;
+  const refusal = isGated(parent.snapshot.plan.spec) ? checkPlanState(plan, use, parent) : undefined;
+  if (refusal !== undefined)
+    return { at, refusal: { ...refusal, message: cutText(refusal.message, MAX_REFUSAL_CHARACTERS, '…') } };
+  if (plan === undefined || spec.runMode !== 'Planned') return undefined;
+  if (findCondition(plan.status?.conditions, 'Ready')?.status === 'False') return undefined;
+  const isPartial = parent.isPartial || JSON.stringify(spec).includes(STAND_IN);
   const readSource = (): ReturnType<typeof findWorkSource> =>
     findWorkSource(deps, { metadata: { namespace, name }, spec }, plan, undefined);
   const cached = await readSource();
@@ -115,9 +197,12 @@ async function prepareCheck(step: PlannedStep, parent: Parent): Promise<NestedCh
     return undefined;
   const account = resolvePlanServiceAccount({ name: spec.planRef, spec: plan.spec }, deps.settings);
   const context = buildAccountContext(deps.kube, found, { account, executionName: name });
-  const snapshot = await resolveParameterValues(found, context);
-  // It throws for a run that would not start, whose steps cannot be listed.
-  compileWork(snapshot, undefined);
+  const snapshot = await resolveParameterValues(found, context).catch((error: unknown) => {
+    if (isPartial && error instanceof StartRejectedError) return found;
+    throw error;
+  });
+  // It throws for a run that would not start, whose steps cannot be tried. A stand-in need not have the type of its parameter.
+  if (!isPartial) compileWork(snapshot, undefined);
   const located = deps.snapshots.locate(snapshot);
   if (!located.ok) return undefined;
   const run: RunIdentity = {
@@ -133,10 +218,18 @@ async function prepareCheck(step: PlannedStep, parent: Parent): Promise<NestedCh
     ...(account !== undefined && { serviceAccountName: account }),
     snapshot: located.ref,
   };
-  const nestedChecks = await prepareChecksBelow({ ...parent, run, snapshot, ancestors });
+  const nestedChecks = await prepareChecksBelow({
+    ...parent,
+    run,
+    snapshot,
+    ancestors,
+    earlier,
+    rerun: spec.rerun,
+    isPartial,
+  });
   if (!gated && nestedChecks.length === 0) return undefined;
   const [lag] = await Promise.all([readReplicationLag(snapshot, context), located.write()]);
-  return { at: positionOf(step.at), run, staleData: describeStaleData(lag), nestedChecks };
+  return { at, run, isPartial, staleData: describeStaleData(lag), nestedChecks };
 }
 
 const nestsAnyPlan = ({ workflows }: Snapshot): boolean =>

@@ -28,7 +28,7 @@ export function sealRunInput(input: RunInput, workflowId: string, sealer: Pick<S
   });
   const sealCheck = (check: NestedCheck): NestedCheck => ({
     ...check,
-    run: sealRun({ ...check.run, workflowId }),
+    run: check.run && sealRun({ ...check.run, workflowId }),
     nestedChecks: check.nestedChecks?.map(sealCheck),
   });
   const sealed: RunInput = {

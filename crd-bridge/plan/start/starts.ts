@@ -347,10 +347,12 @@ async function lockAndPrepare(
   });
   const isNew = target === undefined && predecessor === undefined && !isResumed;
   const nestedChecks = isNew ? await prepareNestedChecks(deps, execution, planned, snapshot) : [];
-  const checkedPlans = nestedChecks.map(({ at }) => at);
+  const checkedPlans = nestedChecks
+    .filter((check) => check.run !== undefined && check.isPartial !== true)
+    .map(({ at }) => at);
   const run = checkedPlans.length === 0 ? planned : { ...planned, checkedPlans };
   // A nested run only passes on that the plans below it have been checked.
-  if (checkedPlans.length > 0 && run.nesting?.isChecked !== true)
+  if (nestedChecks.length > 0 && run.nesting?.isChecked !== true)
     work.input = { ...work.input, checksRisks: true, nestedChecks };
   return {
     kind: 'locked',

@@ -13,6 +13,8 @@ export interface ReadinessInput {
   workflowId: string;
   /** Names the plan, its ServiceAccount and its snapshot. It has no seal of its own, so no action accepts it. */
   run: RunIdentity;
+  /** The kinds of objects that each nested plan creates or waits for, by its name (O5.21). */
+  nestedKinds?: Record<string, string[]>;
   /** RFC 3339. After this time, the bridge no longer waits for the result. */
   notAfter: string;
   /** The bridge's seal over the other fields. */

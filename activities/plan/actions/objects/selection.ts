@@ -111,7 +111,7 @@ async function listSelected(selection: Selection, { kube, signal }: Attempt): Pr
   }
   if (objects.length === 0 && !selection.allowEmpty) {
     const message = `${describeSelection(selection, 0)}; correct resource.selector, or set resource.allowEmpty`;
-    return { ok: false, reason: 'NothingSelected', message, objectKind: kind };
+    return { ok: false, reason: 'NothingSelected', message, object: { kind, namespace } };
   }
   return { ok: true, tasks: objects.map((object) => toTask(selection, object)) };
 }

@@ -373,7 +373,7 @@ async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding
   if (control === undefined)
     return {
       ...problemFinding({ reason: 'NotFound', message: `${object.name} does not exist` }),
-      objectKind: object.key.kind,
+      object: object.key,
     };
   if ((await findUnavailableClusters(moveAttempt.attempt, [control], [move.cluster])).length > 0)
     return problemFinding(targetUnavailable(moveAttempt));

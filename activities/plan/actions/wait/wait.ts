@@ -90,12 +90,16 @@ async function inspect(attempt: Attempt, watches: WatchPool): Promise<PreflightF
     const now = createWaitJudge(action.wait, attempt.scope, { expectsStatus: false }).judge(objects);
     // A workload without replicas is ready, which says nothing about its start.
     const isVacuous = isEmpty || objects.some((object) => replicasOf(object) === 0);
+    const { kind, name, namespace } = watched;
+    // A selector that has matches does not wait for one more.
+    const isAwaited = now.kind !== 'met' && (isEmpty || name !== undefined);
     return {
       ...acceptedFinding(`${watched.shown} can be read${isEmpty ? ', and does not exist now' : ''}`),
       ...((isVacuous || now.kind !== 'met') && { verdict: 'notChecked' }),
+      ...(isAwaited && { object: { kind, name, namespace } }),
       ...(isEmpty &&
         now.kind === 'waiting' && {
-          absent: { kind: watched.kind, name: watched.name, shown: watched.shown },
+          absent: { kind, name, shown: watched.shown },
         }),
     };
   } catch (error) {
