@@ -41,6 +41,7 @@ interface FindingFields {
 }
 
 export interface NamedObject {
+  apiVersion?: string | undefined;
   kind: string;
   /** Undefined for a selector, and if only a run knows it. */
   name?: string | undefined;

@@ -79,6 +79,16 @@ it('excuses a missing Secret only by a step that names it [O5.21]', () => {
   ]);
 });
 
+it('excuses an unknown kind only by a CRD of its group [O5.21]', () => {
+  const missing = problem('KindNotFound', { apiVersion: 'a.org/v1', kind: 'Widget', name: 'w' });
+  const earlier = [
+    write('Apply', 'CustomResourceDefinition', 'widgets.a.org'),
+    write('Apply', 'CustomResourceDefinition', 'widgets.b.org'),
+    write('Apply', 'Widget', 'w'),
+  ];
+  expect(earlier.map((one) => isExcused(one, missing))).toEqual([true, false, false]);
+});
+
 it('excuses missing Pods by a write of a workload [O5.21]', () => {
   const missing = problem('NothingSelected', { kind: 'Pod', namespace: 'shop' });
   expect(['StatefulSet', 'ConfigMap'].map((kind) => isExcused(write('Patch', kind, 'db'), missing))).toEqual([

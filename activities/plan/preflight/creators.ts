@@ -75,7 +75,8 @@ function listNamedObjects(
         .filter(({ operation, object }) =>
           operation === 'Patch' ? object.kind === 'Secret' : operation !== 'Delete',
         )
-        .map(({ object: { kind = '', metadata } }) => ({
+        .map(({ object: { apiVersion, kind = '', metadata } }) => ({
+          apiVersion,
           kind,
           name: metadata.name,
           namespace: metadata.namespace,
@@ -89,11 +90,22 @@ function listNamedObjects(
 }
 
 function names(named: NamedObject, { reason, object }: PreflightFinding): boolean {
-  if (reason === 'KindNotFound' && named.kind === 'CustomResourceDefinition') return true;
-  const mayEqual = (field: 'name' | 'namespace'): boolean =>
-    !named[field] || !object?.[field] || named[field] === object[field];
-  return named.kind === object?.kind && mayEqual('name') && mayEqual('namespace');
+  const group = groupOf(object);
+  if (reason === 'KindNotFound' && named.kind === 'CustomResourceDefinition')
+    return group === undefined || named.name === undefined || named.name.endsWith(`.${group}`);
+  return (
+    named.kind === object?.kind &&
+    mayEqual(groupOf(named), group) &&
+    mayEqual(named.name, object.name) &&
+    mayEqual(named.namespace, object.namespace)
+  );
 }
+
+const groupOf = (object: NamedObject | undefined): string | undefined =>
+  object?.apiVersion?.split('/').at(-2);
+
+const mayEqual = (one: string | undefined, other: string | undefined): boolean =>
+  !one || !other || one === other;
 
 const namesSecret = ({ kind, name, namespace }: NamedObject, { message }: PreflightFinding): boolean =>
   kind === 'Secret' &&
