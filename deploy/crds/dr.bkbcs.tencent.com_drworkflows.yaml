@@ -2073,7 +2073,7 @@ spec:
                             description: If the action fails, it is Skipped and the run continues (default false).
                             type: boolean
                           catchUp:
-                            description: "Whether Drover does the tolerated action by itself once its target answers again. Default: true for a step that only reads, and for a Patch or Delete of objects."
+                            description: "Whether Drover does the tolerated action by itself once its target answers again. Default: true for a step that only reads or plainly stops, such as a Patch to 0 replicas. With true, continue --owed does it too."
                             type: boolean
                       rollback:
                         description: An action that undoes this one. Its type defaults to this action's type.

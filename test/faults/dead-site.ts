@@ -199,10 +199,14 @@ export async function runDeadSiteCase(
 
     await relay.restore();
     if (admitsEffect && type !== 'Notify') {
-      await create('DRPlanExecution', `${id}-r`, {
-        spec: { planRef: id, operationType: 'Revert', revertExecutionRef: id },
-      });
-      const revert = await ended(`${id}-r`);
+      const spec = { planRef: id, operationType: 'Revert', revertExecutionRef: id };
+      await create('DRPlanExecution', `${id}-r`, { spec });
+      let revert = await ended(`${id}-r`);
+      // No probe shows that the backend of a gateway is back.
+      if (fault === '503' && revert.reason === 'TargetGivenUp') {
+        await create('DRPlanExecution', `${id}-r2`, { spec: { ...spec, accept: revert.unaccepted } });
+        revert = await ended(`${id}-r2`);
+      }
       const isExact = revert.phase === 'Succeeded' && isDeepStrictEqual(await readTarget(), before);
       violations.push(
         !isExact &&

@@ -108,7 +108,12 @@ async function playTogether(pairs: Pair[]): Promise<void> {
       expect(['Succeeded', 'PlanBusy', 'Preempted'], context).toContain(
         status.phase === 'Succeeded' ? status.phase : status.reason,
       );
-    if (pair.isGated) expect(succeeded, context).toHaveLength(1);
+    // A Planned run may end before the signal reaches it. The Emergency run waits for that end, and has the last word.
+    if (pair.isGated && succeeded.length > 1)
+      expect(
+        SITES.map((site) => pair.modes[site] === (site === running[0] ? 'Emergency' : 'Planned')),
+        context,
+      ).toEqual([true, true]);
     if (Object.values(pair.modes).includes('Emergency'))
       expect(
         succeeded.map(({ spec }) => spec.runMode),

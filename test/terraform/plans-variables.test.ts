@@ -181,7 +181,9 @@ describe.concurrent('a Terraform action', () => {
       { runMode: 'Drill' },
       { plan: { drill: { fence: {}, default: 'Run' } } },
     );
-    expect(actionAt(drill, 0, 0, 0)?.outputs?.tf).toEqual({ db: 'db.south' });
+    expect(actionAt(drill, 0, 0, 0)?.outputs?.tf, JSON.stringify(drill.status?.stageStatuses)).toEqual({
+      db: 'db.south',
+    });
     expect(await dr.listResources(site)).toEqual(['net']);
   });
 

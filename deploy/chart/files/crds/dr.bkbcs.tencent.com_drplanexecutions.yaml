@@ -364,7 +364,7 @@ spec:
                     maxLength: 253
                     type: string
                 repeatActions:
-                  description: "Continuation: actions that run although they may have taken effect. Each is an action's name, if unambiguous, or its position such as 0/1/2."
+                  description: "Continuation: actions that run although they may have taken effect, or * for the owed stops. Each is an action's name, if unambiguous, or its position such as 0/1/2."
                   maxItems: 100
                   type: array
                   items:
