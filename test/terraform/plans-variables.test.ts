@@ -175,13 +175,14 @@ describe.concurrent('a Terraform action', () => {
     const site = await tf.workspace(`${STANDBY}\noutput "db" { value = "db.south" }`);
     await apply(site);
     const action = terraform(site, {}, { rollback: terraform(site, { isDestroy: true }) });
-    expect(actionAt(await dr.run([action]), 0, 0, 0)?.outputs?.tf).toEqual({ db: 'db.south' });
+    const real = await dr.run([action]);
+    expect(actionAt(real, 0, 0, 0)?.outputs?.tf).toEqual({ db: 'db.south' });
     const drill = await dr.run(
       [action],
       { runMode: 'Drill' },
-      { plan: { drill: { fence: {}, default: 'Run' } } },
+      { plan: { drill: { fence: {}, default: 'Run', mayOverlap: [real.spec.planRef] } } },
     );
-    expect(actionAt(drill, 0, 0, 0)?.outputs?.tf, JSON.stringify(drill.status?.stageStatuses)).toEqual({
+    expect(actionAt(drill, 0, 0, 0)?.outputs?.tf).toEqual({
       db: 'db.south',
     });
     expect(await dr.listResources(site)).toEqual(['net']);

@@ -12,6 +12,7 @@ import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { ObjectOperation } from '../../objects/object-task.js';
 import { findSelectorManifestProblem, withName } from '../../../../api/plan/validate/manifest-parts.js';
+import type { NamedObject } from '../../../core/finding.js';
 
 /** Maximum number of objects per action, which is as many as its outputs can list. */
 export const MAX_OBJECTS = 256;
@@ -92,7 +93,7 @@ async function scopeOf(
   kube: KubeClient,
   object: KubeObject,
   all: readonly KubeObject[],
-): Promise<Scope | ({ ok: false } & Refusal)> {
+): Promise<Scope | ({ ok: false; object: NamedObject } & Refusal)> {
   const { apiVersion = '', kind = '' } = object;
   try {
     return (await resolveWithRefresh(kube, apiVersion, kind)).namespaced ? 'Namespaced' : 'Cluster';
@@ -103,6 +104,7 @@ async function scopeOf(
     return {
       ok: false,
       reason: 'KindNotFound',
+      object: { apiVersion, kind },
       message: `${describeKey({ kind, ...object.metadata })}: ${adviseOnRequestKind(apiVersion, kind) ?? error.message}`,
     };
   }
