@@ -7,7 +7,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { ActionPreflight } from '../../activities/plan/preflight/preflight.js';
+import type { ActionPreflight } from '../../activities/plan/preflight/checked-step.js';
 import { API_VERSION } from '../../api/core/group.js';
 import type { Action } from '../../api/plan/types.js';
 import { createAccount } from '../support/accounts.js';

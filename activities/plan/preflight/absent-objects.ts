@@ -3,7 +3,7 @@ import { readsMode } from '../../../api/plan/when/when.js';
 import { problemFinding, warningFinding } from '../../core/finding.js';
 import type { AbsentObject } from '../../core/finding.js';
 import { findCreator } from './creators.js';
-import type { CheckedStep } from './preflight.js';
+import type { CheckedStep } from './checked-step.js';
 
 /**
  * @param steps those that a run may take, in order

@@ -3,7 +3,7 @@ import type { Action } from '../../../api/plan/types.js';
 import { acceptedFinding, problemFinding, untriedFinding } from '../../core/finding.js';
 import type { NamedObject, PreflightFinding } from '../../core/finding.js';
 import { findCure } from './cures.js';
-import type { ActionPreflight, CheckedStep } from './preflight.js';
+import type { ActionPreflight, CheckedStep } from './checked-step.js';
 
 const GONE = { kind: 'Deployment', name: 'gone', namespace: 'shop' };
 const step = (action: Partial<Action>, result: Partial<ActionPreflight> = {}): CheckedStep =>

@@ -10,7 +10,7 @@ import {
 } from '../../../api/plan/forecast/created-kinds.js';
 import { isRollbackHook } from '../../../api/plan/order/hooks.js';
 import type { NamedObject, PreflightFinding } from '../../core/finding.js';
-import type { CheckedStep } from './preflight.js';
+import type { CheckedStep } from './checked-step.js';
 
 /** Reasons that hold only as long as some object is missing, or present. */
 const ABOUT_EXISTENCE: ReadonlySet<string> = new Set([

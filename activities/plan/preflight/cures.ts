@@ -10,7 +10,7 @@ import type { PreflightFinding, StepVerdict } from '../../core/finding.js';
 import { isAdmissionRefusal } from '../../core/kube-errors.js';
 import { isSameKey } from '../objects/objects.js';
 import { findCreator, isAboutExistence } from './creators.js';
-import type { CheckedStep } from './preflight.js';
+import type { CheckedStep } from './checked-step.js';
 
 /** What these kinds create is known. Any other may have a controller, or may change what the API server admits. */
 const PLAIN_KINDS = /^(ConfigMap|Secret|Service|Ingress|Deployment|StatefulSet|DaemonSet|CronJob|Pod)$/;

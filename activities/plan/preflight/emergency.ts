@@ -7,7 +7,7 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import type { EmergencyVerdict } from '../../../workflows/plan/contract/preflight.js';
 import type { PreflightFinding } from '../../core/finding.js';
-import type { ActionPreflight, CheckedStep } from './preflight.js';
+import type { ActionPreflight, CheckedStep } from './checked-step.js';
 import { countVerdicts } from './report.js';
 import { isTaken, listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
 import { isTolerated } from './tolerated.js';

@@ -2,7 +2,7 @@
 import { RenderError, renderString } from '../../../api/plan/template/render.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { warningFinding } from '../../core/finding.js';
-import type { CheckedStep } from './preflight.js';
+import type { CheckedStep } from './checked-step.js';
 
 /** @param steps those that every run takes, in order */
 export function warnOfNestedPlansUsedTwice(steps: readonly CheckedStep[], snapshot: Snapshot): void {

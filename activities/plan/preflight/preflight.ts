@@ -48,6 +48,7 @@ import type { SilenceCheck } from './silent-clusters.js';
 import type { WorkspaceInspector } from './preflight-workspace.js';
 import { RELEASE_REVISION } from '../../../api/core/release.js';
 import { asWarning } from '../../../api/core/warning.js';
+import type { ActionPreflight, CheckedStep } from './checked-step.js';
 
 export type { PreflightFinding } from '../../core/finding.js';
 export { listOwnEndpoints } from '../../core/own-endpoints.js';
@@ -97,26 +98,6 @@ export interface PreflightOptions {
   checkSilence?: SilenceCheck;
   /** Once it is aborted, every remaining action has the problem `Timeout`. */
   signal: AbortSignal;
-}
-
-/** The preflight results for one action. */
-export interface ActionPreflight {
-  /** The action's position, such as `0/1/2`. */
-  at: string;
-  stage: string;
-  workflow: string;
-  action: string;
-  type: ActionType;
-  findings: PreflightFinding[];
-  /** The API server that it acts on, once that is known. */
-  server?: string;
-  /** The writes that the action would perform, without marks. */
-  writes: Pick<PredictedWrite, 'operation' | 'object'>[];
-}
-
-export interface CheckedStep {
-  step: PlannedStep;
-  result: ActionPreflight;
 }
 
 /** Timeout for checking one action. */

@@ -5,7 +5,8 @@ import type { Action, Stage } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { createEgressPolicy } from '../../core/egress.js';
 import { preflight } from './preflight.js';
-import type { ActionPreflight, PreflightFinding } from './preflight.js';
+import type { ActionPreflight } from './checked-step.js';
+import type { PreflightFinding } from './preflight.js';
 import { summarizePreflight } from './report.js';
 
 const snapshotOf = (actions: Action[] = [], stage: Partial<Stage> = {}) =>

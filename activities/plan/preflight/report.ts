@@ -11,7 +11,8 @@ import { SECRET_NAME } from '../../../api/plan/template/secret-names.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
 import type { StepVerdict } from '../../core/finding.js';
-import type { ActionPreflight, PreflightFinding } from './preflight.js';
+import type { ActionPreflight } from './checked-step.js';
+import type { PreflightFinding } from './preflight.js';
 
 const MAX_MESSAGE_CHARACTERS = 1000;
 /** Most plans have untried actions, so their reasons must add little to a status. */

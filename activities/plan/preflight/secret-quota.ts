@@ -10,7 +10,7 @@ import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 import { untriedFinding, warningFinding } from '../../core/finding.js';
-import type { CheckedStep } from './preflight.js';
+import type { CheckedStep } from './checked-step.js';
 
 type Counts = Record<string, string | undefined>;
 type ResourceQuota = KubeObject & { spec?: { hard?: Counts }; status?: { used?: Counts } };

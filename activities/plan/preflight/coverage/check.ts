@@ -18,7 +18,8 @@ import { isForbidden, KubeError } from '../../../../kube/error.js';
 import { listPages } from '../../../../kube/pages.js';
 import { withBoundedSignal } from '../../../core/bounded-signal.js';
 import { createTargetConnector } from '../../attempt/target.js';
-import type { ActionPreflight, PreflightOptions } from '../preflight.js';
+import type { ActionPreflight } from '../checked-step.js';
+import type { PreflightOptions } from '../preflight.js';
 import { compareWorkloads } from './compare.js';
 import { listUnknownSteps } from './unknown-steps.js';
 

@@ -6,7 +6,8 @@ import { RenderError, renderString } from '../../../../api/plan/template/render.
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import { readManifest } from '../../actions/objects/documents.js';
 import { isUnknown } from '../needs/need.js';
-import type { ActionPreflight, CheckedStep, PreflightOptions } from '../preflight.js';
+import type { ActionPreflight, CheckedStep } from '../checked-step.js';
+import type { PreflightOptions } from '../preflight.js';
 import { buildStandInScope, isTaken, listPlannedSteps } from '../../../../api/plan/forecast/planned-steps.js';
 import type { PlannedStep } from '../../../../api/plan/forecast/planned-steps.js';
 import { isUnanswered } from '../../../core/finding.js';

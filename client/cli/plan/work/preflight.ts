@@ -1,7 +1,8 @@
 import { stringify } from 'yaml';
 import { countOf } from '../../../../api/core/text.js';
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
-import type { ActionPreflight, PreflightFinding } from '../../../../activities/plan/preflight/preflight.js';
+import type { ActionPreflight } from '../../../../activities/plan/preflight/checked-step.js';
+import type { PreflightFinding } from '../../../../activities/plan/preflight/preflight.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import { type CommandContext, temporalAddress } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
