@@ -27,6 +27,8 @@ const CLUSTER_LOOKUP = /valueFrom|ValueNotFound/;
 
 /** A mutation may remove an undo. Only the start finds that, because it depends on what the run has done. */
 const MISSING_UNDO = /^refused: NoRollback /;
+/** Two valid runs can have rollbacks that differ, and their revert then asks for consent (S5.65). */
+const CONTESTED_UNDO = /^refused: NoRollback execution "[^"]+" has run action /;
 
 /** Thrown when the outcome of a scenario violates a property. */
 export class PropertyViolation extends Error {
@@ -52,7 +54,7 @@ function checkOutcomes(
       continue;
     }
     if (isValid && refused !== '') fail(`is allowed by the data model but was rejected: ${refused}`);
-    if (problem === undefined) continue;
+    if (problem === undefined || CONTESTED_UNDO.test(problem)) continue;
     if (isValid) fail(`is allowed by the data model but failed: ${problem}`);
     if (kind === 'DRPlan' && MISSING_REFERENCE.test(problem)) continue;
     if (kind === 'DRPlanExecution' && (CLUSTER_LOOKUP.test(problem) || MISSING_UNDO.test(problem))) continue;
