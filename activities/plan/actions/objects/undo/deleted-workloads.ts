@@ -1,6 +1,6 @@
 /**
  * Deletes workloads for an undo or a custom rollback, and waits until their pods have ended (S3.77). The pods are listed
- * first and awaited by UID, whoever deletes their owner and however. The deletion is in the foreground, which keeps a
+ * first and awaited by UID, regardless of which client deletes their owner. The deletion is in the foreground, which keeps a
  * workload until its pods have ended, and so also serves an account that may not list pods.
  */
 import { isObject } from '../../../../../api/core/json.js';
