@@ -105,6 +105,20 @@ describe.concurrent('a step without an undo [S16.8] [S16.9]', () => {
     expect(await plan.readGates()).toEqual(['closed', 'open']);
   });
 
+  it('keeps a fence that the plan sets after its promotion', async ({ expect }) => {
+    const promoteFirst = (close) => [post('promote'), { ...close('fence'), emergency: { catchUp: true } }];
+    const plan = await createPlan(promoteFirst);
+    const run = await plan.run();
+    const { status } = await revert(run);
+    expect([status.reason, await plan.readGates()]).toEqual(['NoRollback', ['closed', 'open']]);
+    await revert(run, { accept: status.unaccepted });
+    expect(await plan.readGates()).toEqual(['open', 'open']);
+
+    const failing = await createPlan((close) => [...promoteFirst(close), FAILS], { onFailure: 'Rollback' });
+    expect((await failing.run()).status.message).toContain('not rolled back, because action "promote"');
+    expect(await failing.readGates()).toEqual(['closed', 'open']);
+  });
+
   it('counts in a nested plan, also as its first step', async ({ expect }) => {
     const inner = unique('inner');
     await stack.simplePlan(inner, [post('promote')]);

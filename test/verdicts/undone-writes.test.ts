@@ -227,7 +227,20 @@ describe.concurrent('a run that has waited for a person', () => {
     expect([status.phase, await read()], status.message).toEqual(['Succeeded', [0, 2]]);
   });
 
-  it('goes on in an emergency without a lost object, which is no stop [S14.13]', async ({ expect }) => {
+  it('asks in an emergency about a role that a nested plan has changed [S14.13]', async ({ expect }) => {
+    const { id, start, read } = await createSites();
+    const withRole = (role: string) => ({ ...MAP, metadata: metadataOf(id), data: { role } });
+    await stack.create(withRole('primary'));
+    const resource = { operation: 'Patch', manifest: JSON.stringify(withRole('standby')) };
+    await stack.simplePlan(`${id}-in`, [{ name: 'demote', type: 'KubernetesResource', resource }]);
+    await stack.simplePlan(id, [nest(`${id}-in`), ASK, start]);
+    const run = await untilWaiting(stack, await stack.execute(id, EMERGENCY), 'Approval');
+    await stack.kube.patch({ ...MAP, ...metadataOf(id) }, withRole('primary'), { kind: 'merge' });
+    const { status } = await stack.ended(await approve(run));
+    expect([status.reason, await read()]).toEqual(['DecisionNeeded', [2, 0]]);
+  });
+
+  it('goes on in an emergency without a lost object, which is no fence [S14.13]', async ({ expect }) => {
     const { id, stop, start, read } = await createSites();
     const manifest = JSON.stringify({ ...MAP, metadata: metadataOf(id) });
     await stack.simplePlan(id, [

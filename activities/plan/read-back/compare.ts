@@ -2,7 +2,6 @@
 import { isObject } from '../../../api/core/json.js';
 import { formatTruncatedList } from '../../../api/core/text.js';
 import type { Comparison } from '../../../api/plan/read-back/types.js';
-import { isStoppedByDeletion, isStopValue } from '../../../api/plan/effects/stops.js';
 import { hasContents } from '../../../api/plan/undo/contents.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { findRecreatingController } from '../actions/objects/recreated.js';
@@ -53,12 +52,15 @@ export function isUnrepeatable(write: RecordedWrite, later: readonly RecordedWri
   );
 }
 
-/** Whether the old site may run again once the write is undone. */
-export function isStop(write: RecordedWrite): boolean {
-  if (write.action.emergency?.catchUp === true) return true;
-  if (write.kind !== 'Changed') return write.kind === 'Deleted' && isStoppedByDeletion(write.key.kind);
-  return listRequested(write, { object: write.prior.object }).some(({ field, requested }) =>
-    isStopValue(toFieldPath(field), requested),
+/**
+ * Whether the old site may run or write again once the write is undone. A change of a role cannot be told from any other
+ * change, so only a start and a new object that cuts nothing off are ruled out.
+ */
+export function mayFence(write: RecordedWrite): boolean {
+  if (write.action.emergency?.catchUp === true || write.kind === 'Deleted') return true;
+  if (write.kind === 'Created') return /(Policy|Fence)$/.test(write.key.kind);
+  return !listRequested(write, { object: write.prior.object }).some(
+    ({ field, requested }) => field === REPLICAS && isPositive(requested),
   );
 }
 

@@ -23,7 +23,7 @@ import {
   compareWithFound,
   compareWithPrior,
   compareWithWritten,
-  isStop,
+  mayFence,
   isTransient,
   isUnrepeatable,
   replicasOf,
@@ -268,7 +268,7 @@ async function compareInEffect(
     result: 'Ignored',
     ...comparisons[index],
     isUnrepeatable: isUnrepeatable(write, writes.slice(index + 1)) || undefined,
-    isStop: (comparisons[index]?.result === 'Undone' && isStop(write)) || undefined,
+    mayFence: (comparisons[index]?.result === 'Undone' && mayFence(write)) || undefined,
   }));
 }
 

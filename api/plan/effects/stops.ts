@@ -17,10 +17,10 @@ const STOP_VALUES: ReadonlyMap<string, unknown> = new Map<string, unknown>([
 const WORKLOAD_KINDS: readonly unknown[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob'];
 const UNKNOWN = '?';
 
-export const isStopValue = (field: FieldPath, value: unknown): boolean =>
+const isStopValue = (field: FieldPath, value: unknown): boolean =>
   value !== undefined && STOP_VALUES.get(field.join(' ')) === value;
 
-export const isStoppedByDeletion = (kind: unknown): boolean => WORKLOAD_KINDS.includes(kind);
+const isStoppedByDeletion = (kind: unknown): boolean => WORKLOAD_KINDS.includes(kind);
 
 /** A Patch that sets nothing but such values, or a Delete of nothing but workloads. */
 export function isPlainStop(body: Pick<ActionBody, 'action' | 'params' | 'passed'>): boolean {

@@ -53,8 +53,8 @@ export interface Comparison {
   isUndeployed?: true | undefined;
   /** Running the action again would overwrite a later write, or would spare this object. */
   isUnrepeatable?: true | undefined;
-  /** The write stops something, or its action is marked as a fence. */
-  isStop?: true | undefined;
+  /** The old site may run or write again without this write. */
+  mayFence?: true | undefined;
   /** For a catch-up: what `Holds` shows about the new site. */
   shows?: 'readyWorkload' | 'passedCheck' | 'stoppedWorkload' | undefined;
   /** `Undone` is true of only some of the fields. */
@@ -89,7 +89,7 @@ export interface UndoneAction extends Pick<WritingAction, 'execution' | 'at'> {
   detail: string;
   /** Whether a run may repeat it without a user's decision. */
   isRepeatable: boolean;
-  isStop: boolean;
+  mayFence: boolean;
 }
 
 /** The part of a condition that depends on the readings. */

@@ -205,7 +205,7 @@ function compileUse(
         const storesBody = keptBodyAt(snapshot, { stage, workflow }, action)?.stored;
         const inRunMode = compileRunMode(action, compiled, snapshot, skip);
         const sources = compilePassedSources(snapshot, body, `${path}.params`, problems);
-        const undo = compileUndoSettings(action, snapshot);
+        const undo = compileUndoSettings(action, body, snapshot);
         const follows = found.listOrder?.[index] ?? [];
         if (follows.length > 0) compiled.follows = follows;
         return [{ ...compiled, ...inRunMode, ...undo, ...sources, ...(storesBody && { storesBody }) }];

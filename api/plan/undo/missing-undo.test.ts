@@ -24,6 +24,7 @@ function listStops(actions: (Action & { status?: object })[], request = {}) {
     harmless: changesNothing(action) || undefined,
     lacksUndo: lacksUndo(action, changesNothing(action)) || undefined,
     needsNoUndo: needsNoUndo(action) || undefined,
+    isFence: action.isFence,
   }));
   const actionStatuses = named.map(({ name, type, status }, index) => ({
     name,
@@ -51,9 +52,10 @@ it.each([
   ['a Terraform action whose undo is omitted', apply],
   ['an Approval that stands for work', work],
   ['an Approval of a plan that 0.4.0 generated', { ...ask, name: 'data-is-moved' }],
-])('an undo stops at %s after a fence, but not before it [S16.8]', (_, action) => {
+])('an undo stops at %s after a write, and before one only if that is a known fence [S16.8]', (_, action) => {
   expect(listStops([fence, action])).toEqual([action.name ?? 'a1']);
   expect(listStops([action, fence])).toEqual([]);
+  expect(listStops([action, { ...fence, isFence: true }])).toEqual([action.name ?? 'a0']);
   expect(listStops([fence, { ...action, ...MARK }])).toEqual([]);
   expect(listStops([fence, action], { skip: ['0/0/1'] })).toEqual([]);
   expect(listStops([fence, action], { accepted: ['0/0/1'] })).toEqual([]);

@@ -39,13 +39,28 @@ export const restoresState = ({ hook, input }: UndoStep): boolean =>
     (input.type !== 'Job' && input.lacksUndo !== true && input.needsNoUndo !== true));
 
 /**
- * The steps after which an undo still restores something.
+ * The steps after which an undo still restores something, and those that it reaches only after lifting a fence: a plan may
+ * also promote first.
  *
  * @param isFollowed whether the undo of a parent run goes on after this one
  */
 export function listFollowedSteps(undo: readonly UndoStageInput[], isFollowed: boolean): UndoStep[] {
   const steps = undo.flatMap((stage) => stage.steps);
-  return isFollowed ? steps : steps.slice(0, Math.max(0, steps.findLastIndex(restoresState)));
+  if (isFollowed) return steps;
+  const last = steps.findLastIndex(restoresState);
+  const fence = steps.findIndex(liftsFence);
+  const isBehindFence = ({ input }: UndoStep, index: number): boolean =>
+    fence !== -1 && index > fence && (input.lacksUndo === true || input.type === 'Plan');
+  return steps.filter((step, index) => index < last || isBehindFence(step, index));
+}
+
+const liftsFence = (step: UndoStep): boolean => step.input.isFence === true && restoresState(step);
+
+/** The missing undo that keeps a rollback from beginning, because it is the first step, or a fence would be lifted before it. */
+export function findBlockingStep(undo: readonly UndoStageInput[]): UndoStep | undefined {
+  const steps = undo.flatMap((stage) => stage.steps).filter(({ hook }) => hook !== true);
+  const index = steps.findIndex(isMissingUndo);
+  return index === 0 || steps.slice(0, index).some(liftsFence) ? steps[index] : undefined;
 }
 
 /** The steps of the whole undo that a part of it leaves out, although it restores something after them. */
@@ -64,4 +79,4 @@ export function listPassedSteps(
 export const isMissingUndo = ({ hook, input, isFollowed }: UndoStep): boolean =>
   isFollowed === true && hook !== true && input.lacksUndo === true;
 
-export const MISSING_UNDO_RISK = 'undoing the steps before it could let two sites write';
+export const MISSING_UNDO_RISK = 'undoing the other steps could let two sites write';

@@ -1,7 +1,8 @@
 /** Compiles what the automatic undo of an action needs to know about its plan. */
 import { changesNothing, rollbackOf, timeoutOf } from '../actions/action-defaults.js';
 import { drillSpecOf } from '../drill/fenced.js';
-import type { ActionInput } from '../snapshot/run.js';
+import { isPlainStop } from '../effects/stops.js';
+import type { ActionBody, ActionInput } from '../snapshot/run.js';
 import type { Snapshot } from '../snapshot/snapshot-types.js';
 import type { Action } from '../types.js';
 import { findRequestWithoutRollback, leavesJobWork } from './job-work.js';
@@ -18,10 +19,17 @@ const MAY_HAVE_CONTENTS = /\b(Namespace|CustomResourceDefinition)\b|^\s*(kind:.*
 
 export function compileUndoSettings(
   action: Action,
+  body: ActionBody,
   snapshot: Snapshot,
 ): Pick<
   ActionInput,
-  'lacksUndo' | 'needsNoUndo' | 'leavesWork' | 'workloadWaitMs' | 'awaitsOnlyStops' | 'readsContents'
+  | 'lacksUndo'
+  | 'isFence'
+  | 'needsNoUndo'
+  | 'leavesWork'
+  | 'workloadWaitMs'
+  | 'awaitsOnlyStops'
+  | 'readsContents'
 > {
   const isRequest = leavesJobWork(action) || findRequestWithoutRollback(action) !== undefined;
   // What a fenced drill cannot undo is inside its fence, and must not keep it from cleaning up.
@@ -31,6 +39,7 @@ export function compileUndoSettings(
     rollbackOf(action) === undefined && MAY_HAVE_CONTENTS.test(action.resource?.manifest ?? '');
   return {
     ...(isReal && lacksUndo(action, changesNothing(action)) && { lacksUndo: true }),
+    ...((action.emergency?.catchUp === true || isPlainStop(body)) && { isFence: true }),
     ...(needsNoUndo(action) && { needsNoUndo: true }),
     ...(leavesWork && { leavesWork }),
     ...compileWorkloadWait(action, snapshot, isReal),

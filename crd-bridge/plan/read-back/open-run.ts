@@ -42,9 +42,9 @@ export function createWriteCheckActivity(deps: Deps): Pick<BridgeActivities, 'ch
       const repeats = isEmergency ? await buildRepeats(deps, { run, stage, execution }, undone[0] ?? []) : [];
       const isRepeated = ({ execution: name, at }: UndoneAction): boolean =>
         name === run.name && repeats.some(({ task }) => positionOf(task.at) === at);
-      // To go on without a stop would run both sites. To ask about any other write would leave an outage with none.
+      // To go on without a fence would run both sites. To ask about any other write would leave an outage with none.
       const needsUser = (action: UndoneAction): boolean =>
-        !isEmergency || (action.isStop && !isRepeated(action));
+        !isEmergency || (action.mayFence && !isRepeated(action));
       const actions = undone.find((some) => some.some(needsUser));
       if (actions === undefined) return { repeats };
       return {

@@ -59,8 +59,8 @@ export function listUndoneActions(
       type !== 'Plan' &&
       status.clusterStatuses === undefined &&
       !listed.some((one) => one.execution === name && one.at === at && one.isUnrepeatable === true);
-    const isStop = undone.some((one, index) => positions[index] === at && one.isStop === true);
-    return { execution: name, at, detail: `${found.object}: ${found.detail}`, isRepeatable, isStop };
+    const mayFence = undone.some((one, index) => positions[index] === at && one.mayFence === true);
+    return { execution: name, at, detail: `${found.object}: ${found.detail}`, isRepeatable, mayFence };
   });
 }
 

@@ -4,7 +4,7 @@ import { planUndo } from '../../../api/plan/undo/undo.js';
 import { listPassedUnanswered } from '../../../api/plan/runs/unanswered-steps.js';
 import { isPatched } from '../../core/patches.js';
 import type { RunContext } from './run-context.js';
-import { isMissingUndo, MISSING_UNDO_RISK } from '../../../api/plan/undo/missing-undo.js';
+import { findBlockingStep, MISSING_UNDO_RISK } from '../../../api/plan/undo/missing-undo.js';
 
 /**
  * Undoing the steps around such an action could lift a fence while a promotion stays (S5.65, S9.5, S11.5), or stop the only
@@ -19,17 +19,16 @@ export function findRollbackDoubt({
   if (mayCommandRun(stages, 'ownRun')) return 'a command may still be running, or would start again';
   if (input.repeats !== undefined && hasCustomUndo({ input, stages }) && isPatched('repeated-run-holds-undo'))
     return `its rollbacks would also undo steps of execution "${input.repeats}", which is still in effect`;
-  const first = planUndo({
-    stages: input.stages,
-    statuses: stages,
-    undone: [],
-    isFollowed: input.run.nesting !== undefined,
-  })
-    .flatMap(({ steps }) => steps)
-    .find(({ hook }) => hook !== true);
   // A rollback that stops at its first step would only keep the run from being continued.
-  if (first !== undefined && isMissingUndo(first))
-    return `action "${first.input.name}" has no undo, and ${MISSING_UNDO_RISK}`;
+  const blocking = findBlockingStep(
+    planUndo({
+      stages: input.stages,
+      statuses: stages,
+      undone: [],
+      isFollowed: input.run.nesting !== undefined,
+    }),
+  );
+  if (blocking !== undefined) return `action "${blocking.input.name}" has no undo, and ${MISSING_UNDO_RISK}`;
   const [passed] = listPassedUnanswered(stages, input.run.runMode);
   return passed !== undefined && isPatched('silent-target-holds-undo')
     ? `the target of action "${passed.name}" did not answer, so a rollback could return to a site that is down`
