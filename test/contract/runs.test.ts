@@ -238,13 +238,13 @@ describe('an execution', () => {
     await stack.simplePlan(
       'told',
       [
+        http('slow', `${recorder.url}/told-slow?delay={{ .params.delay }}`, { accept: ['NoRollback'] }),
         http('a', `${recorder.url}/told?status={{ .params.status }}`, {
           rollback: {
-            http: { url: `${recorder.url}/told-undo?fail=1&of={{ .params.delay }}`, method: 'POST' },
+            http: { url: `${recorder.url}/told-undo?fail=1`, method: 'POST' },
             retryPolicy: { limit: 0 },
           },
         }),
-        http('slow', `${recorder.url}/told-slow?delay={{ .params.delay }}`, { accept: ['NoRollback'] }),
       ],
       { workflow: { parameters: [...status, { name: 'delay', default: 0 }] } },
     );
@@ -252,7 +252,7 @@ describe('an execution', () => {
     const cancelled = await stack.execute('told', {
       params: [{ name: 'delay', value: 20_000 }],
     });
-    await stack.until(cancelled, (now) => actionAt(now, 0, 0, 1)?.phase === 'Running');
+    await stack.until(cancelled, (now) => actionAt(now, 0, 0, 0)?.phase === 'Running');
     await stack.kube.patch(
       key('DRPlanExecution', cancelled.metadata.name),
       { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
@@ -270,7 +270,7 @@ describe('an execution', () => {
       [cancelled, ['ActionFailed', 'ExecutionCancelled', 'ExecutionStarted']],
       [good, ['ExecutionStarted', 'ExecutionSucceeded']],
       [partial, ['ActionFailed', 'RevertFailed', 'RevertStarted']],
-      // It also reverts the cancelled attempt.
+      // It also reverts the earlier attempts.
       [undone, ['NestedExecutionCreated', 'RevertStarted', 'RevertSucceeded']],
     ]);
     const reasons = async (): Promise<string[][]> => {
