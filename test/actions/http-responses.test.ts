@@ -97,7 +97,7 @@ describe('HTTP', () => {
         `${recorder.url}/default?body={{ .outputs.empty.httpResponse.body | default "none" }}`,
       ),
       get('asks-empty', `${recorder.url}/asks`, { when: 'outputs.empty.httpResponse.body == ""' }),
-      get('packed', `${odd.url}/packed`),
+      get('packed', '', { http: { url: `${odd.url}/packed`, sensitive: false } }),
       get('banner', banner.url, { retryPolicy: { limit: 3, interval: '100ms' } }),
       get('no-tls', recorder.url.replace('http:', 'https:'), {
         retryPolicy: { limit: 3, interval: '100ms' },
@@ -119,8 +119,7 @@ describe('HTTP', () => {
       outputs: { httpResponse: { statusCode: 302 } },
     });
 
-    expect(of('empty')).toMatchObject({ phase: 'Succeeded', outputs: { httpResponse: { body: '' } } });
-    expect(of('reads-empty')?.outputs?.httpResponse?.body).toBe('[]');
+    expect(recorder.of('/reads')).toMatchObject([{ query: '?body=%5B%5D' }]);
     expect(of('has-default')).toMatchObject({ phase: 'Succeeded' });
     expect(of('asks-empty')).toMatchObject({ phase: 'Succeeded' });
     expect(of('packed')?.outputs?.httpResponse?.body).toBe('{"ok":true}');

@@ -104,7 +104,7 @@ describe('HTTP requests', () => {
       },
       {
         name: 'code-of-its-own',
-        action: respondWith(404, { successCodes: [404] }),
+        action: respondWith(404, { successCodes: [404], sensitive: false }),
         status: { ...succeeded, outputs: { httpResponse: { statusCode: 404, body: 'ok' } } },
         requests: 1,
       },
@@ -146,7 +146,7 @@ describe('HTTP requests', () => {
       },
       {
         name: 'kept-on-a-boundary',
-        action: get(`boundary?length=1200&of=${encodeURIComponent('🙂')}`),
+        action: get(`boundary?length=1200&of=${encodeURIComponent('🙂')}`, { sensitive: false }),
         status: {
           ...succeeded,
           outputs: { httpResponse: { statusCode: 200, body: '🙂'.repeat(1000), truncated: true } },
@@ -154,7 +154,7 @@ describe('HTTP requests', () => {
       },
       {
         name: 'large',
-        action: get('large?length=3000000'),
+        action: get('large?length=3000000', { sensitive: false }),
         status: {
           ...succeeded,
           outputs: { httpResponse: { statusCode: 200, body: 'x'.repeat(1000), truncated: true } },
@@ -348,7 +348,11 @@ describe('a secret in a header', () => {
     const echo = (path: string, status: number) => ({
       name: path,
       type: 'HTTP' as const,
-      http: { url: `${recorder.url}/${path}?status=${status}&echo=authorization`, headersFrom },
+      http: {
+        url: `${recorder.url}/${path}?status=${status}&echo=authorization`,
+        headersFrom,
+        sensitive: false,
+      },
     });
     await stack.simplePlan('secret', [echo('echo-good', 200), echo('echo-bad', 400)]);
     const execution = await stack.ended(await stack.execute('secret'));

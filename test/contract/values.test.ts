@@ -503,7 +503,7 @@ describe('a long response body', () => {
   const read = (length: number) => http('read', `${recorder.url}/long?length=${length}`);
   const send = (path: string) => ({ url: `${recorder.url}${path}`, method: 'POST', body: BODY });
 
-  it('reaches conditions, headers and bodies whole, while status has an excerpt [S3.61]', async () => {
+  it('reaches conditions, headers and bodies whole, while status has a reference [S3.61]', async () => {
     const headers = { Authorization: 'Bearer {{ .outputs.login.httpResponse.body }}' };
     await stack.simplePlan('whole', [
       read(16_384),
@@ -520,8 +520,7 @@ describe('a long response body', () => {
     ]);
     expect(actionAt(ended, 0, 0, 0)?.outputs?.httpResponse).toEqual({
       statusCode: 200,
-      body: 'x'.repeat(1000),
-      truncated: true,
+      body: expect.stringMatching(/^\[sensitive:\w+\]$/),
     });
   });
 

@@ -114,7 +114,7 @@ describe('an execution', () => {
       });
       expect(actionAt(ended, s, 0, 0)).toMatchObject({
         phase: 'Succeeded',
-        outputs: { httpResponse: { statusCode: 200, body: 'ok' } },
+        outputs: { httpResponse: { statusCode: 200 } },
         completionTime: expect.any(String),
       });
     }

@@ -49,7 +49,9 @@ const cli = (...args: string[]) => drover(...args, '-n', stack.namespace);
 
 describe('declared outputs', () => {
   const members = () => ({
-    ...get('members', answering('members', { members: [{ name: 'db/1', tags: { 'a.b': 7, none: null } }] })),
+    ...get('members', answering('members', { members: [{ name: 'db/1', tags: { 'a.b': 7, none: null } }] }), {
+      sensitive: false,
+    }),
     outputs: { leader: 'response.json.members[0].name', first: 'response.json.members[0]' },
   });
   const promote = (path: string) => ({
@@ -225,6 +227,7 @@ describe('a poll', () => {
     ...get(name, answering(name, { role: 'replica' }), {
       until: 'response.json.role == "primary"',
       interval: '200ms',
+      sensitive: false,
     }),
     timeout,
   });

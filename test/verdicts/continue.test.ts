@@ -351,7 +351,11 @@ describe.concurrent('a continuation', () => {
     const read = http('big', `${recorder.url}/i-big?body=${'x'.repeat(2000)}`);
     const use = post('i-use', '', { when: 'size(outputs.big.httpResponse.body) == 2000' });
     const first = await cancelAt(
-      await start([{ ...read, http: { ...read.http, method: 'GET' } }, gate('i-gate'), use]),
+      await start([
+        { ...read, http: { ...read.http, method: 'GET', sensitive: false } },
+        gate('i-gate'),
+        use,
+      ]),
       1,
     );
     await putMap('i-gate');

@@ -3,6 +3,7 @@
  * timeouts, turns cancellation and shutdown into the handler's signal, and leaves retry counting to the {@link AttemptSeries}.
  */
 import { activityInfo, heartbeat } from '@temporalio/activity';
+import { createSecretRedactor } from '../../../api/core/redact.js';
 import { unnamedJobOf } from '../../../api/plan/outage.js';
 import type {
   ActionOutcome,
@@ -253,12 +254,13 @@ async function runAttempt<T extends { kind: string }, Outcome extends object>(
   const monitor = startAttemptMonitor({ timeoutMs, details, heartbeats, superseded: deps.superseded });
   const role = method === 'act' ? 'effect' : 'helper';
   const limits = startAttemptLimits({ role, task, series, monitor, notes, slots, probeManagement });
+  const hidden = createSecretRedactor();
   try {
     const result = await retryWithFreshPolicies<T | AttemptResult>(deps, async () => {
       const prepared = await prepareAttempt(
         task,
         method,
-        { monitor, limits },
+        { monitor, limits, hidden },
         inheritedFromSeries(series),
         deps,
       );
@@ -266,6 +268,8 @@ async function runAttempt<T extends { kind: string }, Outcome extends object>(
       series.setAction(prepared.attempt.action);
       return run(prepared.attempt);
     }).catch((error: unknown) => handleAttemptError(error, task, monitor, deps));
+    // A message can quote a response that the action has read, for example in a URL.
+    if ('message' in result && result.message !== undefined) result.message = hidden.redact(result.message);
     const aborted = abortReason(monitor);
     if (result.kind === 'retry' || result.kind === 'interrupted') await limits.checkManagement();
     const outcome = conclude(result, { ...limits.stop(), task, series, aborted });

@@ -1,4 +1,5 @@
 import { parseDuration } from '../../../api/core/duration.js';
+import { createSecretRedactor } from '../../../api/core/redact.js';
 import { RenderError, renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { Action } from '../../../api/plan/types.js';
@@ -9,22 +10,28 @@ import { SnapshotError } from './snapshots.js';
 import { SealRejected, SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
 
 /**
- * Prepares a step that workflow code executes itself: evaluates `when` and renders the step's placeholders.
+ * Prepares a step that workflow code executes itself: evaluates `when` and renders the step's placeholders. For a
+ * nested run, it only evaluates `when`.
  *
  * @throws KubeError if the snapshot is temporarily unreadable; ApplicationFailure while the task cannot be verified yet
  */
 export async function decideStep(
   given: ActionTask,
-  deps: Pick<AttemptDeps, 'snapshots' | 'verifier'>,
+  deps: Pick<AttemptDeps, 'snapshots' | 'verifier' | 'records'>,
 ): Promise<StepDecision> {
+  const hidden = createSecretRedactor();
   try {
-    const { task, action, scope } = await readAction(await deps.verifier.task(given), deps);
+    const { task, action, scope } = await readAction(await deps.verifier.task(given), deps, hidden);
     const unmet = action.when === undefined ? undefined : checkActionWhen(action.when, task, scope);
-    if (unmet !== undefined) return { kind: unmet.kind, reason: unmet.reason, message: unmet.message };
-    return action.type === 'Approval' ? decideApproval(action, scope) : decideWait(action, scope);
+    if (unmet !== undefined)
+      return { kind: unmet.kind, reason: unmet.reason, message: hidden.redact(unmet.message) };
+    if (action.type === 'Plan' || action.type === 'Terraform') return { kind: 'nested' };
+    if (action.type === 'Approval') return decideApproval(action, scope);
+    const wait = decideWait(action, scope);
+    return wait.kind === 'failed' ? { ...wait, message: hidden.redact(wait.message) } : wait;
   } catch (error) {
     if (error instanceof RenderError) {
-      return { kind: 'failed', reason: error.reason, message: error.message };
+      return { kind: 'failed', reason: error.reason, message: hidden.redact(error.message) };
     }
     if (error instanceof SnapshotError) {
       return { kind: 'failed', reason: 'SnapshotLost', message: error.message };

@@ -16,7 +16,7 @@ import type { BeginCall } from './contact.js';
 import type { SnapshotStore } from './snapshots.js';
 import type { Redactor } from '../../../api/core/redact.js';
 import type { Unproven, Warning, WarningCode } from '../../../api/core/warning.js';
-import type { ValueRules } from '../../../api/plan/snapshot/run.js';
+import type { ResponseReads, ValueRules } from '../../../api/plan/snapshot/run.js';
 import type { CloudIdentity } from '../cloud/identity.js';
 
 /** The context that a handler receives for one attempt of an action. */
@@ -36,6 +36,12 @@ export interface Attempt {
   manager: string;
   /** The size up to which a response body is kept whole. Absent if no step reads it. */
   bodyBytes?: number | undefined;
+  /** Absent if no step reads the response, or if it is not sensitive. */
+  responseReads?: ResponseReads | undefined;
+  /** Removes what the action has read of earlier responses. Absent outside a run. */
+  redactHidden?: Redactor;
+  /** Only for a Job with secrets: removes them from its log. */
+  redactScript?: Redactor;
   /** How the declared outputs are stored. Absent if the action declares none. */
   values?: ValueRules | undefined;
   /** The time since the first attempt of this series was scheduled, in milliseconds. Zero in the first attempt. */

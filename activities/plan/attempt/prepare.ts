@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
+import type { SecretRedactor } from '../../../api/core/redact.js';
 import { managesFields } from '../../../api/plan/actions/action-defaults.js';
 import { resolveActionScope, evaluateActionWhen } from '../../../api/plan/actions/action-scope.js';
 import type { ActionInScope } from '../../../api/plan/actions/action-scope.js';
@@ -17,6 +18,8 @@ import { undoneUid, effectOwnerOf } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { policyRefused } from '../../core/attempt-failure.js';
 import type { StepRecords } from '../objects/step-records.js';
+import { hideResponse } from '../secrets/hide-response.js';
+import { revealResponses } from '../secrets/reveal-responses.js';
 import { createSecretOutputStore } from '../secrets/secret-outputs.js';
 import { refuseAction } from './failure.js';
 import type { Attempt, AttemptResult, Handler, Memo } from './handler.js';
@@ -98,13 +101,14 @@ type Final = Extract<AttemptResult, { kind: 'failed' | 'skipped' }>;
 export async function prepareAttempt(
   given: ActionTask,
   method: HandlerMethod,
-  { monitor, limits }: { monitor: AttemptMonitor; limits: AttemptLimits },
+  { monitor, limits, hidden }: { monitor: AttemptMonitor; limits: AttemptLimits; hidden: SecretRedactor },
   inherited: InheritedAttemptState,
   deps: AttemptDeps,
 ): Promise<{ attempt: Attempt } | Final> {
-  const { task, action, scope, custom, undoneAction, manager, bodyBytes, values } = await readAction(
+  const { task, action, scope, custom, undoneAction, manager, body } = await readAction(
     await deps.verifier.task(given),
     deps,
+    hidden,
   );
   const { run } = task;
   const conditional = method !== 'settle' && (task.direction === 'forward' || custom);
@@ -148,8 +152,9 @@ export async function prepareAttempt(
     scope,
     manager,
     // No step reads the response to a rollback.
-    bodyBytes: task.direction === 'forward' ? bodyBytes : undefined,
-    values,
+    ...(task.direction === 'forward' && { bodyBytes: body.bodyBytes, responseReads: body.responseReads }),
+    redactHidden: hidden.redact,
+    values: body.values,
     elapsedMs: inherited.elapsedMs,
     key: idempotencyKey({
       uid: task.direction === 'undo' ? undoneUid(run) : effectOwnerOf(run).uid,
@@ -181,7 +186,7 @@ export async function prepareAttempt(
       round: inherited.round,
     }),
     beforeEffect: () => monitor.beforeEffect(),
-    reportProgress: createProgressReporter(task, inherited.failures, deps.notes),
+    reportProgress: createProgressReporter(task, inherited.failures, deps.notes, hidden),
     remember: (memo) => inherited.remember(memo),
     beginCall: limits.beginCall,
     remembered: inherited.memo,
@@ -215,11 +220,12 @@ function createProgressReporter(
   task: ActionTask,
   failures: number,
   notes: NoteSender,
+  { redact }: SecretRedactor,
 ): Attempt['reportProgress'] {
   let last: { message: string; at: number } | undefined;
   let sentCount = 0;
   return (text) => {
-    const message = truncateAttemptMessage(text);
+    const message = truncateAttemptMessage(redact(text));
     const now = Date.now();
     if (message === last?.message || sentCount >= MAX_NOTES) return;
     if (last !== undefined && now - last.at < MIN_NOTE_INTERVAL_MS) return;
@@ -231,24 +237,27 @@ function createProgressReporter(
 
 /**
  * Resolves a task's action (or its rollback, for a custom undo), the placeholder values and the field manager. Also
- * returns the task with its packed, positional data expanded to names.
+ * returns the task with its packed, positional data expanded to names, and with the responses that it reads.
+ *
+ * @param hidden receives those responses
  */
 export async function readAction(
   given: ActionTask,
-  { snapshots, verifier }: Pick<AttemptDeps, 'snapshots' | 'verifier'>,
-): Promise<ActionInScope & { task: ActionTask; manager: string } & Pick<Attempt, 'bodyBytes' | 'values'>> {
-  const task =
+  { snapshots, verifier, records }: Pick<AttemptDeps, 'snapshots' | 'verifier' | 'records'>,
+  hidden: SecretRedactor,
+): Promise<ActionInScope & { task: ActionTask; manager: string; body: ActionBody }> {
+  const named =
     given.packedPhases === undefined
       ? given
       : withNamedPhases(given, await snapshots.read(given.run.snapshot));
-  const body = task.body ?? (await readBody(task, snapshots));
-  verifier.action(task, body);
+  const body = named.body ?? (await readBody(named, snapshots));
+  verifier.action(named, body);
+  const task = await revealResponses(named, body, createSecretOutputStore(named, records, snapshots), hidden);
   return {
     task,
     ...resolveActionScope(task, body),
     manager: await resolveFieldManager(body, task, snapshots),
-    bodyBytes: body.bodyBytes,
-    values: body.values,
+    body,
   };
 }
 
@@ -281,7 +290,7 @@ export async function dispatchToHandler(
 ): Promise<AttemptResult> {
   if (method === 'settle') return withDeclaredOutputs(await handler.settle(attempt), attempt);
   return attempt.task.direction === 'forward' || attempt.custom === true
-    ? withDeclaredOutputs(await handler.run(attempt), attempt)
+    ? hideResponse(await withDeclaredOutputs(await handler.run(attempt), attempt), attempt)
     : handler.undo(attempt);
 }
 

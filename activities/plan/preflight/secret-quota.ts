@@ -4,7 +4,7 @@ import { parseQuantity } from '../../../api/core/quantity.js';
 import { countOf } from '../../../api/core/text.js';
 import { needsCapture } from '../../../api/plan/actions/action-defaults.js';
 import { isRepeatable } from '../../../api/plan/actions/exec.js';
-import type { Action } from '../../../api/plan/types.js';
+import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
@@ -59,7 +59,7 @@ export async function readSecretRoom(
  */
 export function warnOfSecretQuota(steps: readonly CheckedStep[], room: SecretRoom): void {
   const owners = steps.flatMap(({ step, result }) =>
-    Array.from({ length: countSecrets(step.body.action) }, () => result),
+    Array.from({ length: countSecrets(step.body) }, () => result),
   );
   if ('notChecked' in room) {
     owners[0]?.findings.push({ ...untriedFinding(room.notChecked), reason: SECRET_QUOTA });
@@ -69,10 +69,10 @@ export function warnOfSecretQuota(steps: readonly CheckedStep[], room: SecretRoo
   owners[room.free]?.findings.push(warningFinding('failed', SECRET_QUOTA, message));
 }
 
-/** Prior state, the record that a command has started, and secret outputs take one each. */
-const countSecrets = (action: Action): number =>
+/** Prior state, the record that a command has started, and secret outputs or a response take one each. */
+const countSecrets = ({ action, responseReads }: ActionBody): number =>
   [
     needsCapture(action),
     action.exec !== undefined && !isRepeatable(action.exec),
-    action.secretOutputs !== undefined,
+    action.secretOutputs !== undefined || (responseReads?.hidden ?? []).length > 0,
   ].filter(Boolean).length;

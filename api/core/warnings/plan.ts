@@ -63,7 +63,7 @@ export const PLAN_WARNINGS = {
   ],
   'SuspectField.secretOutput': [
     'Leak',
-    'An output has a name like that of a secret.',
+    'An output of a command has a name like that of a secret.',
     'Its value is stored in status, where every viewer of the run can read it.',
   ],
   'SuspectField.rollbackMode': [

@@ -110,7 +110,7 @@ const httpActionSchema = z
       .boolean()
       .optional()
       .describe(
-        'Keeps the response body out of status, Events, logs and history; only declared outputs remain (default false).',
+        'Unless false, the body of a success and the declared outputs stay out of status, Events, logs and history, and later steps read them from a Secret. true also hides the body of a failure, and no step can read the body.',
       ),
   })
   .meta(cel({ rule: 'has(self.url) != has(self.service)', message: 'set exactly one of url and service' }))
@@ -124,7 +124,9 @@ const httpResponseSchema = z
     body: z
       .string()
       .optional()
-      .describe('First 1000 characters of the body, or the whole body up to 16 KiB if an undo reads it.'),
+      .describe(
+        'With sensitive: false, the first 1000 characters of the body, or up to 16 KiB if an undo reads it. Otherwise a reference if a step reads it, or the redacted beginning of a failure.',
+      ),
     truncated: z.boolean().optional().describe('True if `body` is not the whole body. Absent otherwise.'),
   })
   .describe('Summary of an HTTP response.');

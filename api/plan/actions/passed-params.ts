@@ -1,5 +1,6 @@
 /** Turns the outputs of earlier stages into the parameters of an action (S12.2, S12.3). */
 import { formatFieldValue } from '../../core/schemas/fields.js';
+import { isHiddenValue } from '../snapshot/hidden-values.js';
 import type { ActionBody, PassedParameter, PassedValues } from '../snapshot/run.js';
 import { ALLOWED_VALUES, coerceParameter } from '../template/parameter-types.js';
 import { collectActionReferences } from '../template/references.js';
@@ -17,7 +18,8 @@ export function resolvePassedParams(body: ActionBody, values: PassedValues = {})
   const resolved: ResolvedParams = { params: body.params, untyped: body.untyped, problems: [] };
   for (const [name, rule] of Object.entries(body.passed ?? {})) {
     if (rule.type === undefined) resolved.untyped = [...(resolved.untyped ?? []), name];
-    if (Object.hasOwn(body.params, name)) continue;
+    // Only the bridge meets a reference, and it renders no field that reads one.
+    if (Object.hasOwn(body.params, name) || isHiddenValue(values[name]?.value)) continue;
     const found = convertPassedValue(rule, Object.hasOwn(values, name) ? values[name] : undefined);
     if (found.kind === 'value') resolved.params = { ...resolved.params, [name]: found.value };
     else if (found.kind === 'unusable' || needsPassedValue(body, name))

@@ -30,7 +30,7 @@ export const POD_ACTIONS = {
       'Check the pods, or correct `exec.pod`.',
     ],
     SecretOutputMissing: [
-      'A secret output was not stored, or its Secret is gone, was changed or has a seal key that was removed.',
+      'A secret output or a response was not stored, or its Secret is gone, was changed or has a seal key that was removed.',
       'Restore that key and repeat the command. Otherwise repeat the action that declares it, or do the step by hand.',
     ],
     SeveralPods: ['Several ready pods match the selector.', 'Narrow the selector, or set `exec.select`.'],

@@ -53,7 +53,10 @@ export const actionOutputsSchema = z
         'Member clusters (namespace/name) and pods (`pod namespace/name on node`) where deleted workloads may still be running.',
       ),
     ...typeSpecificOutputs(isStep),
-    secretOutputsIn: z.string().optional().describe('Name of the Secret that has the secret outputs.'),
+    secretOutputsIn: z
+      .string()
+      .optional()
+      .describe('Name of the Secret that has the secret outputs, and what later steps read of a response.'),
     priorRef: priorRefSchema.optional(),
     conflict: undoConflictSchema.optional(),
     unaccepted: riskListField('The entries of accept for what the step has refused, kept or left out.'),
@@ -61,7 +64,9 @@ export const actionOutputsSchema = z
       .looseObject({})
       .optional()
       .meta(PRESERVE)
-      .describe('The outputs that the action declares, by name.'),
+      .describe(
+        'The outputs that the action declares, by name. Those of an HTTP action need sensitive: false.',
+      ),
     keptValues: z
       .array(z.string())
       .max(20)

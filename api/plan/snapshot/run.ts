@@ -78,6 +78,14 @@ export interface PassedSource {
 /** By parameter. Without `value`, the source has produced none. Without an entry, its result is unknown. */
 export type PassedValues = Record<string, { value?: unknown }>;
 
+/** The paths under `outputs.<action>` that later steps read of a sensitive response. */
+export interface ResponseReads {
+  /** Stored in a Secret. */
+  hidden: string[];
+  /** Stored in status, because a step publishes them. */
+  public: string[];
+}
+
 /** An action's definition and the parameters needed to run it. */
 export interface ActionBody {
   action: Action;
@@ -92,6 +100,7 @@ export interface ActionBody {
   manager?: string;
   /** The size up to which the response body is kept whole. Absent if no step reads it. */
   bodyBytes?: number;
+  responseReads?: ResponseReads;
   /** Absent if the action declares no outputs. */
   values?: ValueRules;
   /** The parameters that the action uses and that earlier stages supply, by name. */

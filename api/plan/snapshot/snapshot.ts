@@ -20,6 +20,7 @@ import {
   readsParameter,
 } from '../template/references.js';
 import type { FieldReferences } from '../template/references.js';
+import { findResponseReads } from './response-reads.js';
 import { planKeptBodies } from './kept-bodies.js';
 import type { ActionAddress, ActionBody, KeptBody } from './run.js';
 import type { Action, DRPlan, DRPlanExecution, DRWorkflow, DRWorkflowSpec } from '../types.js';
@@ -225,6 +226,7 @@ export function buildActionBody(
   const kept = keptBodyAt(snapshot, at, action);
   const untyped = listUntypedParameters(mentions, merged, snapshot.plan.spec.steering?.changeableParams);
   const values = action.outputs && valuePlanOf(snapshot).rules[at.stage]?.[at.workflow]?.get(action.name);
+  const responseReads = (kept ?? values) && findResponseReads(snapshot, at, action);
   const passed = [...merged.passed].filter(([name]) => mentions.some((one) => readsParameter(one, name)));
   return {
     action,
@@ -232,6 +234,7 @@ export function buildActionBody(
     ...(untyped.length > 0 && { untyped }),
     ...(managesFields(action) && { manager: managerAt(snapshot, at, action.name) }),
     ...(kept !== undefined && { bodyBytes: kept.bytes }),
+    ...(responseReads !== undefined && { responseReads }),
     ...(values !== undefined && { values }),
     ...(passed.length > 0 && { passed: Object.fromEntries(passed) }),
     ...(snapshot.plan.spec.stages[at.stage]?.finally === true && { finally: true }),

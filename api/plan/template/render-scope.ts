@@ -11,6 +11,7 @@ export type RenderReason =
   | 'UndefinedParameter'
   | 'UndefinedOutput'
   | 'OutputTruncated'
+  | 'SecretOutputMissing'
   | 'UndefinedName'
   | 'InvalidManifest'
   | 'InvalidBody'

@@ -53,7 +53,7 @@ function checkValueName(name: string, path: string): Problem[] {
 
 const warnAboutPlainSecrets = (action: Action, path: string): Problem[] =>
   listDeclaredOutputs(action)
-    .filter(({ name }) => SECRET_NAME.test(name) && findDescriptor(action.type)?.hasSecretOutputs === true)
+    .filter(({ name }) => action.type === 'Exec' && SECRET_NAME.test(name))
     .map((output) =>
       warning(
         `${path}.${output.path}`,

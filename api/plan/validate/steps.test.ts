@@ -78,12 +78,13 @@ it.each([
   expect(list(action)).toContain(problem);
 });
 
-it('warns about a token in a plain output, and about a secret that is not declared', () => {
+it('warns about a token in the plain output of a command, and about a secret that is not declared', () => {
   const action = http(
     { headers: { A: '{{ .secrets.typo }}' } },
     { outputs: { token: 'response.json.token' } },
   );
-  expect(list(action, 'warning')).toEqual(['outputs.token SuspectField', 'http.headers SuspectPlaceholder']);
+  expect(list(action, 'warning')).toEqual(['http.headers SuspectPlaceholder']);
+  expect(list(exec({}, { outputs: { token: 'stdout' } }), 'warning')).toContain('outputs.token SuspectField');
 });
 
 it.each([

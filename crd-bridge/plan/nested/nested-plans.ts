@@ -1,4 +1,5 @@
 import { resolveActionScope, evaluateActionWhen } from '../../../api/plan/actions/action-scope.js';
+import { readsHiddenValue } from '../../../api/plan/snapshot/hidden-values.js';
 import { withNamedPhases } from '../../../api/plan/snapshot/named-phases.js';
 import { RenderError } from '../../../api/plan/template/render.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
@@ -51,9 +52,11 @@ export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nes
         return await (isTerraform
           ? pollTerraformActionUndo(runs, request, resolved)
           : pollNestedUndo(objects, request));
-      // Once the nested plan is running, the condition is not evaluated again.
+      // Once the nested plan is running, the condition is not evaluated again. A worker has evaluated one that may read a hidden value.
       const unmet =
-        action.when === undefined || request.known !== undefined || request.knownRun !== undefined
+        action.when === undefined ||
+        (request.known ?? request.knownRun) !== undefined ||
+        readsHiddenValue(task)
           ? undefined
           : evaluateActionWhen(action.when, task, scope);
       if (unmet !== undefined) return stateWhenUnmet(unmet);

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { originalNameOf } from '../../../api/plan/runs/copy-name.js';
+import { isHiddenValue } from '../../../api/plan/snapshot/hidden-values.js';
 import { isObject } from '../../../api/core/json.js';
 import type { ActionDescriptor } from '../../../api/plan/actions/descriptor.js';
 import { ACTIONS, findDescriptor } from '../../../api/plan/actions/table.js';
@@ -184,7 +185,7 @@ function withoutBulk(action: ActionStatus): ActionStatus {
   const outputs: Record<string, unknown> = { ...action.outputs };
   const found = BULK_FIELDS.filter(([name, field]) => {
     const output = outputs[name];
-    return isObject(output) && output[field] !== undefined;
+    return isObject(output) && output[field] !== undefined && !isHiddenValue(output[field]);
   });
   if (found.length === 0) return action;
   // The mark makes a rollback that reads the field fail, even if its placeholder has a default.

@@ -1,6 +1,7 @@
 import { ActivityFailure, CancellationScope, CancelledFailure, sleep } from '@temporalio/workflow';
 import { formatDuration } from '../../../api/core/duration.js';
 import type { StepInput } from '../../../api/plan/actions/step-input.js';
+import { readsHiddenValue } from '../../../api/plan/snapshot/hidden-values.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { rootCauseMessage } from '../../core/failure.js';
 import type { ActionOutcome, StepDecision } from '../contract/tasks.js';
@@ -13,14 +14,20 @@ import type { SeriesSetup } from './series.js';
  * so it can take days. It always returns an outcome, and a cancel ends it immediately.
  */
 export async function runWorkflowStep(series: SeriesSetup, step: StepInput): Promise<ActionOutcome> {
-  if (step.kind === 'plan' || step.kind === 'terraform') return runNestedStep(series, step);
   const { input, task } = series;
+  const nested = step.kind === 'plan' || step.kind === 'terraform' ? step : undefined;
+  // The bridge cannot load a hidden value, so a worker evaluates the condition. No earlier release wrote such values.
+  if (nested && !(task.direction === 'forward' && readsHiddenValue(task)))
+    return runNestedStep(series, nested);
   const shielded = <T>(fn: () => Promise<T>): Promise<T> =>
     input.interruptible ? fn() : series.controls.shield.run(fn);
   const counts = { round: task.round, retryCount: 0 };
   try {
     const decision = await resolveStep(series, step);
     switch (decision.kind) {
+      case 'nested':
+        if (nested === undefined) throw new Error('a nested run without its step');
+        return runNestedStep(series, nested);
       case 'skipped':
         return { phase: 'Skipped', reason: decision.reason, message: decision.message, ...counts };
       case 'failed':

@@ -248,6 +248,8 @@ export type CleanupOutcome =
 /** The parameters of a step that workflow code runs itself, or the reason why the action does not start. */
 export type StepDecision =
   | { kind: 'timer'; ms: number }
+  /** The condition of a Plan or Terraform action holds. */
+  | { kind: 'nested' }
   | {
       kind: 'approval' | 'approvalWithInputs';
       inputs?: ApprovalAction['inputs'];

@@ -1,3 +1,4 @@
+import { isHiddenValue } from '../../../api/plan/snapshot/hidden-values.js';
 import { withBodyExcerpt } from '../../../api/plan/snapshot/body-excerpt.js';
 import type { ActionStatus, StageStatus } from '../../../api/plan/types.js';
 import type { StageChanges } from '../stage/changes.js';
@@ -31,7 +32,8 @@ export async function buildStageResult(
 function withoutBulk({ message: _, earlierAttempts: __, ...action }: ActionStatus): ActionStatus {
   const { outputs } = action;
   if (outputs?.httpResponse === undefined || withBodyExcerpt(outputs) !== outputs) return action;
-  const { statusCode } = outputs.httpResponse;
+  const { statusCode, body } = outputs.httpResponse;
+  if (isHiddenValue(body)) return action;
   return { ...action, outputs: { ...outputs, httpResponse: { statusCode, truncated: true } } };
 }
 

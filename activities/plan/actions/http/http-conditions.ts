@@ -44,7 +44,7 @@ export function applyResponseConditions(
 /** The result for a response that a condition rejects, or on which it fails with `error`. */
 export function rejectResponse(
   { shown }: Answered,
-  { outputs, answer }: ResponseReport,
+  { outputs, answer, successAnswer }: ResponseReport,
   {
     method,
     field,
@@ -57,7 +57,7 @@ export function rejectResponse(
   return {
     kind: 'failed',
     reason: 'ResponseRejected',
-    message: `${shown} returned ${answer}, and ${why}`,
+    message: `${shown} returned ${error === undefined ? answer : successAnswer}, and ${why}`,
     outputs,
     effect: isReadMethod(method) ? 'None' : 'Unknown',
   };

@@ -13,6 +13,7 @@ import { isWorkOfEarlierRelease } from '../../../../workflows/plan/contract.js';
 import { withBoundedSignal } from '../../../core/bounded-signal.js';
 import type { OutboundDeps } from '../../../core/http-exchange.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
+import { isSuccessStatus } from '../../secrets/hide-response.js';
 import { createPacedReporter } from '../../attempt/paced-reports.js';
 import { evaluateResponseCondition, isReadMethod, rejectResponse } from './http-conditions.js';
 import { reportResponse, retryAfterOf, toOutputSource } from './http-response.js';
@@ -208,13 +209,19 @@ function evaluateAnswer(
   if (failWhen !== undefined && guard?.holds === true)
     return rejectResponse(sent, report, { method: request.method, field: 'failWhen', text: failWhen });
   const { holds, error } = evaluateResponseCondition(until, source, attempt);
-  const message = `${shown} returned ${report.answer}`;
+  const isErrorStatus = !isSuccessStatus(response.status);
+  // An error page can meet a condition such as `!has(response.json.pending)`.
+  const isUnasked = isErrorStatus && !READS_STATUS.test(until);
+  const message = `${shown} returned ${isErrorStatus && (!holds || isUnasked) ? report.answer : report.successAnswer}`;
   // A field that reports an error is usually absent from a good response, but it may also be misspelled.
   const note = guard?.error === undefined ? '' : ` (http.failWhen could not be evaluated: ${guard.error})`;
-  const isUnproven = guard?.error !== undefined && !isMissingFieldError(guard.error);
-  // An error page can meet a condition such as `!has(response.json.pending)`.
-  const isUnasked = (response.status < 200 || response.status > 299) && !READS_STATUS.test(until);
-  const isUnguarded = guard?.error !== undefined && !isNoValueError(guard.error);
+  // The error that is shown may lack its cause, which must not change the result.
+  const { error: cause } =
+    failWhen === undefined || guard?.error === undefined
+      ? {}
+      : evaluateResponseCondition(failWhen, toOutputSource(response, { redact: disclosure.redact }), attempt);
+  const isUnproven = cause !== undefined && !isMissingFieldError(cause);
+  const isUnguarded = cause !== undefined && !isNoValueError(cause);
   if (holds && (!(isUnasked || isUnguarded) || isWorkOfEarlierRelease(attempt.task.run)))
     return {
       kind: 'succeeded',

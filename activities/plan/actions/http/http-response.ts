@@ -1,78 +1,76 @@
 /** Turns the response to an HTTP request into the result of an attempt. */
 import { parseJsonForCel } from '../../../../api/core/expressions/cel-json.js';
-import { redactSecretFields } from '../../../../api/core/redact.js';
 import type { Redactor } from '../../../../api/core/redact.js';
 import { withoutControls } from '../../../../api/core/text.js';
 import { quoteLiveText } from '../../../../api/plan/quote-live-value.js';
 import { withBodyExcerpt } from '../../../../api/plan/snapshot/body-excerpt.js';
-import { SECRET_NAME } from '../../../../api/plan/template/secret-names.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { firstHeaderValue, MAX_BODY_BYTES } from '../../../core/http-body.js';
-import type { OutboundDeps } from '../../../core/http-exchange.js';
-import type { Attempt, AttemptResult, OutputSource } from '../../attempt/handler.js';
+import type { AttemptResult, OutputSource } from '../../attempt/handler.js';
+import { redactFailureText } from '../../secrets/failure-text.js';
+import { isSuccessStatus } from '../../secrets/hide-response.js';
 import { findAwsError } from './aws-errors.js';
-import { sendFollowingRedirects } from './http-send.js';
-import type { Answered, HttpResponse, HttpSendPlan, Sender } from './http-send.js';
+import type { Answered, HttpResponse, HttpSendPlan } from './http-send.js';
 
 /** What may be reported of a response. */
 export interface Disclosure {
   redact: Redactor;
   /** Nothing of the body is reported. */
   isSensitive?: boolean | undefined;
+  /** Only the body of a failure is quoted. */
+  hidesSuccess?: boolean | undefined;
   /** The size up to which the body is kept whole. */
   bodyBytes?: number | undefined;
 }
 
 /** A response as status shows it. */
 export interface ResponseReport {
+  /** They have the body for later steps, which `hideResponse` takes out. */
   outputs: ActionOutputs;
-  /** The status code and the beginning of the body, such as `200 ("ok")`. */
+  /** The status code and the redacted beginning of the body, such as `503 ("busy")`. */
   answer: string;
+  /** The same for a response that is a success, or may be one. */
+  successAnswer: string;
 }
 
 /** Status codes for transient failures (S3.6). */
 export const isRetryableStatus = (status: number): boolean =>
   status === 408 || status === 425 || status === 429 || status >= 500;
 
-/** Sends a request and evaluates the status code of its response. Throws only errors from `beforeEffect`. */
-export async function sendWithRedirects(
-  plan: HttpSendPlan,
-  attempt: Sender & Pick<Attempt, 'bodyBytes'>,
-  outgoing: OutboundDeps,
-): Promise<AttemptResult> {
-  const sent = await sendFollowingRedirects(plan, attempt, outgoing);
-  if (sent.kind !== 'answered') return sent;
-  const report = reportResponse(sent.response, { redact: plan.redact, bodyBytes: attempt.bodyBytes });
-  return evaluateStatus(sent, report, plan.isSuccess);
-}
-
 export function reportResponse(
   response: HttpResponse,
-  { redact, isSensitive, bodyBytes = 0 }: Disclosure,
+  { redact, isSensitive, hidesSuccess, bodyBytes = 0 }: Disclosure,
 ): ResponseReport {
   const { status, text, isUndecodable } = response;
   if (isSensitive === true)
-    return { outputs: { httpResponse: { statusCode: status } }, answer: String(status) };
+    return {
+      outputs: { httpResponse: { statusCode: status } },
+      answer: String(status),
+      successAnswer: String(status),
+    };
   const body = withoutControls(redact(text));
   const whole = { httpResponse: { statusCode: status, body, ...(isUndecodable && { truncated: true }) } };
   const excerpt = withBodyExcerpt(whole);
-  const quoted = quoteLiveText(redactSecretFields(excerpt.httpResponse.body, SECRET_NAME));
+  const quoted = quoteLiveText(redactFailureText(excerpt.httpResponse.body));
   // The XML before the code is longer than the quote.
   const code = redact(findAwsError(response)?.code ?? '');
+  const answer = `${status}${quoted.includes(code) ? '' : ` ${code}`}${quoted === '' ? '' : ` (${JSON.stringify(quoted)})`}`;
   return {
     outputs: Buffer.byteLength(body) <= bodyBytes ? whole : excerpt,
-    answer: `${status}${quoted.includes(code) ? '' : ` ${code}`}${quoted === '' ? '' : ` (${JSON.stringify(quoted)})`}`,
+    answer,
+    successAnswer: hidesSuccess === true ? String(status) : answer,
   };
 }
 
 export function evaluateStatus(
   sent: Answered,
-  { outputs, answer }: ResponseReport,
+  { outputs, answer, successAnswer }: ResponseReport,
   isSuccess: HttpSendPlan['isSuccess'],
 ): AttemptResult {
   const { response, shown, redirected, refusal } = sent;
   if (refusal !== undefined) return { kind: 'failed', ...refusal, outputs, effect: 'Unknown' };
-  const message = `${shown} returned ${answer}`;
+  const mayBeSuccess = isSuccess(response.status) || isSuccessStatus(response.status);
+  const message = `${shown} returned ${mayBeSuccess ? successAnswer : answer}`;
   if (isSuccess(response.status)) return { kind: 'succeeded', outputs, message };
   if (isRetryableStatus(response.status) || findAwsError(response)?.isThrottling === true)
     return retryResponse(sent, { reason: 'HTTPStatus', message, outputs });
@@ -100,7 +98,7 @@ export function retryResponse(
 /** Makes a response available to CEL as `response`. The body is parsed only if an expression reads it. */
 export function toOutputSource(
   { status, headers, text, isCut, isUndecodable }: HttpResponse,
-  { redact, isSensitive }: Disclosure,
+  { redact, isSensitive, hidesSuccess }: Disclosure,
 ): Required<OutputSource> {
   let parsed: { json: unknown } | undefined;
   const wholeBody = (): string => {
@@ -127,7 +125,9 @@ export function toOutputSource(
     const notJson = parsed !== undefined && parsed.json === undefined && /\bjson\b/.test(expression);
     if (notJson)
       return `the response body is not JSON (Content-Type: ${redact(response.headers['content-type'] ?? 'none')}), so response.json is null`;
-    return isSensitive === true ? withoutBodyValues(error, expression) : redact(error);
+    return isSensitive === true || hidesSuccess === true
+      ? withoutBodyValues(error, expression)
+      : redact(error);
   };
   return { variables: { response }, redact, explain };
 }
@@ -135,10 +135,13 @@ export function toOutputSource(
 const UNREADABLE = 'the response body';
 class UnreadableBody extends Error {}
 
-/** An evaluation error can quote any value. It is shown only if it has nothing but a key that the expression names. */
+/** An evaluation error can quote any value. It is shown only if it has nothing but types, or a key that the expression names. */
 export function withoutBodyValues(error: string, expression: string): string {
   const key = /^No such key: (\w+)$/.exec(error)?.[1];
-  const isSafe = error.startsWith(UNREADABLE) || (key !== undefined && expression.includes(key));
+  const isSafe =
+    error.startsWith(UNREADABLE) ||
+    error.startsWith('no such overload: ') ||
+    (key !== undefined && expression.includes(key));
   return isSafe ? error : 'the cause is not shown, because the response is sensitive';
 }
 

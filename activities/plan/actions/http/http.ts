@@ -5,6 +5,7 @@ import type { OutboundDeps } from '../../../core/http-exchange.js';
 import { refuseAction } from '../../attempt/failure.js';
 import { declaresOutputs } from '../../attempt/handler.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
+import { hidesResponse, isSuccessStatus } from '../../secrets/hide-response.js';
 import { applyResponseConditions } from './http-conditions.js';
 import { pollHttp } from './http-poll.js';
 import { preflightRequest } from './http-preflight.js';
@@ -49,13 +50,14 @@ async function send(attempt: Attempt, outgoing: OutboundDeps, tokens: TokenCache
   const disclosure = {
     redact,
     isSensitive: http.sensitive === true || attempt.action.secretOutputs !== undefined,
+    hidesSuccess: hidesResponse(attempt),
     bodyBytes: attempt.bodyBytes,
   };
   if (until !== undefined)
     return pollHttp({ http: { ...http, until }, request, disclosure }, attempt, outgoing);
 
   const isSuccess = (status: number): boolean =>
-    successCodes.length > 0 ? successCodes.includes(status) : status >= 200 && status <= 299;
+    successCodes.length > 0 ? successCodes.includes(status) : isSuccessStatus(status);
   const sent = await sendFollowingRedirects({ request, redact, isSuccess }, attempt, outgoing);
   if (sent.kind !== 'answered') return sent;
   const report = reportResponse(sent.response, disclosure);

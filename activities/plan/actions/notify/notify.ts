@@ -9,7 +9,9 @@ import { egressFinding, untriedFinding } from '../../../core/finding.js';
 import type { PreflightFinding } from '../../../core/finding.js';
 import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
-import { sendWithRedirects } from '../http/http-response.js';
+import { withoutResponseBody } from '../../secrets/hide-response.js';
+import { evaluateStatus, reportResponse } from '../http/http-response.js';
+import { sendFollowingRedirects } from '../http/http-send.js';
 import { checkRequestAllowed } from '../http/http-send.js';
 import type { HttpSendPlan } from '../http/http-send.js';
 import type { OutboundDeps } from '../../../core/http-exchange.js';
@@ -161,11 +163,17 @@ async function post(
   attempt: Attempt,
   outgoing: OutboundDeps,
 ): Promise<AttemptResult> {
-  const result = await sendWithRedirects(sending, attempt, outgoing);
+  const sent = await sendFollowingRedirects(sending, attempt, outgoing);
+  if (sent.kind !== 'answered') return sent;
+  const report = reportResponse(sent.response, { redact: sending.redact, hidesSuccess: true });
+  const result = withoutResponseBody(evaluateStatus(sent, report, sending.isSuccess), attempt);
   if (result.kind !== 'succeeded' || type === 'Webhook' || type === 'CloudEvents') return result;
-  const rejection = findServiceRejection(type, result.outputs?.httpResponse?.body ?? '');
+  const rejection = findServiceRejection(type, report.outputs.httpResponse?.body ?? '');
   if (rejection === undefined) return result;
-  const failure = { reason: `${type}Refused`, message: `${result.message ?? ''}; ${rejection.expected}` };
+  const failure = {
+    reason: `${type}Refused`,
+    message: `${sent.shown} returned ${report.answer}; ${rejection.expected}`,
+  };
   return rejection.isTemporary
     ? { kind: 'retry', ...failure, round: 'Refused' }
     : { kind: 'failed', ...failure, effect: 'None' };

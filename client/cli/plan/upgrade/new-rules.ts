@@ -120,6 +120,13 @@ export const NEW_RULES: readonly NewRule[] = [
     ),
   },
   {
+    id: 'hidden-responses',
+    step: "the body of a successful HTTP response and the action's outputs are no longer in status, and later steps read them from a Secret; if a person or a program reads them there, set http.sensitive: false",
+    findAffected: findWorkflowsWith(
+      ({ http, outputs }) => http !== undefined && http.sensitive !== false && outputs !== undefined,
+    ),
+  },
+  {
     id: 'mistakes',
     step: 'only Emergency runs start while a plan or a workflow has an unknown parameter, a misspelled placeholder, a comparison that never holds, a body without a method or a nested drill without a fence; correct what "drover validate" reports',
     findAffected: (stored) =>

@@ -167,7 +167,11 @@ async function startSlowCall(): Promise<string> {
   await createPlan(name, {
     type: 'HTTP',
     retryPolicy: { limit: 0 },
-    http: { service: { namespace: 'apps', name: 'web', port: 80 }, path: `/cgi-bin/slow?${name}` },
+    http: {
+      service: { namespace: 'apps', name: 'web', port: 80 },
+      path: `/cgi-bin/slow?${name}`,
+      sensitive: false,
+    },
     outputs: { body: 'response.body' },
   });
   await startCommand(name);

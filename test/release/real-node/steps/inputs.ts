@@ -187,7 +187,7 @@ export function testServiceCalls({ namespace, target }: Place): void {
       {
         type: 'HTTP',
         target,
-        http: { service: { namespace, name: 'web', port: 80, ...service }, ...http },
+        http: { service: { namespace, name: 'web', port: 80, ...service }, sensitive: false, ...http },
         ...more,
       },
       WITH_TEXT,
