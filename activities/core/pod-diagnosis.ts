@@ -27,7 +27,8 @@ export interface PodReader {
 }
 
 const DIAGNOSIS_TIMEOUT_MS = 5000;
-const MAX_LOG_LINES = 10;
+const MAX_LOG_LINES = 100;
+const MAX_QUOTED_LINES = 10;
 const MAX_LOG_BYTES = 256 * 1024;
 /** The kubelet sends its own errors in place of the log, with status 200. They name the container's ID or its log file. */
 const KUBELET_LOG_ERROR =
@@ -42,7 +43,8 @@ export const createPodReader = (kube: KubeClient, namespace = 'default'): PodRea
   signal: AbortSignal.timeout(DIAGNOSIS_TIMEOUT_MS),
 });
 
-export type Evidence = { kind: 'read'; text: string } | { kind: 'unread'; why: string };
+/** `text` fits into a message. `tail` is the end of a log as it was read. */
+export type Evidence = { kind: 'read'; text: string; tail?: string } | { kind: 'unread'; why: string };
 
 const PERMISSIONS = { pods: 'list on pods', log: 'get on pods/log', Events: 'list on events' } as const;
 
@@ -69,11 +71,17 @@ export async function readPodLog(reader: PodReader, pod: Pod): Promise<Evidence>
       text = await readLog(reader, pod, { ...source, tailLines: 1 });
     if (KUBELET_LOG_ERROR.test(text))
       return { kind: 'unread', why: 'the node has removed its log, or cannot read it' };
-    return { kind: 'read', text: formatLastLines(text) };
+    return toLogEvidence(text);
   } catch (error) {
     return { kind: 'unread', why: describeFailedRead(reader, 'log', error) };
   }
 }
+
+export const toLogEvidence = (tail: string): Evidence => ({
+  kind: 'read',
+  text: formatLastLines(tail.trimEnd().split('\n').slice(-MAX_QUOTED_LINES).join('\n')),
+  tail,
+});
 
 /** @throws KubeError */
 export const readLogStart = (reader: PodReader, pod: Pod, container: string): Promise<string> =>

@@ -49,7 +49,7 @@ export async function concludeJob(
     };
   }
   const [pods, shell] = await Promise.all([
-    explainPodFailure(attempt.kube, job, recorded),
+    explainPodFailure(attempt.kube, job, recorded, attempt),
     checkScriptShell(job, attempt),
   ]);
   await setTtl(job, ttlSeconds, attempt);

@@ -1,14 +1,17 @@
 /** Explains why a Job failed or is not running (S3.28). */
 import { describeLingeringPod, findFailedRun, isLivePod } from '../../../../api/core/pod-status.js';
+import type { PodStreams } from '../../../../api/plan/actions/failure-streams.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import {
   createPodReader,
   describeFailedRead,
   explainFailedCreate,
-  explainPod,
   explainUnstartedPods,
 } from '../../../core/pod-diagnosis.js';
 import type { Pod } from '../../../core/pod-diagnosis.js';
+import type { Attempt } from '../../attempt/handler.js';
+import { storeStreams } from '../../pods/failure-streams.js';
+import { explainJobPod } from './job-output.js';
 import type { RecordedPod } from './job-recorder.js';
 import { listJobPods } from './job-state.js';
 import type { Job } from './job-state.js';
@@ -20,8 +23,14 @@ const POD_SAMPLE_SIZE = 100;
  * Explains in one line why a Job's pods failed or did not finish. Takes at most a few seconds, and never throws.
  *
  * @param recorded a pod that Kubernetes may have deleted by now
+ * @param attempt stores the output of the pods
  */
-export async function explainPodFailure(kube: KubeClient, job: Job, recorded?: RecordedPod): Promise<string> {
+export async function explainPodFailure(
+  kube: KubeClient,
+  job: Job,
+  recorded?: RecordedPod,
+  attempt?: Attempt,
+): Promise<string> {
   const reader = createPodReader(kube, job.metadata.namespace);
   let pods: Pod[] = [];
   try {
@@ -30,12 +39,17 @@ export async function explainPodFailure(kube: KubeClient, job: Job, recorded?: R
     if (recorded === undefined) return describeFailedRead(reader, 'pods', error);
   }
   if (recorded !== undefined) pods = withRecordedPod(pods, recorded.pod);
+  const streams: PodStreams[] = [];
   const causes = await Promise.all([
-    ...selectPods(pods).map(async (pod) =>
-      explainPod(reader, pod, pod === recorded?.pod ? await recorded.log : undefined),
-    ),
+    ...selectPods(pods).map(async (pod) => {
+      const log = pod === recorded?.pod ? await recorded.log : undefined;
+      const { cause, output } = await explainJobPod(reader, pod, { log, redact: attempt?.redactScript });
+      if (output !== undefined) streams.push(output);
+      return cause;
+    }),
     explainFailedCreate(reader, job.metadata, pods),
   ]);
+  if (attempt !== undefined && streams.length > 0) await storeStreams(streams, attempt);
   return causes.filter(Boolean).join('; ') || 'it has no pod left to inspect';
 }
 

@@ -112,7 +112,7 @@ export async function stopJob(
     ? ''
     : now?.spec?.suspend === true
       ? JOB_SUSPENDED_MESSAGE
-      : await explainPodFailure(attempt.kube, job, recorded);
+      : await explainPodFailure(attempt.kube, job, recorded, attempt);
   const cause: StopCause = timedOut
     ? { kind: 'timedOut', timeoutMs: attempt.task.timeoutMs }
     : { kind: 'cancelled' };

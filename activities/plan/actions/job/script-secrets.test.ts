@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { withoutQuotedOutput } from '../../../../api/core/quoted-output.js';
 import type { Action } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
@@ -14,7 +15,7 @@ const script: Action = {
 };
 
 /** A cluster in which every Job ends at once, with this text in its log and its termination message. */
-function createCluster(exitCode: number, text: string) {
+function createCluster(exitCode: number, text: string, log = text) {
   const source = { kind: 'Secret', metadata: { name: 'db' }, data: { key: btoa('canary-old') } };
   const objects: KubeObject[] = [source];
   const find = ({ kind, name }: Partial<ObjectKey>) =>
@@ -32,7 +33,7 @@ function createCluster(exitCode: number, text: string) {
     get: (key: ObjectKey) => Promise.resolve(find(key)),
     list: ({ kind }: ObjectKey) =>
       Promise.resolve({ metadata: {}, items: [pod, ...objects].filter((one) => one.kind === kind) }),
-    text: () => Promise.resolve(text),
+    text: () => Promise.resolve(log),
     patch: () => Promise.resolve({}),
     create({ kind, metadata, ...rest }: KubeObject, { dryRun = false }) {
       if (find({ kind, name: metadata.name }) !== undefined)
@@ -65,6 +66,22 @@ it('follows its Job after a restart, and reports its log and its outputs [S11.7]
   await Promise.all([failing.run(), passing.run({}, OUTPUTS)]);
   expect((await failing.run(REPEATED)).message).toContain('denied: [redacted]');
   expect(await passing.run(REPEATED, OUTPUTS)).toMatchObject({ outputs: { values: { all: 'done' } } });
+});
+
+it('treats the log and the termination message of any Job like the output of a command [S11.15]', async () => {
+  const { objects, run } = createCluster(
+    1,
+    'no quorum {"token": "canary-a"}',
+    'to postgres://u:canary-b@db/x',
+  );
+  const { message = '' } = await run(
+    {},
+    { secrets: undefined, job: { script: { image: 'a', source: 'true' } } },
+  );
+  const [stdout, stderr] = ['to postgres://u:[redacted]@db/x', 'no quorum {"token": "[redacted]"}'];
+  expect(message).toContain(`; last output: ${stderr}; last log lines: ${stdout}`);
+  expect(withoutQuotedOutput(message)).toMatch(/exited 1; its output is in the status$/);
+  expect(JSON.parse(atob(objects.at(-1).data['record.json'])).pods).toEqual([{ pod: 'pod', stdout, stderr }]);
 });
 
 it('redacts a secret that a script declares and does not receive [S11.10]', async () => {

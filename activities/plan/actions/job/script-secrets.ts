@@ -92,7 +92,11 @@ async function runRedacted(
   work: Work,
 ): Promise<AttemptResult> {
   const result = await work(
-    { ...attempt, reportProgress: (message) => attempt.reportProgress(redact(message)) },
+    {
+      ...attempt,
+      redactScript: redactParts,
+      reportProgress: (message) => attempt.reportProgress(redact(message)),
+    },
     variables,
   );
   const clean =

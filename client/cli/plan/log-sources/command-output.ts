@@ -1,4 +1,4 @@
-/** Reads the stored output of a run's failed commands (S11.15). */
+/** Reads the stored output of a run's failed commands and Jobs (S11.15). */
 import { LABELS, PRIOR_STATE_TYPE } from '../../../../api/core/group.js';
 import { parseJson } from '../../../../api/core/json.js';
 import type { FailureStreams } from '../../../../api/plan/actions/failure-streams.js';
@@ -18,7 +18,7 @@ const mayHaveOutput = ({ status }: DRPlanExecution): boolean =>
   status?.undoMayRun === true ||
   listActionStatuses(status?.stageStatuses ?? []).some(
     ({ type, phase, effect, retryCount = 0, earlierAttempts }) =>
-      type === 'Exec' &&
+      (type === 'Exec' || type === 'Job') &&
       (phase === 'Failed' ||
         (phase === 'Skipped' && effect !== undefined) ||
         retryCount > 0 ||
