@@ -197,4 +197,6 @@ export interface WorkspaceFacts {
   locked?: { reason: string };
   /** Whether it has secret variables. Only a run reads their values. */
   hasSecrets?: boolean;
+  /** When its namespace was created. An older state belongs to an earlier namespace of that name (T9.7). */
+  namespaceCreated?: string | undefined;
 }

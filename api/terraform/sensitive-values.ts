@@ -74,7 +74,7 @@ const listLongLines = (texts: readonly string[]): string[] =>
 const CREDENTIAL_KEY = /(secret|token|pass(word|wd|phrase)?|pwd|key|auth|credentials?)$/i;
 
 /** A key file also names its project and its hosts, and the outputs that contain those must stay readable. */
-function listCredentials(value: unknown): string[] {
+export function listCredentials(value: unknown): string[] {
   if (Array.isArray(value)) return value.flatMap(listCredentials);
   if (!isObject(value)) return [];
   return Object.entries(value).flatMap(([key, inner]) => {
@@ -99,7 +99,10 @@ export function listOutputSecrets(value: unknown, shown?: ReadonlySet<string>): 
 }
 
 /** Adds values to the list without passing them to the engine. */
-export const toMaskedEntries = (variableType: 'remote' | 'former', values: readonly string[]): Variable[] =>
+export const toMaskedEntries = (
+  variableType: 'remote' | 'file' | 'former',
+  values: readonly string[],
+): Variable[] =>
   [...new Set(values)].map((value) => ({
     key: '',
     value,
@@ -114,7 +117,7 @@ export const toFormerParts = (values: readonly string[]): Variable[] =>
 const extractStringLiterals = (expression: string): string[] =>
   [...expression.matchAll(/"((?:[^"\\]|\\.)*)"/gs)].map(([, inner = '']) => unescapeHcl(inner));
 
-const unescapeHcl = (text: string): string =>
+export const unescapeHcl = (text: string): string =>
   text
     .replaceAll(/\\(?:u([0-9a-fA-F]{4})|(.))/gs, (_, hex: string | undefined, letter: string | undefined) =>
       hex === undefined ? (UNESCAPED[letter ?? ''] ?? letter ?? '') : String.fromCharCode(parseInt(hex, 16)),

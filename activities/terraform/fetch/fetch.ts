@@ -47,6 +47,7 @@ import {
 import { isReadByGenerated } from '../../../api/terraform/source/generated-files.js';
 import { cutText } from '../../../api/core/text.js';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract/updates.js';
+import { listVarFileSecrets } from './var-files.js';
 
 export interface FetchDeps {
   server: IacServer;
@@ -156,6 +157,7 @@ async function fetchAll(server: IacServer, context: SourceContext): Promise<Fetc
     ...(await resolveRunVariables(specs.workspace.variables ?? [], specs.run.variables ?? [], reader)),
     // A run with its own files, such as a local checkout, needs the same modules as its workspace.
     ...(await readModuleCredentials(source.git ?? specs.workspace.configuration.git, entries, reader)),
+    ...(await listVarFileSecrets(entries, root, pin.options?.varFiles)),
   ];
   const refusal = checkVariablesDeclared({ specs, isDestroy: pin.isDestroy }, declared);
   if (refusal !== undefined) throw new OperationRefused(refusal);

@@ -78,9 +78,10 @@ export interface Variable {
   value: string;
   /**
    * The engine receives only the first two as variables. `git` marks the credentials for modules (T23.3), `remote` a
-   * sensitive output of another workspace, and `former` an earlier secret that the state contains (T5.5).
+   * sensitive output of another workspace, `file` a sensitive value from a var-file, and `former` an earlier secret that
+   * the state contains (T5.5).
    */
-  variableType: 'terraform' | 'environment' | 'git' | 'remote' | 'former' | 'earlier';
+  variableType: 'terraform' | 'environment' | 'git' | 'remote' | 'file' | 'former' | 'earlier';
   /** For the type `earlier`: the value that a variable of an action had before it, in one of several sets (T14.10). */
   earlier?: { set: number; variableType: Variable['variableType'] };
   /** `hcl` is an HCL expression, and `auto` depends on the declared type. Both are only for `terraform` variables. */

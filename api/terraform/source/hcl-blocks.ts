@@ -35,6 +35,29 @@ export function findVariableNames(text: string): string[] {
   return scanner.variableNames;
 }
 
+/** Returns the name of each `variable` block that has `sensitive = true`. */
+export function findSensitiveVariables(text: string): string[] {
+  const scanner = new BlockScanner(text);
+  scanner.find();
+  return scanner.sensitiveVariables;
+}
+
+/** A string in the value of a top-level attribute, as a var-file has them. */
+export interface AttributeString {
+  attribute: string;
+  /** The nearest key before the string, which is the attribute itself unless its value is an object. */
+  key: string;
+  /** Without its quotes or markers, and with its escapes. */
+  written: string;
+  isHeredoc: boolean;
+}
+
+export function findAttributeStrings(text: string): AttributeString[] {
+  const scanner = new BlockScanner(text);
+  scanner.find();
+  return scanner.attributeStrings;
+}
+
 export interface DataBlock {
   /** `type.name`. */
   address: string;
@@ -59,6 +82,11 @@ class BlockScanner {
   readonly dataBlocks: DataBlock[] = [];
   readonly requiredVersions: string[] = [];
   readonly variableNames: string[] = [];
+  readonly sensitiveVariables: string[] = [];
+  readonly attributeStrings: AttributeString[] = [];
+  #attribute = '';
+  #key = '';
+  readonly #keyEnd = /[ \t]*[=:]/y;
   readonly #text: string;
   #at: number;
   readonly #identifier = /[\p{ID_Start}_][\p{ID_Continue}-]*/uy;
@@ -93,7 +121,8 @@ class BlockScanner {
     let header: string[] = [];
     let start = 0;
     while (this.#at < this.#text.length) {
-      const character = this.#text[this.#at]!;
+      const position = this.#at;
+      const character = this.#text[position]!;
       if (character === ' ' || character === '\t' || character === '\r') {
         this.#at += 1;
       } else if (character === '\n') {
@@ -103,13 +132,14 @@ class BlockScanner {
         // A line comment also ends the header before it.
         if (this.#text[this.#at - 1] === '\n') header = [];
       } else if (character === '"') {
-        const opening = this.#at;
         this.#quoted();
-        const quoted = this.#text.slice(opening + 1, this.#at - 1);
+        const quoted = this.#text.slice(position + 1, this.#at - 1);
+        if (!this.#noteKey(quoted)) this.#noteString(quoted, false);
         if (inside === 'terraform' && header.join('') === 'required_version=')
           this.requiredVersions.push(quoted);
         header.push(`"${quoted}`);
       } else if (character === '<' && this.#heredoc()) {
+        this.#noteString(this.#text.slice(position, this.#at).split('\n').slice(1, -1).join('\n'), true);
         header = [];
       } else if (character === '{' || character === '[' || character === '(') {
         this.#at += 1;
@@ -124,15 +154,33 @@ class BlockScanner {
         if (this.#depth > 0) return;
       } else {
         if (header.length === 0) start = this.#at;
-        header.push(this.#word() ?? character);
+        const word = this.#word();
+        if (word !== undefined) this.#noteKey(word);
+        header.push(word ?? character);
       }
     }
+  }
+
+  /** Returns whether the token that has just been scanned is a key. */
+  #noteKey(token: string): boolean {
+    this.#keyEnd.lastIndex = this.#at;
+    if (!this.#keyEnd.test(this.#text)) return false;
+    this.#key = token;
+    if (this.#depth === 0) this.#attribute = token;
+    return true;
+  }
+
+  #noteString(written: string, isHeredoc: boolean): void {
+    if (this.#attribute !== '')
+      this.attributeStrings.push({ attribute: this.#attribute, key: this.#key, written, isHeredoc });
   }
 
   #topLevelBlock([type, ...written]: readonly string[]): void {
     const [labels, start] = [written.map((label) => label.replace(/^"/, '')), this.#at];
     this.#inner(type);
     if (type === 'variable') this.variableNames.push(labels[0] ?? '');
+    if (type === 'variable' && /(^|\n)\s*sensitive\s*=\s*"?true\b/.test(this.#text.slice(start, this.#at)))
+      this.sensitiveVariables.push(labels[0] ?? '');
     if (type === 'resource' || type === 'module')
       this.targetableBlocks.push({
         address: (type === 'module' ? [type, ...labels] : labels).join('.'),

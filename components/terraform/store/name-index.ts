@@ -13,6 +13,8 @@ export interface WorkspaceNameIndex {
   note(workspace: string, object: NamespacedName): Promise<void>;
   /** Lists the UIDs of the workspaces that had the name before this one, newest first. */
   before(workspace: string, object: NamespacedName): Promise<string[]>;
+  /** Returns the UID of the last workspace that got the name. */
+  newest(object: NamespacedName): Promise<string | undefined>;
 }
 
 /** Used in place of a workspace UID for the records of the index. */
@@ -27,6 +29,8 @@ export function createWorkspaceNameIndex(transact: Transact): WorkspaceNameIndex
         const uids = (await documents.get<string[]>(keyOf(object))) ?? [];
         if (!uids.includes(workspace)) await documents.put(keyOf(object), [workspace, ...uids]);
       }),
+    newest: (object) =>
+      transact(INDEX, async (documents) => (await documents.get<string[]>(keyOf(object)))?.[0]),
     before: (workspace, object) =>
       transact(INDEX, async (documents) => {
         const uids = (await documents.get<string[]>(keyOf(object))) ?? [];

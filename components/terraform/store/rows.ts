@@ -29,6 +29,8 @@ export interface WorkspaceRow {
   locked?: { reason: string; since: string };
   /** Whether the Workspace has secret variables. */
   hasSecrets?: boolean | undefined;
+  /** When the namespace of the Workspace was created. */
+  namespaceCreated?: string | undefined;
   /** Increases with every grant and never decreases. */
   turn: number;
   held?: SlotHolding;

@@ -31,6 +31,7 @@ export interface SlotStore {
       object: { namespace: string; name: string };
       locked?: { reason: string };
       hasSecrets?: boolean | undefined;
+      namespaceCreated?: string | undefined;
     },
   ): Promise<WorkspaceRow>;
   /** Records that the workspace declines the state of a former workspace of the same name. */
@@ -97,11 +98,12 @@ export function createSlotStore(transact: Transact, now: () => Date): SlotStore 
     slot: (workspace) => transact(workspace, (documents) => documents.workspaceRow()),
     locate: (workspace, object) =>
       change(workspace, (row) => (row.object === undefined ? { ...row, object } : row)),
-    describe: (workspace, { object, locked, hasSecrets }) =>
+    describe: (workspace, { object, locked, hasSecrets, namespaceCreated }) =>
       change(workspace, ({ locked: before, ...row }) => ({
         ...row,
         object,
         hasSecrets,
+        ...(namespaceCreated !== undefined && { namespaceCreated }),
         ...(locked !== undefined && { locked: { reason: locked.reason, since: before?.since ?? since() } }),
       })),
     startEmpty: (workspace) => change(workspace, (row) => ({ ...row, startsEmpty: true })),

@@ -63,10 +63,16 @@ export function createWorkspaceSyncer(deps: IacDeps): WorkspaceSyncer {
     const facts = factsOf(workspace);
     const text = JSON.stringify(facts);
     try {
-      const known = syncState.sentFacts === text ? await fetchWorkspaceSlot(server, workspace) : undefined;
+      const known = syncState.sentFacts === text ? await server.slot(uid) : undefined;
       // A restored store has the lock of its backup.
-      const isCurrent = known !== undefined && known.locked?.reason === facts.locked?.reason;
-      const slot = isCurrent ? known : await server.describe(uid, facts);
+      const isCurrent =
+        known !== undefined && known.isUnnamed !== true && known.locked?.reason === facts.locked?.reason;
+      const slot = isCurrent
+        ? known
+        : await server.describe(uid, {
+            ...facts,
+            namespaceCreated: await readNamespaceCreation(deps, facts),
+          });
       syncState.sentFacts = text;
       return { slot };
     } catch (error) {
@@ -113,6 +119,17 @@ function recordLateStateEvent({ events }: IacDeps, workspace: Workspace, version
     message,
     key: message,
   });
+}
+
+/** Without it, only an administrator of the cluster can adopt a former state. */
+async function readNamespaceCreation(
+  { kube }: IacDeps,
+  { namespace }: WorkspaceFacts,
+): Promise<string | undefined> {
+  const found = await kube
+    .get({ apiVersion: 'v1', kind: 'Namespace', name: namespace })
+    .catch(() => undefined);
+  return found?.metadata.creationTimestamp;
 }
 
 function factsOf({ metadata, spec }: Workspace): WorkspaceFacts {

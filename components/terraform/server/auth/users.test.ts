@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CallerReview } from '../../../../kube/caller.js';
 import { createUserReviewer, type UserAccess } from './callers.js';
-import { createLogReviewer } from './users.js';
+import { createLogReviewer, requireWorkspaceUser } from './users.js';
 
 const ACCESS: UserAccess = { verb: 'get', resource: 'terraformruns', namespace: 'iac', name: 'network-1' };
 const ALLOWED: CallerReview = { kind: 'allowed', user: 'ann' };
@@ -47,3 +47,30 @@ describe('the review of a log reader', () => {
     });
   });
 });
+
+it.each([
+  ['the current workspace', 'new', '2026-01-01T00:00:00Z', { namespace: 'iac', name: 'network' }],
+  ['a former one', 'old', '2026-01-01T00:00:00Z', { namespace: 'iac', name: '' }],
+  ['one of an earlier namespace', 'old', '2026-03-01T00:00:00Z', { namespace: '', name: '' }],
+  ['one whose namespace is of unknown age', 'old', undefined, { namespace: '', name: '' }],
+])(
+  'asks for the permission that the state of %s needs [T9.7]',
+  async (_, workspace, namespaceCreated, scope) => {
+    const asked: UserAccess[] = [];
+    const store = {
+      namesakes: { newest: () => Promise.resolve('new') },
+      slots: { slot: () => Promise.resolve({ namespaceCreated }) },
+      versions: { list: () => Promise.resolve([{ at: '2026-02-01T00:00:00Z' }]) },
+    };
+    const reviewUser = (_token: string, access: UserAccess): Promise<CallerReview> => {
+      asked.push(access);
+      return Promise.resolve(FORBIDDEN);
+    };
+    const row = { object: { namespace: 'iac', name: 'network' }, turn: 0, lastVersion: 1 };
+    const call = { caller: { purpose: 'person', token: 't' }, workspace, row } as const;
+    await expect(requireWorkspaceUser({ reviewUser, store } as never, call, { verb: 'get' })).rejects.toThrow(
+      'forbidden',
+    );
+    expect(asked).toMatchObject([scope]);
+  },
+);

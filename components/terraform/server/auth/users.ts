@@ -52,8 +52,8 @@ export async function requireLogReader(
 
 /** Requires a user with a permission on a workspace. @returns the user name */
 export async function requireWorkspaceUser(
-  reviewUser: ReviewUser,
-  { caller, row: { object } }: { caller: ServerCaller; row: WorkspaceRow },
+  { reviewUser, store }: Pick<ServerContext, 'reviewUser' | 'store'>,
+  { caller, workspace, row: { object } }: { caller: ServerCaller; workspace: string; row: WorkspaceRow },
   access: Pick<UserAccess, 'verb' | 'subresource'>,
 ): Promise<string> {
   const token = requireUserToken(caller);
@@ -62,5 +62,22 @@ export async function requireWorkspaceUser(
       'UnknownOperation',
       'the server has no workspace with this UID: it has had no run yet',
     );
-  return requireAccess(reviewUser, token, { ...access, resource: 'workspaces', ...object });
+  const wanted = { ...access, resource: 'workspaces', ...object } as const;
+  const successor = await store.namesakes.newest(object);
+  if (successor === undefined || successor === workspace) return requireAccess(reviewUser, token, wanted);
+  // A permission for the name, or for a namespace that was created again, may be that of a later owner (T9.7).
+  const { namespaceCreated } = await store.slots.slot(successor);
+  const stored = (await store.versions.list(workspace)).map(({ at }) => Date.parse(at));
+  const isSameNamespace = stored.every((at) => at >= Date.parse(namespaceCreated ?? ''));
+  const review = await reviewUser(token, {
+    ...wanted,
+    name: '',
+    namespace: isSameNamespace ? object.namespace : '',
+  });
+  if (review.kind === 'allowed') return review.user;
+  const scope = isSameNamespace ? `of namespace ${object.namespace}` : 'of the cluster';
+  throw new RequestRefused(
+    review.status === 401 ? 'Unauthenticated' : 'Forbidden',
+    `${review.message}; ${workspace} is a former workspace named ${object.name}, so this needs the permission for all workspaces ${scope}: ask an administrator to adopt its state`,
+  );
 }

@@ -31,11 +31,11 @@ const attemptBody: z.ZodType<InventoryAttempt> = z.discriminatedUnion('kind', [
 ]);
 
 export function inventoryRoutes(context: ServerContext): Route[] {
-  const { store, reviewUser } = context;
+  const { store } = context;
   const route = createWorkspaceRouter(context);
   return [
     route('GET', 'inventory', async (call) => {
-      await requireWorkspaceUser(reviewUser, call, { verb: 'get', subresource: 'inventory' });
+      await requireWorkspaceUser(context, call, { verb: 'get', subresource: 'inventory' });
       const { workspace, row } = call;
       // The caller cannot choose attributes, because that would amount to reading the state.
       const chosen = settingsOf(await store.inventory.read(workspace))?.attributes ?? [];

@@ -41,7 +41,7 @@ export function reviewRoutes(context: ServerContext): Route[] {
     logReaderRoute('plan-text', createLogReviewer(context), readPlanText),
     logReaderRoute('task-outcomes', reviewUser, readTaskOutcomes),
     createWorkspaceRouter(context)('GET', 'outputs', async (call) => {
-      await requireWorkspaceUser(reviewUser, call, { verb: 'get', subresource: 'outputs' });
+      await requireWorkspaceUser(context, call, { verb: 'get', subresource: 'outputs' });
       const { workspace } = call;
       const newest = await store.versions.newest(workspace);
       if (newest === undefined) throw new RequestRefused('NotStored', 'the workspace has no state');

@@ -122,6 +122,7 @@ export const workspaceBody: z.ZodType<WorkspaceFacts> = z.object({
   name,
   locked: z.object({ reason: text }).optional(),
   hasSecrets: z.boolean().optional(),
+  namespaceCreated: z.iso.datetime().optional(),
 });
 
 export const freeBody: z.ZodType<{ turn: number }> = z.object({ turn });

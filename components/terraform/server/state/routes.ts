@@ -3,8 +3,8 @@
  * T9.3).
  */
 import { MAX_STATE_BYTES } from '../../../../api/terraform/bounds.js';
-import type { VersionRow, WorkspaceRow } from '../../store/rows.js';
-import { requirePurpose, type ServerCaller } from '../auth/callers.js';
+import type { VersionRow } from '../../store/rows.js';
+import { requirePurpose } from '../auth/callers.js';
 import { requireWorkspaceUser } from '../auth/users.js';
 import type { ServerContext } from '../context.js';
 import { parseBody, readWholeBody, streamBody, readJsonBody, verifyMd5 } from '../http/bodies.js';
@@ -34,7 +34,7 @@ export function stateRoutes(context: ServerContext): Route[] {
     ...keptVariableRoutes(context),
     route('POST', 'contains', (call) => findAddresses(context, call)),
     route('GET', '', async ({ workspace, row, caller }) => {
-      if (caller.purpose !== 'worker') await authorizeUser(context, caller, row, 'get');
+      if (caller.purpose !== 'worker') await authorizeUser(context, { caller, workspace, row }, 'get');
       return stateResponse(context, workspace, await versions.newest(workspace));
     }),
     route('POST', '', (call) => postState(context, call)),
@@ -46,22 +46,22 @@ export function stateRoutes(context: ServerContext): Route[] {
     route('LOCK', '', (call) => lock(context, call)),
     route('UNLOCK', '', (call) => unlock(context, call)),
     route('GET', 'versions', async ({ workspace, row, caller }) => {
-      await authorizeUser(context, caller, row, 'get');
+      await authorizeUser(context, { caller, workspace, row }, 'get');
       return jsonResponse({ versions: (await versions.list(workspace)).map(versionView) });
     }),
     route('GET', 'versions/(\\d{1,10})', async ({ workspace, row, caller, parts }) => {
-      await authorizeUser(context, caller, row, 'get');
+      await authorizeUser(context, { caller, workspace, row }, 'get');
       return stateResponse(context, workspace, await readVersion(context, workspace, Number(parts[0])));
     }),
     route('POST', 'rollback', (call) => rollBack(context, call)),
     route('GET', 'slot', async ({ workspace, row, caller }) => {
       if (caller.purpose !== 'worker' && caller.purpose !== 'bridge')
-        await authorizeUser(context, caller, row, 'get');
+        await authorizeUser(context, { caller, workspace, row }, 'get');
       return jsonResponse(await buildSlotView(context, workspace, row));
     }),
     route('PUT', 'workspace', async ({ workspace, caller, request }) => {
       requirePurpose(caller, 'bridge');
-      const { namespace, name, locked, hasSecrets } = await readJsonBody(request, {
+      const { namespace, name, locked, hasSecrets, namespaceCreated } = await readJsonBody(request, {
         schema: workspaceBody,
         maxBytes: MAX_SMALL_BYTES,
       });
@@ -69,6 +69,7 @@ export function stateRoutes(context: ServerContext): Route[] {
       const row = await slots.describe(workspace, {
         object: { namespace, name },
         hasSecrets,
+        namespaceCreated,
         ...(locked !== undefined && { locked }),
       });
       return jsonResponse(await buildSlotView(context, workspace, row));
@@ -97,20 +98,15 @@ type UserVerb = 'get' | 'update' | 'unlock';
 
 /** Authorizes a Kubernetes user. @returns the user name */
 const authorizeUser = (
-  { reviewUser }: ServerContext,
-  caller: ServerCaller,
-  row: WorkspaceRow,
+  context: ServerContext,
+  call: Pick<WorkspaceRequest, 'caller' | 'workspace' | 'row'>,
   verb: UserVerb,
 ): Promise<string> =>
-  requireWorkspaceUser(
-    reviewUser,
-    { caller, row },
-    { verb, ...(verb !== 'unlock' && { subresource: 'state' }) },
-  );
+  requireWorkspaceUser(context, call, { verb, ...(verb !== 'unlock' && { subresource: 'state' }) });
 
 /** Checks an optional permission without rejecting the request. */
 const isUserAllowed = (context: ServerContext, call: WorkspaceRequest, verb: UserVerb): Promise<boolean> =>
-  authorizeUser(context, call.caller, call.row, verb).then(
+  authorizeUser(context, call, verb).then(
     () => true,
     (error: unknown) => {
       if (error instanceof RequestRefused) return false;
@@ -153,7 +149,7 @@ async function postState(
   context: ServerContext,
   { workspace, row, caller, query, request }: WorkspaceRequest,
 ): Promise<RouteResponse> {
-  const user = await authorizeUser(context, caller, row, 'update');
+  const user = await authorizeUser(context, { caller, workspace, row }, 'update');
   const lockId = requireLockId(query);
   const from = query.get('adopt');
   if (from !== null) await adopt(context, { workspace, row, caller }, { from, lockId });
@@ -191,7 +187,7 @@ async function adopt(
       'BadRequest',
       'adopt needs the UID of a workspace, the lock, and no stored state',
     );
-  await authorizeUser(context, caller, await store.slots.slot(from), 'get');
+  await authorizeUser(context, { caller, workspace: from, row: await store.slots.slot(from) }, 'get');
   await adoptSecrets(store, workspace, from);
   await adoptKeptVariables(store, workspace, from);
 }
@@ -224,7 +220,7 @@ function requireLockId(query: URLSearchParams): string {
 
 async function lock(context: ServerContext, call: WorkspaceRequest): Promise<RouteResponse> {
   const { workspace, row, request, caller } = call;
-  const user = await authorizeUser(context, caller, row, 'update');
+  const user = await authorizeUser(context, { caller, workspace, row }, 'update');
   const body = await readJsonBody(request, { schema: lockBody, maxBytes: MAX_SMALL_BYTES });
   const mayRepair = row.held?.kind === 'recovery' && (await isUserAllowed(context, call, 'unlock'));
   const taken = await context.store.slots.lock(workspace, {
@@ -238,13 +234,13 @@ async function lock(context: ServerContext, call: WorkspaceRequest): Promise<Rou
 
 async function unlock(context: ServerContext, call: WorkspaceRequest): Promise<RouteResponse> {
   const { workspace, row, request, caller } = call;
-  const user = await authorizeUser(context, caller, row, 'update');
+  const user = await authorizeUser(context, { caller, workspace, row }, 'update');
   // Engines send no Content-Length when there is no body.
   const body = await readWholeBody(request, MAX_SMALL_BYTES);
   const id = body.length === 0 ? undefined : parseBody(body, lockBody).ID;
   const { held } = await context.store.slots.slot(workspace);
   const isForced = id === undefined || (held?.kind === 'user' && held.holder === id && held.user !== user);
-  if (isForced) await authorizeUser(context, caller, row, 'unlock');
+  if (isForced) await authorizeUser(context, { caller, workspace, row }, 'unlock');
   await context.store.slots.unlock(workspace, id);
   if (isForced) context.log.info({ workspace, user, held: held?.kind }, 'a user forced an unlock');
   return jsonResponse({});
@@ -256,7 +252,7 @@ async function rollBack(
   { workspace, row, caller, query }: WorkspaceRequest,
 ): Promise<RouteResponse> {
   const { versions, contents } = context.store;
-  const user = await authorizeUser(context, caller, row, 'update');
+  const user = await authorizeUser(context, { caller, workspace, row }, 'update');
   const lockId = requireLockId(query);
   const old = await readVersion(context, workspace, Number(query.get('version') ?? NaN));
   const newest = await versions.newest(workspace);
