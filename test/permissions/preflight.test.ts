@@ -200,8 +200,8 @@ it('renders the manifests with secrets redacted, for files that are not applied 
   const args = ['preflight', 'filed', '-f', folder, '-p', 'apiToken=token-canary', '--render'];
   const { out, err, code } = await drover(...args);
   expect(out).toContain('s/filed/c KubernetesResource ok: ConfigMap');
-  expect(out).toContain('url: https://x/(redacted)');
-  expect(out).toContain('password: (redacted)');
+  expect(out).toContain('url: https://x/[redacted]');
+  expect(out).toContain('password: "[redacted]"');
   expect(out).not.toContain('canary');
   expect(err).toContain('2 actions as system:serviceaccount:');
   expect(code).toBe(1);

@@ -7,7 +7,7 @@ import { isRoutineFinding } from '../../../api/plan/readiness/names.js';
 import { MAX_PREFLIGHT_FINDINGS } from '../../../api/plan/schema/preflight.js';
 import type { ActionFinding } from '../../../api/plan/schema/preflight.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
-import { SECRET_NAME } from '../../../api/plan/template/secret-names.js';
+import { REDACTED_NAME } from '../../../api/plan/template/secret-names.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
 import type { StepVerdict } from '../../core/finding.js';
@@ -101,8 +101,9 @@ function listSecretParameters({ plan, workflows, params }: Snapshot): string[] {
     ...plan.spec.stages.flatMap((stage) => stage.workflows.flatMap((use) => use.params ?? [])),
     ...Object.values(workflows).flatMap(({ spec }) => spec.parameters ?? []),
   ]
-    .filter(({ name }) => SECRET_NAME.test(name))
-    .flatMap((parameter) => [parameter.value ?? '', parameter.default ?? ''].map(String));
+    .filter(({ name }) => REDACTED_NAME.test(name))
+    .flatMap((parameter) => [parameter.value ?? '', parameter.default ?? ''].map(String))
+    .filter((text) => text !== 'true' && text !== 'false');
 }
 
 function listSecretData({ kind, data, stringData }: KubeObject): string[] {

@@ -1,8 +1,9 @@
 /** Removes secrets and response bodies from a report (O7.2). */
 import { listQuotedForms } from '../../core/pod-status.js';
-import { createSecretRedactor, findUrlPasswords, REDACTED, redactUrlPasswords } from '../../core/redact.js';
+import { createSecretRedactor, findUrlPasswords, redactUrlPasswords } from '../../core/redact.js';
 import { REDACTED_NAME } from '../template/secret-names.js';
 import type { RunReport } from './document.js';
+import { hideSecretValues } from '../view/secret-text.js';
 
 /**
  * The start of a response body, as the message of an HTTP action quotes it. The closing quote is optional, because the
@@ -47,7 +48,7 @@ export function redactReport(report: RunReport, values: readonly (readonly [stri
     drill: drill && { ...drill, cleanUp: drill.cleanUp && cleanMessage(drill.cleanUp) },
     parameters: report.parameters.map((one) => ({
       ...one,
-      value: REDACTED_NAME.test(one.name) ? REDACTED : clean(one.value),
+      value: clean(hideSecretValues({ [one.name]: one.value })[one.name]) as typeof one.value,
     })),
     // The name of a workflow, and so the subject of its problem, includes the item of its forEach.
     problems: report.problems.map((problem) =>

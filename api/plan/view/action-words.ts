@@ -1,7 +1,6 @@
 /** Describes an action for a reader who does not know its YAML. This file loads the action schemas. */
 import { stringify } from 'yaml';
 import { isObject } from '../../core/json.js';
-import { REDACTED } from '../../core/redact.js';
 import { formatTruncatedList } from '../../core/text.js';
 import type { ViewFact } from '../../core/view/model.js';
 import { toFacts } from '../../core/view/model.js';
@@ -11,7 +10,7 @@ import { findDescriptor } from '../actions/table.js';
 import { describePrincipal, listTokenUses } from '../cloud/token-uses.js';
 import { RenderError } from '../template/render.js';
 import { renderDocuments } from '../template/render-yaml.js';
-import { REDACTED_NAME } from '../template/secret-names.js';
+import { redactDefinition } from './redact-definition.js';
 import type { Action, ActionType } from '../types.js';
 import { isPassive } from '../undo/action-effect.js';
 import { namingScope } from '../validate/sample.js';
@@ -53,7 +52,8 @@ const SENTENCES: Record<ActionType, (action: Action, summary: string) => string>
   },
   Wait: (_, summary) => `Waits ${summary}`,
   Notify: (_, summary) => `Sends a notification ${summary}`,
-  Approval: ({ approval }, summary) => `Asks “${approval?.message}” and needs ${summary}`,
+  Approval: ({ approval }, summary) =>
+    `Asks “${hideSecretText(approval?.message ?? '')}” and needs ${summary}`,
   Plan: (_, summary) => capitalize(summary),
   Terraform: (_, summary) => `Terraform ${summary}`,
   Failover: (_, summary) => `A failover ${summary}`,
@@ -100,7 +100,7 @@ function listObjects(manifest: string, isScale: boolean): string {
     return formatTruncatedList(objects, MAX_NAMED_OBJECTS);
   } catch (error) {
     if (!(error instanceof RenderError)) throw error;
-    return `a manifest that cannot be read (${error.message})`;
+    return `a manifest that cannot be read (${hideSecretText(error.message)})`;
   }
 }
 
@@ -155,14 +155,5 @@ function formatBlock(action: Action | undefined): string | undefined {
   if (block === undefined) return undefined;
   if (findDescriptor(action?.type)?.carriesSecret?.(block) === true)
     return '# Not shown, because it may contain a secret. Read the DRWorkflow.';
-  return stringify(block, hideSecrets, { lineWidth: 0 }).trimEnd();
-}
-
-/** Hides the values of parameters and environment variables with telling names, and secrets inside text. */
-function hideSecrets(_: unknown, value: unknown): unknown {
-  if (typeof value === 'string') return hideSecretText(value);
-  if (Array.isArray(value)) return hideSecretArguments(value);
-  const isSecretPair =
-    isObject(value) && typeof value.name === 'string' && REDACTED_NAME.test(value.name) && 'value' in value;
-  return isSecretPair ? { ...value, value: REDACTED } : value;
+  return stringify(redactDefinition(block), { lineWidth: 0 }).trimEnd();
 }

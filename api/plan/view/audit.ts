@@ -1,14 +1,13 @@
 /** Merges steering requests, the cancel and the answers to approvals into one audit trail (O1.9). */
 import { ANNOTATIONS } from '../../core/group.js';
-import { REDACTED } from '../../core/redact.js';
 import type { AuditEntry } from '../../core/view/model.js';
 import { oldestFirst, type ViewerOptions } from '../../core/view/parts.js';
 import type { ApprovalState } from '../actions/approval-answers.js';
 import { flatMapActions } from '../status-actions.js';
 import { UNCHANGED_MESSAGES } from '../steering/request.js';
-import { REDACTED_NAME } from '../template/secret-names.js';
 import type { DRPlanExecution, Intervention, StageStatus } from '../types.js';
 import { describeRisk } from '../consent.js';
+import { hideSecretValues } from './secret-text.js';
 
 export function listAuditEntries(execution: DRPlanExecution, options: ViewerOptions = {}): AuditEntry[] {
   const { approval, stageStatuses = [], interventions = [] } = execution.status ?? {};
@@ -24,15 +23,10 @@ export function listAuditEntries(execution: DRPlanExecution, options: ViewerOpti
 export const isDecision = ({ result, message }: AuditEntry): boolean =>
   result === 'Applied' && !Object.values(UNCHANGED_MESSAGES).some((unchanged) => unchanged === message);
 
-const redactValues = (values: Record<string, unknown>): Record<string, unknown> =>
-  Object.fromEntries(
-    Object.entries(values).map(([name, value]) => [name, REDACTED_NAME.test(name) ? REDACTED : value]),
-  );
-
 function fromIntervention(intervention: Intervention): AuditEntry {
   const { time, verb, user, verified, at, reason, params, result, refusal, message } = intervention;
   // Such a parameter cannot be changed, but a refused request still records its value.
-  const shown = params && redactValues(params);
+  const shown = params && hideSecretValues(params);
   return {
     time,
     verb,
@@ -64,7 +58,7 @@ const listAnswers = (
     verified,
     step,
     comment,
-    params: values && redactValues(values),
+    params: values && hideSecretValues(values),
     result: 'Applied',
   }));
 

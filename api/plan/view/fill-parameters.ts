@@ -4,7 +4,7 @@ import { mergeParameters } from '../template/parameters.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import { tryRenderWithParams } from '../template/render-known.js';
 import type { Action, DRPlanSpec, DRWorkflowSpec, Scalar, WorkflowReference } from '../types.js';
-import { showValue } from './parameters.js';
+import { showValue } from './secret-text.js';
 
 /** Other values could change how a manifest is parsed. */
 const PLAIN_VALUE = /^[\w./-]+$/;

@@ -1,17 +1,10 @@
 /** Tables of parameters. The value of one whose name suggests a secret is never shown. */
-import { REDACTED } from '../../core/redact.js';
 import type { ViewTable } from '../../core/view/model.js';
 import { toTables } from '../../core/view/parts.js';
-import { REDACTED_NAME } from '../template/secret-names.js';
 import type { DRPlanExecution, Parameter } from '../types.js';
-import { hideSecretText } from './secret-text.js';
+import { hideSecretText, showValue } from './secret-text.js';
 
 const TABLE = { id: 'parameters', title: 'Parameters' };
-
-export function showValue(name: string, value: unknown): string {
-  if (REDACTED_NAME.test(name)) return REDACTED;
-  return hideSecretText(typeof value === 'string' ? value : JSON.stringify(value));
-}
 
 export function describeParameter({ name, value, default: fallback, valueFrom }: Parameter): string {
   const from = valueFrom?.stageOutput;
@@ -26,7 +19,9 @@ export const toParameterTables = (params: readonly Parameter[] = []): ViewTable[
   toTables({
     ...TABLE,
     columns: ['Name', 'Value', 'Description'],
-    rows: params.map((one) => ({ cells: [one.name, describeParameter(one), one.description ?? ''] })),
+    rows: params.map((one) => ({
+      cells: [one.name, describeParameter(one), hideSecretText(one.description ?? '')],
+    })),
   });
 
 /** Lists the values that the execution sets, followed by the changes that retries made. */

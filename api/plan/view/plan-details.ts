@@ -13,6 +13,7 @@ import { describeParameter } from './parameters.js';
 import { findLastFinishedExecution } from './plan-history.js';
 import { buildRunbook, listActionSteps, type WorkflowLookup } from './runbook.js';
 import { describeWaves } from './waves.js';
+import { hideSecretText } from './secret-text.js';
 
 export function buildPlanDetails(
   plan: DRPlan,
@@ -71,7 +72,7 @@ export const buildWorkflowDetails = ({ spec }: DRWorkflow): ViewDetails => ({
       one.type ?? 'string',
       one.required === true ? 'required' : '',
       describeParameter(one),
-      one.description,
+      one.description && hideSecretText(one.description),
     ]),
   ),
 });

@@ -13,6 +13,7 @@ import { listPlanSteps } from './steps.js';
 import { EFFECTS_HOLD, findEffectsHold } from '../read-back/names.js';
 import { EMERGENCY_READY, findEmergencyCheck } from '../readiness/names.js';
 import { toCoverageTables } from './coverage.js';
+import { hideSecretText } from './secret-text.js';
 
 /** What a caller has read besides the plan. */
 export interface PlanViewOptions {
@@ -58,7 +59,7 @@ export function buildPlanView(plan: DRPlan, { form, recentRuns }: PlanViewOption
     audit: [],
     facts: toFacts({
       'Emergency run': emergency && EMERGENCY_WORDS[emergency.status],
-      Description: spec.description,
+      Description: spec.description && hideSecretText(spec.description),
       RTO: spec.objectives?.rto,
       RPO: spec.objectives?.rpo,
       'Runs as': spec.serviceAccountName,

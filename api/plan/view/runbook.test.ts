@@ -254,3 +254,25 @@ it('repeats the mode and every term of a proposal, whatever the plan is known to
   expect(writtenBy(view, 'propose', inputs)).toMatchObject({ mode: 'Upgrade', approval });
   expect(writtenBy(view, 'propose', { ...inputs, quorum: 'two' })).toMatchObject({ approval: { quorum: 0 } });
 });
+
+it.each([
+  'env:\n  - name: DB_PASSWORD\n    value: hunter2\n  - name: SITE\n    value: west',
+  'env:\n  - value: "hunter2 x"\n    name: DB_PASSWORD\nimage: {{ .params.a }}:west',
+  'env: [{name: DB_PASSWORD, value: hunter2}, {name: SITE, value: west}]',
+  '{"env":[{"name":"API_TOKEN","value":"hunter2"}],"site":"west"}',
+  'password: |\n  a\n  hunter2\nsite: west',
+  'data:\n  pod.yaml: |\n    env:\n    - name: DB_PASSWORD\n      value: hunter2\n    site: west',
+])('hides the secret in the manifest %j, and shows the rest [O10.15]', (manifest) => {
+  const shown = JSON.stringify(
+    stepOf({ type: 'KubernetesResource', resource: { operation: 'Apply', manifest } }),
+  );
+  expect(shown).not.toContain('hunter2');
+  expect(shown).toContain('west');
+});
+
+it("hides the password in an Approval's URL [O10.15]", () => {
+  const approval = { message: 'Check https://ann:hunter2@db/status', approvers: { users: ['bob'] } };
+  const shown = JSON.stringify(stepOf({ type: 'Approval', approval }));
+  expect(shown).not.toContain('hunter2');
+  expect(shown).toContain('Asks “Check https://ann:[redacted]@db/status”');
+});

@@ -11,6 +11,7 @@ import type { ActionFinding } from '../schema/preflight.js';
 import type { Action, DRPlan, DRPlanExecution, DRPlanStatus, DRWorkflow, Stage } from '../types.js';
 import { describeAction, describeActionTarget, describeUndo, listActionDefinitions } from './action-words.js';
 import { describeParameter } from './parameters.js';
+import { hideSecretText, showValue } from './secret-text.js';
 import { listPlanSteps } from './steps.js';
 import { fillParameters } from './fill-parameters.js';
 
@@ -98,7 +99,7 @@ const describeStage = (step: ViewStep, stage: Stage): ViewStep => ({
     joinParts(', ', stage.finally === true && 'finally', stage.parallel === true && 'parallel') || undefined,
   facts: toFacts({
     After: stage.dependsOn?.join(', '),
-    Condition: stage.when,
+    Condition: stage.when && hideSecretText(stage.when),
     'Failure policy': stage.failurePolicy,
   }),
 });
@@ -122,7 +123,8 @@ function listWorkflow(
         ({ phase: 'Invalid', tone: 'failure', message: invalid ?? 'workflow not found' } as const);
   const facts = toFacts({
     'For each':
-      forEach && `${forEach.param} in ${forEach.items?.join(', ') ?? `parameter ${forEach.itemsFrom}`}`,
+      forEach &&
+      `${forEach.param} in ${forEach.items?.map((item) => showValue(forEach.param, item)).join(', ') ?? `parameter ${forEach.itemsFrom}`}`,
     Parameters: params.map((one) => `${one.name}=${describeParameter(one)}`).join(' '),
   });
   const name = joinParts('/', workflowRef.namespace, workflowRef.name);
@@ -159,7 +161,11 @@ export const listActionSteps = (
       facts: [
         ...toFacts({
           Target: describeActionTarget(action),
-          Condition: joinParts('; ', action.hookType && `${action.hookType} hook`, action.when),
+          Condition: joinParts(
+            '; ',
+            action.hookType && `${action.hookType} hook`,
+            action.when && hideSecretText(action.when),
+          ),
           After: [...new Set([...(action.dependsOn ?? []), ...(listOrder?.[index] ?? [])])].join(', '),
           'In an emergency': describeEmergency(action),
           Outputs: Object.keys({ ...action.outputs, ...action.secretOutputs }).join(', '),

@@ -1,4 +1,4 @@
-/** Hides what looks like a secret in text that a user wrote into a plan. A runbook gets printed. */
+/** Hides what looks like a secret in text that a user wrote into a plan. Every view of a definition uses it. */
 import { REDACTED, redactSecretFields, redactUrlPasswords } from '../../core/redact.js';
 import { REDACTED_NAME } from '../template/secret-names.js';
 
@@ -34,4 +34,18 @@ export const hideSecretText = (text: string): string =>
 export const hideSecretArguments = (words: readonly unknown[]): unknown[] =>
   words.map((word, index) =>
     isSecretFlag(words[index - 1]) && !String(word).startsWith('-') ? REDACTED : word,
+  );
+
+export function showValue(name: string, value: unknown): string {
+  if (REDACTED_NAME.test(name)) return REDACTED;
+  return hideSecretText(typeof value === 'string' ? value : JSON.stringify(value));
+}
+
+/** Hides the secrets among named values, such as parameters. The others keep their types. */
+export const hideSecretValues = <T>(values: Record<string, T>): Record<string, T | string> =>
+  Object.fromEntries(
+    Object.entries(values).map(([name, value]) => [
+      name,
+      typeof value === 'string' || REDACTED_NAME.test(name) ? showValue(name, value) : value,
+    ]),
   );

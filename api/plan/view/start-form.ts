@@ -14,6 +14,7 @@ import { readsMode } from '../when/when.js';
 import { describeParameter } from './parameters.js';
 import type { StartForm } from './plan-operations.js';
 import type { WorkflowLookup } from './runbook.js';
+import { hideSecretText } from './secret-text.js';
 
 export function buildStartForm(plan: DRPlan, lookup: WorkflowLookup): StartForm {
   const { metadata, spec } = plan;
@@ -94,7 +95,7 @@ function toField(name: string, uses: readonly Parameter[][]): ViewField {
     name,
     type: all.find(({ type }) => type !== undefined)?.type ?? 'string',
     isRequired: all.some(({ required }) => required === true),
-    description: all.find(({ description }) => description)?.description,
+    description: all.flatMap(({ description }) => (description ? hideSecretText(description) : []))[0],
     default: isLiteral && !isMissing ? known[0] : undefined,
     source:
       isLiteral || isMissing || known.length === 0 ? undefined : formatTruncatedList(known, MAX_SOURCES),

@@ -5,7 +5,7 @@ import { joinParts } from '../../core/view/parts.js';
 import type { ObjectReference } from '../../core/schema.js';
 import type { ActionOutputs, DRPlanExecution } from '../types.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
-import { showValue } from './parameters.js';
+import { showValue } from './secret-text.js';
 
 export function withStepResults(steps: readonly ViewStep[], { status }: DRPlanExecution): ViewStep[] {
   const outputs = new Map(

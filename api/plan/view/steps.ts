@@ -3,6 +3,7 @@ import type { Tone, ViewStep } from '../../core/view/model.js';
 import { workflowLabel } from '../progress.js';
 import { isWaitingAfterFailure } from '../steering/targets.js';
 import type { ActionStatus, DRPlanExecutionStatus, DRPlanSpec, WorkflowExecutionStatus } from '../types.js';
+import { hideSecretText } from './secret-text.js';
 
 const PHASE_TONES = new Map<string, Tone>([
   ['Running', 'running'],
@@ -72,7 +73,7 @@ export function listPlanSteps({ stages }: DRPlanSpec): ViewStep[] {
       id: String(index),
       level: 'stage',
       name,
-      message: description,
+      message: description && hideSecretText(description),
       dependsOn: dependencies[index] ?? [],
     },
     ...workflows.map(({ workflowRef, forEach }, at) => ({

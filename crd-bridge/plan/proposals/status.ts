@@ -9,6 +9,7 @@ import { proposalTimeoutMs } from '../../../api/plan/validate/proposal.js';
 import { findCondition, setCondition } from '../../core/status/conditions.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
 import { withWaitRecords } from '../steering/projection.js';
+import { hideSecretText } from '../../../api/plan/view/secret-text.js';
 
 const APPROVED = 'Approved';
 /** The full text stays in `status.approval`. */
@@ -28,7 +29,9 @@ export function openProposal(
 ): ProposalStatus {
   const verb = spec.operationType === 'Revert' ? 'revert' : 'run';
   return {
-    message: approval.message ?? `${verb} plan "${spec.planRef}" (${spec.runMode ?? 'Planned'})?`,
+    message:
+      (approval.message && hideSecretText(approval.message)) ??
+      `${verb} plan "${spec.planRef}" (${spec.runMode ?? 'Planned'})?`,
     approvers: approval.approvers,
     quorum: approval.quorum ?? 1,
     excludeRequester: approval.excludeRequester ?? true,

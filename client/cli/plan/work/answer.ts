@@ -9,7 +9,7 @@ import type { ApprovalState, PendingApproval } from '../../../../api/plan/action
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { printable } from '../../../../api/core/text.js';
-import { REDACTED_NAME } from '../../../../api/plan/template/secret-names.js';
+import { showValue } from '../../../../api/plan/view/secret-text.js';
 import type { DRPlanExecution, Parameter, Scalar } from '../../../../api/plan/types.js';
 import { selectApprovals, sendApprovalAnswer } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
@@ -160,7 +160,7 @@ function describeProposal(
 function formatParameter({ name, value, default: fallback, valueFrom }: Parameter): string {
   const source = valueFrom?.manifestRef;
   if (source !== undefined) return `${name}=(read from a ${source.kind} at the start)`;
-  return `${name}=${REDACTED_NAME.test(name) ? '(redacted)' : (value ?? fallback ?? '')}`;
+  return `${name}=${showValue(name, value ?? fallback ?? '')}`;
 }
 
 function chooseApproval(execution: DRPlanExecution, name: string, options: AnswerOptions): PendingApproval {
