@@ -50,12 +50,5 @@ export const hostOf = (url: URL): string => normalizeHost(url.hostname);
 /** Port of an http or https URL. */
 export const portOf = (url: URL): number => Number(url.port) || (url.protocol === 'https:' ? 443 : 80);
 
-/** Whether `host` equals `name` or, if `name` is `*.domain`, is a subdomain of it. Both must be lowercase. */
-export function matchesHost(name: string, host: string): boolean {
-  return name.startsWith('*.')
-    ? host.endsWith(name.slice(1)) && host.length > name.length - 1
-    : host === name;
-}
-
 /** Resolves a host name to all its addresses. */
 export type HostResolver = (host: string) => Promise<{ address: string; family: number }[]>;

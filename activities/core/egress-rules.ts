@@ -1,10 +1,11 @@
 /** The egress policy's rules for rejecting hosts and addresses, and their messages. */
 import ipaddr from 'ipaddr.js';
 import { normalizeHost } from '../../api/core/text.js';
-import { hostOf, matchesHost, portOf, parseIpAddress } from './addresses.js';
+import { hostOf, portOf, parseIpAddress } from './addresses.js';
 import type { Address, HostResolver } from './addresses.js';
 import { createEndpointMatcher } from './endpoints.js';
 import type { ProtectedEndpoint } from './endpoints.js';
+import { matchesHost } from '../../api/core/allowed-hosts.js';
 
 /** Egress policy settings. List entries are host names, `*.example.org`, IP addresses or CIDRs. */
 export interface EgressOptions {

@@ -6,8 +6,9 @@ import { networkInterfaces } from 'node:os';
 import { LRUCache } from 'lru-cache';
 import ipaddr from 'ipaddr.js';
 import { normalizeHost } from '../../api/core/text.js';
-import { hostOf, hasUnknownTranslation, matchesHost, portOf, parseIpAddress } from './addresses.js';
+import { hostOf, hasUnknownTranslation, portOf, parseIpAddress } from './addresses.js';
 import type { Address, HostResolver } from './addresses.js';
+import { matchesHost } from '../../api/core/allowed-hosts.js';
 
 export interface ProtectedEndpoint {
   /** A name, `*.domain`, an address, a CIDR, or {@link THIS_MACHINE}. */

@@ -1,7 +1,7 @@
 import { ANNOTATIONS } from '../../api/core/group.js';
+import { describeUnlistedHost, listIncludesHost, refuseGivenHost } from '../../api/core/allowed-hosts.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
-import { matchesHost } from './addresses.js';
 import type { PermanentFailure } from './attempt-failure.js';
 
 /** A key of a Secret in the plan's namespace. */
@@ -28,6 +28,8 @@ export interface SecretReader {
   through?: string | undefined;
   /** Collects the `allowed-hosts` of the Secrets that are read. */
   allowedHosts?: Set<string> | undefined;
+  /** Returns the hosts that a request has chosen. They get only the Secrets that list them. */
+  readGivenHosts?: () => Promise<string[]>;
 }
 
 /** A Secret that may be sent where the reader wants to send it. */
@@ -54,7 +56,7 @@ export interface OpenedSecret {
 export async function openSecret(
   name: string,
   what: string,
-  { kube, namespace, signal, ...route }: Omit<SecretReader, 'host'>,
+  { kube, namespace, signal, readGivenHosts, ...route }: Omit<SecretReader, 'host'>,
   hosts: readonly string[],
 ): Promise<OpenedSecret | PermanentFailure> {
   const secret = await kube.get<KubeObject & { data?: Record<string, string> }>(
@@ -66,13 +68,12 @@ export async function openSecret(
   const { uid = '', resourceVersion = '', annotations } = secret.metadata;
   const allowed = annotations?.[ANNOTATIONS.allowedHosts];
   const refused = allowed === undefined ? undefined : findRefusedHost(allowed, hosts, route);
-  if (refused !== undefined) {
-    return {
-      kind: 'failed',
-      reason: 'SecretHostRefused',
-      message: `${shown} may not be sent to ${refused}: its annotation ${ANNOTATIONS.allowedHosts} allows ${JSON.stringify(allowed)}`,
-      effect: 'None',
-    };
+  if (allowed !== undefined && refused !== undefined)
+    return hostRefused(describeUnlistedHost(shown, refused, allowed));
+  const given = (await readGivenHosts?.()) ?? [];
+  for (const host of hosts.filter((one) => given.includes(one.trim().toLowerCase()))) {
+    const why = refuseGivenHost(secret, shown, host);
+    if (why !== undefined) return hostRefused(why);
   }
   const data = new Map(Object.entries(secret.data ?? {}));
   return {
@@ -117,8 +118,12 @@ export function findRefusedHost(
   return hosts.concat(through ?? []).find((host) => host === A_POD || !listIncludesHost(allowed, host));
 }
 
-const listIncludesHost = (list: string, host: string): boolean =>
-  list.split(',').some((name) => matchesHost(name.trim().toLowerCase(), host.toLowerCase()));
+const hostRefused = (message: string): PermanentFailure => ({
+  kind: 'failed',
+  reason: 'SecretHostRefused',
+  message,
+  effect: 'None',
+});
 
 const notFound = (message: string): PermanentFailure => ({
   kind: 'failed',

@@ -19,6 +19,8 @@ export interface Policy {
   refusePodAccess(access: PodAccess, namespace: string, pod?: Record<string, unknown>): string | undefined;
   /** Checks a host that an HTTP or Notify action connects to. */
   refuseHost(host: string, port: number): string | undefined;
+  /** Whether `refuseHost` allows only the hosts of a list. */
+  listsHosts?: boolean;
   /** Checks the API server of an action's `target`. */
   refuseCluster(host: string, port: number): string | undefined;
   /** Checks the ServiceAccount that a plan acts as. Undefined means the controller's own identity. */
@@ -83,6 +85,7 @@ export function policyFor(
     },
     refusePodAccess: createPodAccessCheck(own, namespace, isUnknown),
     refuseHost: refuseAddress(hosts, 'hosts'),
+    listsHosts: hosts !== undefined,
     refuseCluster: refuseAddress(clusters, 'clusters'),
     refuseToken: (destination) =>
       refuseTokenDestination(union((policy) => policy.audiences) ?? [], destination, namespace),

@@ -1,8 +1,8 @@
 /** Connects the plan in `examples/postgres` to the demo's servers. */
-import { API_VERSION } from '../../api/core/group.js';
+import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { DRPlan } from '../../api/plan/types.js';
 import { applyExample, waitUntil, type DemoTools } from '../tools.js';
-import { RECORD, SECOND, ZONE, type Layout } from './layout.js';
+import { MEMBERS, RECORD, SECOND, ZONE, type Layout } from './layout.js';
 import { PATRONI_USER, patroniUrl } from './patroni.js';
 import { powerdnsUrl } from './powerdns.js';
 
@@ -22,8 +22,17 @@ export async function installPlan(
     patroni: { username: PATRONI_USER, password: secrets.patroni },
     powerdns: { apiKey: secrets.powerdns },
   };
+  // The run's parameters name the servers, so the Secrets must list them.
+  const annotations = {
+    [ANNOTATIONS.allowedHosts]: ['127.0.0.1', ...MEMBERS.map(({ address }) => address)].join(),
+  };
   for (const [name, stringData] of Object.entries(credentials))
-    await kube.create({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, stringData });
+    await kube.create({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name, namespace, annotations },
+      stringData,
+    });
   await waitUntil(
     `plan ${PLAN} to be Ready`,
     async () =>

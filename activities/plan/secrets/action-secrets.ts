@@ -12,24 +12,23 @@ import { A_POD, findRefusedHost, readSecretKey } from '../../core/secrets.js';
 import { refuseAction } from '../attempt/failure.js';
 import type { Attempt } from '../attempt/handler.js';
 import { renderObjectName } from '../pods/pod-access.js';
+import { checkHostIsFixed, readGivenHosts } from './given-hosts.js';
 
 type SecretCollector = Pick<ReturnType<typeof createSecretRedactor>, 'add'>;
 
 /** Reads the plan's Secrets for an attempt. */
-export const secretReaderOf = ({
-  kube,
-  planKube,
-  task,
-  signal,
-  allowedHosts,
-}: Attempt): Omit<SecretReader, 'host'> => ({
-  kube: planKube ?? kube,
-  namespace: task.run.plan.namespace,
-  signal,
-  // The plan's author chooses the kubeconfig, and its server can answer for any Service.
-  through: planKube && new URL(kube.server).hostname,
-  allowedHosts,
-});
+export function secretReaderOf(attempt: Attempt): Omit<SecretReader, 'host'> {
+  const { kube, planKube, task, signal, allowedHosts } = attempt;
+  return {
+    kube: planKube ?? kube,
+    namespace: task.run.plan.namespace,
+    signal,
+    // The plan's author chooses the kubeconfig, and its server can answer for any Service.
+    through: planKube && new URL(kube.server).hostname,
+    allowedHosts,
+    readGivenHosts: () => readGivenHosts(attempt),
+  };
+}
 
 /**
  * Returns the scope for the fields that may contain secrets. No other field may be rendered with it.
@@ -108,8 +107,9 @@ async function readDeclared(name: string, reader: SecretReader, { action, scope 
 async function readSecretOutput(
   { text, name, from }: Required<SecretUse>,
   reader: SecretReader & { host: string },
-  { stores, task, signal }: Attempt,
+  attempt: Attempt,
 ): Read {
+  const { stores, task, signal } = attempt;
   const stored = await stores?.secretOutputs.load(from, signal);
   if (stored === undefined) return undefined;
   if ('why' in stored) {
@@ -127,5 +127,7 @@ async function readSecretOutput(
       );
   }
   const value = stored.values[name];
-  return value === undefined ? undefined : { text: value };
+  if (value === undefined) return undefined;
+  const isListed = stored.allowedHosts.length > 0;
+  return (isListed ? undefined : await checkHostIsFixed(text, reader.host, attempt)) ?? { text: value };
 }

@@ -22,6 +22,8 @@ export interface Nesting {
   isFollowed?: true | undefined;
   /** For a drill: the parameters that neither a user nor `drill.params` chose. */
   productionParams?: string[];
+  /** The parameters whose values the author of an outer plan has fixed (S8.12). */
+  fixedParams?: string[];
 }
 
 /** Parses the annotation. Returns undefined if it is missing or malformed. */

@@ -51,6 +51,8 @@ export interface Snapshot {
   workflows: Record<string, WorkflowSnapshot>;
   /** The execution's parameters, which override all others. */
   params: Parameter[];
+  /** The names of the `params` that no plan's author has fixed. Absent if none of them can redirect a credential (S8.12). */
+  givenParams?: string[];
   /** The sources of `valueFrom` parameters. In the snapshot, those parameters are plain values. */
   resolved?: ResolvedValue[];
   operation: 'Execute' | 'Revert';

@@ -9,7 +9,7 @@ import type { DrDeps } from '../types.js';
 
 export interface NestedSpec {
   spec: DRPlanExecutionSpec;
-  nesting?: Pick<Nesting, 'parentCleansUp' | 'productionParams' | 'isFollowed'>;
+  nesting?: Pick<Nesting, 'parentCleansUp' | 'productionParams' | 'fixedParams' | 'isFollowed'>;
 }
 
 /** Leaves out the production values for which the nested plan has `drill.params` of its own. */

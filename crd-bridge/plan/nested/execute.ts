@@ -15,6 +15,7 @@ import type { NestedObjects, StopOptions } from './objects.js';
 import { nestedExecuteOutcome, nestedFailedState, nestedWaitingState } from './outcome.js';
 import { isUndoRisk } from '../../../api/plan/consent.js';
 import { listAcceptedRisks } from '../../../api/plan/actions/action-scope.js';
+import { listFixedNestedParams } from '../../../api/plan/hosts/given-hosts.js';
 
 /**
  * Advances the Execute of a nested plan by one step: creates its execution, reports that it is still running, or
@@ -68,7 +69,7 @@ export async function pollNestedExecute(
   const wanted =
     earlier.kind === 'found'
       ? { spec: continueAs(earlier.execution, spec, await objects.mayWriteHere(run)) }
-      : await prepareFirstRun(objects, task, action, spec);
+      : await prepareFirstRun(objects, task, { action, scope }, spec);
   const created = await objects.create(task, { name, key, ...wanted });
   return 'reason' in created ? nestedFailedState(created) : nestedWaitingState(created);
 }
@@ -76,7 +77,7 @@ export async function pollNestedExecute(
 async function prepareFirstRun(
   objects: NestedObjects,
   task: NestedTask['task'],
-  action: Action,
+  { action, scope }: { action: Action; scope: RenderScope },
   spec: DRPlanExecutionSpec,
 ): ReturnType<NestedObjects['adaptToDrill']> {
   const { run } = task;
@@ -89,7 +90,17 @@ async function prepareFirstRun(
     task.resume?.reruns === true ||
     (parent !== undefined && objects.wasExecutedBySuperseded(parent, spec.planRef));
   const rerun = mustRepeat ? 'Allowed' : requested;
-  return objects.adaptToDrill({ task, action, spec: { ...spec, ...(rerun !== undefined && { rerun }) } });
+  const adapted = await objects.adaptToDrill({
+    task,
+    action,
+    spec: { ...spec, ...(rerun !== undefined && { rerun }) },
+  });
+  if (spec.params === undefined) return adapted;
+  const use = { ...task, snapshot: await objects.readRunSnapshot(run) };
+  return {
+    ...adapted,
+    nesting: { ...adapted.nesting, fixedParams: listFixedNestedParams(use, action, scope) },
+  };
 }
 
 const continueAs = (

@@ -14,6 +14,8 @@ import { readLiveExecution } from '../executions.js';
 import { rejectStart, StartRejectedError, throwIfRejected } from './start-rejected.js';
 import { checkTargetIsNewest, checkTargetNotTerminating, checkRevertTarget } from './revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';
+import { markGivenParams } from '../../../api/plan/hosts/given-hosts.js';
+import { nestingOf } from '../../../api/plan/runs/links.js';
 
 /** A snapshot and the execution to undo or to continue, if any. */
 export interface WorkSource {
@@ -46,7 +48,7 @@ export async function findWorkSource(
     lookup: (namespace, name) => deps.caches.workflows.get(namespace, name),
   });
   if (missing.length > 0) return refuseMissing(plan.metadata.name, missing);
-  return { snapshot };
+  return { snapshot: markGivenParams(snapshot, execution.spec.params, nestingOf(execution)?.fixedParams) };
 }
 
 /**
@@ -102,7 +104,10 @@ async function findRevertWork(
     snapshot:
       params.length === 0 || recorded !== undefined
         ? snapshot
-        : { ...snapshot, params: [...snapshot.params.filter(({ name }) => !own.has(name)), ...params] },
+        : markGivenParams(
+            { ...snapshot, params: [...snapshot.params.filter(({ name }) => !own.has(name)), ...params] },
+            params,
+          ),
     target,
     attempts,
   };

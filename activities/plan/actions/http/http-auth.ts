@@ -12,6 +12,7 @@ import type { TokenCache } from './oauth2.js';
 import { findTokenUse } from '../../../../api/plan/cloud/token-uses.js';
 import { createAccessTokenAuthorizer, createRoleAuthorizer } from '../../cloud/authorizers.js';
 import { renderAwsFields } from '../../cloud/aws-role.js';
+import { checkHostIsFixed } from '../../secrets/given-hosts.js';
 
 type Created = Promise<Authorizer | PermanentFailure>;
 
@@ -27,6 +28,9 @@ export async function createAuthorizer(
   if (awsSigV4 !== undefined) return createAwsSigV4(awsSigV4, context);
   return invalidCredentials('http.auth has no method; set one of basic, oauth2 and awsSigV4');
 }
+
+const checkIdentityHost = ({ url, attempt }: CredentialContext): ReturnType<typeof checkHostIsFixed> =>
+  checkHostIsFixed("the plan's cloud identity", url.hostname, attempt);
 
 async function createBasic(
   { secretRef }: NonNullable<HttpAuth['basic']>,
@@ -54,7 +58,8 @@ async function createOAuth2(
   tokens: TokenCache,
 ): Created {
   const use = findTokenUse({ oauth2 }, 'http.auth');
-  if (use?.kind === 'oauth2') return createAccessTokenAuthorizer(use, context);
+  if (use?.kind === 'oauth2')
+    return (await checkIdentityHost(context)) ?? createAccessTokenAuthorizer(use, context);
   const { tokenUrl, secretRef } = oauth2;
   if (secretRef === undefined)
     return invalidCredentials(
@@ -104,7 +109,8 @@ async function createAwsSigV4(
   const rendered = renderAwsFields(names, 'http.auth.awsSigV4', context.attempt.scope);
   if ('kind' in rendered) return rendered;
   const use = findTokenUse({ awsSigV4: signing }, 'http.auth');
-  if (use?.kind === 'aws') return createRoleAuthorizer(use, rendered.values, context);
+  if (use?.kind === 'aws')
+    return (await checkIdentityHost(context)) ?? createRoleAuthorizer(use, rendered.values, context);
   if (signing.secretRef === undefined)
     return invalidCredentials('http.auth.awsSigV4 has no method; set secretRef or roleArn');
   const secret = await openCredentialSecret(signing.secretRef, 'http.auth.awsSigV4', context);

@@ -35,6 +35,7 @@ for record in route53.list_resource_record_sets(HostedZoneId='${zone}')['Resourc
 export function testRoute53Role(): void {
   it('route53-role switches a record and reverts, without a stored key', async ({ expect }) => {
     const namespaces = [RECIPE_NAMESPACE];
+    const hosts = [`*.${RECIPE_NAMESPACE}.svc`, '*.amazonaws.com'];
     const audiences = [
       { name: 'sts.amazonaws.com', tokenUrls: [MOTO, 'https://sts.us-west-2.amazonaws.com'] },
     ];
@@ -42,7 +43,7 @@ export function testRoute53Role(): void {
       apiVersion: API_VERSION,
       kind: 'DRPolicy',
       metadata: { name: 'recipes' },
-      spec: { namespaces, audiences, exec: namespaces, services: namespaces },
+      spec: { namespaces, audiences, hosts, exec: namespaces, services: namespaces },
     });
     await startServer('moto', {
       script: 'exec python3 -m moto.server -H 0.0.0.0',
