@@ -14,6 +14,7 @@ import type { Recorder } from '../support/recorder.js';
 import { actionAt, condition, http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { awaitActiveReason } from '../triggers/support.js';
+import { createBackupKey } from '../support/backup-key.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -114,7 +115,11 @@ async function runAndDeleteObjects(): Promise<DRPlanExecution> {
   const ended = await stack.ended(await stack.execute('move'));
   expect(ended.status?.phase).toBe('Succeeded');
   expect(await readActiveSite()).toBe('b');
-  const taken = await drover('backup', file, '--with-secrets');
+  const key = await createBackupKey();
+  const taken = await drover('backup', `${file}.age`, '--with-secrets', '--recipient', key.recipient);
+  expect(await readFile(`${file}.age`, 'latin1')).not.toMatch(/manifest\.json|prior-state/);
+  expect((await drover('restore', `${file}.age`, '--yes')).err).toContain('it is encrypted');
+  await writeFile(file, await key.decrypt(`${file}.age`));
   expect(taken.err).toContain('back it up at the same time');
   expect(taken.code).toBe(0);
   await remove('DRPlanExecution', ended.metadata.name);
@@ -128,7 +133,7 @@ async function runAndDeleteObjects(): Promise<DRPlanExecution> {
 describe('a backup', () => {
   it('restores a lost execution as a record that never runs again and can be reverted [S5.60]', async () => {
     const lost = await runAndDeleteObjects();
-    expect((await stat(file)).mode & 0o777).toBe(0o600);
+    expect((await stat(`${file}.age`)).mode & 0o777).toBe(0o600);
 
     const refused = await drover('restore', file, '--yes');
     expect(refused.code).toBe(3);
@@ -244,7 +249,7 @@ describe('a backup', () => {
     const restore = () =>
       drover('restore', ...own, '--merge', '--yes').then(() => ensureReportKeys(kube, namespace));
     const old = await ensureReportKeys(kube, namespace);
-    await drover('backup', ...own, '--with-secrets');
+    await drover('backup', ...own, '--with-secrets', '--accept', `UnencryptedSecrets:${own[0]}`);
     await lose();
     expect((await restore()).keyId).toBe(old.keyId);
     await lose();
@@ -272,6 +277,8 @@ describe('a backup', () => {
     const undecided = await drover('backup', `${file}.2`);
     expect(undecided.code).toBe(64);
     expect(undecided.err).toContain('specify whether to include Secrets in the archive');
+    const plain = await drover('backup', `${file}.2`, '--with-secrets');
+    expect(plain).toMatchObject({ code: 64, err: expect.stringContaining(`UnencryptedSecrets:${file}.2`) });
     const without = await drover('backup', `${file}.2`, '--without-secrets');
     expect(without.err).toContain('WITHOUT SECRETS');
     expect(without.code).toBe(0);

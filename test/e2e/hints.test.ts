@@ -54,7 +54,17 @@ it('backup says which permissions it needs, and leaves no file', async () => {
   config.users = config.users.map(({ name }) => ({ name, token }));
   const [kubeconfig, archive] = ['kubeconfig', 'drover.tar'].map((name) => join(folder, name));
   await writeFile(kubeconfig, config.exportConfig());
-  expect(await drover('backup', archive, '--with-secrets', '--kubeconfig', kubeconfig)).toMatchObject({
+  expect(
+    await drover(
+      'backup',
+      archive,
+      '--with-secrets',
+      '--accept',
+      `UnencryptedSecrets:${archive}`,
+      '--kubeconfig',
+      kubeconfig,
+    ),
+  ).toMatchObject({
     code: 3,
     err: expect.stringMatching(/missing read permissions[^]*no archive was written[^]*in all namespaces/),
   });

@@ -200,7 +200,14 @@ step(`upgrades with ${LOAD} active runs`, async () => {
 step('takes a backup', async () => {
   keys = await getSealKeyringData(first.cluster, SYSTEM);
   expect(Object.keys(keys ?? {})).toHaveLength(1);
-  await drover(first.cluster, 'backup', archive, '--with-secrets');
+  await drover(
+    first.cluster,
+    'backup',
+    archive,
+    '--with-secrets',
+    '--accept',
+    `UnencryptedSecrets:${archive}`,
+  );
 });
 
 step('loses the cluster and Temporal, and restores the backup into new ones', async () => {

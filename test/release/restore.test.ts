@@ -121,7 +121,14 @@ beforeAll(async () => {
   );
   ran.set('waits', waiting);
   archive = join(await mkdtemp(join(tmpdir(), 'drover-backup-')), 'drover.tar');
-  const taken = await droverIn(servers.dataDir, 'backup', archive, '--with-secrets');
+  const taken = await droverIn(
+    servers.dataDir,
+    'backup',
+    archive,
+    '--with-secrets',
+    '--accept',
+    `UnencryptedSecrets:${archive}`,
+  );
   expect(taken, taken.err).toMatchObject({ code: 0 });
   expect(taken.err).toContain('executions had not finished');
 });

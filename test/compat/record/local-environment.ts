@@ -102,7 +102,7 @@ async function recordHeldFailovers({ dataDir }: Cli): Promise<void> {
 async function recordBackup(cli: Cli, folder: string): Promise<void> {
   const file = outputPath(folder, 'drover.tar');
   await mkdir(outputPath(folder));
-  await cli.run('backup', file, '--with-secrets');
+  await cli.run('backup', file, '--with-secrets', '--accept', `UnencryptedSecrets:${file}`);
   await writeJson(outputPath(folder, 'contents.json'), await readBackup(file));
 }
 

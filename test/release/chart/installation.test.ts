@@ -15,6 +15,7 @@ import { startChartComponent } from './components.js';
 import { readManualBlocks } from '../../support/manual-blocks.js';
 import { startChartCluster, getSealKeyringData } from './cluster.js';
 import type { ChartCluster } from './cluster.js';
+import { createBackupKey } from '../../support/backup-key.js';
 
 const SYSTEM = 'drover-system';
 const POLICIES = 'drpolicies.dr.bkbcs.tencent.com';
@@ -149,8 +150,9 @@ it('the bridge and worker become ready and run a plan with the environment and R
   // The last command of the section is the backup, which needs the keyring that the bridge has just created.
   const [backup = ''] = commands('Install').slice(-1);
   const drover = `'${process.execPath}' '${resolve('bin/drover.js')}'`;
+  await writeFile(join(cluster.release, 'recipient.txt'), (await createBackupKey()).recipient);
   await cluster.shell(backup.replace(/^drover/, drover), cluster.release);
-  expect(existsSync(join(cluster.release, 'drover.tar'))).toBe(true);
+  expect(existsSync(join(cluster.release, 'drover.tar.age'))).toBe(true);
   expect(Object.keys((await readKeyring()) ?? {})).toHaveLength(1);
   await createAccount(cluster.kube, { namespace: 'shop', name: 'shop-dr' }, [
     { apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'create', 'patch', 'update', 'delete'] },

@@ -39,12 +39,10 @@ export const ENCRYPTED_BACKUP: Walkthrough = {
   steps: [
     { begins: 'age-keygen', before: 'drover up\nkubectl apply -f examples/minimal/plan.yaml' },
     {
-      begins: 'set -o pipefail',
-      shell: 'bash',
+      begins: 'drover backup',
       after: `head -n 1 drover.tar.age | grep age-encryption.org
 ${mustFail('grep -e manifest.json -e say-hello drover.tar.age')}
-sed -n '/^set -o pipefail/,/mv drover/p' docs/operate/backup.md > again.sh
-${mustFail('KUBECONFIG=missing bash again.sh')}`,
+${mustFail('drover backup plain.tar --with-secrets')}`,
     },
     {
       begins: '(umask 077',

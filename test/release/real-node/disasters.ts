@@ -1,5 +1,5 @@
 /** The installation stops working, and then its cluster is lost. Each test continues the previous one. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readManualBlocks } from '../../support/manual-blocks.js';
@@ -14,6 +14,7 @@ import {
   SYSTEM,
   waitForRun,
 } from './site.js';
+import { createBackupKey } from '../../support/backup-key.js';
 
 const DOCTOR = 'drover doctor --use-current-cluster';
 const VALUES = {
@@ -71,8 +72,10 @@ export function testDisasters(): void {
   });
 
   it("the manual's commands replace a lost cluster, in which an earlier run can be reverted", async () => {
-    await site.admin.shell(readCommands('Take a backup')[0]!);
-    const backup = await readFile(join(site.node.folder, 'drover.tar'));
+    const key = await createBackupKey();
+    await writeFile(join(site.node.folder, 'recipient.txt'), key.recipient);
+    await site.admin.shell(readCommands('Take a backup').find((one) => one.includes('drover backup'))!);
+    const backup = await key.decrypt(join(site.node.folder, 'drover.tar.age'));
     await site.node.stop();
     await startSite();
     await writeFile(join(site.node.folder, 'drover.tar'), backup);

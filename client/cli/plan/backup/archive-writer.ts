@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
 import { BACKUP_FORMAT_VERSION, BACKUP_MANIFEST_FILE } from './manifest.js';
 import type { BackupMetadata, BackupEntryRecord, BackupManifest } from './manifest.js';
+import type { Encrypt } from './encryption.js';
 
 export interface ArchiveWriter {
   /**
@@ -28,7 +29,7 @@ const MODE = 0o600;
  */
 export function createArchiveWriter(
   to: Writable,
-  { time, keepOpen = false }: { time: Date; keepOpen?: boolean },
+  { time, keepOpen = false, encrypt }: { time: Date; keepOpen?: boolean; encrypt?: Encrypt | undefined },
 ): ArchiveWriter {
   const tar = pack();
   const archiveHash = createHash('sha256');
@@ -43,7 +44,7 @@ export function createArchiveWriter(
       yield chunk;
     }
   }
-  const written = pipeline(content, to, { end: !keepOpen });
+  const written = pipeline(encrypt?.(content()) ?? content(), to, { end: !keepOpen });
   // `written` is awaited in `finish`. An earlier failure rejects the entry that is being written.
   const failed = written.then(() => new Promise<never>(() => undefined));
   failed.catch(() => undefined);

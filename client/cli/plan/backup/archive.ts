@@ -25,6 +25,8 @@ export interface Archive {
   close(): Promise<void>;
 }
 
+const AGE_HEADER = 'age-encryption.org/';
+
 /** The file is not an archive, or is corrupted. The message completes "FILE is not a usable backup: …". */
 export class InvalidArchiveError extends Error {
   override readonly name = 'BrokenArchive';
@@ -57,6 +59,9 @@ export async function openArchive(
 ): Promise<Archive> {
   const file = await open(path, 'r');
   try {
+    const { buffer: start } = await file.read(Buffer.alloc(AGE_HEADER.length), 0, AGE_HEADER.length, 0);
+    if (start.toString() === AGE_HEADER)
+      throw new InvalidArchiveError('it is encrypted; decrypt it first with "age --decrypt -i KEY_FILE"');
     const { entries, manifest, bytes, sha256 } = await scanArchive(file, onProgress);
     const offsets = verifyEntries(entries, manifest);
     const entriesIn = (category: string): BackupEntryRecord[] =>

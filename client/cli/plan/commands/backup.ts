@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { addExamples, type CommandRunner } from '../../core/commands/shared.js';
+import { addExamples, collectRepeatedOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { BackupOptions } from '../work/backup.js';
 
 export function addBackup(program: Command, perform: CommandRunner): void {
@@ -13,10 +13,20 @@ export function addBackup(program: Command, perform: CommandRunner): void {
     .addOption(
       new Option(
         '--with-secrets',
-        'include the prior-state Secrets, and the seal and report keys; anyone who can read the archive can forge runs',
+        'include the prior-state Secrets, and the seal and report keys; needs --recipient or --accept, because a reader of the archive can forge runs',
       ).conflicts('withoutSecrets'),
     )
     .option('--without-secrets', 'omit the Secrets; after a restore, active runs stall and some reverts fail')
+    .option(
+      '--recipient <key>',
+      'encrypt the archive for this age public key (repeatable)',
+      collectRepeatedOption,
+    )
+    .option(
+      '--accept <reason:subject>',
+      'UnencryptedSecrets:FILE writes the Secrets without a recipient',
+      collectRepeatedOption,
+    )
     .option(
       '--system-namespace <name>',
       'namespace in which Drover is installed (env: DROVER_NAMESPACE; default: drover-system)',
@@ -28,12 +38,12 @@ export function addBackup(program: Command, perform: CommandRunner): void {
     );
   addExamples(command, [
     [
-      'backup drover.tar --with-secrets --use-current-cluster',
+      'backup drover.tar.age --with-secrets --recipient "$(cat recipient.txt)" --use-current-cluster',
       'back up everything that a restore needs from this cluster',
     ],
     [
-      'backup - --with-secrets --use-current-cluster | age -R recipients.txt -o new.tar.age',
-      'encrypt the archive; without "set -o pipefail", the shell hides a failed backup',
+      'backup - --with-secrets --accept UnencryptedSecrets:- --use-current-cluster | gpg -e -r ops > new.tar.gpg',
+      'encrypt with another tool; without "set -o pipefail", the shell hides a failed backup',
     ],
   ]);
 }

@@ -19,10 +19,10 @@ import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { resolveTemporalTarget } from '../../core/temporal.js';
+import { chooseEncryption, type Encrypt, type EncryptionOptions } from '../backup/encryption.js';
 
 /** Options of `drover backup`. */
-export interface BackupOptions {
-  withSecrets?: boolean;
+export interface BackupOptions extends EncryptionOptions {
   withoutSecrets?: boolean;
   systemNamespace?: string;
 }
@@ -36,11 +36,12 @@ export async function runBackupCommand(
   options: BackupOptions,
 ): Promise<number> {
   const withSecrets = shouldIncludeSecrets(options);
+  const encrypt = chooseEncryption(file, options);
   const cluster = await context.openCluster();
   const write = (to: Writable): Promise<WrittenArchive> =>
-    writeBackup(context, cluster, to, { ...options, withSecrets });
+    writeBackup(context, cluster, to, { ...options, withSecrets, encrypt });
   const written = file === STDOUT ? await write(process.stdout) : await writeFileAtomically(file, write);
-  printSummary(context, file, written);
+  printSummary(context, file, { ...written, isEncrypted: encrypt !== undefined });
   return EXIT.ok;
 }
 
@@ -48,7 +49,7 @@ function shouldIncludeSecrets({ withSecrets = false, withoutSecrets = false }: B
   if (withSecrets || withoutSecrets) return withSecrets;
   throw usageError(
     'specify whether to include Secrets in the archive',
-    '--with-secrets: include the prior state that reverts restore, and the seal and report keys; protect the archive like a Secret',
+    '--with-secrets: include the prior state that reverts restore, and the seal and report keys; add --recipient KEY to encrypt them',
     '--without-secrets: after a restore, active runs stall (NotSealed) and some reverts fail (PriorStateMissing)',
   );
 }
@@ -84,10 +85,10 @@ async function writeBackup(
   context: CommandContext,
   cluster: ClusterConnection,
   to: Writable,
-  options: BackupOptions & { withSecrets: boolean },
+  options: BackupOptions & { withSecrets: boolean; encrypt: Encrypt | undefined },
 ): Promise<WrittenArchive> {
   const { terminal, environment } = context;
-  const { withSecrets } = options;
+  const { withSecrets, encrypt } = options;
   const { kube, local } = cluster;
   const takenAt = new Date(context.now());
   const namespace = await ownNamespace(
@@ -99,7 +100,7 @@ async function writeBackup(
   const kinds = KINDS.filter(({ plural, group }) =>
     definitions.some(({ name }) => name === `${plural}.${group}`),
   );
-  const archive = createArchiveWriter(to, { time: takenAt, keepOpen: to === process.stdout });
+  const archive = createArchiveWriter(to, { time: takenAt, keepOpen: to === process.stdout, encrypt });
   const progress = createThrottledProgress({ note: terminal.note });
   const seen: BackupRunSummary = { live: [], namespaceIds: new Set(), namespace: undefined };
   let objects = 0;
@@ -174,7 +175,7 @@ function explainBackupError(error: unknown): unknown {
 function printSummary(
   { terminal }: CommandContext,
   file: string,
-  { manifest, bytes, sha256 }: WrittenArchive,
+  { manifest, bytes, sha256, isEncrypted }: WrittenArchive & { isEncrypted: boolean },
 ): void {
   const { note, noteStyle: style } = terminal;
   const counts = new Map<string, number>();
@@ -183,7 +184,8 @@ function printSummary(
     counts.set(category, (counts.get(category) ?? 0) + objects);
   }
   const objects = [...counts].map(([category, count]) => `${count} ${category}`).join(', ');
-  note(`${file === STDOUT ? 'standard output' : file}: ${bytes} bytes, SHA-256 ${sha256}`);
+  const content = isEncrypted ? 'encrypted with age; once decrypted, ' : '';
+  note(`${file === STDOUT ? 'standard output' : file}: ${content}${bytes} bytes, SHA-256 ${sha256}`);
   note(
     `  from cluster ${manifest.cluster.id} at ${manifest.takenAt}: ${objects === '' ? 'no objects' : objects}`,
   );
