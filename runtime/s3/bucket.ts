@@ -92,6 +92,14 @@ export async function openS3Bucket(
     });
     return 'created';
   }
+  /** Older releases of Ceph deny the read of a missing key if the permission to list is limited to a prefix. */
+  const isUnlisted = (Prefix: string, abortSignal: AbortSignal): Promise<boolean> =>
+    client.send(new ListObjectsV2Command({ Bucket, Prefix, MaxKeys: 1 }), { abortSignal }).then(
+      // A key sorts before all others that begin with it. An empty page that is not the last proves nothing.
+      ({ Contents: [first] = [], IsTruncated }) =>
+        first === undefined ? IsTruncated !== true : first.Key !== Prefix,
+      () => false,
+    );
   const bucket: S3Bucket = {
     async get(Key, abortSignal) {
       try {
@@ -101,6 +109,7 @@ export async function openS3Bucket(
         return { body: Body as Readable, size: ContentLength ?? 0 };
       } catch (error) {
         if (hasName(error, 'NoSuchKey')) return undefined;
+        if (hasName(error, 'AccessDenied') && (await isUnlisted(Key, abortSignal))) return undefined;
         throw error;
       }
     },

@@ -69,12 +69,12 @@ describe('the writes of a run against an object [S14.1]', () => {
     ['a started workload that is gone', [scaled(0, 2)], undefined, 'Undone!'],
     ['a stopped workload that runs', [scaled(3, 0)], live({ replicas: 1 }), 'Undone!'],
     ['a grown workload at its prior size', [scaled(1, 3)], live({ replicas: 1 }), 'Undone'],
-    [
-      'the same, by an autoscaler',
+    ...['kube-controller-manager', 'k3s', 'vpa-recommender'].map((manager) => [
+      `the same, by the autoscaler in ${manager}`,
       [scaled(1, 3)],
-      live({ replicas: 1 }, ownedBy('kube-controller-manager', 'replicas')),
+      live({ replicas: 1 }, ownedBy(manager, 'replicas')),
       'Changed',
-    ],
+    ]),
     ["an autoscaler's zero", [scaled(0, 2)], { ...live({ replicas: 0 }), scalesToZero: true }, 'Changed'],
     ["KEDA's zero", [scaled(0, 2)], live({ replicas: 0 }, ownedBy('keda', 'replicas')), 'Changed'],
     [

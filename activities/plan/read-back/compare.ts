@@ -5,7 +5,7 @@ import type { Comparison } from '../../../api/plan/read-back/types.js';
 import { hasContents } from '../../../api/plan/undo/contents.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { findRecreatingController } from '../actions/objects/recreated.js';
-import { findFieldManager, toFieldPath } from './field-path.js';
+import { findFieldManager, isAutoscaler, toFieldPath } from './field-path.js';
 import { isSame, isTerminating, listChanges, listRequested, REPLICAS } from './recorded-write.js';
 import type { LiveObject, RecordedWrite, WriteOf } from './recorded-write.js';
 import { hasFieldEnded } from '../../../api/plan/effects/ends.js';
@@ -13,8 +13,6 @@ import { hasFieldEnded } from '../../../api/plan/effects/ends.js';
 const MAX_NAMED_FIELDS = 3;
 const IGNORED: Comparison = { result: 'Ignored' };
 const HOLDS: Comparison = { result: 'Holds' };
-/** The field manager of the HorizontalPodAutoscaler. */
-const AUTOSCALER = 'kube-controller-manager';
 
 export const describeFields = (fields: readonly { field: string }[]): string =>
   formatTruncatedList(
@@ -156,7 +154,7 @@ function compareCreated(
 
 function stopped(live: LiveObject): Comparison {
   const manager = findFieldManager(live.object, REPLICAS);
-  if (manager === undefined ? live.scalesToZero === true : manager === AUTOSCALER || /^keda\b/.test(manager))
+  if (manager === undefined ? live.scalesToZero === true : isAutoscaler(manager) || /^keda\b/.test(manager))
     return { result: 'Changed', detail: 'an autoscaler has scaled it to zero' };
   return {
     result: 'Undone',
@@ -216,7 +214,7 @@ function compareFields(fields: ReturnType<typeof listChanges>, live: LiveObject)
   const different = fields.filter(({ found, written }) => !isSame(found, written));
   const undone = different.filter(
     ({ field, found, prior }) =>
-      isSame(found, prior) && !(field === REPLICAS && findFieldManager(live.object, field) === AUTOSCALER),
+      isSame(found, prior) && !(field === REPLICAS && isAutoscaler(findFieldManager(live.object, field))),
   );
   const [first] = undone.length > 0 ? undone : different;
   if (first === undefined) return fields.length === 0 ? IGNORED : HOLDS;

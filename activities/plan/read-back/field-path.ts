@@ -25,6 +25,10 @@ export function findFieldManager({ metadata }: KubeObject, field: string): strin
   return new Set(owners.map(({ manager }) => manager)).size === 1 ? owners[0]?.manager : undefined;
 }
 
+/** The HorizontalPodAutoscaler writes under the name of its binary, which differs in k3s and GKE. */
+export const isAutoscaler = (manager: string | undefined): boolean =>
+  ['kube-controller-manager', 'k3s', 'vpa-recommender'].includes(manager ?? '');
+
 function owns(fields: unknown, [first, ...rest]: ReturnType<typeof parsePath>): boolean {
   if (!isObject(fields) || first === undefined) return isObject(fields);
   const { name, item } = first;

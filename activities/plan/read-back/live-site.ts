@@ -20,13 +20,11 @@ import { evaluateReadiness } from '../actions/wait/readiness.js';
 import { createWaitJudge } from '../actions/wait/wait-judge.js';
 import { renderWaitSubject } from '../actions/wait/wait.js';
 import { compareWithWritten } from './compare.js';
-import { findFieldManager } from './field-path.js';
+import { findFieldManager, isAutoscaler } from './field-path.js';
 import { isSame, listChanges, listRequested, REPLICAS } from './recorded-write.js';
 import type { LiveObject, RecordedWrite } from './recorded-write.js';
 import { NotReadable, type ActionCluster } from './targets.js';
 
-/** The field manager of the HorizontalPodAutoscaler. */
-const AUTOSCALER = 'kube-controller-manager';
 const PASSES: Comparison = { result: 'Holds', shows: 'passedCheck' };
 
 type CheckResult = Comparison & Pick<Reading, 'object'>;
@@ -78,7 +76,7 @@ const isOnlyScaled = (write: RecordedWrite, live: LiveObject): boolean =>
   listChanges(write, live).every(
     ({ field, found, written }) =>
       isSame(found, written) ||
-      (field === REPLICAS && (Number(found) > 0 || findFieldManager(live.object, field) === AUTOSCALER)),
+      (field === REPLICAS && (Number(found) > 0 || isAutoscaler(findFieldManager(live.object, field)))),
   );
 
 /**

@@ -9,7 +9,7 @@ import { pollUntil } from '../../../../runtime/poll.js';
 import { CliError } from '../../core/cli-error.js';
 import { buildTokenSecret, CLUSTER_ANNOTATION, TOKEN_ANNOTATION, withAccountLabel } from './account.js';
 import type { Change, JoinPlan, JoinRequest } from './changes.js';
-import { buildKubeconfig, readSecretValue } from './kubeconfig.js';
+import { buildKubeconfig, isGkeDnsEndpoint, readSecretValue } from './kubeconfig.js';
 import { KubeConfig } from '../../../../kube/client-node.js';
 
 type Write = (kube: KubeClient, change: Change) => Promise<KubeObject>;
@@ -114,7 +114,11 @@ async function assertLogin(kubeconfig: string, server: string): Promise<void> {
   const problem = await pollUntil(findProblem, (found) => found === undefined, LOGIN_WAIT);
   if (problem !== undefined)
     throw new CliError(`${server} does not accept the new account: ${problem}`, {
-      hints: ["if that address is a proxy with its own sign-in, pass --server with the API server's"],
+      hints: [
+        isGkeDnsEndpoint(server)
+          ? 'allow tokens at this endpoint with "gcloud container clusters update CLUSTER --enable-k8s-tokens-via-dns"'
+          : "if that address is a proxy with its own sign-in, pass --server with the API server's",
+      ],
     });
 }
 

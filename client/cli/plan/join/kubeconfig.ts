@@ -12,6 +12,10 @@ export function readStoredServer(secret: KubeObject | undefined): string | undef
   return config.ok ? config.cluster.server.href.replace(/\/+$/, '') : undefined;
 }
 
+/** It has a public certificate, and accepts the tokens of ServiceAccounts only if the cluster allows that. */
+export const isGkeDnsEndpoint = (server: string): boolean =>
+  URL.canParse(server) && new URL(server).hostname.endsWith('.gke.goog');
+
 /** @param token a Secret with a ServiceAccount's token and the cluster's CA */
 export function buildKubeconfig(
   name: string,
@@ -23,7 +27,7 @@ export function buildKubeconfig(
   const isContextAddress = server === kube.server;
   const configured = caFile ? readFileSync(caFile, 'utf8') : Buffer.from(caData ?? '', 'base64').toString();
   // A context without a CA trusts the public ones, which a CA in the kubeconfig would replace.
-  const isPublic = isContextAddress && configured === '' && skipTLSVerify !== true;
+  const isPublic = isContextAddress ? configured === '' && skipTLSVerify !== true : isGkeDnsEndpoint(server);
   const authorities = new Set(
     [configured, readSecretValue(token, 'ca.crt')].map((pem) => pem.trim()).filter(Boolean),
   );
