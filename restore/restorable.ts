@@ -3,7 +3,7 @@ import { ANNOTATIONS, FIELD_MANAGER, GROUP, RESTORE_FIELD_MANAGER } from '../api
 import { isTerminalExecution } from '../api/core/phase.js';
 import { findOriginalExecutionUid } from '../api/plan/runs/links.js';
 import { TRIGGER_KIND_NAME } from '../api/plan/triggers/names.js';
-import type { DRPlanExecution, DRPlanStatus } from '../api/plan/types.js';
+import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../api/plan/types.js';
 import type { KubeMeta, KubeObject } from '../kube/object.js';
 
 /** Maps the archived UID of an execution to its UID in the target cluster. */
@@ -177,3 +177,12 @@ export function suspendIfTrigger(object: KubeObject): KubeObject {
   const annotations = { ...others, ...(isWanted && { [SUSPENDED_BY_RESTORE]: 'true' }) };
   return { ...object, metadata: { ...object.metadata, annotations }, spec: { ...spec, suspend: true } };
 }
+
+/** Names the cluster that a plan was written for, unless it comes from an even earlier site (S10.15). */
+export const withWrittenFor = (plan: DRPlan, cluster: string): DRPlan => ({
+  ...plan,
+  metadata: {
+    ...plan.metadata,
+    annotations: { [ANNOTATIONS.writtenFor]: cluster, ...plan.metadata.annotations },
+  },
+});

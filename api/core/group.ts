@@ -115,6 +115,8 @@ export const ANNOTATIONS = {
    * enabled, admission replaces it with its own span.
    */
   traceparent: `${GROUP}/traceparent`,
+  /** Set on plans by a takeover: the ID of the cluster that their actions without a target were written for (S10.15). */
+  writtenFor: `${GROUP}/written-for`,
   /** Set by the bridge: when a run last started from a snapshot, or a deletion last needed a copy (RFC 3339). */
   used: `${GROUP}/used`,
 } as const;

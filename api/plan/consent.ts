@@ -22,6 +22,10 @@ export const RISKS = {
     meaning:
       'start despite a step that will fail, a workload that is not covered, or data older than the RPO',
   },
+  WritesToSurvivor: {
+    subject: 'PLAN/ACTION',
+    meaning: 'change this cluster with a step that was written for the one in which it ran before a takeover',
+  },
   NoRollback: {
     subject: 'PLAN/STAGE/WORKFLOW/ACTION',
     meaning: 'undo the earlier steps although this one has no undo and stays in effect',

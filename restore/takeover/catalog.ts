@@ -9,6 +9,9 @@ import {
   type RecordName,
 } from '../../runtime/journal/names.js';
 import type { JournalStore } from '../../runtime/journal/store.js';
+import type { DRPlan } from '../../api/plan/types.js';
+import { claimClusterOf } from '../../runtime/journal/claims.js';
+import { withWrittenFor } from '../restorable.js';
 
 export const TAKEOVER_CONCURRENCY = 12;
 
@@ -56,13 +59,16 @@ export function createCatalog(
     ]),
   );
 
-  async function read<T>({ name, id }: RecordName): Promise<T | undefined> {
+  async function read<T>({ name, id, category }: RecordName): Promise<T | undefined> {
     try {
       const value = (cache.get(name) as T | undefined) ?? (await store.read<T>(name));
       if (value === undefined) unread.add(id);
       if (value === undefined && isFixed)
         damage.add(`record ${name} has been deleted; restore it from the bucket's versions`);
-      return value;
+      // Whichever step restores a plan, it has the cluster of the claim that stored it.
+      return category === 'drplans' && value !== undefined
+        ? (withWrittenFor(value as DRPlan, claimClusterOf(name)) as T)
+        : value;
     } catch (error) {
       if (!isDamagedRecord(error)) throw error;
       damage.add(error.message);

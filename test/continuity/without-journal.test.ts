@@ -13,6 +13,7 @@ import {
   reverting,
   takeOver,
 } from './support/sites.js';
+import { ANNOTATIONS } from '../../api/core/group.js';
 
 const WITHOUT = ['--without-journal', '--reason', 'region lost'];
 let recorder: Recorder;
@@ -63,6 +64,7 @@ it('names the way out, asks for a reason, and runs with the plans that it has [S
 
   const { err } = await takeOver(b, ...WITHOUT);
   expect(err).toMatch(/with claim 1\n[^]*the old site is not fenced[^]*all runs of the old site are missing/);
+  expect((await b.getPlan('done')).metadata.annotations[ANNOTATIONS.writtenFor]).toMatch(/^[0-9a-f]{8}$/);
   for (const [plan, name] of [
     ['both', 'both-2'],
     ['named', 'named-1'],

@@ -99,6 +99,8 @@ export interface RunIdentity {
   chain?: RunChain;
   /** The risks that the execution accepts. */
   accept?: string[];
+  /** Another cluster, for which the plan was written. Its stops without a target then need consent (S10.15). */
+  writtenFor?: string;
   /** Set if the installation has a journal (S10). */
   journal?: {
     mode: 'BestEffort' | 'Required';

@@ -128,6 +128,7 @@ async function openPreflight(
     snapshot: await deps.snapshots.read(run.snapshot),
     namespace: run.namespace,
     accept: run.accept,
+    writtenFor: run.writtenFor,
     ...account,
     management: deps.kube,
     egress: deps.egress,

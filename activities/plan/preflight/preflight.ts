@@ -49,6 +49,7 @@ import type { WorkspaceInspector } from './preflight-workspace.js';
 import { RELEASE_REVISION } from '../../../api/core/release.js';
 import { asWarning } from '../../../api/core/warning.js';
 import type { ActionPreflight, CheckedStep } from './checked-step.js';
+import { refuseWriteToSurvivor } from '../actions/objects/losses/survivor.js';
 
 export type { PreflightFinding } from '../../core/finding.js';
 export { listOwnEndpoints } from '../../core/own-endpoints.js';
@@ -65,6 +66,8 @@ export interface PreflightOptions {
   concurrency?: number;
   /** The risks that the execution accepts. */
   accept?: string[] | undefined;
+  /** Another cluster, for which the plan was written (S10.15). */
+  writtenFor?: string | undefined;
   /** Kubernetes client with the identity that the actions will use. */
   kube: KubeClient;
   /** The worker's own client, for the reads that a run also makes with it. Absent outside a worker. */
@@ -199,9 +202,11 @@ const buildPreflightRun = ({
   snapshot,
   namespace,
   accept,
+  writtenFor,
   executionName,
 }: PreflightOptions): RunIdentity => ({
   ...(accept !== undefined && { accept }),
+  ...(writtenFor !== undefined && { writtenFor }),
   cluster: 'preflight',
   revision: RELEASE_REVISION,
   namespace,
@@ -311,6 +316,9 @@ async function tryAction(local: Attempt, result: ActionPreflight, pass: Pass): P
       findings.push(...(await checkWorkflowStep(local, pass)));
       return;
     }
+    // The step is still tried, because its writes count for the later ones once the user has accepted it.
+    const moved = refuseWriteToSurvivor(local);
+    if (moved !== undefined) findings.push({ ...problemFinding(moved), ...moved.outputs });
     const attempt = await connect(local, pass.targets);
     if ('reason' in attempt) {
       findings.push(problemFinding(attempt));

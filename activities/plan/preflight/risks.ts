@@ -17,6 +17,8 @@ import { goesOnAfterFailure, isTaken, listPlannedSteps } from '../../../api/plan
 import type { Refusal } from '../../../api/core/refusal.js';
 import { isUnanswered, problemFinding } from '../../core/finding.js';
 import { listStepsThatMayRunFirst } from './cures.js';
+import { operationOf } from '../../../api/plan/actions/action-defaults.js';
+import type { Action } from '../../../api/plan/types.js';
 
 export interface RiskCheckOptions extends PreflightOptions {
   /** Entries of `accept` may match nothing, as in a nested run, which has all those of its parent. */
@@ -72,7 +74,7 @@ async function findRisks(options: RiskCheckOptions): Promise<PlanRisks> {
     concurrency: CONCURRENT_STEPS,
     ...(gated && !isPartial
       ? { checkFurther: createFurtherChecks({ onlySure: true }) }
-      : { leaveOut: listStepsToLeaveOut(snapshot, isPartial) }),
+      : { leaveOut: listStepsToLeaveOut(options) }),
   });
   const application = gated ? await checkApplication(actions, options) : undefined;
   const inner = new Map<CheckedStep, PlanRisks>();
@@ -114,13 +116,16 @@ async function findRisks(options: RiskCheckOptions): Promise<PlanRisks> {
   return { risks, steps, expanded: expand(steps), application };
 }
 
-/** Without a gate, only the manifests matter, for what they delete. */
-const listStepsToLeaveOut = (snapshot: Snapshot, isPartial: boolean): Set<string> =>
-  new Set(
+/** Without a gate, only the manifests matter, for what they delete, and after a takeover all writes of objects. */
+function listStepsToLeaveOut({ snapshot, isPartial = false, writtenFor }: RiskCheckOptions): Set<string> {
+  const matters = (action: Action): boolean =>
+    (writtenFor === undefined ? action.resource : operationOf(action)) !== undefined;
+  return new Set(
     [...listPlannedSteps(snapshot)]
-      .filter((step) => isTaken(step) && (isPartial || step.body.action.resource === undefined))
+      .filter((step) => isTaken(step) && (isPartial || !matters(step.body.action)))
       .map(({ at }) => positionOf(at)),
   );
+}
 
 const hasUnreadObjects = ({ result: { type, findings } }: CheckedStep): boolean =>
   type === 'KubernetesResource' &&

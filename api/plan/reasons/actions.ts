@@ -199,6 +199,10 @@ export const KUBERNETES_ACTIONS = {
       'The action would delete an object that may own claims, which its account may not list.',
       'Apply the output of `drover rbac` again, or accept the entries in `outputs.unaccepted`.',
     ],
+    WritesToSurvivor: [
+      'After a takeover, the action would delete, scale down or patch in this cluster, although it was written for another.',
+      'Give it a `target`. If it is meant for this cluster, accept the entry in `outputs.unaccepted`, or set `writesFollowTakeover`.',
+    ],
     NoSubresource: ['The kind has no such subresource.', 'Remove `resource.subresource`.'],
     NotFound: ['The object does not exist.', 'Create it, or correct its name and namespace.'],
     NothingSelected: ['The selector matches no object.', 'Correct the selector or the namespace.'],

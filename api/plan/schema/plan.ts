@@ -121,7 +121,7 @@ export const planSpecSchema = z
       .boolean()
       .optional()
       .describe(
-        'Actions without a target are meant for whichever cluster Drover runs in, so a continuation after a takeover needs no inThisCluster (default false).',
+        'Actions without a target are meant for whichever cluster Drover runs in, so they need no consent after a takeover (default false).',
       ),
     readiness: readinessSpecSchema.optional(),
     objectives: objectivesSpecSchema.optional(),

@@ -19,6 +19,7 @@ import { checkRunParameters } from '../../../api/plan/mistakes/parameter-names.j
 import { checkForEach } from '../../../api/plan/snapshot/copies.js';
 import type { OutageForecast } from '../../../api/plan/schema/outage.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { findWrittenFor } from '../../../api/plan/own-cluster-writes.js';
 
 export interface PreflightRequest {
   plan: DRPlan;
@@ -83,6 +84,7 @@ export async function preflightPlan(
     ...(await resolveEgressPolicy(cluster, request.temporal)),
     leaveOut: outage?.leaveOut,
     accept: request.accept,
+    writtenFor: findWrittenFor(plan),
     signal,
   };
   const actions = await preflight(options);

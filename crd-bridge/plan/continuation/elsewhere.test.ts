@@ -243,6 +243,15 @@ describe('the remaining writes of a run from another cluster [S10.10]', () => {
     expect((await proceed(runs, {}, { cluster: 'old' })).phase).toBe('Pending');
   });
 
+  it('take consent for one action, unless it was given for another cluster', async () => {
+    const accept = ['WritesToSurvivor:e/a'];
+    const runs = [ran('e', WRITE, PENDING)];
+    expect((await proceed(runs, { accept })).phase).toBe('Pending');
+    await expect(proceed(runs, { accept: ['WritesToSurvivor:e/b'] })).rejects.toThrow('would now write');
+    runs[0].spec.accept = accept;
+    await expect(proceed(runs, { accept })).rejects.toThrow('would now write');
+  });
+
   it('go by the cluster in which the chain began', async () => {
     const continues = { parts: [], origin: 'first', startTime: '2026-01-01T00:00:00Z', cluster: 'old' };
     const runs = [ran('e', WRITE, PENDING, { ...IN_NEW, continues })];

@@ -38,6 +38,7 @@ import { resolveParameterValues } from './resolve-values.js';
 import { StartRejectedError } from './start-rejected.js';
 import { areWorkflowsOutdated, findWorkSource } from './work-source.js';
 import { compileWork } from './work.js';
+import { findOtherCluster } from './written-for.js';
 
 /** Each adds less than 1 KB to the run's input. */
 const MAX_NESTED_CHECKS = 50;
@@ -189,8 +190,10 @@ async function prepareCheck(use: Use, parent: Parent): Promise<NestedCheck | und
   const cached = await readSource();
   const isOutdated = await areWorkflowsOutdated(deps, cached.snapshot);
   const { snapshot: found } = isOutdated ? await readSource() : cached;
-  const gated = isGated(plan.spec);
-  if (!gated && !nestsAnyPlan(found)) return undefined;
+  const follows = ancestors.some((one) => deps.caches.plans.get(namespace, one)?.spec.writesFollowTakeover);
+  const writtenFor = follows ? undefined : findOtherCluster(deps, execution, plan);
+  const isChecked = isGated(plan.spec) || writtenFor !== undefined;
+  if (!isChecked && !nestsAnyPlan(found)) return undefined;
   // The check shows what the plan's account can read. The action reports a missing permission when it runs.
   const authority = createPlanAuthorizer(deps.kube, deps.settings.authorization);
   if ('reason' in (await authorizeNestedExecution({ ...deps, authority }, outer, execution, spec)))
@@ -215,6 +218,7 @@ async function prepareCheck(use: Use, parent: Parent): Promise<NestedCheck | und
     runMode: 'Preview',
     ...(mode !== undefined && { mode }),
     ...(revision !== undefined && { revision }),
+    ...(writtenFor !== undefined && { writtenFor }),
     ...(account !== undefined && { serviceAccountName: account }),
     snapshot: located.ref,
   };
@@ -227,7 +231,7 @@ async function prepareCheck(use: Use, parent: Parent): Promise<NestedCheck | und
     rerun: spec.rerun,
     isPartial,
   });
-  if (!gated && nestedChecks.length === 0) return undefined;
+  if (!isChecked && nestedChecks.length === 0) return undefined;
   const [lag] = await Promise.all([readReplicationLag(snapshot, context), located.write()]);
   return { at, run, isPartial, staleData: describeStaleData(lag), nestedChecks };
 }

@@ -9,6 +9,7 @@ import { listContinued } from '../preemption/family.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { RunWork } from './work.js';
 import { listUncleanedDrills } from '../drill/preempt.js';
+import { findOtherCluster } from './written-for.js';
 
 /** Builds the identity of a run that is about to start. The seal is added together with the input. */
 export function buildRunIdentity(
@@ -37,6 +38,9 @@ export function buildRunIdentity(
   const nesting = readNesting(annotations?.[ANNOTATIONS.nestedIn]);
   const supersedes = listContinued(caches, execution);
   const drills = work.fence === undefined ? listUncleanedDrills(plan, caches) : [];
+  // A fenced drill cannot reach what serves users, and a revert has its own rule (S10.7).
+  const isGuarded = operation === 'Execute' && work.fence === undefined;
+  const writtenFor = isGuarded ? findOtherCluster({ caches, cluster }, execution, plan) : undefined;
   return {
     cluster,
     namespace,
@@ -55,6 +59,7 @@ export function buildRunIdentity(
       : { runMode: 'Drill', fence: work.fence }),
     ...(requester !== undefined && { requestedBy: requester }),
     ...(execution.spec.accept !== undefined && { accept: execution.spec.accept }),
+    ...(writtenFor !== undefined && { writtenFor }),
     ...(account !== undefined && { serviceAccountName: account }),
     ...(work.continuation !== undefined && { chain: toRunChain(work.continuation.chain) }),
     ...(work.target !== undefined && { target: work.target }),

@@ -347,6 +347,8 @@ async function lockAndPrepare(
     journal: await findJournalTerms(deps, execution),
   });
   const isNew = target === undefined && predecessor === undefined && !isResumed;
+  if (isNew && planned.writtenFor !== undefined && snapshot.runMode === 'Planned')
+    work.input.checksRisks = true;
   const nestedChecks = isNew ? await prepareNestedChecks(deps, execution, planned, snapshot) : [];
   const checkedPlans = nestedChecks
     .filter((check) => check.run !== undefined && check.isPartial !== true)

@@ -17,7 +17,7 @@ import {
   type ClaimedSite,
   type TakeoverSite,
 } from '../../../../restore/takeover/phases.js';
-import { claimNumberOf } from '../../../../runtime/journal/claims.js';
+import { claimClusterOf, claimNumberOf } from '../../../../runtime/journal/claims.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
@@ -42,6 +42,7 @@ import {
 } from '../../../../restore/takeover/left-out.js';
 import type { DRPlan } from '../../../../api/plan/types.js';
 import { findRunsAtBothSites, listRunsSince } from '../../../../restore/takeover/both-sites.js';
+import { markPlans } from '../../../../restore/takeover/written-for.js';
 
 /** What the forms of the command have that need no bucket. */
 export interface SiteSession extends Pick<TakeoverSite, 'namespace' | 'onProgress'> {
@@ -89,6 +90,7 @@ export async function restoreJournal(
   await restoreKeys(session, restorer, survey);
   const keysLoadable = sleep(KEY_RELOAD_MS);
   await restoreDefinitions(restorer, survey, { replaces: options.replaceDefinitions === true });
+  await markPlans(restorer, survey.plans, claimClusterOf(site.claim));
   if (!isActive || since !== undefined)
     await resetTriggers(restorer, await listTriggersToSuspend(cluster.kube, survey, since), {
       keepsSchedule: isActive,

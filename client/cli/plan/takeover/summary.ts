@@ -135,7 +135,7 @@ const warnAboutPlans = (plans: PlanFindings): Warning[] => [
   ...warnAbout(
     'WritesToSurvivor',
     plans.writeToOwnCluster,
-    "these plans write to Drover's own cluster, so a new run of them acts on this one, and an interrupted run continues only with --in-this-cluster; give steps that mean one site a target, or else set spec.writesFollowTakeover",
+    "these plans write to Drover's own cluster, so a new run acts on this one and needs consent to delete, scale down or patch, and an interrupted run continues only with --in-this-cluster; give steps that mean one site a target, or else set spec.writesFollowTakeover",
   ),
   ...warnAbout(
     'NotReadyHere',

@@ -24,6 +24,9 @@ import { confirmAction } from '../../core/confirm.js';
 import { findCurrentUser } from '../../core/current-user.js';
 import { awaitCurrentReport } from './bridge-checks.js';
 import { reportTriggers, type SiteSession } from './restore.js';
+import type { DRPlan } from '../../../../api/plan/types.js';
+import { withWrittenFor } from '../../../../restore/restorable.js';
+import { markPlans } from '../../../../restore/takeover/written-for.js';
 
 interface Options {
   reason?: string;
@@ -48,7 +51,7 @@ export async function takeOverWithoutJournal(
     .flatMap((claim) => claim ?? [])
     .sort()
     .at(-1);
-  const plans = await listObjects(cluster.kube, ['DRPlan']);
+  const plans = await listObjects<DRPlan>(cluster.kube, ['DRPlan']);
   await confirmAction(
     terminal,
     {
@@ -72,6 +75,12 @@ export async function takeOverWithoutJournal(
 
   const next = await buildActiveState(session, site, { report, after, reason });
   const restorer = createRestorer(cluster.kube, session.onProgress, () => Promise.resolve());
+  // The plans of a site that was never active are copies of the old site's.
+  if (site.claim === undefined) {
+    const old = after === undefined ? 'unknown' : claimClusterOf(after);
+    const copies = [...plans.values()].map((plan) => withWrittenFor(plan, old));
+    await markPlans(restorer, copies, claimClusterOf(next.claim ?? ''));
+  }
   await resetTriggers(restorer, []);
   const written = await updateJournalState(cluster.kube, namespace, (state) =>
     canonicalJson(state.site) === canonicalJson(site) ? { site: next } : {},

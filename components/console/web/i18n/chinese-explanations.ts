@@ -108,6 +108,8 @@ export const CHINESE_EXPLANATIONS: Readonly<Record<string, string>> = {
   'If you do nothing, what the revert has kept stays in place, and Drover does not delete it later.':
     '如果不做处理，回滚保留的内容将保持原样，Drover 之后也不会删除它们。',
   'Drover may delete a bound claim, and the data in it.': 'Drover 可以删除已绑定的 PVC 及其中的数据。',
+  'Drover may change this cluster with a step that was written for the one in which it ran before a takeover.':
+    'Drover 可以用为接管前所在集群编写的步骤来更改本集群。',
   'Drover may delete an object that others have edited, or that contains objects of others.':
     'Drover 可以删除他人修改过的对象，或包含他人对象的对象。',
   'Drover may destroy a Terraform resource that the action has not created.':

@@ -37,7 +37,7 @@ export interface LossCheck {
 
 export interface Loss {
   /** `unseen`: nothing was found, but a permission is missing to be sure. */
-  kind: 'claim' | 'edit' | 'contents' | 'replacement' | 'unseen';
+  kind: 'claim' | 'edit' | 'contents' | 'replacement' | 'unseen' | 'survivor';
   /** The entry of `accept` that consents to it. */
   entry: string;
   /** Follows "because". */

@@ -23,6 +23,7 @@ import {
 import type { Clearance, Loss, LossCheck } from './check.js';
 import { isClaim, ownsNoClaims } from './claims.js';
 import { isStatefulSet, readPolicy, readReplicas } from './stateful-set.js';
+import { findSurvivorLoss } from './survivor.js';
 
 export function buildLossCheck(attempt: Attempt): LossCheck {
   const { kube, signal, action, undoneAction, task } = attempt;
@@ -108,6 +109,17 @@ function predictWrite(
   return { next: mergePatch(base, { spec: object.spec ?? {} }) as KubeObject, setsPolicy };
 }
 
+/** A Delete or a Patch is refused before its objects are known. */
+async function listSurvivorLosses(task: ObjectTask, attempt: Attempt): Promise<Loss[]> {
+  const loss = ['Apply', 'Replace'].includes(task.operation) ? findSurvivorLoss(attempt) : undefined;
+  if (loss === undefined || task.subresource === 'status') return [];
+  const current = await getObjectIfServed(attempt.kube, keyOf(task.object), attempt.signal);
+  const next = current && predictWrite(task, current, attempt.manager).next;
+  return current && next && readReplicas(next) < readReplicas(current)
+    ? [{ ...loss, cause: `it would be scaled down in this cluster, but ${loss.cause}` }]
+    : [];
+}
+
 export interface KeptObject {
   key: ObjectKey;
   losses: readonly Loss[];
@@ -131,7 +143,8 @@ export async function previewTasks(
     const leftover =
       deletesFirst && mayCreate(task) ? await getObjectIfServed(dry.kube, key, dry.signal) : undefined;
     const clearance = await (leftover ? checkDeletion(leftover, dry) : checkTask(task, attempt, dry));
-    results.push({ task, key, ...clearance });
+    const losses = [...(await listSurvivorLosses(task, attempt)), ...clearance.losses];
+    results.push({ task, key, ...clearance, losses });
   }
   return results;
 }

@@ -1,0 +1,39 @@
+/** Keeps a step that was written for the site before a takeover from stopping the one that has survived (S10.15). */
+import type { Refusal } from '../../../../../api/core/refusal.js';
+import { operationOf } from '../../../../../api/plan/actions/action-defaults.js';
+import { listAcceptedRisks } from '../../../../../api/plan/actions/action-scope.js';
+import { changesOwnCluster, formatSurvivorRisk } from '../../../../../api/plan/own-cluster-writes.js';
+import { renderString } from '../../../../../api/plan/template/render.js';
+import type { Attempt } from '../../../attempt/handler.js';
+import type { Loss } from './check.js';
+
+type Step = Pick<Attempt, 'task' | 'action' | 'scope'>;
+
+/** @returns what a deletion, a scale-down or a patch by this step would lack, if anything */
+export function findSurvivorLoss(step: Step): Loss | undefined {
+  const { task, action } = step;
+  const { writtenFor, plan } = task.run;
+  if (writtenFor === undefined || task.direction !== 'forward' || !changesOwnCluster(action))
+    return undefined;
+  const entry = formatSurvivorRisk(plan.name, action.name);
+  if (listAcceptedRisks(task.run, step).includes(entry)) return undefined;
+  const cause = `the action has no target, and was written for cluster ${writtenFor}, where Drover ran before a takeover`;
+  return { kind: 'survivor', entry, cause };
+}
+
+/**
+ * Refuses a Delete or a Patch before anything is read, because an object that only the old site has would fail an
+ * Emergency run. Whether another operation scales down depends on the live object.
+ */
+export function refuseWriteToSurvivor(
+  step: Step,
+): (Refusal & { outputs: { unaccepted: string[] } }) | undefined {
+  const loss = findSurvivorLoss(step);
+  const operation = loss && renderString(operationOf(step.action) ?? '', step.scope);
+  if (loss === undefined || (operation !== 'Delete' && operation !== 'Patch')) return undefined;
+  return {
+    reason: 'WritesToSurvivor',
+    message: `the ${operation} would hit this cluster, but ${loss.cause}`,
+    outputs: { unaccepted: [loss.entry] },
+  };
+}

@@ -1,0 +1,133 @@
+/** New runs of plans that were written for the site before a takeover. Each test continues the previous one. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { ANNOTATIONS } from '../../api/core/group.js';
+import { listActionStatuses } from '../../api/plan/status-actions.js';
+import { startMinioBucket } from '../../scripts/minio.js';
+import { poll } from '../support/poll.js';
+import { createFolder, destroySites, NAMESPACE, startSite, takeOver, type Site } from './support/sites.js';
+
+let a: Site;
+let b: Site;
+
+const MAP = { apiVersion: 'v1', kind: 'ConfigMap' };
+const DEPLOYMENT = { apiVersion: 'apps/v1', kind: 'Deployment' };
+const EMERGENCY = { runMode: 'Emergency' };
+const map = (name: string, data?: object) => ({ ...MAP, metadata: { namespace: NAMESPACE, name }, data });
+const web = (replicas: number) => ({
+  ...DEPLOYMENT,
+  metadata: { namespace: NAMESPACE, name: 'web' },
+  spec: {
+    replicas,
+    selector: { matchLabels: { app: 'web' } },
+    template: { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'web', image: 'web' }] } },
+  },
+});
+const write = (name: string, operation: string, object: object) => ({
+  name,
+  type: 'KubernetesResource',
+  resource: { operation, manifest: JSON.stringify(object) },
+});
+const removing = (name: string) => [[write('remove', 'Delete', map(name))]];
+const nesting = (name: string) => ({ name: 'nested', type: 'Plan', plan: { name } });
+const exists = async (name: string, site = b) =>
+  (await site.kube.get({ ...MAP, namespace: NAMESPACE, name })) !== undefined;
+const replicas = async () =>
+  (await b.kube.get({ ...DEPLOYMENT, namespace: NAMESPACE, name: 'web' })).spec.replicas;
+const awaitJournal = (site: Site, text: string) =>
+  poll(
+    () => site.cli('takeover', '--dry-run'),
+    ({ err }) => err.includes(text),
+  );
+
+beforeAll(async () => {
+  const { env } = await startMinioBucket(await createFolder());
+  a = await startSite({ ...env, DROVER_JOURNAL_MODE: 'Required' });
+  b = await startSite({ ...env, DROVER_JOURNAL_MODE: 'Required', DROVER_STANDBY: 'true' });
+  for (const site of [a, b]) {
+    for (const name of ['front', 'inner', 'follows', 'own']) await site.kube.create(map(name));
+    await site.plan('stops', [
+      [
+        write('announce', 'Apply', map('announced')),
+        write('remove', 'Delete', map('front')),
+        write('shrink', 'Apply', web(0)),
+      ],
+    ]);
+  }
+  await b.kube.create(web(2));
+  await a.plan('patches', [
+    [write('fence', 'Patch', map('absent', { a: 'b' })), write('grow', 'Apply', web(3))],
+  ]);
+  await a.plan('inner', removing('inner'), { readiness: { gate: false } });
+  await a.plan('outer', [[write('announce', 'Apply', map('began')), nesting('inner')]]);
+  await a.plan('follows', [[...removing('follows')[0], nesting('inner')]], { writesFollowTakeover: true });
+  await awaitJournal(b, '5 plans, 5 workflows');
+  await takeOver(b);
+}, 600_000);
+afterAll(destroySites);
+
+it('refuses a Planned run before its first write, with every step [S10.15]', async () => {
+  expect((await b.run('stops')).status).toMatchObject({
+    phase: 'Failed',
+    unaccepted: ['WritesToSurvivor:stops/remove', 'WritesToSurvivor:stops/shrink'],
+  });
+  expect((await b.run('outer')).status).toMatchObject({
+    phase: 'Failed',
+    unaccepted: ['WritesToSurvivor:inner/remove'],
+  });
+  expect([await exists('announced'), await exists('began'), await exists('front')]).toEqual([
+    false,
+    false,
+    true,
+  ]);
+});
+
+it('leaves the steps out of an Emergency run, and runs the others [S10.15]', async () => {
+  const { status } = await b.run('patches', EMERGENCY);
+  expect(status).toMatchObject({ phase: 'Succeeded', unaccepted: ['WritesToSurvivor:patches/fence'] });
+  expect(listActionStatuses(status.stageStatuses)[0].message).toMatch(/was written for cluster \w{8}, /);
+  expect(await replicas()).toBe(3);
+
+  expect((await b.ended(await b.start('stops', EMERGENCY, 'stops-1'))).status).toMatchObject({
+    phase: 'Succeeded',
+    unaccepted: ['WritesToSurvivor:stops/remove', 'WritesToSurvivor:stops/shrink'],
+  });
+  expect([await exists('announced'), await exists('front'), await replicas()]).toEqual([true, true, 3]);
+});
+
+it('does only the owed step that a user accepts [S10.15]', async () => {
+  const flags = ['--repeat', 'remove', '--repeat', 'shrink', '--accept', 'WritesToSurvivor:stops/shrink'];
+  const continued = await b.cli(
+    'continue',
+    'stops-1',
+    '--yes',
+    '--reason',
+    'r',
+    '--name',
+    'stops-2',
+    ...flags,
+  );
+  expect(continued.code, continued.err).toBe(0);
+  await b.ended('stops-2');
+  expect([await exists('front'), await replicas()]).toEqual([true, 0]);
+});
+
+it('runs with consent, with writesFollowTakeover, and a plan of this site [S10.15]', async () => {
+  expect((await b.run('follows')).status.phase).toBe('Succeeded');
+  expect([await exists('follows'), await exists('inner')]).toEqual([false, false]);
+
+  await b.kube.create(map('inner'));
+  const accepted = await b.run('outer', { rerun: 'Allowed', accept: ['WritesToSurvivor:inner/remove'] });
+  expect([accepted.status.phase, await exists('inner')]).toEqual(['Succeeded', false]);
+
+  await b.plan('own', removing('own'));
+  expect([(await b.run('own')).status.phase, await exists('own')]).toEqual(['Succeeded', false]);
+});
+
+it('frees the plans of the first site after moving back, and guards those of the second [S10.15]', async () => {
+  await awaitJournal(a, '6 plans, 6 workflows');
+  await takeOver(a);
+  expect((await a.getPlan('stops')).metadata.annotations?.[ANNOTATIONS.writtenFor]).toBeUndefined();
+  const again = { ...EMERGENCY, rerun: 'Allowed' };
+  for (const plan of ['stops', 'own']) expect((await a.run(plan, again)).status.phase).toBe('Succeeded');
+  expect([await exists('front', a), await exists('own', a)]).toEqual([false, true]);
+});
