@@ -67,7 +67,7 @@ export function createCatalog(
         damage.add(`record ${name} has been deleted; restore it from the bucket's versions`);
       // Whichever step restores a plan, it has the cluster of the claim that stored it.
       return category === 'drplans' && value !== undefined
-        ? (withWrittenFor(value as DRPlan, claimClusterOf(name)) as T)
+        ? (withWrittenFor(value as DRPlan, claimClusterOf(name.split('/')[0] ?? '')) as T)
         : value;
     } catch (error) {
       if (!isDamagedRecord(error)) throw error;

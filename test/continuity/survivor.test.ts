@@ -1,5 +1,6 @@
 /** New runs of plans that were written for the site before a takeover. Each test continues the previous one. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { readReplicas } from '../../activities/plan/actions/objects/losses/stateful-set.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { listActionStatuses } from '../../api/plan/status-actions.js';
 import { startMinioBucket } from '../../scripts/minio.js';
@@ -32,7 +33,7 @@ const nesting = (name: string) => ({ name: 'nested', type: 'Plan', plan: { name 
 const exists = async (name: string, site = b) =>
   (await site.kube.get({ ...MAP, namespace: NAMESPACE, name })) !== undefined;
 const replicas = async () =>
-  (await b.kube.get({ ...DEPLOYMENT, namespace: NAMESPACE, name: 'web' })).spec.replicas;
+  readReplicas((await b.kube.get({ ...DEPLOYMENT, namespace: NAMESPACE, name: 'web' }))!);
 const awaitJournal = (site: Site, text: string) =>
   poll(
     () => site.cli('takeover', '--dry-run'),
@@ -59,7 +60,9 @@ beforeAll(async () => {
   ]);
   await a.plan('inner', removing('inner'), { readiness: { gate: false } });
   await a.plan('outer', [[write('announce', 'Apply', map('began')), nesting('inner')]]);
-  await a.plan('follows', [[...removing('follows')[0], nesting('inner')]], { writesFollowTakeover: true });
+  await a.plan('follows', [[...removing('follows').flat(), nesting('inner')]], {
+    writesFollowTakeover: true,
+  });
   await awaitJournal(b, '5 plans, 5 workflows');
   await takeOver(b);
 }, 600_000);
@@ -82,9 +85,9 @@ it('refuses a Planned run before its first write, with every step [S10.15]', asy
 });
 
 it('leaves the steps out of an Emergency run, and runs the others [S10.15]', async () => {
-  const { status } = await b.run('patches', EMERGENCY);
+  const { status } = (await b.run('patches', EMERGENCY))!;
   expect(status).toMatchObject({ phase: 'Succeeded', unaccepted: ['WritesToSurvivor:patches/fence'] });
-  expect(listActionStatuses(status.stageStatuses)[0].message).toMatch(/was written for cluster \w{8}, /);
+  expect(listActionStatuses(status?.stageStatuses)[0].message).toMatch(/was written for cluster \w{8}, /);
   expect(await replicas()).toBe(3);
 
   expect((await b.ended(await b.start('stops', EMERGENCY, 'stops-1'))).status).toMatchObject({
