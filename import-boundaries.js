@@ -167,7 +167,7 @@ const SANDBOX_API = [
   'plan/actions/(approval-answers|approval-inputs|default-retry|exec-limits|step-input|traits)',
   'plan/drill/placed-inputs',
   'plan/order/(hooks|nesting)',
-  'plan/snapshot/(body-excerpt|parts|passed-values|run|views)',
+  'plan/snapshot/(body-excerpt|hidden-values|parts|passed-values|run|views)',
   'plan/steering/(attempts|request|targets)',
   'plan/read-back/types',
   'plan/reasons/properties',

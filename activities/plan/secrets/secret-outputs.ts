@@ -113,7 +113,7 @@ export function createSecretOutputStore(
     save,
     async saveResponse(parts, attempt) {
       // The digest is keyed, so a viewer cannot test a guess. Retries that get the same response share one entry.
-      const [digits = ''] = records.digits({ name: recordKey(at.action).name, parts });
+      const [digits] = records.digits({ name: recordKey(at.action).name, parts });
       const id = `r${digits.slice(0, 12)}`;
       const saved = await save({ values: {}, allowedHosts: [], responses: { [id]: parts } }, attempt);
       return 'name' in saved ? { ...saved, id } : saved;

@@ -81,7 +81,8 @@ it('treats the log and the termination message of any Job like the output of a c
   const [stdout, stderr] = ['to postgres://u:[redacted]@db/x', 'no quorum {"token": "[redacted]"}'];
   expect(message).toContain(`; last output: ${stderr}; last log lines: ${stdout}`);
   expect(withoutQuotedOutput(message)).toMatch(/exited 1; its output is in the status$/);
-  expect(JSON.parse(atob(objects.at(-1).data['record.json'])).pods).toEqual([{ pod: 'pod', stdout, stderr }]);
+  const { data } = objects.at(-1) as KubeObject & { data: { 'record.json': string } };
+  expect(JSON.parse(atob(data['record.json']))).toHaveProperty('pods', [{ pod: 'pod', stdout, stderr }]);
 });
 
 it('redacts a secret that a script declares and does not receive [S11.10]', async () => {
