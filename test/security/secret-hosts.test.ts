@@ -86,7 +86,7 @@ describe.concurrent('a Secret', () => {
       ...api(other.url),
       runMode: 'Emergency',
     });
-    expect(actionAt(done, 0, 0, 0)?.reason).toBe('SecretHostRefused');
+    expect(actionAt(done, 0, 0, 0)?.message).toContain('/plain may not be sent to 127.0.0.1');
     expect(other.of('/page')).toEqual([]);
   });
 
