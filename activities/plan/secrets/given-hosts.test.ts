@@ -37,7 +37,7 @@ it.each([
     params,
     givenParams: ['api'],
   };
-  const send = (policies) =>
+  const send = (policies: { hosts: string[] }[]) =>
     runStep(
       kube,
       { name: 'use', type: 'HTTP', http: { url, ...fields } },

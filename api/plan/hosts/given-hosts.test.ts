@@ -5,9 +5,9 @@ import { listFixedNestedParams, listGivenHosts, markGivenParams } from './given-
 
 const headersFrom = [{ name: 'Authorization', secretKeyRef: { name: 'token', key: 'key' } }];
 const call = (url, more = {}) => ({ name: 'call', type: 'HTTP', http: { url, headersFrom, ...more } });
-const toParams = (values) => Object.entries(values).map(([name, value]) => ({ name, value }));
+const toParams = (values: object) => Object.entries(values).map(([name, value]) => ({ name, value }));
 
-function lastStepOf(actions, given, reference = {}) {
+function lastStepOf(actions, given: object, reference = {}) {
   const globalParams = toParams({ api: 'https://api.example/v1', host: 'db', sites: 'a,b' });
   const stages = [{ name: 's', workflows: [{ workflowRef: { name: 'w' }, ...reference }] }];
   const params = toParams(given);
