@@ -41,7 +41,7 @@ const alarmSchema = z
       .optional()
       .describe('Parameters that are copied from the alert, as plain values.'),
     cooldown: duration(
-      'How long after a proposal was approved or rejected no new one is created (default 1h).',
+      'How long after a proposal was approved no new one is created (default 1h).',
     ).optional(),
   })
   .describe('Creates a proposal when Alertmanager delivers a matching alert. Not with schedule.');
@@ -83,7 +83,7 @@ const firingSchema = z
     alertGroup: z.string().optional().describe("Hash of the alert's groupKey."),
     alertSubject: z.string().optional().describe("Hash of the alert's parameters."),
     alertStartTime: time('When the alert began to fire.'),
-    decisionTime: time('When the proposal was approved or rejected. The cooldown counts from here.'),
+    decisionTime: time('When the proposal was approved. The cooldown counts from here.'),
   })
   .describe('The newest firing.');
 export type TriggerFiring = z.infer<typeof firingSchema>;

@@ -16,6 +16,7 @@ import type { ActiveTrigger } from '../triggers/activation.js';
 import type { TriggerDeps } from '../triggers/deps.js';
 import {
   createTriggeredExecution,
+  findApprovalTime,
   findTriggeredExecution,
   triggeredExecutionName,
 } from '../triggers/executions.js';
@@ -169,9 +170,9 @@ async function findObstacle(deps: TriggerDeps, trigger: DRTrigger): Promise<Alar
       execution,
     };
   const cooldownMs = parseDuration(trigger.spec.alarm?.cooldown ?? DEFAULT_COOLDOWN) ?? 0;
-  const decided = previous?.status?.approval?.decisionTime ?? last.decisionTime;
+  const decided = previous === undefined ? last.decisionTime : findApprovalTime(previous);
   const remainingMs = decided === undefined ? 0 : Date.parse(decided) + cooldownMs - now;
   if (decided === undefined || remainingMs <= 0) return undefined;
-  const message = `proposal "${execution}" was decided at ${formatTime(Date.parse(decided))}; spec.alarm.cooldown ends in ${formatDuration(remainingMs)}`;
+  const message = `proposal "${execution}" was approved at ${formatTime(Date.parse(decided))}; spec.alarm.cooldown ends in ${formatDuration(remainingMs)}`;
   return { status: 200, reason: 'Cooldown', message, execution };
 }

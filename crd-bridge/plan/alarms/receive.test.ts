@@ -44,6 +44,8 @@ function setStatus(test: TriggerTestWorld, status: object): void {
   test.world.put({ ...test.execution(test.created.at(-1)!), status });
 }
 
+const decided = (decision: string) => ({ decisionTime: NOW, quorum: 1, answers: [{ decision }] });
+
 describe('a firing alert', () => {
   it('is proposed once, with the labels of the oldest match as parameters [O8.3]', async () => {
     const test = createWorld();
@@ -75,10 +77,10 @@ describe('a firing alert', () => {
     expect(await sendOther(test)).toMatchObject({ status: 200, reason: 'ProposalOpen' });
   });
 
-  it('waits for the cooldown after a decision, even if the proposal was deleted [O8.3]', async () => {
+  it('waits for the cooldown after an approval, even if the proposal was deleted [O8.3]', async () => {
     const test = createWorld();
     const { execution } = await send(test, [alert(1)]);
-    setStatus(test, { phase: 'Failed', approval: { decisionTime: NOW } });
+    setStatus(test, { phase: 'Failed', approval: decided('Approve') });
     expect(await send(test, [alert(2)])).toMatchObject({ status: 200, reason: 'Cooldown' });
     await test.reconcile();
     test.world.remove('DRPlanExecution', execution!);
@@ -92,9 +94,23 @@ describe('a firing alert', () => {
   it('has no cooldown after a proposal that expired [O8.3]', async () => {
     const test = createWorld();
     await send(test, [alert(1)]);
-    setStatus(test, { phase: 'Failed', reason: 'ApprovalExpired', approval: {} });
+    setStatus(test, { phase: 'Failed', reason: 'ApprovalExpired', approval: { quorum: 1, answers: [] } });
     expect(await send(test, [alert(2)])).toMatchObject({ status: 202 });
   });
+
+  it.each([false, true])(
+    'is proposed right after a rejection, if it is new (deleted: %s) [O8.3]',
+    async (isDeleted) => {
+      const test = createWorld();
+      const { execution } = await send(test, [alert(1)]);
+      setStatus(test, { phase: 'Failed', reason: 'Rejected', approval: decided('Reject') });
+      await test.reconcile();
+      if (isDeleted) test.world.remove('DRPlanExecution', execution!);
+      expect(await send(test, [alert(1)])).toMatchObject({ status: 200, reason: 'Duplicate' });
+      expect(await send(test, [alert(20)])).toMatchObject({ status: 202 });
+      expect(test.created).toHaveLength(2);
+    },
+  );
 
   it.each([
     [{}, 'is nothing; it sets parameter "from", so it must have a value'],
@@ -157,12 +173,11 @@ describe('the alerts of a group', () => {
     expect(proposals(test)).toEqual(expected);
   });
 
-  it('wait visibly behind a rejected one, until its cooldown ends [O8.3]', async () => {
+  it('wait visibly behind an open proposal, until it is rejected [O8.3]', async () => {
     const test = createWorld();
     await send(test, [alert(1), b]);
     expect(test.events.at(-1)?.message).toContain('waiting: alert {alertname=SiteDown, site=b}');
-    setStatus(test, { phase: 'Failed', reason: 'Rejected', approval: { decisionTime: NOW } });
-    test.setTime('2027-01-03T13:00:00Z');
+    setStatus(test, { phase: 'Failed', reason: 'Rejected', approval: decided('Reject') });
     await send(test, [alert(1), b]);
     expect(proposals(test)).toEqual(['a Rejected', 'b open']);
   });

@@ -2,11 +2,13 @@
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { accountUser } from '../../../api/core/service-account.js';
+import { approvalOutcomeOf } from '../../../api/plan/actions/approval-answers.js';
 import { labelValue, shortenDnsLabel } from '../../../api/plan/naming.js';
 import type { DRTrigger } from '../../../api/plan/schema/trigger.js';
 import { buildTriggeredSpec } from '../../../api/plan/triggers/execution-spec.js';
 import type { FiringDetails } from '../../../api/plan/triggers/execution-spec.js';
 import { TRIGGER_LABEL } from '../../../api/plan/triggers/names.js';
+import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { writeRequester } from '../../core/admission/requester.js';
@@ -91,3 +93,7 @@ function buildExecution(
     spec: buildTriggeredSpec(trigger.spec, firing),
   };
 }
+
+/** The start of the cooldown. A rejection starts none, because the next alert may report a real outage (O8.3). */
+export const findApprovalTime = ({ status: { approval } = {} }: DRPlanExecution): string | undefined =>
+  approval !== undefined && approvalOutcomeOf(approval) === 'Approved' ? approval.decisionTime : undefined;

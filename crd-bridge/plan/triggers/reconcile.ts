@@ -9,7 +9,7 @@ import { evaluateTrigger } from './activation.js';
 import type { Activation } from './activation.js';
 import type { TriggerDeps } from './deps.js';
 import { stampEditor, verifyEditor } from './editor.js';
-import { findTriggeredExecution } from './executions.js';
+import { findApprovalTime, findTriggeredExecution } from './executions.js';
 import { advanceSchedule, formatTime, isScheduleDue } from './fire-schedule.js';
 import { recordFiringEvent } from './firing-events.js';
 import { buildPlanRunnableCondition } from './plan-runnable.js';
@@ -68,12 +68,12 @@ export async function readLiveTrigger(
   return live;
 }
 
-/** Copies the time of a proposal's decision, so that the cooldown outlives the execution (O8.3). */
+/** Copies the time of a proposal's approval, so that the cooldown outlives the execution (O8.3). */
 async function observeProposal(deps: TriggerDeps, trigger: DRTrigger): Promise<TriggerFiring | undefined> {
   const last = trigger.status?.lastFiring;
   if (last?.alertGroup === undefined || last.decisionTime !== undefined) return last;
   const proposal = await findTriggeredExecution(deps, trigger, last.key);
-  const decisionTime = proposal?.status?.approval?.decisionTime;
+  const decisionTime = proposal && findApprovalTime(proposal);
   return decisionTime === undefined ? last : { ...last, decisionTime };
 }
 
