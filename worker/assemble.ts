@@ -5,6 +5,7 @@ import { createRecentReads } from '../activities/placement/observe/recent-reads.
 import { createSharedReads } from '../activities/placement/observe/shared-reads.js';
 import { createIdentityCheck } from '../activities/core/identity.js';
 import { createEgressPolicy, type EgressPolicy } from '../activities/core/egress.js';
+import { createCallerCheck } from '../activities/plan/attempt/caller-origin.js';
 import { createNoteSender } from '../activities/plan/attempt/notes.js';
 import { listOwnEndpoints } from '../activities/core/own-endpoints.js';
 import { parseEndpoint } from '../activities/core/endpoints.js';
@@ -75,6 +76,7 @@ export async function assembleWorkers(
         controllerIdentity,
         traceRequest: traceRequests(tracing),
         notes: createNoteSender(client),
+        isOwnCaller: createCallerCheck(client),
         slots: activitySlots,
         simulatesPods: config['simulated-pods'],
         journal: connected.journal,

@@ -1,5 +1,6 @@
 import type { CoreActivityDeps } from '../core/deps.js';
 import type { SlotExemptions } from '../core/slots.js';
+import type { CallerCheck } from './attempt/caller-origin.js';
 import type { NoteSender } from './attempt/notes.js';
 import type { WorkerJournal } from './journal/journaled-activities.js';
 
@@ -7,6 +8,8 @@ import type { WorkerJournal } from './journal/journaled-activities.js';
 export interface ActivityDeps extends CoreActivityDeps {
   /** Reports what an action is waiting for while it runs. */
   notes: NoteSender;
+  /** Absent only in tests that call activities without a workflow. */
+  isOwnCaller?: CallerCheck | undefined;
   slots?: SlotExemptions | undefined;
   /** The management cluster runs no containers. */
   simulatesPods?: boolean;

@@ -7,7 +7,7 @@ import { clusterId } from '../../api/core/cluster-id.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
 import { taskQueues } from '../../workflows/core/contract.js';
-import type { RunInput } from '../../workflows/plan/contract.js';
+import type { RunInput, StageRunInput } from '../../workflows/plan/contract.js';
 import { startReplica } from '../bridge/replica.js';
 import type { Replica } from '../bridge/replica.js';
 import { openAttacker } from '../support/attacker.js';
@@ -115,6 +115,53 @@ describe("[SEC15] a workflow under one of a run's unused IDs", () => {
     expect((await stack.getPlan('spoken')).status?.currentExecution?.uid).toBe(run.uid);
     await stack.temporal.workflow.getHandle(runId).signal('cancel');
     expect((await stack.ended(execution)).status?.phase).toBe('Cancelled');
+  });
+
+  it('cannot run a sealed action before its approval [S6.20]', async () => {
+    const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'moved' } });
+    await stack.workflow('moves', {
+      actions: [{ name: 'move', type: 'KubernetesResource', resource: { operation: 'Apply', manifest } }],
+    });
+    await stack.plan('gated', {
+      stages: ['asks', 'moves'].map((name) => ({ name, workflows: [{ workflowRef: { name } }] })),
+    });
+    const { execution, runId, input } = await startRun('gated');
+    const { run, stages } = input;
+    const { name, type, timeoutMs, retry, body, bodySeal } = stages[1].workflows[0].actions[0];
+    const task = {
+      ...{ run, name, type, timeoutMs, retry, body, seals: { body: bodySeal } },
+      ...{
+        at: { stage: 1, workflow: 0, action: 0 },
+        direction: 'forward',
+        round: 0,
+        outputs: {},
+        phases: {},
+      },
+    };
+    const queue = taskQueues(run.cluster).worker;
+    const act: Forgery = { kind: 'activity', queue, name: 'kubernetesResource', input: task };
+    const refused = {
+      phase: 'Failed',
+      reason: 'NotSealed',
+      message: expect.stringContaining('has not started'),
+    };
+    for (const id of ['s1', 'r1', 's1/settle'])
+      expect.soft(await attacker.forgeFrom(`${runId}/${id}`, act), id).toMatchObject([{ result: refused }]);
+
+    // In place of the run, a client can also start Drover's own stage, with any input.
+    const first = await attacker.inputOf<StageRunInput>(`${runId}/s0`);
+    await stack.temporal.workflow.getHandle(runId).terminate();
+    const stage = { ...first, stage: stages[1] };
+    const child: Forgery = { kind: 'child', queue, type: 'drStage', workflowId: `${runId}/s1`, input: stage };
+    expect
+      .soft(await attacker.forgeFrom(runId, act, child))
+      .toMatchObject([
+        { result: refused },
+        { result: { status: { workflowExecutions: [{ actionStatuses: [refused] }] } } },
+      ]);
+    await stack.ended(execution);
+    const moved = { apiVersion: 'v1', kind: 'ConfigMap', namespace: stack.namespace, name: 'moved' };
+    expect(await stack.kube.get(moved)).toBeUndefined();
   });
 
   it('is not mistaken for a stage of a terminated run', async () => {

@@ -4,6 +4,7 @@
  */
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
+import { errorMessage } from '../../../api/core/errors.js';
 import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
 import type { ActionAddress, ActionBody } from '../../../api/plan/snapshot/run.js';
 import type { Sealer } from '../../../api/core/seal.js';
@@ -27,6 +28,7 @@ import {
   sealedSteerRequest,
 } from '../../../workflows/plan/seals/sealed.js';
 import type { TaskVerification } from '../../../workflows/plan/seals/sealed.js';
+import type { CallerCheck } from './caller-origin.js';
 import { createRetryFailure } from './series.js';
 import type { SteerRequest } from '../../../api/plan/steering/request.js';
 
@@ -108,8 +110,9 @@ export function createTaskVerifier(options: {
   sealer: Sealer;
   kube: Pick<KubeClient, 'get'>;
   acceptUnsealedUntil?: Date | undefined;
+  isOwnCaller?: CallerCheck | undefined;
 }): TaskVerifier {
-  const { sealer, kube, acceptUnsealedUntil } = options;
+  const { sealer, kube, acceptUnsealedUntil, isOwnCaller } = options;
   const caller = (): string | undefined => activityInfo().workflowExecution?.workflowId;
   const skipsChecks = ({ seal }: RunIdentity): boolean =>
     seal === undefined && Date.now() < (acceptUnsealedUntil?.getTime() ?? 0);
@@ -125,6 +128,19 @@ export function createTaskVerifier(options: {
   async function assertAdopted(run: RunIdentity, isUndo: boolean): Promise<void> {
     const record = await kube.get<KubeObject & { data?: Adoption }>(adoptionKey(run));
     assertVerified(await verifyAdoption(record?.data, { run, caller: caller(), isUndo }, sealer.verify), run);
+  }
+
+  async function assertOwnCaller(run: RunIdentity): Promise<void> {
+    const { workflowId = '', runId = '' } = activityInfo().workflowExecution ?? {};
+    const isOwn = await isOwnCaller?.({ workflowId, runId }, run.cluster).catch((error: unknown) => {
+      const message = `cannot read the origin of workflow "${workflowId}" from Temporal: ${errorMessage(error)}`;
+      throw new SealNotYetVerified('NotSealed', message);
+    });
+    if (isOwn === false)
+      assertVerified(
+        { kind: 'refused', what: `workflow "${workflowId}", which Drover has not started` },
+        run,
+      );
   }
 
   async function assertSentByBridge(
@@ -152,6 +168,7 @@ export function createTaskVerifier(options: {
       }
       const from = caller();
       assertVerified(await verifyTaskSeals(task, from, sealer.verify), task.run);
+      await assertOwnCaller(task.run);
       return withEffectiveMode(task, from);
     },
     action: (task, body) => {
