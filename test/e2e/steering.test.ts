@@ -315,8 +315,8 @@ describe('authorization', () => {
     );
   });
 
-  it('drops a request that the bridge did not seal, and records an unsealed signal as not verified [O1.6] [O1.10]', async () => {
-    const run = await failing([call('u1', 'status=400')]);
+  it('drops a request that the bridge did not seal, and records a permitted signal as not verified [O1.6] [O1.10]', async () => {
+    const run = await failing([call('u1', 'status=400')], { steering: { requireAuthorization: false } });
     const forged = {
       id: 'forged',
       verb: 'skip',
@@ -337,11 +337,12 @@ describe('authorization', () => {
     ]);
   });
 
-  it('ignores unsealed retries and skips with requireAuthorization [O1.10]', async () => {
-    const run = await failing([call('q1', 'status=400')], { steering: { requireAuthorization: true } });
+  it('ignores unsealed signals by default [O1.10]', async () => {
+    const run = await failing([call('q1', 'status=400')]);
     for (const name of ['skip', 'retry', 'abort']) await signal(run, name, {});
+    await steer(stack, run, 'abort', { at: '0/0' });
     const { status } = await stack.ended(run);
-    expect([status.phase, status.interventions.map(({ verb }) => verb)]).toEqual(['Failed', ['abort']]);
+    expect(status).toMatchObject({ phase: 'Failed', interventions: [{ verb: 'abort', verified: true }] });
     expect(recorder.of('/q1')).toHaveLength(1);
   });
 

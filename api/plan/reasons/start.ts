@@ -95,8 +95,8 @@ export const NOT_STARTED = {
       'Follow the message. Nothing was changed.',
     ],
     PlanChanged: [
-      'The plan or its workflows changed after the proposal was made.',
-      'Review the change, then make a new proposal.',
+      'The plan, its workflows or a nested plan changed after approval was requested.',
+      'Review the change, then run or propose the plan again.',
     ],
     PlanExecuted: [
       'The plan has been executed and not reverted.',

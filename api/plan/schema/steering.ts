@@ -15,7 +15,9 @@ export const steeringSchema = z
     requireAuthorization: z
       .boolean()
       .optional()
-      .describe('Ignore every retry and skip whose user admission has not verified (default false).'),
+      .describe(
+        'false: any Temporal client may send the signals retry, skip and abort. true: a retry or skip needs a verified user even with --unverified-approvals.',
+      ),
   })
   .describe('What users may change while the plan runs.');
 

@@ -42,8 +42,13 @@ export const wasInterrupted = ({ reason }: ActionStatus): boolean => reason === 
 const failureRoundOf = (failed: readonly ActionStatus[]): number =>
   Math.max(0, ...failed.map(({ round = 0 }) => round));
 
+/** Whether only approvers can let a run pass this unfinished action. */
+export const needsApprovers = ({ type, outputs }: ActionStatus): boolean =>
+  type === 'Approval' || outputs?.planExecutionRef?.openApproval !== undefined;
+
 interface TargetRules {
-  requireAuthorization?: boolean | undefined;
+  /** True only in the runs of releases that allowed it. */
+  skipsFailedApprovals?: boolean;
   /** Whether a skip lets interrupted actions run again, which is false only in older histories. */
   repeatsInterrupted?: () => boolean;
 }
@@ -96,6 +101,7 @@ function findSkipTarget(
   const isRunning = action.phase === 'Running';
   if (action.type === 'Approval' && (isPending || isRunning))
     return approvalNotSkippable(`approval "${action.name}" has not been answered; approve or reject it`);
+  if (needsApprovers(action) && (isPending || isRunning)) return refuseNestedSkip(action);
   if (isPending) return { kind: 'pending', ...placed };
   if (!isRunning) return undefined;
   if (action.type === 'Wait') return { kind: 'wait', ...placed };
@@ -129,20 +135,37 @@ function checkRepeatable(
   return undefined;
 }
 
+/** Returns why the failed actions of a workflow cannot be skipped. An interrupted one runs again instead. */
+export function checkSkippable(
+  failed: readonly ActionStatus[],
+  { skipsFailedApprovals = false, repeatsInterrupted = () => true }: TargetRules = {},
+): Refusal | undefined {
+  const action = failed.find(
+    (one) => !skipsFailedApprovals && needsApprovers(one) && !(wasInterrupted(one) && repeatsInterrupted()),
+  );
+  if (action === undefined) return undefined;
+  return action.type === 'Approval'
+    ? approvalNotSkippable(
+        `approval "${action.name}" has failed, and only its approvers can pass it; retry it to ask them again, or abort`,
+      )
+    : refuseNestedSkip(action);
+}
+
+function refuseNestedSkip({ name, phase, outputs }: ActionStatus): Refusal {
+  const { name: execution = '', openApproval = '' } = outputs?.planExecutionRef ?? {};
+  const fix = phase === 'Failed' ? 'retry it with --continue, or abort' : `see: drover explain ${execution}`;
+  return approvalNotSkippable(
+    `action "${name}" contains approval "${openApproval}", which only its approvers can pass; ${fix}`,
+  );
+}
+
 function checkAnswer(
   { verb, params, force }: TargetedRequest,
   failed: readonly ActionStatus[],
-  { requireAuthorization = false, repeatsInterrupted = () => true }: TargetRules,
+  rules: TargetRules,
 ): Refusal | undefined {
-  const guarded = verb === 'skip' && requireAuthorization ? failed : [];
-  const approval = guarded.find(
-    (one) => one.type === 'Approval' && !(wasInterrupted(one) && repeatsInterrupted()),
-  );
-  if (approval !== undefined) {
-    return approvalNotSkippable(
-      `approval "${approval.name}" has failed, and the plan sets steering.requireAuthorization; retry it or abort`,
-    );
-  }
+  const refusal = verb === 'skip' ? checkSkippable(failed, rules) : undefined;
+  if (refusal !== undefined) return refusal;
   const inDoubt = failed.find(({ effect = 'None' }) => effect !== 'None');
   if (params === undefined || force === true || inDoubt === undefined) return undefined;
   return {
@@ -164,6 +187,9 @@ export interface WaitingWorkflow {
   /** The first action that failed on its own. A request for it cannot answer a later failure of the workflow. */
   cause: { at: string; round: number; action: ActionStatus };
 }
+
+export const listFailureVerbs = ({ failed }: WaitingWorkflow): ('retry' | 'skip' | 'abort')[] =>
+  checkSkippable(failed) === undefined ? ['retry', 'skip', 'abort'] : ['retry', 'abort'];
 
 export const listWaitingWorkflows = (stages: readonly StageStatus[]): WaitingWorkflow[] =>
   stages.flatMap(({ name, workflowExecutions = [] }, stage) =>

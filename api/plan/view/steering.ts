@@ -17,7 +17,7 @@ import { DR_KIND_NAMES } from '../kind-names.js';
 import type { PlanVerb } from '../plan-verbs.js';
 import { flatMapActions } from '../status-actions.js';
 import { steerAnnotation, type SteerArguments, type SteerVerb } from '../steering/request.js';
-import type { WaitingWorkflow } from '../steering/targets.js';
+import { listFailureVerbs, type WaitingWorkflow } from '../steering/targets.js';
 import { SECRET_NAME } from '../template/secret-names.js';
 import type { ActionStatus, DRPlanExecution } from '../types.js';
 
@@ -94,8 +94,9 @@ export function listFailureAnswers(execution: DRPlanExecution, waiting: WaitingW
   return [
     buildRetry(execution, waiting, target),
     buildRetryWithParams(execution, waiting, target),
-    buildSteerOperation(execution, 'skip', target),
-    buildSteerOperation(execution, 'abort', target),
+    ...listFailureVerbs(waiting)
+      .filter((verb) => verb !== 'retry')
+      .map((verb) => buildSteerOperation(execution, verb, target)),
   ].map((operation) => ({ ...operation, step: waiting.at, subject }));
 }
 

@@ -1,7 +1,7 @@
 import { isTerminalExecution } from '../../core/phase.js';
 import type { ViewWait } from '../../core/view/model.js';
 import { formatApprovers, pendingApprovals, type ApprovalState } from '../actions/approval-answers.js';
-import { listWaitingWorkflows } from '../steering/targets.js';
+import { listFailureVerbs, listWaitingWorkflows, type WaitingWorkflow } from '../steering/targets.js';
 import { findActivePause, listNestedWaits } from '../steering/waiting.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
 
@@ -15,17 +15,7 @@ export function listRunWaits({ metadata, status }: Partial<DRPlanExecution>): Ru
   const pause = findActivePause(status);
   const waits = [
     ...listProposalWait(status, metadata?.creationTimestamp),
-    ...listWaitingWorkflows(stageStatuses).map(({ at, stage, failed }): RunWait => ({
-      kind: 'Failure',
-      step: at,
-      subjects: failed.map(({ name }) => name),
-      requests: ['retry', 'skip', 'abort'],
-      message: `stage "${stage}" needs a decision about ${failed.map(({ name }) => `"${name}"`).join(', ')}`,
-      since: failed
-        .flatMap(({ completionTime }) => completionTime ?? [])
-        .sort()
-        .at(-1),
-    })),
+    ...listWaitingWorkflows(stageStatuses).map(toFailureWait),
     ...pendingApprovals(stageStatuses).map(({ at, action, state }): RunWait => ({
       kind: 'Approval',
       step: at,
@@ -48,6 +38,21 @@ export function listRunWaits({ metadata, status }: Partial<DRPlanExecution>): Ru
       requests: ['clean-up'],
     });
   return [...waits, ...listNestedWaits(stageStatuses).map((wait): RunWait => ({ kind: 'Nested', ...wait }))];
+}
+
+function toFailureWait(waiting: WaitingWorkflow): RunWait {
+  const { at, stage, failed } = waiting;
+  return {
+    kind: 'Failure',
+    step: at,
+    subjects: failed.map(({ name }) => name),
+    requests: listFailureVerbs(waiting),
+    message: `stage "${stage}" needs a decision about ${failed.map(({ name }) => `"${name}"`).join(', ')}`,
+    since: failed
+      .flatMap(({ completionTime }) => completionTime ?? [])
+      .sort()
+      .at(-1),
+  };
 }
 
 function listProposalWait(

@@ -255,6 +255,7 @@ export function buildNesting({ run, at }: Pick<ActionTask, 'run' | 'at'>): Nesti
     run.operation === 'Revert';
   return {
     ...(isChecked && { isChecked }),
+    ...(run.pinsPlans && { pinnedIn: { name: run.snapshot.name, digest: run.snapshot.digest } }),
     parent: { name: run.name, uid: run.uid },
     at: positionOf(at),
     plans: [...(run.nesting?.plans ?? []), run.plan.name],

@@ -11,6 +11,9 @@ import { hasDoneWork } from '../../../api/plan/objectives/recovery.js';
 import { listBlockedTerraformActions } from '../../../api/plan/view/problems.js';
 import { listRunWaits } from '../../../api/plan/view/waits.js';
 import { isIncompleteDrill } from '../../../api/plan/drill/incomplete.js';
+import { needsApprovers } from '../../../api/plan/steering/targets.js';
+import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
+import { isFinished } from '../../../api/plan/undo/action-effect.js';
 
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 
@@ -25,6 +28,17 @@ export function nestedExecutionRef({ metadata, spec, status }: DRPlanExecution):
     plan: spec.planRef,
     phase: status?.phase ?? 'Pending',
   };
+}
+
+/** Skipping the Plan action would pass such an approval, at any depth (O2.4). */
+function findOpenApproval({ spec, status }: DRPlanExecution): Pick<NestedRef, 'openApproval'> {
+  if (spec.operationType === 'Revert' || status?.phase === 'Succeeded') return {};
+  const open = listPlacedActions(status?.stageStatuses ?? [])
+    .map((action) => action.status)
+    .find((action) => needsApprovers(action) && action.startTime !== undefined && !isFinished(action));
+  return open === undefined
+    ? {}
+    : { openApproval: open.outputs?.planExecutionRef?.openApproval ?? open.name };
 }
 
 /** Builds the action state for an execution that is still running. */
@@ -53,6 +67,7 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
     ref: {
       ...nestedExecutionRef(execution),
       ...(wait && { waitingFor: wait.kind, waitingSince: wait.since }),
+      ...findOpenApproval(execution),
       ...(blocked && { isBlocked: true }),
       // The action keeps this reference if it gives up the execution.
       ...(mayCommandRun(status?.stageStatuses, 'openRun') && { commandMayRun: true }),
@@ -76,6 +91,7 @@ export function nestedExecuteOutcome(
   const unanswered = summarizeUnanswered(status?.stageStatuses, spec.runMode);
   const planExecutionRef = {
     ...nestedExecutionRef(execution),
+    ...findOpenApproval(execution),
     ...(unanswered && { unanswered }),
     ...(isIncompleteDrill(status) && { incomplete: true }),
     ...(skippedCheck !== undefined && { skippedCheck }),

@@ -52,7 +52,7 @@ export async function awaitApproval(
   if (digestOf(deps, snapshot) !== state.digest) {
     return rejectStart(
       'PlanChanged',
-      `not started: plan "${execution.spec.planRef}" or one of its workflows changed after this run was proposed; check the change, then propose the run again`,
+      `not started: plan "${execution.spec.planRef}", one of its workflows or a nested plan changed after this run was proposed; check the change, then propose the run again`,
     );
   }
   if (outcome === 'Approved') return removeUnverifiedAnswers(deps, execution);

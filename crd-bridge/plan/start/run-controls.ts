@@ -19,6 +19,7 @@ export function compileRunControls(
   const steering = {
     skipsWaits: true,
     ...(mayWriteObjects(snapshot) && { readsBack: true as const }),
+    ...(requireAuthorization !== false && { ignoresSignals: true as const }),
     ...(requireAuthorization === true && { requireAuthorization }),
   } as const;
   const drill = drillSpecOf(snapshot);

@@ -12,6 +12,7 @@ import {
 import type { SteerArguments, SteerVerb } from '../../../api/plan/steering/request.js';
 import {
   findSteerTarget,
+  listFailureVerbs,
   listWaitingWorkflows,
   NOT_WHILE_UNDOING,
 } from '../../../api/plan/steering/targets.js';
@@ -139,11 +140,11 @@ const MAX_LISTED = 10;
 
 function describePossibleRequests(status: DRPlanExecutionStatus): string {
   if (status.holdUntil !== undefined) return 'clean-up';
-  const waiting = listWaitingWorkflows(status.stageStatuses ?? [])
-    .slice(0, MAX_LISTED)
-    .map(({ at, failed }) => `${at} (${failed[0]?.name ?? ''})`);
+  const waiting = listWaitingWorkflows(status.stageStatuses ?? []).slice(0, MAX_LISTED);
+  const places = waiting.map(({ at, failed }) => `${at} (${failed[0]?.name ?? ''})`);
+  const skip = waiting.some((one) => listFailureVerbs(one).includes('skip')) ? ', skip' : '';
   return [
-    ...(waiting.length === 0 ? [] : [`retry, skip or abort at ${waiting.join(' or ')}`]),
+    ...(waiting.length === 0 ? [] : [`retry${skip} or abort at ${places.join(' or ')}`]),
     findActivePause(status) === undefined ? 'pause' : 'resume',
     'skip of a pending action or a running Wait, or with force of any running action',
   ].join('; ');

@@ -3,11 +3,13 @@
  */
 import { errorMessage } from '../../../api/core/errors.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { SHARED_REVISION } from '../../../api/core/release.js';
 import type { Action, DRPlanExecution, DRPlanSpec } from '../../../api/plan/types.js';
 import { PLAN_SIGNALS } from '../../../workflows/plan/contract.js';
 import type { Recorder } from '../../support/recorder.js';
-import { condition, http } from '../../support/stack.js';
+import { condition, http, poll } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
+import { annotate } from '../../support/steering.js';
 
 /** A started run and its expected results. */
 export interface UpgradeRun {
@@ -151,7 +153,10 @@ const SHAPES: Record<string, Shape> = {
       );
       const run = stack.temporal.workflow.getHandle(paused.status?.temporal?.workflowId ?? '');
       await delay(3_000);
-      await run.signal(PLAN_SIGNALS.retry, {});
+      // The oldest releases have only the signal, and the newest ignores it. Admission fails while a bridge is replaced.
+      if ((paused.status?.temporal?.revision ?? 0) <= SHARED_REVISION)
+        await run.signal(PLAN_SIGNALS.retry, {});
+      else await poll(() => annotate(stack.kube, paused, 'retry', { at: '0/0' }).catch(() => undefined));
     },
   },
   rollback: {

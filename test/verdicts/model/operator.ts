@@ -67,7 +67,13 @@ export function createOperator(generated: Case, id: string, bench: Bench, target
       ({ reason, workflow }) => reason !== 'FailFast' && workflow === failed[0].workflow,
     );
     const { place, round = 0 } = causes[0]!;
-    const [verb, value] = [script.decisions.shift() ?? 'abort', { at: place.join('/'), round }];
+    const [wanted, value] = [script.decisions.shift() ?? 'abort', { at: place.join('/'), round }];
+    const lacksApproval = causes.some(
+      ({ type, outputs }) => type === 'Approval' || outputs?.planExecutionRef?.openApproval,
+    );
+    if (wanted === 'skip' && lacksApproval && (await request(run, wanted, value)))
+      violations.push(`skips: ${run.metadata.name} has skipped an approval at ${value.at}`);
+    const verb = wanted === 'skip' && lacksApproval ? 'retry' : wanted;
     if (verb === 'skip') for (const cause of causes) note('skipped', cause, run);
     if (!(await request(run, verb, value))) return;
     stale.push({ run, verb: 'skip', value });

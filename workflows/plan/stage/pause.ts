@@ -5,14 +5,15 @@ import { isPatched } from '../../core/patches.js';
 import { PLAN_SIGNALS } from '../contract.js';
 import type { Resolution, StageRunInput } from '../contract.js';
 import type { MirrorUpdate } from '../contract/updates.js';
-import { resolveFailures, UNKNOWN_USER } from './failure-decision.js';
+import { resolveFailures, skipsFailedApprovals, UNKNOWN_USER } from './failure-decision.js';
 import { cutText } from '../../../api/core/text.js';
 import { buildIntervention, MAX_REASON_LENGTH, stateChanged } from '../../../api/plan/steering/request.js';
 import type { SteerRequest, SteerResult } from '../../../api/plan/steering/request.js';
+import { checkSkippable, listFailedActions } from '../../../api/plan/steering/targets.js';
 import { now } from '../../core/outcome.js';
 import type { AuditTrail } from '../audit-trail.js';
 
-/** Unsealed decisions for a stage that waits after a failure (O1.10). */
+/** Unsealed decisions for a stage that waits after a failure. They count only if the plan asks for that (O1.10). */
 export const retrySignal = defineSignal<[Resolution?]>(PLAN_SIGNALS.retry);
 export const skipSignal = defineSignal<[Resolution?]>(PLAN_SIGNALS.skip);
 export const abortSignal = defineSignal<[Resolution?]>(PLAN_SIGNALS.abort);
@@ -110,10 +111,13 @@ export function createPauses(setup: PauseSetup): Pauses {
 function listenForUnsealedDecisions({ input, status, trail }: PauseSetup, decide: Pauses['decide']): void {
   let count = 0;
   const handlerFor = (verb: 'retry' | 'skip' | 'abort') => (resolution?: Resolution) => {
+    if (input.steering?.ignoresSignals === true) return;
     if (verb !== 'abort' && input.steering?.requireAuthorization === true) return;
     const reason = readText(resolution?.reason);
     const user = readText(resolution?.requestedBy) ?? UNKNOWN_USER;
     for (const [index, workflow] of (status.workflowExecutions ?? []).entries()) {
+      const rules = { skipsFailedApprovals: skipsFailedApprovals(input) };
+      if (verb === 'skip' && checkSkippable(listFailedActions(workflow), rules) !== undefined) continue;
       const at = `${input.stage.index}/${index}`;
       const id = `signal/${at}/${Date.now()}/${count}`;
       const request = { id, verb, at, user, verified: false, time: now(), reason };

@@ -10,7 +10,7 @@ import { isPatched } from '../../core/patches.js';
 import type { AuditTrail } from '../audit-trail.js';
 import type { StageRunInput } from '../contract.js';
 import type { RunningWork } from '../action/give-up.js';
-import { describeUserSkip, repeatsInterrupted } from './failure-decision.js';
+import { describeUserSkip, repeatsInterrupted, skipsFailedApprovals } from './failure-decision.js';
 import type { Pauses } from './pause.js';
 import { isPauseOrResume, listenForRequests } from '../steer-requests.js';
 
@@ -78,7 +78,8 @@ export function createActionSteering({
 
   function apply(request: SteerRequest): SteerResult {
     const force = request.force === true && (request.verb !== 'skip' || isPatched('forced-skip'));
-    const target = findSteerTarget(status, { ...request, force }, { ...steering, repeatsInterrupted });
+    const rules = { skipsFailedApprovals: skipsFailedApprovals(input), repeatsInterrupted };
+    const target = findSteerTarget(status, { ...request, force }, rules);
     if ('reason' in target) return target;
     if (target.kind === 'failure') return pauses.decide(target.workflow, request);
     const { position, action } = target;

@@ -1,7 +1,11 @@
 import { findSimilarNames } from '../../../../api/core/similar-names.js';
 import { listAgeFacts } from '../../../../api/plan/steering/kept-results.js';
 import type { SteerArguments } from '../../../../api/plan/steering/request.js';
-import { listWaitingWorkflows, wasInterrupted } from '../../../../api/plan/steering/targets.js';
+import {
+  listWaitingWorkflows,
+  needsApprovers,
+  wasInterrupted,
+} from '../../../../api/plan/steering/targets.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { findPlacedAction } from '../../../../api/plan/undo/revert-choices.js';
 import { submitSteerRequest } from '../../../shared/steering.js';
@@ -184,7 +188,7 @@ function findTargets({ execution, key, verb }: SteeredRun, { stage, action }: Re
       (one) => one.position.startsWith(`${at}/`) && one.name === named,
     );
     const repeated = failed.filter(
-      (one) => verb === 'skip' && wasInterrupted(one) && (one.name !== named || one.type === 'Approval'),
+      (one) => verb === 'skip' && wasInterrupted(one) && (one.name !== named || needsApprovers(one)),
     );
     const listNames = (some: typeof failed): string => some.map((one) => one.name).join(', ');
     const note = repeated.length === 0 ? '' : ` (interrupted, and run again: ${listNames(repeated)})`;

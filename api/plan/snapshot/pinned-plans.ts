@@ -1,0 +1,117 @@
+/**
+ * Records the definitions of nested plans in the snapshot of a run that needs an approval, so that the approval covers
+ * what they do (O8.7). They are stored, so their properties never change their names.
+ */
+import { rollbackOf } from '../actions/action-defaults.js';
+import { buildStandInScope, listPlannedSteps, STAND_IN } from '../forecast/planned-steps.js';
+import { nestsPlans } from '../order/nested-plans.js';
+import { MAX_NESTING } from '../order/nesting.js';
+import { RenderError, renderString } from '../template/render.js';
+import type { RenderScope } from '../template/render.js';
+import type { DRPlan, DRPlanExecutionSpec, DRWorkflow } from '../types.js';
+import type { PinnedPlans, Snapshot } from './snapshot-types.js';
+import { takeSnapshot } from './snapshot.js';
+
+/** A plan and its workflows. */
+export interface PlanWithWorkflows {
+  plan: DRPlan;
+  workflows: DRWorkflow[];
+}
+
+/** Returns undefined for a plan that does not exist or is invalid. */
+export type PlanReader = (name: string) => Promise<PlanWithWorkflows | undefined>;
+
+export const nestsAnyPlan = ({ workflows }: Snapshot): boolean =>
+  Object.values(workflows).some(({ spec }) => nestsPlans(spec.actions));
+
+/** Whether a plan, or one that is nested in it, has an Approval action. */
+export const hasApprovalAction = (snapshot: Snapshot, nested: PinnedPlans): boolean =>
+  [...Object.values(snapshot.workflows), ...nested.workflows].some(({ spec }) =>
+    spec.actions.some(({ type }) => type === 'Approval'),
+  );
+
+/** Collects the plans below a snapshot, whatever their conditions are. One whose name only a run knows is left out. */
+export async function collectNestedPlans(root: Snapshot, read: PlanReader): Promise<PinnedPlans> {
+  const found = new Map<string, PlanWithWorkflows | undefined>();
+  // The parameters of a use can choose the plans below it.
+  const seen = new Set<string>();
+  let level = [root];
+  for (let depth = 0; depth < MAX_NESTING; depth += 1) {
+    const specs = level.flatMap(listNestedSpecs);
+    level = [];
+    for (const spec of specs) {
+      const key = JSON.stringify(spec);
+      if (seen.has(key)) continue;
+      seen.add(key);
+      if (!found.has(spec.planRef)) found.set(spec.planRef, await read(spec.planRef));
+      const nested = found.get(spec.planRef);
+      if (nested === undefined || !nested.workflows.some((one) => nestsPlans(one.spec.actions))) continue;
+      const execution = { metadata: { name: '' }, spec };
+      level.push(takeSnapshot({ plan: nested.plan, execution, lookup: lookUpIn(nested.workflows) }).snapshot);
+    }
+  }
+  const usable = [...found.values()].filter((one) => one !== undefined);
+  const workflows = new Map(
+    usable
+      .flatMap((one) => one.workflows)
+      .map((one) => [`${one.metadata.namespace}/${one.metadata.name}`, one]),
+  );
+  return {
+    plans: usable.map(({ plan }) => toDefinition(plan)),
+    workflows: [...workflows.values()].map(toDefinition),
+    unusable: [...found].flatMap(([name, one]) => (one === undefined ? name : [])),
+  };
+}
+
+export const lookUpIn =
+  (workflows: readonly DRWorkflow[]) =>
+  (namespace: string | undefined, name: string): DRWorkflow | undefined =>
+    workflows.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
+
+/** Status and labels must not change the digest of a proposal. */
+const toDefinition = <Spec>({
+  metadata: { name, namespace, uid, generation },
+  spec,
+}: Pick<DRPlan, 'metadata'> & { spec: Spec }): Pick<DRPlan, 'metadata'> & { spec: Spec } => ({
+  metadata: { name, namespace, uid, generation },
+  spec,
+});
+
+/** Predicts the executions that a snapshot's actions and rollbacks create. */
+function listNestedSpecs(snapshot: Snapshot): DRPlanExecutionSpec[] {
+  return [...listPlannedSteps(snapshot)].flatMap((step) => {
+    const { action, params, passed = {} } = step.body;
+    // What another stage passes replaces a default.
+    const unknown = Object.fromEntries(Object.keys(passed).map((key) => [key, STAND_IN]));
+    const scope = { ...buildStandInScope(step, snapshot), params: { ...params, ...unknown } };
+    const uses = [
+      { block: action.plan, mode: snapshot.mode },
+      { block: rollbackOf(action)?.plan, mode: snapshot.mode && ('Rollback' as const) },
+    ];
+    return uses.flatMap(({ block, mode }): DRPlanExecutionSpec[] => {
+      const planRef = block === undefined ? STAND_IN : renderKnown(block.name, scope);
+      if (block === undefined || planRef.includes(STAND_IN)) return [];
+      return [
+        {
+          planRef,
+          operationType: 'Execute',
+          mode,
+          runMode: block.runMode ?? (snapshot.runMode as DRPlanExecutionSpec['runMode']),
+          params: block.params?.map(({ name, value }) => ({
+            name,
+            value: typeof value === 'string' ? renderKnown(value, scope) : value,
+          })),
+        },
+      ];
+    });
+  });
+}
+
+function renderKnown(text: string, scope: RenderScope): string {
+  try {
+    return renderString(text, scope);
+  } catch (error) {
+    if (error instanceof RenderError) return STAND_IN;
+    throw error;
+  }
+}

@@ -1,0 +1,192 @@
+/** A decision covers what runs: an approval cannot be skipped, and it covers nested plans. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Action, DRPlanExecution, DRPlanSpec } from '../../api/plan/types.js';
+import { listRunOperations } from '../../api/plan/view/operations.js';
+import { listRunWaits } from '../../api/plan/view/waits.js';
+import { drover } from '../support/drover.js';
+import { startRecorder } from '../support/recorder.js';
+import type { Recorder } from '../support/recorder.js';
+import { actionAt, http, openStack, unique } from '../support/stack.js';
+import type { Stack } from '../support/stack.js';
+import { annotate, steer, untilWaiting } from '../support/steering.js';
+import { addUser, awaitEvent, keyIn } from './support.js';
+
+let stack: Stack;
+let recorder: Recorder;
+beforeAll(async () => {
+  [stack, recorder] = await Promise.all([openStack('decisions'), startRecorder()]);
+  await addUser(stack, 'manager', 'approve');
+});
+afterAll(async () => {
+  await recorder.close();
+  await stack.close();
+});
+
+const approvers = { users: ['manager', 'deputy'] };
+const ASK: Action = { name: 'go', type: 'Approval', approval: { message: 'Move?', approvers } };
+const PAUSE = { onFailure: 'Pause' } as const;
+const SKIP = { at: '0/0/0', reason: 'in a hurry' };
+
+const call = (path: string, query = '') =>
+  http('call', `${recorder.url}/${path}?${query}`, { retryPolicy: { limit: 0 } });
+const nest = (name: string, params?: { name: string; value: string }[]): Action => ({
+  name: 'inner',
+  type: 'Plan',
+  plan: { name, params },
+});
+const createPlan = async (actions: Action[], plan: Partial<DRPlanSpec> = {}, workflow = {}) =>
+  (await stack.simplePlan(unique('plan'), actions, { plan, workflow })).metadata.name;
+const edit = (kind: string, name: string, spec: object) =>
+  stack.kube.patch(keyIn(stack, kind, name), { spec }, { kind: 'merge' });
+const countCalls = (...paths: string[]) => paths.map((path) => recorder.of(`/${path}`).length);
+
+async function answer(run: DRPlanExecution, verb: string, waitingFor = 'Approval'): Promise<void> {
+  await untilWaiting(stack, run, waitingFor);
+  await annotate(stack.kube.as({ user: 'manager' }), run, verb, 'true');
+}
+
+/** Waits until the first action has a nested execution other than the given one. */
+async function findNested(run: DRPlanExecution, earlier?: DRPlanExecution): Promise<DRPlanExecution> {
+  const nameIn = (now: DRPlanExecution) => actionAt(now, 0, 0, 0)?.outputs?.planExecutionRef?.name;
+  const now = await stack.until(run, (one) => ![undefined, earlier?.metadata.name].includes(nameIn(one)));
+  return stack.kube.get(keyIn(stack, 'DRPlanExecution', nameIn(now)));
+}
+
+describe.concurrent('a rejected approval', () => {
+  it('is not skipped by a request, a signal or a continuation, and can be asked again [O2.4] [O1.10]', async () => {
+    const plan = await createPlan([ASK, call('own')], {
+      ...PAUSE,
+      steering: { requireAuthorization: false },
+    });
+    const run = await stack.execute(plan);
+    const { name } = run.metadata;
+    await answer(run, 'reject');
+    const waiting = await untilWaiting(stack, run, 'Failure');
+    const offered = listRunOperations(waiting, listRunWaits(waiting), {}).map(({ id }) => id);
+    expect([offered.includes('retry'), offered.includes('skip')]).toEqual([true, false]);
+    for (const at of ['0/0', '0/0/0'])
+      await expect(steer(stack, run, 'skip', { ...SKIP, at })).rejects.toThrow('ApprovalNotSkippable');
+    const flags = ['--reason', 'in a hurry', '--yes', '-n', stack.namespace];
+    expect((await drover('skip', name, ...flags)).err).toContain('approval "go" has failed');
+    await stack.temporal.workflow.getHandle(waiting.status.temporal.workflowId).signal('skip');
+    expect((await steer(stack, run, 'abort', { at: '0/0' })).result).toBe('Applied');
+    expect((await stack.ended(run)).status.phase).toBe('Failed');
+    expect((await drover('continue', name, '--skip', 'go', ...flags)).err).toContain('only its approvers');
+
+    const again = await stack.execute(plan, { continueExecutionRef: name });
+    await untilWaiting(stack, again, 'Approval');
+    expect(countCalls('own')).toEqual([0]);
+    await answer(again, 'approve');
+    expect([(await stack.ended(again)).status.phase, countCalls('own')]).toEqual(['Succeeded', [1]]);
+  });
+
+  it('is not skipped with the Plan action that contains it, at any depth [O2.4]', async () => {
+    const middle = await createPlan([nest(await createPlan([ASK]))]);
+    const run = await stack.execute(await createPlan([nest(middle), call('outer')], PAUSE));
+    await untilWaiting(stack, run, 'Nested');
+    await expect(steer(stack, run, 'skip', { ...SKIP, force: true })).rejects.toThrow(
+      'contains approval "go"',
+    );
+    const first = await findNested(run);
+    await answer(await findNested(first), 'reject');
+    await untilWaiting(stack, run, 'Failure');
+    await expect(steer(stack, run, 'skip', SKIP)).rejects.toThrow('contains approval "go"');
+    expect(countCalls('outer')).toEqual([0]);
+
+    await steer(stack, run, 'retry', { at: '0/0' });
+    await answer(await findNested(await findNested(run, first)), 'approve');
+    expect([(await stack.ended(run)).status.phase, countCalls('outer')]).toEqual(['Succeeded', [1]]);
+  });
+
+  it('differs from a nested plan that fails after its approval, which can be skipped [O2.4]', async () => {
+    const inner = await createPlan([ASK, call('broken', 'status=400')]);
+    const run = await stack.execute(await createPlan([nest(inner), call('after')], PAUSE));
+    await answer(await findNested(run), 'approve');
+    await untilWaiting(stack, run, 'Failure');
+    expect((await steer(stack, run, 'skip', SKIP)).result).toBe('Applied');
+    expect([(await stack.ended(run)).status.phase, countCalls('after')]).toEqual(['Succeeded', [1]]);
+  });
+});
+
+describe.concurrent('a change of a nested plan', () => {
+  it('fails a proposal, also if a parameter chooses that plan two levels down [O8.7]', async () => {
+    const inner = await createPlan([call('staging')]);
+    const parameters = [{ name: 'which', required: true }];
+    const middle = await createPlan(
+      [nest('{{ .params.which }}')],
+      { globalParams: [{ name: 'which', value: 'none' }] },
+      { parameters },
+    );
+    const plan = await createPlan([nest(middle, [{ name: 'which', value: inner }])]);
+    const run = await untilWaiting(stack, await stack.execute(plan, { approval: { approvers } }), 'Proposal');
+    await edit('DRWorkflow', inner, { actions: [call('production')] });
+    // The bridge may have ended the proposal already.
+    await annotate(stack.kube.as({ user: 'manager' }), run, 'approve', 'true').catch(() => undefined);
+    expect((await stack.ended(run)).status.reason).toBe('PlanChanged');
+    expect(countCalls('staging', 'production')).toEqual([0, 0]);
+  });
+
+  it.each([
+    ['Proposal', 'Planned'],
+    ['Approval', 'Emergency'],
+  ] as const)('after the %s does not reach a %s run [O8.7]', async (gate, runMode) => {
+    const [hold, approved, changed] = ['hold', 'approved', 'changed'].map((path) => `${gate}-${path}`);
+    const inner = await createPlan([call(approved)]);
+    const steps = [call(hold, 'held'), nest(await createPlan([nest(inner)]))];
+    const plan = await createPlan(gate === 'Approval' ? [ASK, ...steps] : steps);
+    const run = await stack.execute(plan, {
+      runMode,
+      ...(gate === 'Proposal' && { approval: { approvers } }),
+    });
+    await answer(run, 'approve', gate);
+    await expect.poll(() => countCalls(hold), { timeout: 60_000 }).toEqual([1]);
+    await edit('DRWorkflow', inner, { actions: [call(changed)] });
+    recorder.release(`/${hold}`);
+    expect((await stack.ended(run)).status.phase).toBe('Succeeded');
+    expect(countCalls(approved, changed)).toEqual([1, 0]);
+    const { name } = (await stack.getPlan(inner)).status.executionHistory[0];
+    expect(await awaitEvent(stack, name, 'PlanChanged')).toContain('uses the earlier version');
+    expect((await stack.ended(await stack.revert(run))).status.phase).toBe('Succeeded');
+  });
+
+  it('does not reach a continuation that keeps the approval [O8.7]', async () => {
+    const inner = await createPlan([call('kept')]);
+    const plan = await createPlan([ASK, call('flaky', 'fail=1'), nest(inner)]);
+    const run = await stack.execute(plan);
+    await answer(run, 'approve');
+    expect((await stack.ended(run)).status.phase).toBe('Failed');
+    await edit('DRWorkflow', inner, { actions: [call('replaced')] });
+    const choices = {
+      continueExecutionRef: run.metadata.name,
+      skipActions: ['call'],
+      reason: 'done by hand',
+    };
+    expect((await stack.ended(await stack.execute(plan, choices))).status.phase).toBe('Succeeded');
+    expect(countCalls('kept', 'replaced')).toEqual([1, 0]);
+  });
+
+  it('to another ServiceAccount refuses the nested run [O8.7]', async () => {
+    const inner = await createPlan([call('account')]);
+    const run = await untilWaiting(
+      stack,
+      await stack.execute(await createPlan([ASK, nest(inner)])),
+      'Approval',
+    );
+    await edit('DRPlan', inner, { serviceAccountName: 'default' });
+    await answer(run, 'approve');
+    expect(actionAt(await stack.ended(run), 0, 0, 1).reason).toBe('PlanChanged');
+    expect(countCalls('account')).toEqual([0]);
+  });
+
+  it('reaches a run that needs no approval [O8.7]', async () => {
+    const inner = await createPlan([call('before')]);
+    const run = await stack.execute(await createPlan([call('free', 'held'), nest(inner)]));
+    await expect.poll(() => countCalls('free'), { timeout: 60_000 }).toEqual([1]);
+    await edit('DRWorkflow', inner, { actions: [call('fixed')] });
+    recorder.release('/free');
+    expect([(await stack.ended(run)).status.phase, countCalls('before', 'fixed')]).toEqual([
+      'Succeeded',
+      [0, 1],
+    ]);
+  });
+});
