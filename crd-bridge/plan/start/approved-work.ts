@@ -11,7 +11,6 @@ import {
 } from '../../../api/plan/snapshot/pinned-plans.js';
 import type { PlanReader, PlanWithWorkflows } from '../../../api/plan/snapshot/pinned-plans.js';
 import type { PinnedPlans, Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
-import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../api/plan/types.js';
 import { checkName } from '../../../api/plan/validate/names.js';
 import { listWorkflowRefs } from '../kinds/plan-references.js';
@@ -35,8 +34,14 @@ export async function findApprovedWork(
   plan: DRPlan,
 ): Promise<WorkSource & { isPinned: boolean }> {
   const inherited = await readParentPins(deps, execution);
-  const pinned = inherited && takePinnedSnapshot(deps, execution, plan, inherited);
-  const source = pinned ? { snapshot: pinned } : await findWorkSource(deps, execution, plan, undefined);
+  const pinned = inherited && findPinnedPlan(deps, execution, plan, inherited);
+  const source = await findWorkSource(
+    deps,
+    execution,
+    pinned ?? plan,
+    undefined,
+    pinned && lookUpIn(inherited.workflows),
+  );
   const snapshot = await pinNestedPlans(deps, execution, source.snapshot, inherited);
   return { ...source, snapshot, isPinned: pinned !== undefined };
 }
@@ -49,12 +54,12 @@ async function readParentPins(deps: Deps, execution: DRPlanExecution): Promise<P
 }
 
 /** @returns undefined if only the parent's run knew the name of the plan */
-function takePinnedSnapshot(
+function findPinnedPlan(
   { caches, events }: Deps,
   execution: DRPlanExecution,
   current: DRPlan,
   { plans, workflows, unusable }: PinnedPlans,
-): Snapshot | undefined {
+): DRPlan | undefined {
   const { planRef, runMode } = execution.spec;
   const parent = `execution "${nestingOf(execution)?.parent.name ?? ''}"`;
   const refuse = (what: string): never =>
@@ -91,7 +96,7 @@ function takePinnedSnapshot(
       key: message,
     });
   }
-  return takeSnapshot({ plan, execution, lookup }).snapshot;
+  return plan;
 }
 
 async function pinNestedPlans(
