@@ -129,7 +129,7 @@ describe.concurrent('a change of a nested plan', () => {
   it.each([
     ['Proposal', 'Planned'],
     ['Approval', 'Emergency'],
-  ] as const)('after the %s does not reach a %s run [O8.7]', async (gate, runMode) => {
+  ] as const)('after the %s does not reach a run in mode %s [O8.7]', async (gate, runMode) => {
     const [hold, approved, changed] = ['hold', 'approved', 'changed'].map((path) => `${gate}-${path}`);
     const inner = await createPlan([call(approved)]);
     const steps = [call(hold, 'held'), nest(await createPlan([nest(inner)]))];
@@ -144,7 +144,7 @@ describe.concurrent('a change of a nested plan', () => {
     recorder.release(`/${hold}`);
     expect((await stack.ended(run)).status.phase).toBe('Succeeded');
     expect(countCalls(approved, changed)).toEqual([1, 0]);
-    const { name } = (await stack.getPlan(inner)).status.executionHistory[0];
+    const name = (await stack.getPlan(inner)).status?.executionHistory?.[0]?.name ?? '';
     expect(await awaitEvent(stack, name, 'PlanChanged')).toContain('uses the earlier version');
     expect((await stack.ended(await stack.revert(run))).status.phase).toBe('Succeeded');
   });
