@@ -133,6 +133,8 @@ export interface RunIdentity {
   nesting?: Nesting;
   /** The positions of the actions whose plans are checked before the first write. */
   checkedPlans?: string[];
+  /** Its snapshot has the definitions that its nested plans run (O8.7). */
+  pinsPlans?: true;
   /** The UIDs of the preempted runs that this run replaces. A Create accepts their objects. */
   supersedes?: string[];
   /** For a real run: the UIDs of the plan's drills that have not cleaned up. A Create replaces their objects. */
@@ -190,6 +192,8 @@ export const listChainUids = ({ uid, chain }: Omit<ChainMember, 'name'>): string
 export interface SteeringRules {
   /** Retries and skips from unverified users are ignored (O1.10). */
   requireAuthorization?: true;
+  /** The unsealed signals `retry`, `skip` and `abort` are ignored. */
+  ignoresSignals?: true;
   /**
    * Each Wait has its own cancellation scope, so that a user can skip it. The scope delays a cancel by one microtask,
    * which would reorder the commands in the histories of earlier releases.

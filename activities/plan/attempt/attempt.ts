@@ -29,6 +29,7 @@ import type { AttemptSeries } from './series.js';
 import { SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
 import { withRunningJob, withUnseenJob } from './running-work.js';
 import { runInThisCluster } from './other-cluster.js';
+import { refuseWriteToSurvivor } from '../actions/objects/losses/survivor.js';
 
 /** Timeout for one capture or settle attempt. Temporal's own timeout is one minute. */
 const HELPER_TIMEOUT_MS = 45_000;
@@ -266,7 +267,8 @@ async function runAttempt<T extends { kind: string }, Outcome extends object>(
       );
       if (!('attempt' in prepared)) return prepared;
       series.setAction(prepared.attempt.action);
-      return run(prepared.attempt);
+      const refusal = method === 'settle' ? undefined : refuseWriteToSurvivor(prepared.attempt);
+      return refusal === undefined ? run(prepared.attempt) : { kind: 'failed', effect: 'None', ...refusal };
     }).catch((error: unknown) => handleAttemptError(error, task, monitor, deps));
     // A message can quote a response that the action has read, for example in a URL.
     if ('message' in result && result.message !== undefined) result.message = hidden.redact(result.message);

@@ -8,6 +8,7 @@ import { checkActionWhen, readAction } from './prepare.js';
 import type { AttemptDeps } from './prepare.js';
 import { SnapshotError } from './snapshots.js';
 import { SealRejected, SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
+import { hideSecretText, hideSecretValues } from '../../../api/plan/view/secret-text.js';
 
 /**
  * Prepares a step that workflow code executes itself: evaluates `when` and renders the step's placeholders. For a
@@ -50,7 +51,9 @@ function decideApproval({ name, approval }: Action, scope: RenderScope): StepDec
   return {
     kind: approval.inputs === undefined ? 'approval' : 'approvalWithInputs',
     inputs: approval.inputs,
-    message: renderString(approval.message, scope),
+    message: hideSecretText(
+      renderString(approval.message, { ...scope, params: hideSecretValues(scope.params) }),
+    ),
     approvers: approval.approvers,
     quorum: approval.quorum ?? 1,
     excludeRequester: approval.excludeRequester ?? true,

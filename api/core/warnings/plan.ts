@@ -626,7 +626,7 @@ export const PLAN_WARNINGS = {
   WritesToSurvivor: [
     'LostData',
     "After a takeover, plans write to Drover's own cluster without a `target`.",
-    'A new run stops or deletes on the surviving site what was meant for the lost one.',
+    'A new run needs consent to delete, scale down or patch, but runs its other steps, such as commands, on the surviving site.',
   ],
   OtherStateMissing: [
     'LostData',

@@ -14,6 +14,8 @@ export interface Nesting {
   at: string;
   /** The ancestor plans, outermost first. The length is the nesting depth. */
   plans: string[];
+  /** The parent's snapshot, if it has the definition that this run must use (O8.7). */
+  pinnedIn?: { name: string; digest: string };
   /** The run does not check that its plan is ready, because its parent has done so, or is a continuation or a revert (O5.25). */
   isChecked?: true;
   /** For a drill: the parent's clean-up reverts it. */

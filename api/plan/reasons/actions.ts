@@ -98,8 +98,8 @@ export const NETWORK_ACTIONS = {
       'Check the endpoint and the condition.',
     ],
     SecretHostRefused: [
-      'A Secret may not be sent to this host.',
-      "Add the host to the Secret's `allowed-hosts` annotation.",
+      'A credential may not be sent to this host, because its Secret lists others, or only the parameters of the run name it.',
+      "Add the host to the Secret's `allowed-hosts` annotation, or set the address in the plan.",
     ],
     TLSError: [
       "The server's certificate was rejected, or the server requires a client certificate.",

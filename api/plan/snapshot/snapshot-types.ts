@@ -1,7 +1,16 @@
 /** What a snapshot contains. It is stored, so its properties never change their names. */
 import type { Mode } from '../order/hooks.js';
 import type { ListOrder } from '../order/list-order.js';
-import type { DRPlanSpec, DRWorkflowSpec, Parameter, Scalar, Stage, WorkflowReference } from '../types.js';
+import type {
+  DRPlan,
+  DRPlanSpec,
+  DRWorkflow,
+  DRWorkflowSpec,
+  Parameter,
+  Scalar,
+  Stage,
+  WorkflowReference,
+} from '../types.js';
 
 /** A use of a workflow. */
 export interface SnapshotReference extends WorkflowReference {
@@ -38,6 +47,14 @@ export interface ResolvedValue {
   resourceVersion?: string;
 }
 
+/** The nested plans of a run, at any depth, as they were when it was proposed or started (O8.7). */
+export interface PinnedPlans {
+  plans: DRPlan[];
+  workflows: DRWorkflow[];
+  /** The names of those that did not exist or were invalid. */
+  unusable: string[];
+}
+
 /** Plan, workflows and parameters of a run. */
 export interface Snapshot {
   plan: {
@@ -49,6 +66,8 @@ export interface Snapshot {
   };
   /** By {@link workflowKey}. */
   workflows: Record<string, WorkflowSnapshot>;
+  /** Only in a run that needs an approval, or is nested in one. */
+  nested?: PinnedPlans;
   /** The execution's parameters, which override all others. */
   params: Parameter[];
   /** The names of the `params` that no plan's author has fixed. Absent if none of them can redirect a credential (S8.12). */

@@ -1,7 +1,5 @@
-import { isObject } from '../../../api/core/json.js';
 import type { Mode } from '../../../api/plan/order/hooks.js';
 import { isGated } from '../../../api/plan/readiness/names.js';
-import { SECRET_NAME } from '../../../api/plan/template/secret-names.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow, Parameter } from '../../../api/plan/types.js';
 import type { EgressPolicy } from '../../../activities/core/egress.js';
@@ -9,7 +7,6 @@ import type { ActionPreflight } from '../../../activities/plan/preflight/checked
 import type { PreflightOptions } from '../../../activities/plan/preflight/preflight.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeClient } from '../../../kube/client.js';
-import type { KubeObject } from '../../../kube/object.js';
 import { CliError, usageError } from '../core/cli-error.js';
 import { runsControlPlane, type ClusterConnection } from '../core/cluster.js';
 import { EXIT } from '../core/exit-codes.js';
@@ -92,15 +89,17 @@ export async function preflightPlan(
     actions.flatMap(({ findings }) => findings).filter((finding) => finding.level === level).length;
   const isChecked = snapshot.runMode === 'Planned' && isGated(plan.spec) && count('problem') === 0;
   const refusal = isChecked ? await predictRefusal(options) : undefined;
-  const redact = createRedactor(
-    actions.flatMap(({ writes }) => writes.map(({ object }) => object)),
-    [...(plan.spec.globalParams ?? []), ...request.params],
-  );
+  const { createPlanRedactor } = await import('../../../activities/plan/preflight/report.js');
+  const { redactDefinition } = await import('../../../api/plan/view/redact-definition.js');
+  const redact = createPlanRedactor(actions, snapshot);
   return {
     identity,
     actions: actions.map((action) => ({
       ...action,
-      writes: action.writes.map(({ operation, object }) => ({ operation, object: redact(object) })),
+      writes: action.writes.map(({ operation, object }) => ({
+        operation,
+        object: redactDefinition(object, redact),
+      })),
     })),
     problems: count('problem') + Number(refusal !== undefined),
     ...(refusal !== undefined && { refusal }),
@@ -267,46 +266,4 @@ async function impersonatePlanAccount(
     });
   }
   return { kube, identity };
-}
-
-/**
- * Creates a function that redacts Secret data, and the values of parameters with secret-like names, wherever they
- * appear.
- */
-function createRedactor(
-  objects: readonly KubeObject[],
-  params: readonly Parameter[],
-): (object: KubeObject) => KubeObject {
-  const MIN_SECRET_LENGTH = 4;
-  const secrets = new Set(
-    params
-      .filter(({ name }) => SECRET_NAME.test(name))
-      .flatMap(({ value, default: fallback }) => [value, fallback])
-      .map(String),
-  );
-  for (const { kind, data, stringData } of objects) {
-    if (kind !== 'Secret') continue;
-    for (const values of [data, stringData]) {
-      if (isObject(values)) for (const value of Object.values(values)) secrets.add(String(value));
-    }
-  }
-  const long = [...secrets]
-    .filter((text) => text.length >= MIN_SECRET_LENGTH)
-    .sort((a, b) => b.length - a.length);
-  const redact = (value: unknown, inSecret: boolean): unknown => {
-    if (typeof value === 'string') {
-      if (inSecret) return '(redacted)';
-      return long.reduce((text, secret) => text.replaceAll(secret, '(redacted)'), value);
-    }
-    if (Array.isArray(value)) return value.map((item) => redact(item, inSecret));
-    if (!isObject(value)) return value;
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, redact(item, inSecret)]));
-  };
-  return (object) =>
-    Object.fromEntries(
-      Object.entries(object).map(([field, value]) => [
-        field,
-        redact(value, object.kind === 'Secret' && (field === 'data' || field === 'stringData')),
-      ]),
-    ) as unknown as KubeObject;
 }

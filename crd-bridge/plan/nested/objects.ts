@@ -73,6 +73,7 @@ export interface NestedObjects {
   ): Promise<CachedExecution | undefined>;
   /** Creates the execution, owned by the parent execution, or returns the reason why it cannot be created. */
   create(task: Creator, request: NestedRequest): Promise<CachedExecution | Refusal>;
+  readRunSnapshot(run: RunIdentity): ReturnType<DrDeps['snapshots']['read']>;
   adaptToDrill(request: Parameters<typeof adaptToDrill>[1]): Promise<NestedSpec>;
   /** Requests cancellation. Idempotent. With `force`, a rollback in progress is aborted too. */
   cancel(run: RunIdentity, execution: CachedExecution, options: StopOptions): Promise<void>;
@@ -112,6 +113,7 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
 
   return {
     find,
+    readRunSnapshot: (run) => deps.snapshots.read(run.snapshot),
     adaptToDrill: (request) => adaptToDrill(deps, request),
     async create(task, request) {
       const { run } = task;

@@ -10,12 +10,12 @@ import {
   STAND_IN,
 } from '../../../api/plan/forecast/planned-steps.js';
 import type { PlannedStep } from '../../../api/plan/forecast/planned-steps.js';
-import { nestsPlans } from '../../../api/plan/order/nested-plans.js';
 import { MAX_NESTING } from '../../../api/plan/order/nesting.js';
 import { isGated } from '../../../api/plan/readiness/names.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { isOpenRun, isPreview } from '../../../api/plan/runs/links.js';
 import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
+import { nestsAnyPlan } from '../../../api/plan/snapshot/pinned-plans.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { RenderError } from '../../../api/plan/template/render.js';
 import type { DRPlan, DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
@@ -35,10 +35,14 @@ import { readLivePlan } from './find-plan.js';
 import { executionIdentityOf } from './identity.js';
 import { checkPlanPhase, planBusy, planNotFound } from './plan-checks.js';
 import { resolveParameterValues } from './resolve-values.js';
-import { StartRejectedError } from './start-rejected.js';
+import { StartRejectedError, throwIfRejected } from './start-rejected.js';
 import { areWorkflowsOutdated, findWorkSource } from './work-source.js';
 import { compileWork } from './work.js';
 import { findOtherCluster } from './written-for.js';
+import { ANNOTATIONS } from '../../../api/core/group.js';
+import { listFixedNestedParams } from '../../../api/plan/hosts/given-hosts.js';
+import { buildNesting } from '../nested/objects.js';
+import { checkSecretHosts } from './secret-hosts.js';
 
 /** Each adds less than 1 KB to the run's input. */
 const MAX_NESTED_CHECKS = 50;
@@ -107,6 +111,8 @@ async function prepareChecksBelow(parent: Parent): Promise<NestedCheck[]> {
   const checks = await Promise.all(
     uses.map((use) =>
       prepareCheck(use, parent).catch((error: unknown) => {
+        // The mistake is in the parent's own request, and no earlier step can cure it.
+        if (error instanceof StartRejectedError && error.refusal.reason === 'SecretHostRefused') throw error;
         if (error instanceof StartRejectedError || error instanceof RenderError || error instanceof KubeError)
           return undefined;
         throw error;
@@ -185,8 +191,11 @@ async function prepareCheck(use: Use, parent: Parent): Promise<NestedCheck | und
   if (plan === undefined || spec.runMode !== 'Planned') return undefined;
   if (findCondition(plan.status?.conditions, 'Ready')?.status === 'False') return undefined;
   const isPartial = parent.isPartial || JSON.stringify(spec).includes(STAND_IN);
-  const readSource = (): ReturnType<typeof findWorkSource> =>
-    findWorkSource(deps, { metadata: { namespace, name }, spec }, plan, undefined);
+  const scope = buildStandInScope(step, parent.snapshot);
+  const fixedParams = listFixedNestedParams({ ...parent, at: step.at }, step.body.action, scope);
+  const nesting = JSON.stringify({ ...buildNesting({ run: outer, at: step.at }), fixedParams });
+  const nested = { metadata: { namespace, name, annotations: { [ANNOTATIONS.nestedIn]: nesting } }, spec };
+  const readSource = (): ReturnType<typeof findWorkSource> => findWorkSource(deps, nested, plan, undefined);
   const cached = await readSource();
   const isOutdated = await areWorkflowsOutdated(deps, cached.snapshot);
   const { snapshot: found } = isOutdated ? await readSource() : cached;
@@ -204,6 +213,7 @@ async function prepareCheck(use: Use, parent: Parent): Promise<NestedCheck | und
     if (isPartial && error instanceof StartRejectedError) return found;
     throw error;
   });
+  if (!isPartial) throwIfRejected(await checkSecretHosts(context.kube, nested, snapshot));
   // It throws for a run that would not start, whose steps cannot be tried. A stand-in need not have the type of its parameter.
   if (!isPartial) compileWork(snapshot, undefined);
   const located = deps.snapshots.locate(snapshot);
@@ -235,6 +245,3 @@ async function prepareCheck(use: Use, parent: Parent): Promise<NestedCheck | und
   const [lag] = await Promise.all([readReplicationLag(snapshot, context), located.write()]);
   return { at, run, isPartial, staleData: describeStaleData(lag), nestedChecks };
 }
-
-const nestsAnyPlan = ({ workflows }: Snapshot): boolean =>
-  Object.values(workflows).some(({ spec }) => nestsPlans(spec.actions));

@@ -22,6 +22,7 @@ import { holdRevertTarget } from '../status/finalizer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { resolvePlanServiceAccount } from './account.js';
 import { buildAccountContext } from './account-context.js';
+import { findApprovedWork } from './approved-work.js';
 import { endUnstartedExecution } from './end-unstarted.js';
 import { checkAuthorizedAs, checkDeadline, checkPreempted } from './checks.js';
 import { readLivePlan } from './find-plan.js';
@@ -65,6 +66,7 @@ import { checkLaterOppositeRun, listRunsToStop, readOppositePlans } from '../rev
 import { learnRecentRuns, learnStartedRuns } from './recent-runs.js';
 import type { ReadBackDeps } from '../read-back/request.js';
 import { checkStartRisks, isUndoFollowed } from './risks.js';
+import { checkSecretHosts } from './secret-hosts.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
@@ -163,7 +165,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   await Promise.all([plan, ...opposite].map((one) => learnRecentRuns(deps, one)));
   throwIfRejected(checkPlanPhase(execution, plan, identity, deps.caches.graph));
   throwIfRejected(await checkRunMode(deps, execution, plan));
-  const source = await findWorkSource(deps, execution, plan, undefined);
+  const source = await findApprovedWork(deps, execution, plan);
   const { snapshot: found, predecessor } = source;
   const isHolder = holdsPlanLock(plan.status, identity);
   if (isHolder && predecessor !== undefined && !isTerminalExecution(predecessor.status?.phase)) {
@@ -185,15 +187,13 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
     source.attempts = await readAttemptsToRevert(deps, execution, source.target);
   }
   if (!isHolder) throwIfRejected(await checkStartRisks(deps, execution, source));
-  const snapshot = await resolveParameterValues(
-    found,
-    buildAccountContext(deps.kube, found, { account, executionName: identity.name }),
-    tolerateAmbiguity(deps, execution, found),
-  );
+  const asAccount = buildAccountContext(deps.kube, found, { account, executionName: identity.name });
+  const snapshot = await resolveParameterValues(found, asAccount, tolerateAmbiguity(deps, execution, found));
+  if (!isHolder) throwIfRejected(await checkSecretHosts(asAccount.kube, execution, snapshot));
   const prepared = await lockAndPrepare(
     context,
     { ...candidate, ...source, snapshot, account, opposite },
-    !usesRecordedSnapshot(execution),
+    !usesRecordedSnapshot(execution) && !source.isPinned,
   );
   if (prepared.kind !== 'locked') return prepared;
   // Only under the lock is it certain that nothing else continues or reverts the predecessor, so the checks run again.
@@ -354,6 +354,7 @@ async function lockAndPrepare(
     .filter((check) => check.run !== undefined && check.isPartial !== true)
     .map(({ at }) => at);
   const run = checkedPlans.length === 0 ? planned : { ...planned, checkedPlans };
+  if (snapshot.nested !== undefined) run.pinsPlans = true;
   // A nested run only passes on that the plans below it have been checked.
   if (nestedChecks.length > 0 && run.nesting?.isChecked !== true)
     work.input = { ...work.input, checksRisks: true, nestedChecks };

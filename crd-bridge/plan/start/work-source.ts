@@ -37,6 +37,8 @@ export async function findWorkSource(
   execution: DRPlanExecution,
   plan: DRPlan,
   recorded: SnapshotRef | undefined,
+  lookup = (namespace: string, name: string): DRWorkflow | undefined =>
+    deps.caches.workflows.get(namespace, name),
 ): Promise<WorkSource> {
   if (execution.spec.operationType === 'Revert') return findRevertWork(deps, execution, plan, recorded);
   if (execution.spec.continueExecutionRef !== undefined)
@@ -45,7 +47,7 @@ export async function findWorkSource(
   const { snapshot, missing } = takeSnapshot({
     plan,
     execution,
-    lookup: (namespace, name) => deps.caches.workflows.get(namespace, name),
+    lookup,
   });
   if (missing.length > 0) return refuseMissing(plan.metadata.name, missing);
   return { snapshot: markGivenParams(snapshot, execution.spec.params, nestingOf(execution)?.fixedParams) };

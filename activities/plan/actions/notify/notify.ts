@@ -24,6 +24,7 @@ import { buildNotifyRequest, renderNotifyMessage } from './notify-message.js';
 import type { NotifyMessage } from './notify-message.js';
 import { readSecretKey } from '../../../core/secrets.js';
 import type { SecretKey } from '../../../core/secrets.js';
+import { secretReaderOf } from '../../secrets/action-secrets.js';
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 type Secrets = ReturnType<typeof createSecretRedactor>;
@@ -188,7 +189,11 @@ async function readUrl(notify: Posted, secrets: Secrets, attempt: Attempt): Prom
   }
   if (urlFrom === undefined)
     return refuseAction('InvalidAction', 'the action has neither notify.url nor notify.urlFrom');
-  const read = await readSecretKey(urlFrom.secretKeyRef, 'referenced by notify.urlFrom', readerOf(attempt));
+  const read = await readSecretKey(
+    urlFrom.secretKeyRef,
+    'referenced by notify.urlFrom',
+    secretReaderOf(attempt),
+  );
   if ('kind' in read) return read;
   const where = `key "${urlFrom.secretKeyRef.key}" of Secret ${attempt.task.run.plan.namespace}/${urlFrom.secretKeyRef.name}`;
   let url: URL;
@@ -257,10 +262,8 @@ async function readOptionalSecret(
   host?: string,
 ): Promise<string | undefined | Failed> {
   if (ref === undefined) return undefined;
-  const read = await readSecretKey(ref, what, { ...readerOf(attempt), host });
+  const read = await readSecretKey(ref, what, { ...secretReaderOf(attempt), host });
   if ('kind' in read) return read;
   secrets.add(read.text);
   return read.text;
 }
-
-const readerOf = ({ kube, task, signal }: Attempt) => ({ kube, namespace: task.run.plan.namespace, signal });

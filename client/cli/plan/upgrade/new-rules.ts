@@ -11,6 +11,7 @@ import { escapesXmlByDefault, runsOnceByDefault } from '../../../../api/plan/sna
 import type { Action, DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import { hasMistakes, hasOpenLookup, needsMode } from './stored-mistakes.js';
 import { listRevertStoppers } from '../../../../api/plan/undo/refused-revert.js';
+import { sendsCredentialsToVariableHost } from '../../../../api/plan/hosts/credential-routes.js';
 
 /** The objects of all namespaces, as any release may have stored them. */
 export interface StoredObjects {
@@ -143,6 +144,19 @@ export const NEW_RULES: readonly NewRule[] = [
     findAffected: (stored) => stored.plans.filter((plan) => needsMode(plan, stored)),
   },
   {
+    id: 'unsealed-signals',
+    step: 'a run now ignores the Temporal signals retry, skip and abort; use "drover retry", "skip" and "abort" or their annotations, or set steering.requireAuthorization: false',
+    findAffected: ({ plans }) =>
+      plans.filter(
+        ({ spec }) => spec?.onFailure === 'Pause' && spec.steering?.requireAuthorization !== false,
+      ),
+  },
+  {
+    id: 'approved-nested-plans',
+    step: 'a run that needs an approval now runs its nested plans as they were at its start, and a pending proposal with nested plans fails with PlanChanged; after you change a nested plan, start or propose the run again',
+    findAffected: findWorkflowsWith(({ type }) => type === 'Plan'),
+  },
+  {
     id: 'checked-first',
     step: 'a Planned run is now refused for a gap in coverage or data older than the RPO, as well as for a step that is sure to fail; fix what "drover preflight" reports, or set readiness.gate: false',
     findAffected: ({ plans }) =>
@@ -151,6 +165,11 @@ export const NEW_RULES: readonly NewRule[] = [
           spec?.readiness?.gate !== false &&
           (spec?.readiness?.protects ?? spec?.objectives?.rpo) !== undefined,
       ),
+  },
+  {
+    id: 'fixed-hosts',
+    step: "a credential no longer goes to a host that only a run's parameters name; set the address in the plan, or list the host in the Secret's allowed-hosts annotation, or in a DRPolicy's hosts for a cloud identity",
+    findAffected: findWorkflowsWith(sendsCredentialsToVariableHost),
   },
   {
     id: 'gate-alone',
