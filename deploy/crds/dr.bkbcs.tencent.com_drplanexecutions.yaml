@@ -911,7 +911,7 @@ spec:
                                             type: integer
                                             format: int64
                                           body:
-                                            description: First 1000 characters of the body, or the whole body up to 16 KiB if an undo reads it.
+                                            description: "With sensitive: false, the first 1000 characters of the body, or up to 16 KiB if an undo reads it. Otherwise a reference if a step reads it, or the redacted beginning of a failure."
                                             type: string
                                           truncated:
                                             description: True if `body` is not the whole body. Absent otherwise.
@@ -1177,6 +1177,9 @@ spec:
                                           isBlocked:
                                             description: One of its Terraform runs waits for a user or for another run.
                                             type: boolean
+                                          openApproval:
+                                            description: An approval that it has asked for and not received.
+                                            type: string
                                           coverage:
                                             description: How much of the plan a fenced drill has exercised.
                                             type: object
@@ -1286,7 +1289,7 @@ spec:
                                         additionalProperties:
                                           type: string
                                       secretOutputsIn:
-                                        description: Name of the Secret that has the secret outputs.
+                                        description: Name of the Secret that has the secret outputs, and what later steps read of a response.
                                         type: string
                                       priorRef:
                                         description: Where the state before the action is stored.
@@ -1356,7 +1359,7 @@ spec:
                                           maxLength: 1024
                                           type: string
                                       values:
-                                        description: The outputs that the action declares, by name.
+                                        description: "The outputs that the action declares, by name. Those of an HTTP action need sensitive: false."
                                         x-kubernetes-preserve-unknown-fields: true
                                         type: object
                                       keptValues:

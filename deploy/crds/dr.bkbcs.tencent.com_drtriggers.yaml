@@ -304,7 +304,7 @@ spec:
                           - name
                           - label
                     cooldown:
-                      description: How long after a proposal was approved or rejected no new one is created (default 1h).
+                      description: How long after a proposal was approved no new one is created (default 1h).
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                       type: string
@@ -356,7 +356,7 @@ spec:
                       type: string
                       format: date-time
                     decisionTime:
-                      description: When the proposal was approved or rejected. The cooldown counts from here.
+                      description: When the proposal was approved. The cooldown counts from here.
                       type: string
                       format: date-time
                   required:

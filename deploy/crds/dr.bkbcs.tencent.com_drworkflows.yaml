@@ -545,7 +545,7 @@ spec:
                             maxLength: 4096
                             type: string
                           sensitive:
-                            description: Keeps the response body out of status, Events, logs and history; only declared outputs remain (default false).
+                            description: Unless false, the body of a success and the declared outputs stay out of status, Events, logs and history, and later steps read them from a Secret. true also hides the body of a failure, and no step can read the body.
                             type: boolean
                       job:
                         description: The Job (type Job).

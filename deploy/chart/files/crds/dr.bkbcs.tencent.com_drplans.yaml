@@ -444,7 +444,7 @@ spec:
                         maxLength: 253
                         type: string
                     requireAuthorization:
-                      description: Ignore every retry and skip whose user admission has not verified (default false).
+                      description: "false: any Temporal client may send the signals retry, skip and abort. true: a retry or skip needs a verified user even with --unverified-approvals."
                       type: boolean
                 drill:
                   description: Makes every Drill of this plan a fenced drill, which cannot write outside its fence and cleans up.
@@ -637,7 +637,7 @@ spec:
                     maxLength: 253
                     type: string
                 writesFollowTakeover:
-                  description: Actions without a target are meant for whichever cluster Drover runs in, so a continuation after a takeover needs no inThisCluster (default false).
+                  description: Actions without a target are meant for whichever cluster Drover runs in, so they need no consent after a takeover (default false).
                   type: boolean
                 readiness:
                   description: "Checks regularly whether the plan would work now. An empty object enables the checks, but gate: false alone does not."
