@@ -3,13 +3,11 @@
  */
 import { errorMessage } from '../../../api/core/errors.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import { SHARED_REVISION } from '../../../api/core/release.js';
 import type { Action, DRPlanExecution, DRPlanSpec } from '../../../api/plan/types.js';
 import { PLAN_SIGNALS } from '../../../workflows/plan/contract.js';
 import type { Recorder } from '../../support/recorder.js';
-import { condition, http, poll } from '../../support/stack.js';
+import { condition, http } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
-import { annotate } from '../../support/steering.js';
 
 /** A started run and its expected results. */
 export interface UpgradeRun {
@@ -143,7 +141,8 @@ const SHAPES: Record<string, Shape> = {
       call(context, 'again', '?fail=1', { retryPolicy: { limit: 0 } }),
       wait('2s'),
     ],
-    plan: { onFailure: 'Pause' },
+    // This stack has no admission webhook, so the retry is a signal.
+    plan: { onFailure: 'Pause', steering: { requireAuthorization: false } },
     expects: (id) => ({ effects: { [`/${id}/again`]: 2 } }),
     async intervene({ stack }, execution) {
       const paused = await stack.until(
@@ -153,10 +152,7 @@ const SHAPES: Record<string, Shape> = {
       );
       const run = stack.temporal.workflow.getHandle(paused.status?.temporal?.workflowId ?? '');
       await delay(3_000);
-      // The oldest releases have only the signal, and the newest ignores it. Admission fails while a bridge is replaced.
-      if ((paused.status?.temporal?.revision ?? 0) <= SHARED_REVISION)
-        await run.signal(PLAN_SIGNALS.retry, {});
-      else await poll(() => annotate(stack.kube, paused, 'retry', { at: '0/0' }).catch(() => undefined));
+      await run.signal(PLAN_SIGNALS.retry, {});
     },
   },
   rollback: {

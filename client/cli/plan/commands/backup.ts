@@ -24,7 +24,7 @@ export function addBackup(program: Command, perform: CommandRunner): void {
     )
     .option(
       '--accept <reason:subject>',
-      'UnencryptedSecrets:FILE writes the Secrets without a recipient',
+      'accept one risk: UnencryptedSecrets:FILE writes the Secrets without a recipient',
       collectRepeatedOption,
     )
     .option(
