@@ -106,7 +106,10 @@ describe.concurrent('a step without an undo [S16.8] [S16.9]', () => {
   });
 
   it('keeps a fence that the plan sets after its promotion', async ({ expect }) => {
-    const promoteFirst = (close) => [post('promote'), { ...close('fence'), emergency: { catchUp: true } }];
+    const promoteFirst = (close: (gate: string) => Action) => [
+      post('promote'),
+      { ...close('fence'), emergency: { catchUp: true } },
+    ];
     const plan = await createPlan(promoteFirst);
     const run = await plan.run();
     const { status } = await revert(run);
