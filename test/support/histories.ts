@@ -1,18 +1,32 @@
 import type { Client } from '@temporalio/client';
+import type { Payload } from '@temporalio/common';
+import { COMPRESSED, createCompressionCodec } from '../../runtime/compression.js';
 
-/** Returns all strings, and all bytes as Latin-1, from the histories of a run and its children as one text. */
-export async function historyTexts(client: Client, workflowId: string): Promise<string> {
+const isCompressed = ({ metadata }: Payload): boolean => String(metadata?.encoding) === COMPRESSED;
+
+/** Returns all strings, and all bytes as Latin-1, of a message from Temporal. Compressed payloads are decoded. */
+export async function messageTexts(message: unknown): Promise<string> {
   const texts: string[] = [];
+  const compressed: Payload[] = [];
   const visit = (value: unknown): void => {
     if (typeof value === 'string') texts.push(value);
     else if (value instanceof Uint8Array) texts.push(Buffer.from(value).toString('latin1'));
-    else if (typeof value === 'object' && value !== null) Object.values(value).forEach(visit);
+    else if (typeof value !== 'object' || value === null) return;
+    else if (isCompressed(value)) compressed.push(value);
+    else Object.values(value).forEach(visit);
   };
-  const history = await client.workflow.getHandle(workflowId).fetchHistory();
-  visit(history);
+  visit(message);
+  visit(await createCompressionCodec().decode(compressed));
+  return texts.join('\n');
+}
+
+/** Returns the texts in the histories of a run and its children. */
+export async function historyTexts(client: Client, workflowId: string, runId?: string): Promise<string> {
+  const history = await client.workflow.getHandle(workflowId, runId).fetchHistory();
+  const texts = [await messageTexts(history)];
   for (const event of history.events ?? []) {
-    const child = event.childWorkflowExecutionStartedEventAttributes?.workflowExecution?.workflowId;
-    if (child) texts.push(await historyTexts(client, child));
+    const child = event.childWorkflowExecutionStartedEventAttributes?.workflowExecution;
+    if (child?.workflowId) texts.push(await historyTexts(client, child.workflowId, child.runId));
   }
   return texts.join('\n');
 }

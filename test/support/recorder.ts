@@ -26,6 +26,8 @@ export interface Recorder {
   of(path: string): RecordedRequest[];
   /** Counts the effects for a path. Requests with the same idempotency key are one effect. */
   effects(path: string): number;
+  /** Sets the body of the responses for a path, which then need not appear in a plan's URL. */
+  answer(path: string, body: (request: RecordedRequest) => string): void;
   /** Responds to the held requests for a path, and stops holding later ones. */
   release(path: string): void;
   close(): Promise<void>;
@@ -48,6 +50,7 @@ export async function startRecorder(port = 0): Promise<Recorder> {
   const together: (() => void)[] = [];
   const held = new Map<string, (() => void)[]>();
   const released = new Set<string>();
+  const bodies = new Map<string, (request: RecordedRequest) => string>();
   const of = (path: string): RecordedRequest[] => requests.filter((request) => request.path === path);
   const server = createServer((request, response) => {
     const url = new URL(request.url ?? '/', 'http://recorder');
@@ -83,7 +86,7 @@ export async function startRecorder(port = 0): Promise<Recorder> {
         const echo = url.searchParams.get('echo');
         if (length > 0) response.end((url.searchParams.get('of') ?? 'x').repeat(length));
         else if (echo !== null) response.end(`${echo}: ${String(request.headers[echo])}`);
-        else response.end(url.searchParams.get('body') ?? 'ok');
+        else response.end(bodies.get(url.pathname)?.(record) ?? url.searchParams.get('body') ?? 'ok');
       };
       const count = Number(url.searchParams.get('together') ?? 0);
       if (url.searchParams.has('held') && !released.has(url.pathname))
@@ -105,6 +108,7 @@ export async function startRecorder(port = 0): Promise<Recorder> {
     requests,
     of,
     effects: (path) => new Set(of(path).map((request) => request.key)).size,
+    answer: (path, body) => void bodies.set(path, body),
     release(path) {
       released.add(path);
       for (const answer of held.get(path) ?? []) answer();

@@ -1,6 +1,6 @@
 /**
  * A pod and its Service behind a real API server, on a node whose kubelet is a stand-in. Its port leads to a loopback
- * server, and so does its only program: `post PATH HEADER=VALUE…`.
+ * server, and so does its only program: `post PATH HEADER=VALUE…`. The log of every pod on the node is that server's `/log`.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:https';
@@ -45,7 +45,11 @@ export async function startStandInPod(
   url: string,
   adapt = (headers: Headers) => headers,
 ) {
-  const server = createServer(await createSelfSignedCertificate());
+  const server = createServer(await createSelfSignedCertificate(), (_, response) => {
+    fetch(`${url}/log`)
+      .then(async (log) => response.end(await log.text()))
+      .catch(() => response.destroy());
+  });
   const sockets = new WebSocketServer({ server }).on('connection', (socket, request) => {
     const [, path, ...headers] = new URL(request.url, url).searchParams.getAll('command');
     socket.on('error', () => undefined);
