@@ -332,6 +332,22 @@ describe('action bodies', () => {
     });
     expect(actionsOf(result).map((action) => action.body !== undefined)).toEqual([false, false, false, true]);
   });
+
+  it.each([
+    ['https://x/?api_key=k', undefined, false],
+    ['https://x', '{"env": [{"name": "DB_PASSWORD", "value": "p"}]}', false],
+    ['https://x', '{{ .params.dsn }}', false],
+    ['https://x/?site=b', '{"env": [{"name": "SITE", "value": "{{ .params.site }}"}]}', true],
+  ])('are inlined only if a view hides nothing in them: %s %s [S6.14]', (url, body, isInlined) => {
+    const result = compiled({
+      actions: [{ ...http('a'), http: { method: 'POST', url, body } }],
+      params: [
+        { name: 'dsn', value: 'postgres://u:p@db' },
+        { name: 'site', value: 'b' },
+      ],
+    });
+    expect(actionsOf(result)[0]?.body !== undefined).toBe(isInlined);
+  });
 });
 
 describe('errors', () => {

@@ -15,7 +15,8 @@ export function limitBodies(stages: StageInput[], limit: number): StageInput[] {
   let size = used > limit ? 0 : used;
   const keep = (action: ActionInput): ActionInput => {
     const { body, ...rest } = action;
-    if (body === undefined || carriesSecret(body)) return rest;
+    // Above the limit no body stays, so a large plan's manifests need not be parsed.
+    if (body === undefined || size > limit || carriesSecret(body)) return rest;
     size += sizeOf(body);
     return action;
   };

@@ -1,18 +1,19 @@
 /**
  * Decides which action bodies contain secrets and must stay out of Temporal's history (S6.14). Activities read those
- * from the snapshot. The check is a conservative heuristic based on names. It affects only how a body is delivered,
- * never what the action does.
+ * from the snapshot. Whatever a view of the definition would hide counts as a secret. The check affects only how a
+ * body is delivered, never what the action does.
  */
 import type { ActionDescriptor } from '../actions/descriptor.js';
 import { ACTIONS } from '../actions/table.js';
-import { SECRET_NAME } from '../template/secret-names.js';
+import { redactDefinition } from '../view/redact-definition.js';
+import { hideSecretValues } from '../view/secret-text.js';
 import type { ActionBody } from './run.js';
 import type { Action, RollbackAction } from '../types.js';
 
 /** Whether an action, or a parameter that it uses, appears to contain a secret. */
 export function carriesSecret(body: ActionBody): boolean {
   return (
-    Object.keys(body.params).some((name) => SECRET_NAME.test(name)) ||
+    isChangedBy(hideSecretValues, body.params) ||
     actionCarriesSecret(body.action) ||
     (body.action.rollback !== undefined && actionCarriesSecret(body.action.rollback))
   );
@@ -25,5 +26,9 @@ export function carriesSecret(body: ActionBody): boolean {
 const actionCarriesSecret = (action: Action | RollbackAction): boolean =>
   Object.values<ActionDescriptor>(ACTIONS).some((descriptor) => {
     const block = (action as Record<string, unknown>)[descriptor.field];
-    return block !== undefined && descriptor.carriesSecret?.(block) === true;
+    if (block === undefined) return false;
+    return descriptor.carriesSecret?.(block) === true || isChangedBy(redactDefinition, block);
   });
+
+const isChangedBy = <T>(redact: (value: T) => unknown, value: T): boolean =>
+  JSON.stringify(redact(value)) !== JSON.stringify(value);
