@@ -135,9 +135,9 @@ function planSoak(seed) {
       planModel('plan-model', 8, '200'),
       taking(10, onServers('fault-samples', filesOf('fault-samples'))),
       taking(15, onServers('load', filesOf('load'), smallLoad)),
-      mutate('mutations-servers', 29, '--guards servers'),
+      mutate('mutations-servers', 70, '--guards servers'),
       mutate('mutations-faults', 16, '--guards faults'),
-      // The same kinds of runs at larger sizes. With the mutations, they take about three and a half hours.
+      // The same kinds of runs at larger sizes. With the mutations, they take about four hours.
       faults('long-plans', 14, `--seed ${seed} --faults 117`),
       faults('long-replicas', 7, `--seed ${seed} --faults 100 --replicas 2`),
       faults('long-terraform', 10, `terraform --seed ${seed} --faults 60`),
