@@ -41,7 +41,7 @@ const SOURCES = {
     allows: ['logLine'],
   },
   logs: { has: ['switchover', 'a user signed in'] },
-  metrics: { has: ['switchover'] },
+  metrics: { has: ['drover_bridge_actions_ended_total', 'HTTP'] },
   notifications: { has: ['RunWaiting', 'RunFailed', 'RunSucceeded', 'task_completed', 'task_failed'] },
   backups: { has: ['no session [redacted]', 'no archive was written'], allows: [...TYPED, 'logLine'] },
 } satisfies Record<string, { has: string[]; allows?: readonly PlantedName[] }>;
@@ -102,6 +102,7 @@ async function waitForAftermath({ stack, inbox }: Site): Promise<void> {
   const { metadata } = runs.revert;
   const mentions = (items: object[]) => JSON.stringify(items).includes(metadata.name);
   await poll(async () => mentions(await listObjects(stack, API_VERSION, 'DRReport')));
+  await poll(async () => mentions(await listObjects(stack, 'v1', 'Event')));
   await poll(() => mentions(inbox.requests.filter(({ body }) => body.includes('RunSucceeded'))));
 }
 
@@ -196,7 +197,7 @@ describe('the planted values', () => {
     const { first, continued, revert } = runs;
     expect(actionOf(first, 'flaky').phase, first.status.message).toBe('Failed');
     for (const { status } of [continued, revert]) expect(status.phase, status.message).toBe('Succeeded');
-    expect(runs.redirected.status.reason).toBe('SecretHostRefused');
+    expect(runs.redirected.status.message).toContain('may not be sent to 127.0.0.1');
   });
 
   it('reach their targets', () => {

@@ -1,4 +1,6 @@
 /** The Secrets, plans and workspaces through which the planted values travel, and the answers of their target. */
+import type { Action, DRPlanSpec } from '../../../api/plan/types.js';
+import { grant } from '../../support/accounts.js';
 import type { Recorder } from '../../support/recorder.js';
 import type { Stack } from '../../support/stack.js';
 import { createWorkspaceHelpers } from '../../terraform/support/workspaces.js';
@@ -80,6 +82,12 @@ output "generated" {
 /** @param generated a file with the value of the sensitive output */
 async function createWorkspaces({ stack, target, inbox }: Site, generated: string): Promise<void> {
   const iac = createWorkspaceHelpers(stack);
+  const account = { namespace: stack.namespace, name: 'default' };
+  const rules = [{ apiGroups: [''], resources: ['secrets'], verbs: ['get'] }];
+  await grant(stack.kube, { ...account, name: 'reads-secrets' }, rules, {
+    kind: 'ServiceAccount',
+    ...account,
+  });
   await iac.create('NotificationTarget', 'inbox', {
     notificationType: 'webhook',
     endpointUrl: `${inbox.url}/terraform`,
@@ -231,24 +239,18 @@ export async function createDefinitions(site: Site, generated: string): Promise<
   setAnswers(site);
   await Promise.all([createSecrets(site), createWorkspaces(site, generated)]);
   const { switchover, failures, redirect } = listActions(site);
-  const notifications = [
+  const notifications: DRPlanSpec['notifications'] = [
     {
       name: 'inbox',
       events: ['RunStarted', 'RunWaiting', 'RunSucceeded', 'RunFailed'],
       notify: { type: 'Webhook', url: `${inbox.url}/plans` },
     },
   ];
-  const plans = {
-    switchover: [
-      switchover,
-      { notifications, globalParams: [{ name: 'dbPassword', value: planted.parameter }] },
-    ],
-    failures: [failures, { notifications }, { failurePolicy: 'Continue' }],
-    redirect: [redirect, { globalParams: [{ name: 'api', value: target.url }] }],
-  };
-  await Promise.all(
-    Object.entries(plans).map(([name, [actions, plan, workflow]]) =>
-      stack.simplePlan(name, actions as never, { plan, workflow } as never),
-    ),
-  );
+  const create = (name: string, actions: object[], plan: object, workflow = {}) =>
+    stack.simplePlan(name, actions as Action[], { plan: { notifications, report: {}, ...plan }, workflow });
+  await Promise.all([
+    create('switchover', switchover, { globalParams: [{ name: 'dbPassword', value: planted.parameter }] }),
+    create('failures', failures, {}, { failurePolicy: 'Continue' }),
+    create('redirect', redirect, { globalParams: [{ name: 'api', value: target.url }] }),
+  ]);
 }
