@@ -110,6 +110,11 @@ export const SECRET_MUTATIONS: readonly Mutation[] = [
     'stringify(redactDefinition(block),',
     'stringify(block ?? redactDefinition(block),',
   ]),
+  leak('preview', 'a rendered preview shows an object as it is', [
+    'client/cli/plan/preflight.ts',
+    'object: redactDefinition(object, redact),',
+    'object: object ?? redactDefinition(object, redact),',
+  ]),
   leak('approval', 'an approval shows the password in its message', [
     'activities/plan/attempt/decide.ts',
     'message: hideSecretText(',
