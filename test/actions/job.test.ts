@@ -121,7 +121,7 @@ describe('a Job', () => {
     expect(jobOf(result).uid).not.toBe('');
     const { message } = result as { message: string };
     expect(message).toContain('BackoffLimitExceeded');
-    expect(message).toContain('container main exited 3 (Error); last output: no quorum');
+    expect(message).toMatch(/container main exited 3 \(Error\); .*last output: no quorum$/);
   });
 
   it('that fails is rerun in a new round if the retry policy requests it [S3.5]', async () => {
