@@ -93,6 +93,7 @@ describe.concurrent('a Secret', () => {
   it('goes to the host that an outer plan has fixed, and to no other [S8.12]', async ({ expect }) => {
     const inner = await plan([send('inner')], {
       globalParams: [{ name: 'api', value: 'http://127.0.0.1:1' }],
+      readiness: undefined,
     });
     const nest = { name: 'nest', type: 'Plan', plan: { name: inner, ...api('{{ .params.api }}') } };
     const name = await plan([first('outer-first'), nest]);
