@@ -149,7 +149,7 @@ const exchange = (more = {}) => ({
 const call = (auth: HttpAuth): Action => ({
   name: unique('call'),
   type: 'HTTP',
-  http: { url: api.url, auth },
+  http: { url: api.url, auth, sensitive: false },
 });
 const configMap = { apiVersion: 'v1', kind: 'ConfigMap' };
 const write = (name: string, auth = exchange()): Action => ({
