@@ -23,23 +23,17 @@ export function findTerraformBlocks(text: string): FoundBlock[] | undefined {
 
 /** Returns the `required_version` of each `terraform` block. */
 export function findRequiredVersions(text: string): string[] {
-  const scanner = new BlockScanner(text);
-  scanner.find();
-  return scanner.requiredVersions;
+  return scan(text).requiredVersions;
 }
 
 /** Returns the name of each `variable` block. */
 export function findVariableNames(text: string): string[] {
-  const scanner = new BlockScanner(text);
-  scanner.find();
-  return scanner.variableNames;
+  return scan(text).variableNames;
 }
 
 /** Returns the name of each `variable` block that has `sensitive = true`. */
 export function findSensitiveVariables(text: string): string[] {
-  const scanner = new BlockScanner(text);
-  scanner.find();
-  return scanner.sensitiveVariables;
+  return scan(text).sensitiveVariables;
 }
 
 /** A string in the value of a top-level attribute, as a var-file has them. */
@@ -53,9 +47,7 @@ export interface AttributeString {
 }
 
 export function findAttributeStrings(text: string): AttributeString[] {
-  const scanner = new BlockScanner(text);
-  scanner.find();
-  return scanner.attributeStrings;
+  return scan(text).attributeStrings;
 }
 
 export interface DataBlock {
@@ -65,16 +57,18 @@ export interface DataBlock {
 }
 
 export function findDataBlocks(text: string): DataBlock[] {
-  const scanner = new BlockScanner(text);
-  scanner.find();
-  return scanner.dataBlocks;
+  return scan(text).dataBlocks;
 }
 
 /** Returns the `resource` and `module` blocks, with the addresses that a target has for them. */
 export function findTargetableBlocks(text: string): DataBlock[] {
+  return scan(text).targetableBlocks;
+}
+
+function scan(text: string): BlockScanner {
   const scanner = new BlockScanner(text);
   scanner.find();
-  return scanner.targetableBlocks;
+  return scanner;
 }
 
 class BlockScanner {

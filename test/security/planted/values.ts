@@ -28,7 +28,7 @@ const UNTYPED = [
   'tfOutput',
 ] as const;
 
-/** A user has typed these into a spec, so whoever may read that spec can read them. */
+/** A user has typed these into a spec, so every reader of that spec can read them. */
 export const TYPED = [
   'manifestEnv',
   'manifestSecret',
