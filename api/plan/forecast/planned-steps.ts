@@ -114,3 +114,13 @@ function predictCondition(
   if (outputs.size + phases.size + dynamic.size > 0 || readsRunPhase(when)) return 'open';
   return 'value' in result ? 'true' : 'broken';
 }
+
+/** The scope in which a Plan action is predicted. What another stage passes replaces a default, so it is a stand-in too. */
+export function buildNestingScope(
+  step: PlannedStep,
+  snapshot: Snapshot,
+): ReturnType<typeof buildStandInScope> {
+  const { params, passed = {} } = step.body;
+  const unknown = Object.fromEntries(Object.keys(passed).map((key) => [key, STAND_IN]));
+  return { ...buildStandInScope(step, snapshot), params: { ...params, ...unknown } };
+}

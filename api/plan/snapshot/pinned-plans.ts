@@ -3,7 +3,7 @@
  * what they do (O8.7). They are stored, so their properties never change their names.
  */
 import { rollbackOf } from '../actions/action-defaults.js';
-import { buildStandInScope, listPlannedSteps, STAND_IN } from '../forecast/planned-steps.js';
+import { buildNestingScope, listPlannedSteps, STAND_IN } from '../forecast/planned-steps.js';
 import { nestsPlans } from '../order/nested-plans.js';
 import { MAX_NESTING } from '../order/nesting.js';
 import { RenderError, renderString } from '../template/render.js';
@@ -80,10 +80,8 @@ const toDefinition = <Spec>({
 /** Predicts the executions that a snapshot's actions and rollbacks create. */
 function listNestedSpecs(snapshot: Snapshot): DRPlanExecutionSpec[] {
   return [...listPlannedSteps(snapshot)].flatMap((step) => {
-    const { action, params, passed = {} } = step.body;
-    // What another stage passes replaces a default.
-    const unknown = Object.fromEntries(Object.keys(passed).map((key) => [key, STAND_IN]));
-    const scope = { ...buildStandInScope(step, snapshot), params: { ...params, ...unknown } };
+    const { action } = step.body;
+    const scope = buildNestingScope(step, snapshot);
     const uses = [
       { block: action.plan, mode: snapshot.mode },
       { block: rollbackOf(action)?.plan, mode: snapshot.mode && ('Rollback' as const) },

@@ -4,6 +4,7 @@
  */
 import { cutText } from '../../../api/core/text.js';
 import {
+  buildNestingScope,
   buildStandInScope,
   goesOnAfterFailure,
   listPlannedSteps,
@@ -137,10 +138,8 @@ function isCertain(step: PlannedStep, { snapshot, isPartial }: Parent): boolean 
 
 /** @returns undefined if only a run knows the name of the plan */
 function predictSpec(step: PlannedStep, parent: Parent): DRPlanExecutionSpec | undefined {
-  const { action, params, passed = {}, finally: isFinal } = step.body;
-  // What another stage passes replaces a default.
-  const unknown = Object.fromEntries(Object.keys(passed).map((key) => [key, STAND_IN]));
-  const scope = { ...buildStandInScope(step, parent.snapshot), params: { ...params, ...unknown } };
+  const { action, finally: isFinal } = step.body;
+  const scope = buildNestingScope(step, parent.snapshot);
   const task = { run: { ...parent.run, runMode: 'Planned' }, direction: 'forward' } as const;
   try {
     const spec = buildNestedSpec(action, scope, task);
