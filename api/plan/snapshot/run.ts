@@ -213,7 +213,7 @@ export interface ActionInput {
   harmless?: true;
   /** It may change something that no undo reverses, so an undo stops there. Absent in the runs of earlier releases. */
   lacksUndo?: true;
-  /** A plain stop, or a write with `catchUp: true`. It is not undone while any action that lacks an undo is in effect. */
+  /** A step that may fence a site (S16.8). It is not undone while any action that lacks an undo is in effect. */
   isFence?: true;
   /** It has no undo, and the plan states that it needs none. */
   needsNoUndo?: true;

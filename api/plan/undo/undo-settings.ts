@@ -16,6 +16,7 @@ const MAY_HAVE_PODS =
   /\b(Deployment|StatefulSet|DaemonSet|ReplicaSet|ReplicationController|Job|CronJob)\b|kind"?: *['"]?(\{\{|\$\()|^\s*\{\{/m;
 const MAY_BE_CUSTOM = /apiVersion"?: *['"]?[\w-]+\.[\w.-]+(?<!\.k8s\.io)\//;
 const MAY_HAVE_CONTENTS = /\b(Namespace|CustomResourceDefinition)\b|^\s*(kind:.*)?\{\{/m;
+const MAY_CUT_OFF = /\bkind["']?: *["']?\w*(NetworkPolicy|AuthorizationPolicy|Fence)\b/;
 
 export function compileUndoSettings(
   action: Action,
@@ -39,13 +40,24 @@ export function compileUndoSettings(
     rollbackOf(action) === undefined && MAY_HAVE_CONTENTS.test(action.resource?.manifest ?? '');
   return {
     ...(isReal && lacksUndo(action, changesNothing(action)) && { lacksUndo: true }),
-    ...((action.emergency?.catchUp === true || isPlainStop(body)) && { isFence: true }),
+    ...(mayBeFence(action, body) && { isFence: true }),
     ...(needsNoUndo(action) && { needsNoUndo: true }),
     ...(leavesWork && { leavesWork }),
     ...compileWorkloadWait(action, snapshot, isReal),
     ...(readsContents && { readsContents }),
   };
 }
+
+/**
+ * A plan promotes before it fences only if the old site may be down, and then it tolerates the failure of that step. What a
+ * nested plan does is not known here.
+ */
+const mayBeFence = ({ type, emergency, resource }: Action, body: ActionBody): boolean =>
+  emergency?.catchUp === true ||
+  emergency?.tolerateFailure === true ||
+  type === 'Plan' ||
+  MAY_CUT_OFF.test(resource?.manifest ?? '') ||
+  isPlainStop(body);
 
 /** A plan that does not wait for its workloads to start needs no such wait on its way back. A drill is no second writer. */
 function compileWorkloadWait(
