@@ -120,6 +120,11 @@ export const SECRET_MUTATIONS: readonly Mutation[] = [
     'message: hideSecretText(',
     "message: hideSecretText('') + String(",
   ]),
+  leak('approval-output', "an approval shows a response's token", [
+    'activities/plan/attempt/decide.ts',
+    'values: hideSecretValues(view.values)',
+    'values: view.values',
+  ]),
   leak('parameter', 'a view shows a parameter whose name suggests a secret', [
     'api/plan/view/secret-text.ts',
     'if (REDACTED_NAME.test(name)) return REDACTED;',

@@ -1,4 +1,5 @@
 import { parseDuration } from '../../../api/core/duration.js';
+import { isObject } from '../../../api/core/json.js';
 import { createSecretRedactor } from '../../../api/core/redact.js';
 import { RenderError, renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
@@ -51,9 +52,7 @@ function decideApproval({ name, approval }: Action, scope: RenderScope): StepDec
   return {
     kind: approval.inputs === undefined ? 'approval' : 'approvalWithInputs',
     inputs: approval.inputs,
-    message: hideSecretText(
-      renderString(approval.message, { ...scope, params: hideSecretValues(scope.params) }),
-    ),
+    message: hideSecretText(renderString(approval.message, withoutSecretValues(scope))),
     approvers: approval.approvers,
     quorum: approval.quorum ?? 1,
     excludeRequester: approval.excludeRequester ?? true,
@@ -61,6 +60,17 @@ function decideApproval({ name, approval }: Action, scope: RenderScope): StepDec
     defaultOutcome: approval.defaultOutcome ?? 'Reject',
   };
 }
+
+const withoutSecretValues = (scope: RenderScope): RenderScope => ({
+  ...scope,
+  params: hideSecretValues(scope.params),
+  outputs: Object.fromEntries(
+    Object.entries(scope.outputs).map(([action, view]) => [
+      action,
+      'values' in view && isObject(view.values) ? { ...view, values: hideSecretValues(view.values) } : view,
+    ]),
+  ),
+});
 
 function decideWait({ name, wait }: Action, scope: RenderScope): StepDecision {
   const text = renderString(wait?.duration ?? '', scope);

@@ -228,3 +228,55 @@ describe('a run', () => {
     );
   });
 });
+
+describe('a value of a response that goes to a nested run [S17.12]', () => {
+  const outputs = { token: 'response.body', primary: 'response.body', secretName: 'response.body' };
+  const login = (http = {}) => post({ outputs }, http);
+  const nest = (name, value) => ({
+    name: 'b',
+    type: 'Plan',
+    plan: { name: 'inner', params: [{ name, value }] },
+  });
+  const apply = (variable) => ({
+    name: 'b',
+    type: 'Terraform',
+    terraform: { workspaceRef: { name: 'dns' }, undo: 'None', variables: [variable] },
+  });
+  const read = (name) => `{{ .outputs.a.values.${name} }}`;
+  const pathsOf = (problems) => listMistakes(problems).map((text) => text.split(':')[0]);
+
+  it.each([
+    [nest('auth', `Bearer ${read('token')}`), 'plan.params[0]'],
+    [nest('password', '{{ .outputs.a.httpResponse.body }}'), 'plan.params[0]'],
+    [apply({ key: 'x', value: read('primary'), sensitive: true }), 'terraform.variables[0]'],
+    [post({ name: 'b', rollback: nest('auth', read('token')) }), 'rollback.plan.params[0]'],
+  ])('is a mistake if it is a secret, unless the response is shown: %j', (reader, path) => {
+    expect(pathsOf(validateWorkflow(workflowOf([login(), reader])))).toEqual([
+      `spec.actions[1].${path}.value`,
+    ]);
+    expect(pathsOf(validateWorkflow(workflowOf([login({ sensitive: false }), reader])))).toEqual([]);
+  });
+
+  it.each([
+    nest('host', read('primary')),
+    nest('secretName', read('secretName')),
+    nest('token', '{{ .outputs.a.httpResponse.statusCode }}'),
+    apply({ key: 'host', value: read('primary') }),
+  ])('passes otherwise: %j', (reader) => {
+    expect(pathsOf(validateWorkflow(workflowOf([login(), reader])))).toEqual([]);
+  });
+
+  it.each([
+    ['token', ['spec.stages[1].workflows[0].params[0].valueFrom.stageOutput']],
+    ['primary', []],
+  ])('is followed across stages: %s', (name, expected) => {
+    const workflows = {
+      p: workflowOf([login()]),
+      later: workflowOf([nest('x', '{{ .params.given }}')], [{ name: 'given' }]),
+    };
+    const params = [{ name: 'given', valueFrom: { stageOutput: { stage: 's', action: 'a', name } } }];
+    const plan = planOf();
+    plan.spec.stages.push({ name: 't', workflows: [{ workflowRef: { name: 'later' }, params }] });
+    expect(pathsOf(validatePlan(plan, (_, workflow) => workflows[workflow]))).toEqual(expected);
+  });
+});

@@ -2,6 +2,7 @@
 import type { Problem } from '../../core/problem.js';
 import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { drillModeOf } from '../drill/fenced.js';
+import { findPublishedStageOutput } from '../mistakes/published-secrets.js';
 import { findStageOutput, type PlanOutline } from '../snapshot/passed-sources.js';
 import { collectReferences } from '../template/placeholders.js';
 import type { DrillSpec, Parameter, WorkflowReference } from '../types.js';
@@ -42,6 +43,8 @@ export function checkStageOutputs(plan: PlanOutline, drill: DrillSpec | undefine
     if (source.kind === 'invalid')
       problems.push(error(`${path}.${source.field}`, 'UndefinedOutput', source.message));
     if (source.kind !== 'found') return problems;
+    const passed = { source: source.action, output: from.name, parameter: reader.entry.name };
+    problems.push(...findPublishedStageOutput(passed, plan.actionsOf(reader.reference) ?? [], path));
     if (before[reader.stage]?.has(source.at.stage) !== true) {
       const message = `is ${formatFieldValue(from.stage)}, which has not ended when this stage starts; use a stage that ${graph ? 'this one depends on' : 'comes earlier in the list'}`;
       problems.push(error(`${path}.stage`, 'UndefinedOutput', message));

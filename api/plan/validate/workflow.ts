@@ -1,5 +1,6 @@
 import { blockOf } from '../actions/action-defaults.js';
 import { findDescriptor } from '../actions/table.js';
+import { findPublishedSecrets } from '../mistakes/published-secrets.js';
 import { hookOf, hookRankOf } from '../order/hooks.js';
 import { warnAboutLiteralPlaceholders, mergeParameters } from '../template/parameters.js';
 import type { MergedParameters } from '../template/parameters.js';
@@ -63,6 +64,7 @@ function checkWorkflowSpec(spec: DRWorkflowSpec, { supplied }: WorkflowCheckOpti
     ...checkOutputFields(actions, path),
     ...checkSecrets(actions, mentions.flat(), path),
     ...checkOutputReads(actions, mentions.flat()),
+    ...findPublishedSecrets(actions, path),
     ...checkUndeclared(mentions.flat(), parameters, supplied),
     ...checkComparisons(actions, mergeParameters({ workflow: parameters }, { at: 'plan' }).types, path),
     ...checkUnused(parameters, actions, mentions.flat()),

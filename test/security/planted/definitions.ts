@@ -19,6 +19,7 @@ export interface Site {
 export const WEBHOOK_PATH = `/hook/${planted.webhook}`;
 
 const key = (name: string) => ({ secretKeyRef: { name: 'planted', key: name } });
+const OF_LOGIN = 'response.json.session';
 const SESSION = '{{ .outputs.login.values.session }}';
 
 function setAnswers({ target }: Site): void {
@@ -146,7 +147,7 @@ function listActions({ stack: { namespace }, target, pod }: Site) {
     headers: { 'X-Grant': '{{ .outputs.grant.secrets.grant }}' },
   };
   const signIn = [
-    post('login', '', password[0], { ...password[1], outputs: { session: 'response.json.session' } }),
+    post('login', '', password[0], { ...password[1], outputs: { session: OF_LOGIN, token: OF_LOGIN } }),
     post('grant', '', {}, { secretOutputs: { grant: 'response.json.grant' } }),
   ];
   const passed = { ...credentials, body: `${SESSION} {{ .outputs.ticket.httpResponse.body }}` };
@@ -166,7 +167,7 @@ kind: Secret
 metadata: { name: rotated, namespace: ${namespace} }
 stringData: { key: ${planted.manifestSecret} }`;
   const approval = {
-    message: `Check https://ann:${planted.approvalUrl}@db.example/status`,
+    message: `Check https://ann:${planted.approvalUrl}@db.example/status {{ .outputs.login.values.token }}`,
     approvers: { users: ['ann', 'bob'] },
     timeout: '1s',
     defaultOutcome: 'Approve',
