@@ -4,6 +4,8 @@ import { shouldPackPhases, packPhases } from './packed-phases.js';
 import type { ActionInput, OutputViews, Reads, StageInput } from './run.js';
 import type { ActionStatus, StageStatus } from '../types.js';
 
+type ReadingInput = Pick<ActionInput, 'uses' | 'reads' | 'undoReads'>;
+
 /** The outputs and phases of other actions, as they are sent in a task. */
 export interface Views {
   outputs: OutputViews;
@@ -22,25 +24,21 @@ export interface Views {
  * @param actions the statuses of the workflow's actions, by position
  */
 export function buildForwardViews(
-  input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads'>,
+  input: ReadingInput,
   actions: readonly ActionStatus[],
   self: number,
 ): Views {
-  return isLegacyInput(input)
-    ? buildFullViews(input.uses ?? [], actions)
-    : buildViewsForReads(input.reads, actions, self);
+  return buildViewsForReads(upgradeReads(input).reads, actions, self);
 }
 
 /** Builds the view for undoing an action. A custom rollback may also read the action's own outputs. */
 export function buildUndoViews(
-  input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads' | 'rollback'>,
+  input: ReadingInput & Pick<ActionInput, 'rollback'>,
   actions: readonly ActionStatus[],
   self: number,
 ): Views {
-  if (!isLegacyInput(input)) return buildViewsForReads(input.undoReads, actions);
-  const ownName = actions[self]?.name;
-  const names = input.rollback === undefined || ownName === undefined ? [] : [ownName];
-  return buildFullViews([...(input.uses ?? []), ...names], actions);
+  const ownName = input.rollback === undefined ? undefined : actions[self]?.name;
+  return buildViewsForReads(upgradeReads(input, ownName).undoReads, actions);
 }
 
 /** Builds the view that a stage's condition has of the plan's stages. */
@@ -58,19 +56,24 @@ export function buildStageViews(
 }
 
 /** Whether an action reads any of the named actions when it runs. */
-export function readsAnyAction(
-  input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads'>,
-  names: ReadonlySet<string>,
-): boolean {
-  const { reads, uses = [] } = input;
-  if (isLegacyInput(input)) return uses.some((name) => names.has(name));
+export function readsAnyAction(input: ReadingInput, names: ReadonlySet<string>): boolean {
+  const { reads } = upgradeReads(input);
   if (reads?.every !== undefined) return names.size > 0;
   return [...Object.keys(reads?.outputs ?? {}), ...(reads?.phases ?? [])].some((name) => names.has(name));
 }
 
-/** Runs started by earlier releases list the actions that they read (`uses`), but not the fields. */
-const isLegacyInput = ({ reads, undoReads }: Pick<ActionInput, 'reads' | 'undoReads'>): boolean =>
-  reads === undefined && undoReads === undefined;
+/**
+ * Runs started by earlier releases list the actions that they read (`uses`), but not the fields, so they read all of
+ * them. The input is sealed, so it is converted on each use and not when the workflow starts.
+ *
+ * @param ownName the action's name, if its custom rollback may read its outputs
+ */
+function upgradeReads(input: ReadingInput, ownName?: string): Pick<ActionInput, 'reads' | 'undoReads'> {
+  if (input.reads !== undefined || input.undoReads !== undefined) return input;
+  const names = (input.uses ?? []).concat(ownName ?? []);
+  const whole = { outputs: Object.fromEntries(names.map((name) => [name, ['']])), phases: names };
+  return { reads: whole, undoReads: whole };
+}
 
 function buildViewsForReads(
   reads: Reads | undefined,
@@ -102,15 +105,6 @@ function buildViewsForReads(
     outputs,
     phases,
     ...(packed && { packedPhases: packPhases(actions.map(({ phase }) => phase)) }),
-  };
-}
-
-/** Views with all outputs of the named actions. */
-function buildFullViews(names: readonly string[], actions: readonly ActionStatus[]): Views {
-  const seen = actions.filter(({ name }) => names.includes(name));
-  return {
-    outputs: Object.fromEntries(seen.map(({ name, phase, outputs }) => [name, { phase, ...outputs }])),
-    phases: Object.fromEntries(seen.map(({ name, phase }) => [name, phase])),
   };
 }
 
