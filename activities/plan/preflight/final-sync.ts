@@ -3,7 +3,7 @@ import { listAcceptedRisks } from '../../../api/plan/actions/action-scope.js';
 import { formatRisk } from '../../../api/plan/consent.js';
 import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
-import { RenderError } from '../../../api/plan/template/render.js';
+import { tryRender } from '../../../api/plan/template/render.js';
 import type { Action } from '../../../api/plan/types.js';
 import { buildStandInScope, isTaken, listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
 import type { PlannedStep } from '../../../api/plan/forecast/planned-steps.js';
@@ -13,12 +13,11 @@ export const formatStaleDataRisk = ({ plan }: Snapshot): string =>
 
 /** The entries that the plan accepts on a step. One that cannot be rendered accepts nothing. */
 export function listAcceptedByStep(step: PlannedStep, snapshot: Snapshot): string[] {
-  try {
-    return listAcceptedRisks({}, { action: step.body.action, scope: buildStandInScope(step, snapshot) });
-  } catch (error) {
-    if (error instanceof RenderError) return [];
-    throw error;
-  }
+  return (
+    tryRender(() =>
+      listAcceptedRisks({}, { action: step.body.action, scope: buildStandInScope(step, snapshot) }),
+    ) ?? []
+  );
 }
 
 /**

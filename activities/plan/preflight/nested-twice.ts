@@ -1,5 +1,5 @@
 /** Foresees that a run fails at its second use of a nested plan, which the first has left Executed (O5.9). */
-import { RenderError, renderString } from '../../../api/plan/template/render.js';
+import { renderString, tryRender } from '../../../api/plan/template/render.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { warningFinding } from '../../core/finding.js';
 import type { CheckedStep } from './checked-step.js';
@@ -33,10 +33,5 @@ function renderNestedPlanName({ step: { body } }: CheckedStep, { plan }: Snapsho
     operation: 'Execute',
     outputs: {},
   };
-  try {
-    return renderString(action.plan.name, scope);
-  } catch (error) {
-    if (error instanceof RenderError) return undefined;
-    throw error;
-  }
+  return tryRender(() => renderString(action.plan.name, scope));
 }

@@ -6,7 +6,7 @@ import { blockOf, changesNothing, operationOf } from '../actions/action-defaults
 import { writtenUrlOf } from '../actions/http-service.js';
 import { findDescriptor } from '../actions/table.js';
 import { findPlaceholders } from '../template/placeholders.js';
-import { RenderError, renderDocuments, renderString, type RenderScope } from '../template/render.js';
+import { renderDocuments, renderString, tryRender, type RenderScope } from '../template/render.js';
 import type { Action } from '../types.js';
 import { isPassive } from '../undo/action-effect.js';
 import { listManifestFields, WHOLE_OBJECT, type FieldPath } from './fields.js';
@@ -64,14 +64,15 @@ export function renderCluster({ target }: Action, scope: RenderScope, planNamesp
   const secret = target?.kubeconfigSecretRef?.name;
   return secret === undefined
     ? ''
-    : toPart(`${planNamespace}/${tryRender(secret, scope, renderString) ?? UNKNOWN}`);
+    : toPart(`${planNamespace}/${renderWithUnknownOutputs(secret, scope, renderString) ?? UNKNOWN}`);
 }
 
 function createRenderer(action: Action, scope: RenderScope, planNamespace: string): Renderer {
   const cluster = renderCluster(action, scope, planNamespace);
   return {
     scope,
-    text: (value) => (typeof value === 'string' ? (tryRender(value, scope, renderString) ?? UNKNOWN) : ''),
+    text: (value) =>
+      typeof value === 'string' ? (renderWithUnknownOutputs(value, scope, renderString) ?? UNKNOWN) : '',
     target: (kind, namespace, name) => ({
       cluster,
       kind: toPart(kind),
@@ -88,7 +89,7 @@ function renderManifestWrites(
 ): RenderedWrite[] {
   const common = { via: 'object', isUnmarked: subresource !== undefined } as const;
   const operation = text(operationOf(action));
-  const documents = tryRender(manifest, scope, renderDocuments);
+  const documents = renderWithUnknownOutputs(manifest, scope, renderDocuments);
   return (documents === undefined ? [undefined] : flattenManifests(documents)).map((document) => {
     if (!isObject(document)) return { ...common, ...ALL_FIELDS, target: target(UNKNOWN, UNKNOWN, UNKNOWN) };
     const keepsListItems =
@@ -123,7 +124,7 @@ function renderRequestWrites(
   const toText = (fields: unknown): string =>
     JSON.stringify(fields, (_, value: unknown) =>
       typeof value === 'string'
-        ? tryRender(value, { ...scope, executionName: UNKNOWN }, renderString)
+        ? renderWithUnknownOutputs(value, { ...scope, executionName: UNKNOWN }, renderString)
         : value,
     );
   const name = toText(url === undefined ? block : { method, url });
@@ -151,7 +152,7 @@ function toPart(value: unknown): string {
   return text.includes(UNKNOWN) ? UNKNOWN : text;
 }
 
-function tryRender<T>(
+function renderWithUnknownOutputs<T>(
   text: string,
   scope: RenderScope,
   render: (text: string, scope: RenderScope) => T,
@@ -159,10 +160,5 @@ function tryRender<T>(
   const known = findPlaceholders(text)
     .placeholders.filter(({ reference }) => reference.kind === 'output')
     .reduceRight((rest, { start, end }) => rest.slice(0, start) + UNKNOWN + rest.slice(end), text);
-  try {
-    return render(known, scope);
-  } catch (error) {
-    if (error instanceof RenderError) return undefined;
-    throw error;
-  }
+  return tryRender(() => render(known, scope));
 }

@@ -3,7 +3,7 @@ import { flattenManifests } from '../../core/documents/manifest.js';
 import { isObject } from '../../core/json.js';
 import { operationOf } from '../actions/action-defaults.js';
 import type { ActionBody } from '../snapshot/run.js';
-import { RenderError, renderDocuments } from '../template/render.js';
+import { renderDocuments, tryRender } from '../template/render.js';
 import { listManifestFields, type FieldPath } from './fields.js';
 
 /** For workloads, CronJobs and Flux, Argo CD, and KEDA. */
@@ -54,10 +54,5 @@ function renderManifest({
     outputs: {},
     outputStandIn: UNKNOWN,
   };
-  try {
-    return flattenManifests(renderDocuments(action.resource?.manifest ?? '', scope));
-  } catch (error) {
-    if (error instanceof RenderError) return [];
-    throw error;
-  }
+  return tryRender(() => flattenManifests(renderDocuments(action.resource?.manifest ?? '', scope))) ?? [];
 }

@@ -2,7 +2,7 @@
 import { rollbackOf } from '../actions/action-defaults.js';
 import { mergeParameters } from '../template/parameters.js';
 import { findPlaceholders } from '../template/placeholders.js';
-import { RenderError, renderString } from '../template/render.js';
+import { renderString, tryRender } from '../template/render.js';
 import { planSpecSchema } from '../schema/plan.js';
 import type { Action, DRPlan, DRPlanSpec, DRWorkflowSpec, Scalar } from '../types.js';
 import { listCopyLevels } from '../template/for-each.js';
@@ -84,12 +84,9 @@ function tryRenderPlanName(
       reference.kind === 'param' || (reference.kind === 'builtIn' && reference.name === 'planName'),
   );
   if (!known) return undefined;
-  try {
-    return renderString(text, { params, planName, executionName: '', operation: 'Execute', outputs: {} });
-  } catch (error) {
-    if (error instanceof RenderError) return undefined;
-    throw error;
-  }
+  return tryRender(() =>
+    renderString(text, { params, planName, executionName: '', operation: 'Execute', outputs: {} }),
+  );
 }
 
 const isFixed = (text: string): boolean =>

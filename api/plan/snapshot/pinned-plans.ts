@@ -6,7 +6,7 @@ import { rollbackOf } from '../actions/action-defaults.js';
 import { buildNestingScope, listPlannedSteps, STAND_IN } from '../forecast/planned-steps.js';
 import { nestsPlans } from '../order/nested-plans.js';
 import { MAX_NESTING } from '../order/nesting.js';
-import { RenderError, renderString } from '../template/render.js';
+import { renderString, tryRender } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
 import type { DRPlan, DRPlanExecutionSpec, DRWorkflow } from '../types.js';
 import type { PinnedPlans, Snapshot } from './snapshot-types.js';
@@ -106,10 +106,5 @@ function listNestedSpecs(snapshot: Snapshot): DRPlanExecutionSpec[] {
 }
 
 function renderKnown(text: string, scope: RenderScope): string {
-  try {
-    return renderString(text, scope);
-  } catch (error) {
-    if (error instanceof RenderError) return STAND_IN;
-    throw error;
-  }
+  return tryRender(() => renderString(text, scope)) ?? STAND_IN;
 }

@@ -1,6 +1,6 @@
 import type { Scalar } from '../schema/common.js';
 import { findPlaceholders } from './placeholders.js';
-import { RenderError, renderString } from './render.js';
+import { renderString, tryRender } from './render.js';
 
 /**
  * Renders a string whose placeholders are all parameters. Returns undefined for any other string, or if rendering
@@ -9,10 +9,7 @@ import { RenderError, renderString } from './render.js';
 export function tryRenderWithParams(text: string, params: Record<string, Scalar>): string | undefined {
   const { placeholders } = findPlaceholders(text);
   if (placeholders.some(({ reference }) => reference.kind !== 'param')) return undefined;
-  try {
-    return renderString(text, { params, planName: '', executionName: '', operation: '', outputs: {} });
-  } catch (error) {
-    if (error instanceof RenderError) return undefined;
-    throw error;
-  }
+  return tryRender(() =>
+    renderString(text, { params, planName: '', executionName: '', operation: '', outputs: {} }),
+  );
 }

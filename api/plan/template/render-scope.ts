@@ -32,6 +32,16 @@ export class RenderError extends Error {
   }
 }
 
+/** For checks that go on without a value that cannot be rendered. Returns undefined instead of a {@link RenderError}. */
+export function tryRender<T>(render: () => T): T | undefined {
+  try {
+    return render();
+  } catch (error) {
+    if (error instanceof RenderError) return undefined;
+    throw error;
+  }
+}
+
 /** The values that placeholders are rendered from. */
 export interface RenderScope {
   /** Merged parameters. */

@@ -8,7 +8,7 @@
 import { parseTemplate, RenderError, resolvePlaceholder, resolveWholeValue } from './render-scope.js';
 import type { RenderScope } from './render-scope.js';
 
-export { RenderError } from './render-scope.js';
+export { RenderError, tryRender } from './render-scope.js';
 export type { RenderReason, RenderScope } from './render-scope.js';
 export { renderBody } from './render-body.js';
 export { isHostOf, renderHeaderValue, renderUrl, userInfoProblem, withoutUserInfo } from './render-http.js';

@@ -1,6 +1,6 @@
 import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
-import { RenderError, renderString, renderValue } from '../template/render.js';
+import { renderString, renderValue, tryRender } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
 import type { Action, Scalar } from '../types.js';
 import { warning } from '../../core/schemas/fields.js';
@@ -48,7 +48,7 @@ function readLocalization(
 ): { name: string; key: string; priority: number } | undefined {
   if (type !== 'Localization' || block === undefined || block.operation === 'Delete') return undefined;
   const body = isObject(block.spec) ? block.spec : block;
-  try {
+  return tryRender(() => {
     const feed = renderValue(body.feed, scope);
     const priority = renderValue(body.priority ?? DEFAULT_PRIORITY, scope);
     if (!isObject(feed) || typeof priority !== 'number') return undefined;
@@ -62,8 +62,5 @@ function readLocalization(
       priority,
     ]);
     return { name: renderString(block.name, scope), key, priority };
-  } catch (error) {
-    if (error instanceof RenderError) return undefined;
-    throw error;
-  }
+  });
 }

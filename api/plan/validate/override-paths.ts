@@ -5,7 +5,7 @@ import { evaluateOverride, feedKey } from '../actions/override-effect.js';
 import type { OverrideFault, OverrideObject, OverrideSources } from '../actions/override-effect.js';
 import { mergeParameters } from '../template/parameters.js';
 import type { Problem } from '../../core/problem.js';
-import { RenderError, renderString } from '../template/render.js';
+import { renderString, tryRender } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
 import type { Action, DRPlan, DRPlanExecution, Scalar } from '../types.js';
 import { warning } from '../../core/schemas/fields.js';
@@ -75,13 +75,8 @@ export function listActionOverrides(
 ): WrittenOverride[] {
   const scope = { planName: 'plan', executionName: 'execution', operation: 'Execute', ...known, outputs: {} };
   return actions.flatMap((action, index) => {
-    try {
-      const written = renderOverride(action, scope, `${path}[${index}]`);
-      return written === undefined || written.operation === 'Delete' ? [] : [written];
-    } catch (error) {
-      if (error instanceof RenderError) return [];
-      throw error;
-    }
+    const written = tryRender(() => renderOverride(action, scope, `${path}[${index}]`));
+    return written === undefined || written.operation === 'Delete' ? [] : [written];
   });
 }
 

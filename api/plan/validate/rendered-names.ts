@@ -4,7 +4,7 @@ import { isObject } from '../../core/json.js';
 import { flattenManifests } from '../../core/documents/manifest.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import type { Problem } from '../../core/problem.js';
-import { RenderError, renderDocuments, renderString } from '../template/render.js';
+import { renderDocuments, renderString, tryRender } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
 import type { Action, Scalar } from '../types.js';
 import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
@@ -93,14 +93,4 @@ function canChange(text: string): boolean {
     ({ reference }) =>
       reference.kind === 'param' || (reference.kind === 'builtIn' && reference.name === 'executionName'),
   );
-}
-
-/** Returns undefined if a value is not known yet. Template errors are reported elsewhere. */
-function tryRender<T>(render: () => T): T | undefined {
-  try {
-    return render();
-  } catch (thrown) {
-    if (thrown instanceof RenderError) return undefined;
-    throw thrown;
-  }
 }

@@ -8,7 +8,7 @@ import { workflowSpecOf } from '../../../api/plan/snapshot/references.js';
 import type { ActionAddress } from '../../../api/plan/snapshot/run.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
-import { RenderError, renderString } from '../../../api/plan/template/render.js';
+import { renderString, tryRender } from '../../../api/plan/template/render.js';
 import type { Action, DRPlanExecution, DRWorkflowSpec } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { listWorkflowReferences } from '../../../api/plan/workflow-references.js';
@@ -93,18 +93,12 @@ function renderName(
   at: ActionAddress,
 ): string[] {
   const { params } = resolveBody(snapshot, at);
-  try {
-    return [
-      renderString(text, {
-        params,
-        outputs: {},
-        planName: snapshot.plan.name,
-        executionName: metadata.name,
-        operation: 'Execute',
-      }),
-    ];
-  } catch (error) {
-    if (error instanceof RenderError) return [];
-    throw error;
-  }
+  const scope = {
+    params,
+    outputs: {},
+    planName: snapshot.plan.name,
+    executionName: metadata.name,
+    operation: 'Execute',
+  };
+  return tryRender(() => [renderString(text, scope)]) ?? [];
 }

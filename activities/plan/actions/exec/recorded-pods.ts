@@ -4,9 +4,8 @@ import { formatTruncatedList } from '../../../../api/core/text.js';
 import { unproven } from '../../../../api/core/warning.js';
 import type { ExecAction } from '../../../../api/plan/actions/exec.js';
 import { MAX_RECORDED_PODS } from '../../../../api/plan/actions/exec-limits.js';
-import { RenderError } from '../../../../api/plan/template/render-scope.js';
 import { renderSelector } from '../../../../api/plan/template/render-selector.js';
-import { renderString } from '../../../../api/plan/template/render.js';
+import { renderString, tryRender } from '../../../../api/plan/template/render.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { OTHER_POD } from '../../../../api/plan/undo/undo.js';
 import { isWorkOfEarlierRelease } from '../../../../workflows/plan/contract.js';
@@ -64,15 +63,13 @@ export function findRecordedPods(
 }
 
 function describeSelection({ pod }: ExecAction, { scope, task }: Attempt): string | undefined {
-  if (pod.selector === undefined) return undefined;
-  try {
+  const { selector } = pod;
+  if (selector === undefined) return undefined;
+  // If the action reads a value that its rollback does not, their selectors differ.
+  return tryRender(() => {
     const namespace = renderString(pod.namespace || task.run.plan.namespace, scope);
-    return `${namespace} ${renderSelector(pod.selector, scope).split(',').sort().join(',')}`;
-  } catch (error) {
-    // The action reads a value that its rollback does not, so their selectors differ.
-    if (error instanceof RenderError) return undefined;
-    throw error;
-  }
+    return `${namespace} ${renderSelector(selector, scope).split(',').sort().join(',')}`;
+  });
 }
 
 /** A rollback that has missed a pod of its action has run, but has not undone the action. */

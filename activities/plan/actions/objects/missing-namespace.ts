@@ -2,7 +2,7 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { rollbackOf } from '../../../../api/plan/actions/action-defaults.js';
 import type { Snapshot } from '../../../../api/plan/snapshot/snapshot-types.js';
-import { RenderError } from '../../../../api/plan/template/render.js';
+import { tryRender } from '../../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../../api/plan/template/render.js';
 import { abortable } from '../../../../kube/abortable.js';
 import { isRetryable } from '../../../../kube/error.js';
@@ -66,13 +66,8 @@ function isWrittenByPlan(name: string, snapshot: Snapshot, own: RenderScope): bo
 }
 
 function listNamespaces(manifest: string, scope: RenderScope): string[] {
-  try {
-    const read = readManifest(manifest, scope);
-    return read.ok
-      ? read.objects.flatMap(({ kind, metadata }) => (kind === 'Namespace' ? metadata.name : []))
-      : [];
-  } catch (error) {
-    if (error instanceof RenderError) return [];
-    throw error;
-  }
+  const read = tryRender(() => readManifest(manifest, scope));
+  return read?.ok === true
+    ? read.objects.flatMap(({ kind, metadata }) => (kind === 'Namespace' ? metadata.name : []))
+    : [];
 }

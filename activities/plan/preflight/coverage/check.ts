@@ -11,7 +11,12 @@ import {
 } from '../../../../api/plan/schema/coverage.js';
 import { mergeStageParameters } from '../../../../api/plan/snapshot/snapshot.js';
 import { renderSelector } from '../../../../api/plan/template/render-selector.js';
-import { RenderError, renderString, type RenderScope } from '../../../../api/plan/template/render.js';
+import {
+  RenderError,
+  renderString,
+  tryRender,
+  type RenderScope,
+} from '../../../../api/plan/template/render.js';
 import { POD_REFERENCE_KINDS, WORKLOAD_TYPES, type Workload } from '../../../../api/plan/workloads.js';
 import type { KubeClient, ListOptions } from '../../../../kube/client.js';
 import { isForbidden, KubeError } from '../../../../kube/error.js';
@@ -74,12 +79,9 @@ export async function checkCoverage(
 }
 
 function nameCluster(target: Protects['from'], scope: RenderScope): string {
-  try {
-    return target === undefined ? OWN_CLUSTER : renderString(target.kubeconfigSecretRef.name, scope);
-  } catch (error) {
-    if (error instanceof RenderError) return target?.kubeconfigSecretRef.name ?? OWN_CLUSTER;
-    throw error;
-  }
+  if (target === undefined) return OWN_CLUSTER;
+  const { name } = target.kubeconfigSecretRef;
+  return tryRender(() => renderString(name, scope)) ?? name;
 }
 
 interface Cluster {

@@ -2,7 +2,7 @@
 import { changesNothing } from '../../../../api/plan/actions/action-defaults.js';
 import { findModeSkip } from '../../../../api/plan/snapshot/compile.js';
 import type { Snapshot } from '../../../../api/plan/snapshot/snapshot-types.js';
-import { RenderError, renderString } from '../../../../api/plan/template/render.js';
+import { renderString, tryRender } from '../../../../api/plan/template/render.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
 import { readManifest } from '../../actions/objects/documents.js';
 import { isUnknown } from '../needs/need.js';
@@ -54,13 +54,8 @@ const callsOut = ({ step, result }: CheckedStep): boolean =>
 
 /** @returns undefined if only a run knows it */
 function renderName(text: string, step: PlannedStep, snapshot: Snapshot): string | undefined {
-  try {
-    const name = renderString(text, buildStandInScope(step, snapshot));
-    return isUnknown(name) ? undefined : name;
-  } catch (error) {
-    if (error instanceof RenderError) return undefined;
-    throw error;
-  }
+  const name = tryRender(() => renderString(text, buildStandInScope(step, snapshot)));
+  return name === undefined || isUnknown(name) ? undefined : name;
 }
 
 /** A Job, or a new custom resource such as a Velero Restore. */
@@ -74,17 +69,12 @@ const mayCreateOthers = ({
 /** Outputs rarely decide which objects a manifest has. */
 function listNamedObjects(step: PlannedStep, snapshot: Snapshot): UnknownStep['objects'] {
   const { manifest = '', selector } = step.body.action.resource ?? {};
-  try {
-    const read = readManifest(manifest, buildStandInScope(step, snapshot), {
-      hasSelector: selector !== undefined,
-    });
-    if (!read.ok || read.objects.some(({ kind }) => isUnknown(kind))) return undefined;
-    return read.objects.map(({ kind = '', metadata: { name } }) => ({
-      kind,
-      name: selector !== undefined || isUnknown(name) ? undefined : name,
-    }));
-  } catch (error) {
-    if (error instanceof RenderError) return undefined;
-    throw error;
-  }
+  const read = tryRender(() =>
+    readManifest(manifest, buildStandInScope(step, snapshot), { hasSelector: selector !== undefined }),
+  );
+  if (read?.ok !== true || read.objects.some(({ kind }) => isUnknown(kind))) return undefined;
+  return read.objects.map(({ kind = '', metadata: { name } }) => ({
+    kind,
+    name: selector !== undefined || isUnknown(name) ? undefined : name,
+  }));
 }
