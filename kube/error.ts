@@ -53,6 +53,12 @@ export const isNotFound = (error: unknown): error is KubeError =>
   error.reason !== 'KindNotFound' &&
   error.reason !== 'UnknownPath';
 
+/** For `catch`: turns "not found" into undefined, and rethrows any other error. */
+export function ignoreNotFound(error: unknown): undefined {
+  if (isNotFound(error)) return undefined;
+  throw error;
+}
+
 /** Whether the cluster does not serve the kind, usually because its CRD is not installed. */
 export const isKindNotFound = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.reason === 'KindNotFound';

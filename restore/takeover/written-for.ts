@@ -1,7 +1,7 @@
 /** Records on each plan the cluster that its actions without a target were written for (S10.15). */
 import { ANNOTATIONS, API_VERSION, FIELD_MANAGER } from '../../api/core/group.js';
 import type { DRPlan } from '../../api/plan/types.js';
-import { isNotFound } from '../../kube/error.js';
+import { ignoreNotFound } from '../../kube/error.js';
 import type { Restorer } from './restorer.js';
 
 /**
@@ -20,9 +20,7 @@ export async function markPlans(restorer: Restorer, plans: readonly DRPlan[], ow
         { metadata: { annotations } },
         { kind: 'merge', fieldManager: FIELD_MANAGER },
       )
-      .catch((error: unknown) => {
-        // A plan that could not be created has been reported.
-        if (!isNotFound(error)) throw error;
-      });
+      // A plan that could not be created has been reported.
+      .catch(ignoreNotFound);
   });
 }

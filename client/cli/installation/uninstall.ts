@@ -14,7 +14,7 @@ import { KINDS as OWN_KINDS } from '../../../api/kinds.js';
 import { REPORT_TYPE } from '../../../api/plan/report/names.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { isConflict, isForbidden, isNotFound, KubeError } from '../../../kube/error.js';
+import { ignoreNotFound, isConflict, isForbidden, isNotFound, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 
@@ -160,13 +160,13 @@ export async function cancelAllExecutions(
     if (live.length === 0 || performance.now() >= until) return live;
     for (const { namespace, name, uid } of live) {
       if (requested.has(uid)) continue;
-      await ignoreNotFound(
-        kube.patch(
+      await kube
+        .patch(
           { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name },
           { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
           { kind: 'merge', fieldManager: FIELD_MANAGER },
-        ),
-      );
+        )
+        .catch(ignoreNotFound);
       requested.add(uid);
     }
     onWait(live.length);
@@ -245,17 +245,9 @@ export async function removeSnapshots(kube: KubeClient): Promise<number> {
   for await (const page of listPages<KubeObject>(kube, type, selection)) {
     for (const { metadata } of page.items) {
       const { name, namespace = '', uid = '' } = metadata;
-      await ignoreNotFound(kube.delete({ ...type, namespace, name }, { uid }));
+      await kube.delete({ ...type, namespace, name }, { uid }).catch(ignoreNotFound);
       removed += 1;
     }
   }
   return removed;
-}
-
-async function ignoreNotFound(work: Promise<unknown>): Promise<void> {
-  try {
-    await work;
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
 }

@@ -7,7 +7,7 @@ import { asWarning } from '../../../../api/core/warning.js';
 import { adviseOnServerFields } from '../../../../api/plan/validate/manifest-advice.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { isNotFound, isRetryable, KubeError } from '../../../../kube/error.js';
+import { ignoreNotFound, isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { fromKubeError, isSchemaFault } from '../../../core/kube-errors.js';
@@ -149,11 +149,9 @@ async function attemptWrite(task: ObjectTask, options: DryRunOptions): Promise<F
         return [{ ...acceptedFinding(`${shown} does not exist, so nothing would be deleted`), absent }];
       }
       const { uid } = current.metadata;
-      try {
-        await kube.delete(key, { dryRun: true, signal, ...(uid !== undefined && { uid }) });
-      } catch (error) {
-        if (!isNotFound(error)) throw error;
-      }
+      await kube
+        .delete(key, { dryRun: true, signal, ...(uid !== undefined && { uid }) })
+        .catch(ignoreNotFound);
       return accepted(`${shown} would be deleted`);
     }
   }

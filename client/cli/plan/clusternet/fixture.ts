@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connectToChildCluster } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
 import type { ChildConnection } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { isKindNotFound, isAlreadyExists, isNotFound } from '../../../../kube/error.js';
+import { ignoreNotFound, isKindNotFound, isAlreadyExists } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
@@ -234,9 +234,7 @@ export class ClusternetCheckFixture {
     const end = Date.now() + timeoutMs;
     const remaining: string[] = [];
     for (const key of keys) {
-      await this.#kube.delete(key).catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      });
+      await this.#kube.delete(key).catch(ignoreNotFound);
       // Namespace deletion is too slow to wait for.
       while (key.kind !== 'Namespace' && (await this.#kube.get(key)) !== undefined) {
         if (Date.now() > end) {
