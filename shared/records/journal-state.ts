@@ -1,8 +1,8 @@
 /** An installation's own record of its role, which also holds while the bucket does not answer (S10.5). */
 import { canonicalJson } from '../../api/core/json.js';
 import type { KubeClient } from '../../kube/client.js';
-import { isAlreadyExists, isConflict } from '../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';
+import { retryOnConflict } from '../../kube/retry-on-conflict.js';
 
 export const JOURNAL_CONFIG_MAP = 'drover-journal';
 
@@ -94,19 +94,16 @@ export async function updateJournalState(
   change: (state: JournalState) => Partial<JournalState>,
   { mayCreate = true }: { mayCreate?: boolean | undefined } = {},
 ): Promise<JournalState> {
-  for (let attempt = 1; ; attempt += 1) {
+  const readAndWrite = async (): Promise<JournalState> => {
     const found = await kube.get<ConfigMap>(keyOf(namespace));
     const state = decodeJournalState(found);
     if (found === undefined && !mayCreate) return state;
     const next = { ...state, ...change(state) };
     const data = { 'state.json': canonicalJson(next) };
-    try {
-      if (found === undefined)
-        await kube.create({ ...TYPE, metadata: { namespace, name: JOURNAL_CONFIG_MAP }, data });
-      else await kube.replace({ ...found, ...TYPE, data });
-      return next;
-    } catch (error) {
-      if (attempt === MAX_ATTEMPTS || !(isAlreadyExists(error) || isConflict(error))) throw error;
-    }
-  }
+    if (found === undefined)
+      await kube.create({ ...TYPE, metadata: { namespace, name: JOURNAL_CONFIG_MAP }, data });
+    else await kube.replace({ ...found, ...TYPE, data });
+    return next;
+  };
+  return retryOnConflict(readAndWrite, { tries: MAX_ATTEMPTS, creates: true });
 }

@@ -4,8 +4,8 @@ import { parsePemPublicKeys, toPemPublicKey } from '../../../api/core/signature.
 import type { PemPublicKey, Signer } from '../../../api/core/signature.js';
 import { REPORT_KEY_SECRET, REPORT_KEYS_CONFIG_MAP } from '../../../api/plan/report/names.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { isAlreadyExists, isConflict } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
+import { retryOnConflict } from '../../../kube/retry-on-conflict.js';
 import { readSigningKeys } from '../../../shared/records/signing-keys.js';
 
 export interface ReportKeys {
@@ -34,14 +34,12 @@ export async function ensureReportKeys(kube: Kube, namespace: string): Promise<R
   if (keys === undefined)
     throw new Error(`${where} has no "current" entry; delete it, and the bridge creates a new key`);
   const key = toPemPublicKey(keys.signer.publicKey);
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return { signer: keys.signer, keyId: key.id, published: await publishKey(kube, namespace, key) };
-    } catch (error) {
-      // Another replica, or the report of another run, was faster.
-      if (attempt === PUBLISH_ATTEMPTS || !(isConflict(error) || isAlreadyExists(error))) throw error;
-    }
-  }
+  // Another replica, or the report of another run, may be faster.
+  const published = await retryOnConflict(() => publishKey(kube, namespace, key), {
+    tries: PUBLISH_ATTEMPTS,
+    creates: true,
+  });
+  return { signer: keys.signer, keyId: key.id, published };
 }
 
 async function publishKey(kube: Kube, namespace: string, { id, pem }: PemPublicKey): Promise<PemPublicKey[]> {

@@ -7,6 +7,7 @@ import { isObject } from '../../../../api/core/json.js';
 import { isConflict } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
+import { WRITE_TRIES } from '../../../../kube/retry-on-conflict.js';
 import { isMarkedBy, isMarkedSince, withMarksOf, withoutMarks } from '../../objects/marks.js';
 import { timeLeftToWait, waitUntilGone } from '../../objects/object-wait.js';
 import { getObjectIfServed, toServedKey, withoutServerFields } from '../../objects/objects.js';
@@ -35,7 +36,6 @@ import {
   mayStopAnyCount,
   movedFieldEffect,
   unmarkedEffect,
-  WRITE_TRIES,
 } from './undo-conflict.js';
 import type { UndoContext, UndoEffect } from './undo-conflict.js';
 import { acceptRecreated, hasRecordedContent, recreateObject } from './undo/recreate.js';

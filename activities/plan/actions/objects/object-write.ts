@@ -3,6 +3,7 @@
  * response, and reports what it created so that an undo removes only that (S3.9, S3.11).
  */
 import { findLostItems } from '../../../../api/core/documents/named-lists.js';
+import { retryOnConflict } from '../../../../kube/retry-on-conflict.js';
 import { refuseAction } from '../../attempt/failure.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import type { FieldValidation } from '../../../../kube/client.js';
@@ -39,9 +40,6 @@ import { checkDeletion } from './losses/check.js';
 import { checkStaleClaim, decideReuse, describeRewrite } from './losses/kept-objects.js';
 import { buildLossCheck, buildLossRefusal, isExemptRun } from './losses/tasks.js';
 import { deleteWorkload, listPodsToAwait, needsForeground } from './undo/deleted-workloads.js';
-
-/** Number of read-modify-write tries within one attempt. */
-const WRITE_TRIES = 5;
 
 export async function executeObjectTask(
   task: ObjectTask,
@@ -294,7 +292,7 @@ async function replace(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect
   const { object } = task;
   const { kube, signal } = attempt;
   const key = keyOf(object);
-  for (let tries = 1; ; tries += 1) {
+  return retryOnConflict(async () => {
     const current = await kube.get(key, { signal });
     if (current === undefined) return notFoundEffect(key, 'replaced', 'Apply or Create');
     attempt.beforeEffect();
@@ -304,9 +302,9 @@ async function replace(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect
       return doneEffect(key, stored, { created: false, notes: reviewNotes(task, attempt, stored) });
     } catch (error) {
       if (isNotFound(error)) return notFoundEffect(key, 'replaced', 'Apply or Create');
-      if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
+      throw error;
     }
-  }
+  });
 }
 
 async function remove(

@@ -1,13 +1,12 @@
 /** Writes the former field managers back after an undo has restored an object's values (S3.67). */
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
-import { isConflict, isRetryable, KubeError } from '../../../../kube/error.js';
+import { isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
+import { retryOnConflict } from '../../../../kube/retry-on-conflict.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { getObjectIfServed, toServedKey } from '../../objects/objects.js';
 import type { PriorDocument } from '../../objects/prior.js';
 import { planOwnerRestore } from './field-owners.js';
-
-const WRITE_TRIES = 5;
 
 /**
  * Returns the fields that have their prior values to their former managers. This is a second write, because the API
@@ -23,25 +22,22 @@ export async function restoreFieldOwners(
   if (object === null || owners === undefined) return undefined;
   const { kube, manager, signal } = attempt;
   const prior = { object, owners, subresource: part?.subresource };
-  for (let tries = 1; ; tries += 1) {
-    try {
-      const current = await getObjectIfServed(kube, key, signal);
-      const planned = current && planOwnerRestore(prior, current, [FIELD_MANAGER, manager]);
-      if (current === undefined || planned === undefined) return undefined;
-      const { resourceVersion, uid } = current.metadata;
-      // The API server ignores an empty list, and clears the field for a list with one empty entry.
-      const managedFields = planned.length === 0 ? [{}] : planned;
-      attempt.beforeEffect();
-      await kube.patch(
-        toServedKey(key, current),
-        { metadata: { managedFields, resourceVersion, uid } },
-        { kind: 'merge', fieldManager: FIELD_MANAGER, signal },
-      );
-      return undefined;
-    } catch (error) {
-      if (isConflict(error) && tries < WRITE_TRIES) continue;
-      if (!(error instanceof KubeError) || isRetryable(error)) throw error;
-      return `the restored fields of ${describeKey(key)} were not returned to their former managers, so the next server-side apply may need --force-conflicts: ${error.message}`;
-    }
-  }
+  return retryOnConflict(async () => {
+    const current = await getObjectIfServed(kube, key, signal);
+    const planned = current && planOwnerRestore(prior, current, [FIELD_MANAGER, manager]);
+    if (current === undefined || planned === undefined) return undefined;
+    const { resourceVersion, uid } = current.metadata;
+    // The API server ignores an empty list, and clears the field for a list with one empty entry.
+    const managedFields = planned.length === 0 ? [{}] : planned;
+    attempt.beforeEffect();
+    await kube.patch(
+      toServedKey(key, current),
+      { metadata: { managedFields, resourceVersion, uid } },
+      { kind: 'merge', fieldManager: FIELD_MANAGER, signal },
+    );
+    return undefined;
+  }).catch((error: unknown) => {
+    if (!(error instanceof KubeError) || isRetryable(error)) throw error;
+    return `the restored fields of ${describeKey(key)} were not returned to their former managers, so the next server-side apply may need --force-conflicts: ${error.message}`;
+  });
 }

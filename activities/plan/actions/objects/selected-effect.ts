@@ -1,14 +1,14 @@
 /** Writes to an object that a selector found, and to no other object with its name (S8.13). */
 import { keyOf } from '../../../../kube/client.js';
-import { isConflict, KubeError } from '../../../../kube/error.js';
+import { KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
+import { retryOnConflict } from '../../../../kube/retry-on-conflict.js';
 import type { Attempt } from '../../attempt/handler.js';
 import type { ObjectTask, SelectedObject } from '../../objects/object-task.js';
 import { getObjectIfServed, referenceTo } from '../../objects/objects.js';
 import { withResourceVersion } from './object-body.js';
 import type { ObjectEffect } from './object-effect.js';
-import { WRITE_TRIES } from './undo-conflict.js';
 
 type SelectedTask = ObjectTask & { selected: SelectedObject };
 type Execute = (task: ObjectTask) => Promise<ObjectEffect>;
@@ -92,14 +92,10 @@ async function writePart(
   attempt: Attempt,
   execute: Execute,
 ): Promise<ObjectEffect | undefined> {
-  for (let tries = 1; ; tries += 1) {
+  return retryOnConflict(async () => {
     const current = await readSelected(task, attempt);
     if (current === undefined) return undefined;
-    try {
-      const object = withResourceVersion(task.object, current.metadata.resourceVersion);
-      return await write({ ...task, object }, attempt, execute);
-    } catch (error) {
-      if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
-    }
-  }
+    const object = withResourceVersion(task.object, current.metadata.resourceVersion);
+    return write({ ...task, object }, attempt, execute);
+  });
 }

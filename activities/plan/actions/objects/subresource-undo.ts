@@ -5,6 +5,7 @@ import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { isConflict } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
+import { WRITE_TRIES } from '../../../../kube/retry-on-conflict.js';
 import { getObjectIfServed, toServedKey } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
 import { fieldMaskOf } from './field-mask.js';
@@ -20,7 +21,6 @@ import {
   lossConflictEffect,
   mayOverwrite,
   mayStopAnyCount,
-  WRITE_TRIES,
 } from './undo-conflict.js';
 import type { UndoContext, UndoEffect } from './undo-conflict.js';
 import type { RecordedObject } from './written-fields.js';

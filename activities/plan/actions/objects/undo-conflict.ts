@@ -42,9 +42,6 @@ export interface UndoContext {
   beforeDelete?: ((object: KubeObject) => Promise<string | undefined>) | undefined;
 }
 
-/** Number of read-modify-write tries within one attempt. */
-export const WRITE_TRIES = 5;
-
 /** A user's choice for one revert outranks the author's. */
 export function conflictPolicyOf({ task, action }: Attempt): 'Fail' | 'Overwrite' | 'Skip' {
   if (task.run.target?.overwrite?.includes(positionOf(task.at)) === true) return 'Overwrite';

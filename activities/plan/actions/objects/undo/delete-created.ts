@@ -1,9 +1,9 @@
 /** The automatic undo for an object that the action created (S3.16). Every step is idempotent. */
 import { MIGRATION_NAME } from '../../../../../api/migration/names.js';
 import type { Migration } from '../../../../../api/migration/schema.js';
-import { isConflict } from '../../../../../kube/error.js';
 import { describeKey } from '../../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../../kube/object.js';
+import { retryOnConflict } from '../../../../../kube/retry-on-conflict.js';
 import { deleteObject, replacedMessage } from '../../../objects/object-delete.js';
 import { getObjectIfServed } from '../../../objects/objects.js';
 import { deleteCausedClaims } from '../drill-set-claims.js';
@@ -22,7 +22,6 @@ import {
   isRecreatedByUndo,
   leaveToOtherRun,
   lossConflictEffect,
-  WRITE_TRIES,
 } from '../undo-conflict.js';
 import type { UndoContext, UndoEffect } from '../undo-conflict.js';
 import { deleteWorkload, listPodsToAwait, needsForeground } from './deleted-workloads.js';
@@ -37,7 +36,7 @@ export async function deleteCreatedObject(
   context: UndoContext,
 ): Promise<UndoEffect> {
   const { kube, signal, task } = context.attempt;
-  for (let tries = 1; ; tries += 1) {
+  return retryOnConflict(async () => {
     const current = await getObjectIfServed(kube, key, signal);
     if (current === undefined) return passDeleted(key, `${describeKey(key)} is already gone`, context);
     if (key.kind === MIGRATION_NAME.kind && isUnfinishedMigration(current))
@@ -51,15 +50,11 @@ export async function deleteCreatedObject(
     const isExpected = task.run.fence !== undefined || task.forward?.ranIn !== undefined;
     if (isReplacement && (isExpected || !mayKeepRunning(current)))
       return passDeleted(key, replacedMessage(key, current), context);
-    try {
-      return (
-        leaveToOtherRun(current, undefined, context) ??
-        (await deleteChecked({ key, isReplacement }, current, context))
-      );
-    } catch (error) {
-      if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
-    }
-  }
+    return (
+      leaveToOtherRun(current, undefined, context) ??
+      (await deleteChecked({ key, isReplacement }, current, context))
+    );
+  });
 }
 
 /** The pods of an object that another client has deleted can outlast it. After a takeover, they are not in this cluster. */
