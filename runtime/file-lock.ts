@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ignoreEnoent } from './missing-file.js';
 import { hasIdentity, processIdentity } from './process-identity.js';
 
 const TAKEOVER_TIMEOUT_MS = 30_000;
@@ -80,10 +81,7 @@ async function removeStale(path: string, seen: string): Promise<void> {
 }
 
 async function read(path: string): Promise<string | undefined> {
-  return readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+  return readFile(path, 'utf8').catch(ignoreEnoent);
 }
 
 function parseHolder(text: string): { pid: number; identity: string } | undefined {

@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../api/core/errors.js';
+import { ignoreEnoent } from '../missing-file.js';
 import type { S3BucketAddress, S3Credentials } from './bucket.js';
 import { createAgents } from './connection.js';
 
@@ -10,10 +11,7 @@ const EXCHANGE_TIMEOUT_MS = 10_000;
 async function readCredentialFiles(directory: string): Promise<S3Credentials> {
   const read = async (name: string): Promise<string> =>
     (await readFile(join(directory, name), 'utf8')).trim();
-  const sessionToken = await read('AWS_SESSION_TOKEN').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return '';
-    throw error;
-  });
+  const sessionToken = (await read('AWS_SESSION_TOKEN').catch(ignoreEnoent)) ?? '';
   return {
     accessKeyId: await read('AWS_ACCESS_KEY_ID'),
     secretAccessKey: await read('AWS_SECRET_ACCESS_KEY'),

@@ -8,6 +8,7 @@ import { parseJson } from '../../../api/core/json.js';
 import type { InterruptCause, OperationResult } from '../../../api/terraform/operation/result.js';
 import type { RunnerIdentity } from '../../../api/terraform/operation/terms.js';
 import { FOLDER_FILES, type RunnerOrder } from '../../../api/terraform/operation/runner-order.js';
+import { ignoreEnoent } from '../../../runtime/missing-file.js';
 import { statePaths } from './local-backend.js';
 import { OperationRefused } from './refused.js';
 import type { StateCandidate } from './choose-state.js';
@@ -91,12 +92,7 @@ export async function readRunnerOrder(paths: FolderPaths): Promise<RunnerOrder> 
 
 /** Reads a text file. Returns undefined if it does not exist. @throws Error on any other failure */
 export async function readTextIfExists(path: string): Promise<string | undefined> {
-  try {
-    return await readFile(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  return readFile(path, 'utf8').catch(ignoreEnoent);
 }
 
 /** Resolves the requested working directory inside the configuration. */

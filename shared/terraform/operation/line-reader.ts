@@ -4,6 +4,7 @@
  */
 import { open } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
+import { ignoreEnoent } from '../../../runtime/missing-file.js';
 
 /** Each read continues where the previous one stopped. */
 export interface LineReader {
@@ -52,7 +53,7 @@ export function createLineReader(path: string, maxLine: number): LineReader {
 
   return {
     async next(maxBytes, isOver) {
-      file ??= await openIfExists(path);
+      file ??= await open(path, 'r').catch(ignoreEnoent);
       if (file === undefined) return [];
       const lines: string[] = [];
       const buffer = Buffer.allocUnsafe(CHUNK);
@@ -82,13 +83,4 @@ export function createLineReader(path: string, maxLine: number): LineReader {
       await file?.close();
     },
   };
-}
-
-async function openIfExists(path: string): Promise<FileHandle | undefined> {
-  try {
-    return await open(path, 'r');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
 }

@@ -11,6 +11,7 @@ import { errorMessage } from '../../../api/core/errors.js';
 import type { FoundState } from '../../../api/terraform/operation/result.js';
 import type { Digest } from '../../../api/terraform/operation/terms.js';
 import type { StateFacts } from '../../../api/terraform/state/state.js';
+import { ignoreEnoent } from '../../../runtime/missing-file.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import { syncFolder } from '../../../runtime/terraform/durable-files.js';
 import { readStateFile, type StateFile } from './state-file.js';
@@ -151,11 +152,6 @@ const factsOf = ({ digest, facts }: StateSummary): StateSummary => ({ digest, fa
 
 /** Returns a fingerprint that changes when the file is written, or undefined if the file does not exist. */
 async function readFingerprint(path: string): Promise<string | undefined> {
-  try {
-    const { ino, size, mtimeNs, ctimeNs } = await stat(path, { bigint: true });
-    return `${ino} ${size} ${mtimeNs} ${ctimeNs}`;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  const found = await stat(path, { bigint: true }).catch(ignoreEnoent);
+  return found && `${found.ino} ${found.size} ${found.mtimeNs} ${found.ctimeNs}`;
 }

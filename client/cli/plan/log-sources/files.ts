@@ -1,5 +1,6 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ignoreEnoent } from '../../../../runtime/missing-file.js';
 import type { LogEntry } from './entry.js';
 
 /** Log files can be weeks old, and the lines of a run are usually near the end. */
@@ -21,13 +22,8 @@ export async function readLogFiles(folder: string, markers: readonly string[]): 
 }
 
 async function readTail(path: string): Promise<string> {
-  let file;
-  try {
-    file = await open(path, 'r');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
-    throw error;
-  }
+  const file = await open(path, 'r').catch(ignoreEnoent);
+  if (file === undefined) return '';
   try {
     const { size } = await file.stat();
     const start = Math.max(0, size - TAIL_BYTES);

@@ -3,6 +3,7 @@ import { clusterId } from '../../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { defaultBuildName } from '../../../../runtime/build-name.js';
 import { bundlePath } from '../../../../runtime/bundle-path.js';
+import { ignoreEnoent } from '../../../../runtime/missing-file.js';
 import { packageVersion } from '../../../../runtime/package-version.js';
 import { usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
@@ -83,10 +84,6 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
  */
 async function readOwnBuildId({ options, environment }: CommandContext): Promise<string | undefined> {
   const encrypted = Boolean(options.encryptionKeys ?? environment.env['DROVER_ENCRYPTION_KEYS']);
-  try {
-    return defaultBuildName(packageVersion(), await readFile(bundlePath({ encrypted }), 'utf8'));
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  const bundle = await readFile(bundlePath({ encrypted }), 'utf8').catch(ignoreEnoent);
+  return bundle === undefined ? undefined : defaultBuildName(packageVersion(), bundle);
 }

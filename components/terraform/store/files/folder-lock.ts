@@ -7,6 +7,7 @@ import { readFile, readdir, readlink, rm, stat, utimes } from 'node:fs/promises'
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ignoreEnoent } from '../../../../runtime/missing-file.js';
 import { writeOnce } from '../../../../runtime/terraform/durable-files.js';
 import { bootId, hasStartTime, processStart } from '../../../../runtime/process-identity.js';
 
@@ -119,13 +120,9 @@ async function highestLockNumber(folder: string): Promise<number> {
 }
 
 async function readHolder(path: string): Promise<Holder | undefined> {
-  try {
-    return JSON.parse(await readFile(path, 'utf8')) as Holder;
-  } catch (error) {
-    // The lock was just released or taken over.
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  // The file is missing if the lock was just released or taken over.
+  const text = await readFile(path, 'utf8').catch(ignoreEnoent);
+  return text === undefined ? undefined : (JSON.parse(text) as Holder);
 }
 
 async function isAlive(
