@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errorMessage } from '../api/core/errors.js';
+import { compareVersions } from '../api/core/version.js';
 import { findCondaClient } from './binaries/conda.js';
 import {
   lookupPrograms,
@@ -21,7 +22,7 @@ import { engineFindings } from './binaries/engines.js';
 import type { DoctorFinding } from './finding.js';
 import { kafkaFinding } from './hubs/kafka.js';
 import { cacheDir, dataPaths } from './data/paths.js';
-import { formatVersion, parseVersion } from './binaries/program-version.js';
+import { parseVersion } from './binaries/program-version.js';
 import { isPortFree } from './network/ports.js';
 import { isRecordedProcessAlive, processNames, readState } from './data/state.js';
 import { status } from './status.js';
@@ -134,15 +135,15 @@ async function installerFindings(
   const findings: DoctorFinding[] = [];
   if (goVersion === undefined) {
     findings.push({ subject: 'go', level: 'ok', message: 'not installed; needed only if a download fails' });
-  } else if (goVersion[1] < 21) {
+  } else if (compareVersions(goVersion, '1.21.0') < 0) {
     findings.push({
       subject: 'go',
       level: buildable ? 'warning' : 'ok',
-      message: `${formatVersion(goVersion)} cannot download Go 1.26, which the build requires`,
+      message: `${goVersion} cannot download Go 1.26, which the build requires`,
       ...(buildable ? { advice: 'install Go 1.26 or newer (https://go.dev/dl)' } : {}),
     });
   } else {
-    findings.push({ subject: 'go', level: 'ok', message: formatVersion(goVersion) });
+    findings.push({ subject: 'go', level: 'ok', message: goVersion });
   }
   const conda = await findCondaClient(env);
   if (conda !== undefined && missing.length > 0)

@@ -6,7 +6,6 @@ import { promisify } from 'node:util';
 import { fillCacheFolder, withStagingDir } from './cache.js';
 import { condaFolder, findOnPath, type ProgramName, readProgramVersion } from './lookup.js';
 import { cacheDir } from '../data/paths.js';
-import { formatVersion } from './program-version.js';
 import { awaitAllOrThrow } from '../progress.js';
 import type { CondaPackage } from './versions.js';
 
@@ -73,7 +72,7 @@ async function copyPrograms(installed: CondaPackage, prefix: string, to: string)
       throw new Error(`the package ${installed.name} did not install ${name}`, { cause });
     });
     const version = await readProgramVersion(name, path);
-    if (version === undefined || formatVersion(version) !== installed.version)
+    if (version !== installed.version)
       throw new Error(
         `${name} from the package ${installed.name} does not run as version ${installed.version}`,
       );

@@ -1,15 +1,10 @@
 import { constants } from 'node:fs';
 import { access, readdir } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
+import { compareVersions } from '../../api/core/version.js';
 import { recipeDigest, buildRecipes, type BuildRecipe } from './build.js';
 import { cacheDir } from '../data/paths.js';
-import {
-  compareVersions,
-  formatVersion,
-  parseVersion,
-  programVersion,
-  type Version,
-} from './program-version.js';
+import { parseVersion, programVersion } from './program-version.js';
 import { type CondaPackage, condaPackages, oldestAccepted, versions } from './versions.js';
 
 /** The binaries that the local environment needs. */
@@ -88,7 +83,7 @@ export function condaPackageOf(name: ProgramName): CondaPackage | undefined {
 /** Whether a version of a binary is at least the minimum that the caller set for it. */
 export function meetsMinimum(name: ProgramName, version: string, atLeast: MinimumVersions): boolean {
   const minimum = atLeast[name];
-  return minimum === undefined || compareVersions(parseVersion(version)!, parseVersion(minimum)!) >= 0;
+  return minimum === undefined || compareVersions(version, parseVersion(minimum)!) >= 0;
 }
 
 /** The oldest version of a binary that is accepted from the PATH. */
@@ -102,14 +97,13 @@ export function oldestVersion(name: ProgramName): string {
  * Returns why a binary on the PATH cannot be used, or undefined if it can. It is rejected if it is too old or, for
  * Temporal, has a different major version.
  */
-export function findVersionProblem(name: ProgramName, version: Version | undefined): string | undefined {
+export function findVersionProblem(name: ProgramName, version: string | undefined): string | undefined {
   if (version === undefined) return 'it does not report its version';
-  const oldest = parseVersion(oldestVersion(name))!;
-  if (compareVersions(version, oldest) < 0) {
-    return `version ${formatVersion(version)} is older than ${formatVersion(oldest)}`;
-  }
-  return name === 'temporal' && version[0] !== oldest[0]
-    ? `version ${formatVersion(version)}: only ${oldest[0]}.x is known to work`
+  const oldest = oldestVersion(name);
+  if (compareVersions(version, oldest) < 0) return `version ${version} is older than ${oldest}`;
+  const [major] = oldest.split('.');
+  return name === 'temporal' && !version.startsWith(`${major}.`)
+    ? `version ${version}: only ${major}.x is known to work`
     : undefined;
 }
 
@@ -133,7 +127,7 @@ export function condaFolder({ name, version }: CondaPackage, env: NodeJS.Process
 }
 
 /** Runs a binary to read its version. Returns undefined if it does not run or prints no version. */
-export function readProgramVersion(name: ProgramName, path: string): Promise<Version | undefined> {
+export function readProgramVersion(name: ProgramName, path: string): Promise<string | undefined> {
   return programVersion(path, VERSION_ARGUMENTS[name]);
 }
 
@@ -170,7 +164,7 @@ async function lookupOnPath(
     }),
   );
   for (const { name, path, parsed } of candidates.flat()) {
-    const version = parsed === undefined ? '' : formatVersion(parsed);
+    const version = parsed ?? '';
     const reason =
       findVersionProblem(name, parsed) ??
       (meetsMinimum(name, version, atLeast)
@@ -224,9 +218,7 @@ export async function cachedCopies(
     ...(conda === undefined ? [] : [{ folder: condaFolder(conda, env), version: conda.version }]),
   ].map(({ folder, version }) => ({ name, path: join(folder, name), version }));
   const present = await Promise.all(copies.map(({ path }) => isExecutable(path)));
-  return copies
-    .filter((_, index) => present[index])
-    .sort((a, b) => compareVersions(parseVersion(b.version)!, parseVersion(a.version)!));
+  return copies.filter((_, index) => present[index]).sort((a, b) => compareVersions(b.version, a.version));
 }
 
 /** Finds a usable kwok that another release of Drover downloaded or built. kwok stores no data, so any will do. */
@@ -236,7 +228,7 @@ export async function findOtherCachedKwok(env: NodeJS.ProcessEnv): Promise<Found
     const path = join(cacheDir(env), folder, 'kwok');
     const version = await readProgramVersion('kwok', path);
     if (version !== undefined && findVersionProblem('kwok', version) === undefined)
-      return { path, version: formatVersion(version), source: 'cache' };
+      return { path, version, source: 'cache' };
   }
   return undefined;
 }

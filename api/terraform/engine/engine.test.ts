@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { needsVariablesAtApply, chooseEngine, compareEngineVersions, requestVersion } from './engine.js';
+import { compareVersions } from '../../core/version.js';
+import { needsVariablesAtApply, chooseEngine, requestVersion } from './engine.js';
 import type { FoundEngine } from './engine.js';
 
 const engine = (name: FoundEngine['name'], version: string, path = `/${name}-${version}`): FoundEngine => ({
@@ -52,7 +53,7 @@ describe('engine selection for a workspace [T2.4]', () => {
 
 it('sorts engine versions', () => {
   const inOrder = ['0.15.5', '1.0.0', '1.2.0-alpha', '1.2.0-rc2', '1.2.0-rc10', '1.2.0', '1.10.0'];
-  expect([...inOrder].reverse().sort(compareEngineVersions)).toEqual(inOrder);
+  expect([...inOrder].reverse().sort(compareVersions)).toEqual(inOrder);
 });
 
 it.each([

@@ -1,5 +1,6 @@
 /** Engines are the binaries that execute a configuration: Terraform and OpenTofu. */
 import type { Refusal } from '../../core/refusal.js';
+import { compareVersions } from '../../core/version.js';
 
 export const ENGINE_NAMES = ['terraform', 'opentofu'] as const;
 /** One of {@link ENGINE_NAMES}. */
@@ -29,7 +30,7 @@ const EPHEMERAL_VARIABLES: Record<EngineName, string> = { terraform: '1.10.0-0',
 
 /** Whether an apply needs the variables again, because a plan does not store the ephemeral ones (T5.4). */
 export const needsVariablesAtApply = ({ name, version }: Pick<FoundEngine, 'name' | 'version'>): boolean =>
-  compareEngineVersions(version, EPHEMERAL_VARIABLES[name]) >= 0;
+  compareVersions(version, EPHEMERAL_VARIABLES[name]) >= 0;
 
 /** Matches a version such as `1.11.4` or `1.12.0-rc1`. */
 export const EXACT_VERSION = /^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$/;
@@ -68,8 +69,8 @@ export function pickVersion<T extends { version: string }>(
 ): T | undefined {
   const direction = prefers === 'oldest' ? 1 : -1;
   const ranked = candidates
-    .filter(({ version }) => compareEngineVersions(version, OLDEST_ENGINE) >= 0)
-    .sort((a, b) => direction * compareEngineVersions(a.version, b.version))
+    .filter(({ version }) => compareVersions(version, OLDEST_ENGINE) >= 0)
+    .sort((a, b) => direction * compareVersions(a.version, b.version))
     .sort((a, b) => Number(b.version === proven) - Number(a.version === proven));
   return ranked.find(({ version }) => accepts(version)) ?? ranked.find(({ version }) => tolerates?.(version));
 }
@@ -105,26 +106,3 @@ export function describeVersionRequest(name: EngineName, { exact, sources }: Ver
   if (sources.length > 0) return `a version of ${name} that satisfies ${sources.join(' and ')}`;
   return exact === undefined ? name : `${name} ${exact}`;
 }
-
-/**
- * Returns a negative number if `a` is older than `b`, zero if they are equal, and a positive number otherwise. A
- * prerelease such as `-rc1` is older than its release.
- */
-export function compareEngineVersions(a: string, b: string): number {
-  const [coreA, preA] = splitOnce(a);
-  const [coreB, preB] = splitOnce(b);
-  const numbersA = coreA.split('.').map(Number);
-  const numbersB = coreB.split('.').map(Number);
-  for (let i = 0; i < 3; i += 1) {
-    const difference = (numbersA[i] ?? 0) - (numbersB[i] ?? 0);
-    if (difference !== 0) return difference;
-  }
-  if (preA === undefined || preB === undefined)
-    return (preA === undefined ? 1 : 0) - (preB === undefined ? 1 : 0);
-  return preA.localeCompare(preB, 'en', { numeric: true });
-}
-
-const splitOnce = (version: string): [string, string?] => {
-  const at = version.indexOf('-');
-  return at < 0 ? [version] : [version.slice(0, at), version.slice(at + 1)];
-};

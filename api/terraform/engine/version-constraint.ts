@@ -1,5 +1,5 @@
 /** Version constraints as the engines write them, such as `>= 1.5, != 1.6.1` and `~> 1.11.0`. */
-import { compareEngineVersions } from './engine.js';
+import { compareVersions } from '../../core/version.js';
 
 export type VersionTest = (version: string) => boolean;
 
@@ -24,7 +24,7 @@ export function parseVersionConstraint(text: string): VersionTest | undefined {
 function parseTerm(term: string): VersionTest | undefined {
   const [, operator = '=', numbers, prerelease = ''] = TERM.exec(term) ?? [];
   if (numbers === undefined) return undefined;
-  const compare = (version: string): number => compareEngineVersions(version, numbers + prerelease);
+  const compare = (version: string): number => compareVersions(version, numbers + prerelease);
   const isOrdered = ORDERS[operator];
   if (isOrdered !== undefined) return (version) => isOrdered(compare(version));
   // With ~>, only the last number that is written may grow.

@@ -1,7 +1,8 @@
 /** Derives the engine versions that a run accepts from its workspace and its configuration (T2.4). */
 import type { Refusal } from '../../core/refusal.js';
+import { compareVersions } from '../../core/version.js';
 import { isConfigFile, type ConfigFile } from '../source/config-scan.js';
-import { compareEngineVersions, EXACT_VERSION, LATEST_RELEASE, requestExactVersion } from './engine.js';
+import { EXACT_VERSION, LATEST_RELEASE, requestExactVersion } from './engine.js';
 import type { EngineName, VersionRequest } from './engine.js';
 import { findRequiredVersions } from '../source/hcl-blocks.js';
 import { parseVersionConstraint, type VersionTest } from './version-constraint.js';
@@ -43,7 +44,7 @@ export function deriveVersionRequest(
     accepts: (version) => meets(version, constraints),
     tolerates: (version) =>
       engine === 'opentofu' &&
-      compareEngineVersions(version, OPENTOFU_IGNORES_TF) >= 0 &&
+      compareVersions(version, OPENTOFU_IGNORES_TF) >= 0 &&
       meets(version, forOpenTofu),
   };
 }

@@ -1,6 +1,7 @@
 /** Runs and initializes the engine of an operation (T6.1). */
 import { readFile } from 'node:fs/promises';
-import { compareEngineVersions, type FoundEngine } from '../../../api/terraform/engine/engine.js';
+import { compareVersions } from '../../../api/core/version.js';
+import { type FoundEngine } from '../../../api/terraform/engine/engine.js';
 import { formatFirstDiagnosticError } from '../../../api/terraform/operation/verdict.js';
 import type { OperationContext, ReadyEngine, RunEngineCommand } from './context.js';
 import { runEngine } from './engine-process.js';
@@ -48,7 +49,7 @@ export async function initializeEngine(
   flags: readonly string[] = [],
 ): Promise<void> {
   const { name, version } = engine.identity;
-  const hasJson = compareEngineVersions(version, INIT_JSON[name]) >= 0;
+  const hasJson = compareVersions(version, INIT_JSON[name]) >= 0;
   const backend = `-backend=${context.order.operation.options?.overrideBackend === true}`;
   context.heartbeat.step = 'init';
   const end = await createCommandRunner(

@@ -1,6 +1,7 @@
 /** The manifest describes an archive. It is the last entry, so a truncated archive has none. */
 import { z } from 'zod';
-import { compareVersions, parseVersion } from '../../../../local/binaries/program-version.js';
+import { compareVersions } from '../../../../api/core/version.js';
+import { parseVersion } from '../../../../local/binaries/program-version.js';
 import { packageVersion } from '../../../../runtime/package-version.js';
 
 /** The format version that this CLI writes, and the newest that it reads. */
@@ -89,5 +90,5 @@ export function parseBackupManifest(text: string): BackupManifest {
 /** The patch versions of a release store the same data. */
 function isNewerRelease(version: string): boolean {
   const [other, own] = [parseVersion(version), parseVersion(packageVersion())];
-  return other !== undefined && own !== undefined && compareVersions([other[0], other[1], 0], own) > 0;
+  return other !== undefined && own !== undefined && compareVersions(other.replace(/\d+$/, '0'), own) > 0;
 }

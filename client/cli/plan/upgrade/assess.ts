@@ -1,7 +1,8 @@
 /** Pure logic that decides whether an upgrade is safe now, given the components, CRDs and runs. */
 import { groupBy } from '../../../../api/core/group-by.js';
 import type { CrdDifference } from '../../../../api/core/schemas/crd-diff.js';
-import { compareVersions, parseVersion } from '../../../../local/binaries/program-version.js';
+import { compareVersions } from '../../../../api/core/version.js';
+import { parseVersion } from '../../../../local/binaries/program-version.js';
 import type { LiveRun } from './live-runs.js';
 import type { FoundComponent } from './components.js';
 import type { AffectedObjects } from './new-rules.js';

@@ -2,7 +2,7 @@
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { formatVersion, parseVersion } from '../../../../local/binaries/program-version.js';
+import { parseVersion } from '../../../../local/binaries/program-version.js';
 import type { Pollers } from '../../../../temporal/runs.js';
 
 /** A group of bridge or worker processes, or a Deployment. */
@@ -83,6 +83,5 @@ function componentFromDeployment({ metadata, spec }: Deployment): FoundComponent
 /** Extracts a leading version from a string. Returns undefined for a string such as `blue`. */
 function extractVersion(text: string | undefined): string | undefined {
   if (text === undefined || !/^v?\d+\.\d+\.\d+/.test(text)) return undefined;
-  const version = parseVersion(text.replace(/[-+].*$/, ''));
-  return version === undefined ? undefined : formatVersion(version);
+  return parseVersion(text.replace(/[-+].*$/, ''));
 }
