@@ -4,21 +4,12 @@
  */
 import { accountUser, isAccountName } from '../../api/core/service-account.js';
 import type { PinnedKey } from '../../api/terraform/run-pin.js';
-import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
-import { withIdentityCheck, type ConfirmIdentity } from '../core/identity.js';
+import { withIdentityCheck } from '../core/identity.js';
 import { fromKubeError } from '../core/kube-errors.js';
 import { readSecretKey } from '../core/secrets.js';
+import type { ClusterReader } from './fetch/account.js';
 import { refusedAnswer } from './refusals.js';
-
-/** The cluster client, and the check that impersonation is in effect. */
-export interface SecretAccess {
-  /** Authenticated as the controller. */
-  kube: KubeClient;
-  confirmIdentity: ConfirmIdentity;
-  /** Whether to read as the controller when the object names no service account (S1.5). */
-  controllerIdentity: boolean;
-}
 
 /** An object that references Secrets. */
 export interface SecretOwner {
@@ -40,7 +31,7 @@ export type AccountSecretResult =
  * @throws KubeError if a retry may help
  */
 export async function readAccountSecret(
-  { kube, confirmIdentity, controllerIdentity }: SecretAccess,
+  { kube, confirmIdentity, controllerIdentity }: ClusterReader,
   { namespace, name, serviceAccountName: account }: SecretOwner,
   { key, what, signal, host }: { key: PinnedKey; what: string; signal: AbortSignal; host?: string },
 ): Promise<AccountSecretResult> {

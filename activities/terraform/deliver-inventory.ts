@@ -12,14 +12,15 @@ import {
 import type { PinnedTarget } from '../../api/terraform/run-pin.js';
 import type { InventoryDelivery } from '../../workflows/terraform/contract/inventory.js';
 import type { OutboundDeps } from '../core/http-exchange.js';
-import { readAccountSecret, type SecretAccess } from './account-secrets.js';
+import { readAccountSecret } from './account-secrets.js';
+import type { ClusterReader } from './fetch/account.js';
 import type { IacServer } from './iac-server.js';
 import { resolveTargetUrl, webhookHeaders } from './notify/deliver.js';
 import { postToService } from './post.js';
 
 export interface InventoryDeps {
   server: Pick<IacServer, 'requests'>;
-  secrets: SecretAccess;
+  secrets: ClusterReader;
   outgoing: OutboundDeps;
 }
 

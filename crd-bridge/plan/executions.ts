@@ -37,6 +37,18 @@ export const readLiveExecution = (
 ): Promise<CachedExecution | undefined> =>
   kube.get({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name });
 
+/** Returns the execution of a run, or undefined if it was deleted. */
+export async function findExecutionByUid(
+  { caches, kube }: Pick<DrDeps, 'caches' | 'kube'>,
+  { namespace, name, uid }: Record<'namespace' | 'name' | 'uid', string>,
+): Promise<CachedExecution | undefined> {
+  const cached = caches.executions.get(namespace, name);
+  if (cached?.metadata.uid === uid) return cached;
+  // An execution that is missing from a stale cache must not be treated as deleted.
+  const live = await readLiveExecution(kube, namespace, name);
+  return live?.metadata.uid === uid ? live : undefined;
+}
+
 /** Reads from the API server, and brings the cache up to date. */
 export async function learnExecution(
   { kube, caches }: Pick<DrDeps, 'kube' | 'caches'>,

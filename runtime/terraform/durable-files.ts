@@ -1,6 +1,6 @@
 /** Atomic, durable file writes. A file is either complete or absent, even after a power loss. */
 import { randomUUID } from 'node:crypto';
-import { access, link, mkdir, open, rename, rm } from 'node:fs/promises';
+import { access, link, mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 /** Files and folders are readable only by their owner. */
@@ -36,10 +36,14 @@ export async function writeOnce(path: string, content: string | Uint8Array): Pro
   }
 }
 
-async function writeSynced(path: string, content: string | Uint8Array): Promise<void> {
+/** Creates a file and flushes it. A crash can leave a part of it. */
+export async function writeSynced(
+  path: string,
+  content: string | Uint8Array | AsyncIterable<Uint8Array>,
+): Promise<void> {
   const file = await open(path, 'wx', PRIVATE_FILE);
   try {
-    await file.writeFile(content);
+    await writeFile(file, content);
     await file.sync();
   } finally {
     await file.close();

@@ -2,7 +2,6 @@
  * Finds out whether the site that a run has moved to still serves (S9.21). `Undone` shows that it has been left, and
  * `Changed` that it cannot be relied on now.
  */
-import { isObject } from '../../../api/core/json.js';
 import { untraced } from '../../../api/core/trace-context.js';
 import { resolveActionScope } from '../../../api/plan/actions/action-scope.js';
 import type { Comparison, Reading, WritingAction } from '../../../api/plan/read-back/types.js';
@@ -19,7 +18,7 @@ import { toOutputSource } from '../actions/http/http-response.js';
 import { evaluateReadiness } from '../actions/wait/readiness.js';
 import { createWaitJudge } from '../actions/wait/wait-judge.js';
 import { renderWaitSubject } from '../actions/wait/wait.js';
-import { compareWithWritten } from './compare.js';
+import { compareWithWritten, replicasOf } from './compare.js';
 import { findFieldManager, isAutoscaler } from './field-path.js';
 import { isSame, listChanges, listRequested, REPLICAS } from './recorded-write.js';
 import type { LiveObject, RecordedWrite } from './recorded-write.js';
@@ -32,9 +31,6 @@ type CheckResult = Comparison & Pick<Reading, 'object'>;
 /** How a reading names an object. */
 export const describeObject = (key: Parameters<typeof describeKey>[0], { host }: ActionCluster): string =>
   `${describeKey(key)}${host === '' ? '' : ` in cluster ${host}`}`;
-
-const replicasOf = (object: KubeObject | undefined): unknown =>
-  isObject(object?.spec) ? object.spec.replicas : undefined;
 
 export function compareWithLive(
   writes: readonly RecordedWrite[],

@@ -11,9 +11,10 @@ import { larkCode } from '../../core/messaging/lark.js';
 import { buildServiceRequest, type MessagingService } from '../../core/messaging/requests.js';
 import { findServiceRejection } from '../../core/messaging/responses.js';
 import { listWebhookSecrets } from '../../core/messaging/webhook-url.js';
+import type { ClusterReader } from '../fetch/account.js';
 import { postToService, type ServicePostResult } from '../post.js';
 import type { DeliveryAnswer, TfMainActivities } from '../../../workflows/terraform/contract/activities.js';
-import { readAccountSecret, type SecretAccess } from '../account-secrets.js';
+import { readAccountSecret } from '../account-secrets.js';
 import type { TaskDeps } from '../tasks/send.js';
 import { buildEventFacts, buildWebhookBody, type EventFacts } from './event-facts.js';
 import { buildLarkBody } from './lark-card.js';
@@ -198,7 +199,7 @@ export function webhookHeaders(
 /** Resolves the target's URL. A bot URL is a credential, so its path and query are redacted. */
 export async function resolveTargetUrl(
   target: PinnedTarget,
-  secrets: SecretAccess,
+  secrets: ClusterReader,
   redactor: Redactor,
   signal: AbortSignal,
 ): Promise<URL | { message: string }> {

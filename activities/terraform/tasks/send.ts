@@ -5,16 +5,17 @@ import { createSecretRedactor } from '../../../api/core/redact.js';
 import type { PinnedRunTask, RunPin } from '../../../api/terraform/run-pin.js';
 import { pinnedName, type TaskSent, type TaskStageName } from '../../../api/terraform/run-task.js';
 import type { OutboundDeps } from '../../core/http-exchange.js';
+import type { ClusterReader } from '../fetch/account.js';
 import { postToService } from '../post.js';
 import type { TaskResult } from '../../../workflows/terraform/contract.js';
-import { readAccountSecret, type AccountSecretResult, type SecretAccess } from '../account-secrets.js';
+import { readAccountSecret, type AccountSecretResult } from '../account-secrets.js';
 import { signTaskBody, TASK_SIGNATURE_HEADER, buildTaskRequestBody } from './request-body.js';
 import type { TaskServer } from './task-server.js';
 import { readRunFacts } from '../run-facts.js';
 
 export interface TaskDeps {
   server: TaskServer;
-  secrets: SecretAccess;
+  secrets: ClusterReader;
   outgoing: OutboundDeps;
   consoleUrl?: string | undefined;
 }
@@ -83,7 +84,7 @@ function findPinnedTask(pin: RunPin, name: string): PinnedRunTask {
 /** Reads the task's HMAC key. Returns undefined if the task has none. */
 export const readTaskSigningKey = async (
   task: Pick<PinnedRunTask, 'hmacKeySecretRef' | 'serviceAccountName' | 'namespace' | 'name'>,
-  secrets: SecretAccess,
+  secrets: ClusterReader,
   signal: AbortSignal,
 ): Promise<AccountSecretResult | undefined> =>
   task.hmacKeySecretRef === undefined

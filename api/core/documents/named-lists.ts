@@ -116,7 +116,7 @@ export function describeLosses(losses: readonly LostItems[]): string {
 export const KEEP_OMITTED_ITEMS_HINT =
   'to keep omitted items, use patchType: strategic (built-in kinds only) or operation Apply';
 
-const memberPath = (path: string, key: string): string => {
+export const memberPath = (path: string, key: string): string => {
   if (!/^[A-Za-z_][A-Za-z0-9_-]*$/.test(key)) return `${path}[${JSON.stringify(key)}]`;
   return path === '' ? key : `${path}.${key}`;
 };

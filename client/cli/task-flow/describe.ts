@@ -3,11 +3,11 @@ import { toConditionTables, readConditions } from '../../../api/core/view/condit
 import { formatDuration } from '../../../api/core/duration.js';
 import { isObject, parseJson } from '../../../api/core/json.js';
 import { toFacts } from '../../../api/core/view/model.js';
-import { joinParts } from '../../../api/core/view/parts.js';
+import { findViewedCondition, joinParts } from '../../../api/core/view/parts.js';
 import { HOLDS } from '../../../api/task-flow/holds.js';
 import type { FlowStatus } from '../../../api/task-flow/status.js';
 import { listFlowSteps } from '../../../api/task-flow/view-steps.js';
-import type { FlowCondition, FlowReport } from '../../../workflows/task-flow/contract.js';
+import type { FlowReport } from '../../../workflows/task-flow/contract.js';
 import { oneLine } from '../core/render/text.js';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
 import type { NextSteps, KindDetails } from '../core/kind-support.js';
@@ -23,9 +23,6 @@ const VERBS_BY_REASON: Partial<Record<string, string[]>> = {
   Paused: ['resume'],
   Protected: ['protect'],
 };
-
-export const findFlowCondition = ({ conditions }: FlowDescription, type: string): FlowCondition | undefined =>
-  conditions?.find((one) => one.type === type);
 
 /** @param report the result of the workflow's query, which knows the tasks that a user skipped */
 export function buildFlowDetails(
@@ -54,12 +51,12 @@ export function buildFlowDetails(
 
 /** Lists the commands that continue a flow that has stopped. */
 export function suggestForFlow(flow: FlowDescription, target: string): NextSteps {
-  const [ready, progressing] = [findFlowCondition(flow, 'Ready'), findFlowCondition(flow, 'Progressing')];
+  const [ready, progressing] = [findViewedCondition(flow, 'Ready'), findViewedCondition(flow, 'Progressing')];
   const verbs = [
-    ...(findFlowCondition(flow, 'Finished') === undefined
+    ...(findViewedCondition(flow, 'Finished') === undefined
       ? (VERBS_BY_REASON[progressing?.reason ?? ''] ?? VERBS_BY_REASON[ready?.reason ?? ''] ?? [])
       : []),
-    ...(findFlowCondition(flow, 'DeletionBlocked') === undefined ? [] : ['abandon']),
+    ...(findViewedCondition(flow, 'DeletionBlocked') === undefined ? [] : ['abandon']),
   ];
   const flags: Partial<Record<string, string>> = {
     reset: `--to ${progressing?.reason === 'NoPrimary' ? 'REVERTING' : 'STATUS'}`,

@@ -22,11 +22,3 @@ export function formatTfRunPhase({ status }: Pick<TerraformRun, 'status'>): stri
 
 export const hasTfRunEnded = ({ status }: Pick<TerraformRun, 'status'>): boolean =>
   isTerminalRunPhase(status?.phase);
-
-export const findTfCondition = (
-  {
-    status,
-  }: { status?: { conditions?: { type: string; status: string; reason: string; message: string }[] } },
-  type: string,
-): { type: string; status: string; reason: string; message: string } | undefined =>
-  status?.conditions?.find((each) => each.type === type);

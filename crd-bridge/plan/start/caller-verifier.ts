@@ -13,7 +13,7 @@ import {
   withEffectiveMode,
 } from '../../../workflows/plan/seals/sealed.js';
 import type { SealRefusal, TaskVerification } from '../../../workflows/plan/seals/sealed.js';
-import { readLiveExecution } from '../executions.js';
+import { findExecutionByUid } from '../executions.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
 /** Returns the calling workflow as reported by Temporal, or undefined if there is none. */
@@ -61,23 +61,12 @@ export function createCallerVerifier(deps: CallerVerifierDeps): CallerVerifier {
   async function isRecorded({ namespace, name, uid }: RunIdentity): Promise<boolean> {
     const calling = caller();
     if (calling === undefined) return false;
-    const found = await findExecution({ namespace, name, uid });
+    const found = await findExecutionByUid(deps, { namespace, name, uid });
     if (found === undefined)
       return acceptUnsealedUntil !== undefined && Date.now() < acceptUnsealedUntil.getTime();
     const { workflowId, runId } = found.status?.temporal ?? {};
     const own = calling.workflowId === workflowId ? calling : await parentOf(calling);
     return own !== undefined && own.workflowId === workflowId && own.runId === runId;
-  }
-
-  async function findExecution({
-    namespace,
-    name,
-    uid,
-  }: Pick<RunIdentity, 'namespace' | 'name' | 'uid'>): Promise<CachedExecution | undefined> {
-    const cached = deps.caches.executions.get(namespace, name);
-    if (cached?.metadata.uid === uid) return cached;
-    const live = await readLiveExecution(deps.kube, namespace, name);
-    return live?.metadata.uid === uid ? live : undefined;
   }
 
   const parentOf = async (child: RunRef): Promise<RunRef | undefined> =>
@@ -92,7 +81,7 @@ export function createCallerVerifier(deps: CallerVerifierDeps): CallerVerifier {
     const calling = caller();
     const workflowId = run.workflowId ?? '';
     const own = calling?.workflowId === workflowId ? calling : calling && (await parentOf(calling));
-    const recorded = (await findExecution(run))?.status?.temporal;
+    const recorded = (await findExecutionByUid(deps, run))?.status?.temporal;
     const isOwn =
       own !== undefined &&
       own.workflowId === workflowId &&

@@ -4,7 +4,7 @@ import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate, RunEnd } from '../../../workflows/plan/contract/updates.js';
 import { withWhatUndoLeaves } from '../effects/undo-result.js';
-import { readLiveExecution } from '../executions.js';
+import { findExecutionByUid } from '../executions.js';
 import { recordEndOnPlan, holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from '../lock/plan-state.js';
 import { planRunLogFields } from '../log-fields.js';
@@ -37,7 +37,7 @@ export async function finishRun(
   const sent = await withWhatUndoLeaves(deps, reported);
   const { caches, mutex, writer } = deps;
   const { run } = sent;
-  const found = await findExecution(deps, run);
+  const found = await findExecutionByUid(deps, run);
   if (isUnrecorded(found)) {
     throw new NotRecordedError(`the start of run ${run.namespace}/${run.name} is not recorded yet`);
   }
@@ -133,18 +133,6 @@ async function releaseFinalizers(
   const found = deps.caches.executions.get(namespace, target.name);
   if (found !== undefined && found.metadata.uid === target.uid)
     await releaseFinishedExecution(deps, found, { after: run.uid });
-}
-
-/** Returns the execution of a run, or undefined if it was deleted. */
-async function findExecution(
-  { caches, kube }: Pick<MirrorDeps, 'caches' | 'kube'>,
-  { namespace, name, uid }: RunIdentity,
-): Promise<CachedExecution | undefined> {
-  const cached = caches.executions.get(namespace, name);
-  if (cached?.metadata.uid === uid) return cached;
-  // An execution that is missing from a stale cache must not be treated as deleted.
-  const live = await readLiveExecution(kube, namespace, name);
-  return live?.metadata.uid === uid ? live : undefined;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Lists the fields that an action requested, with their values before it, after it and now. */
 import { isDeepStrictEqual } from 'node:util';
+import { memberPath } from '../../../../api/core/documents/named-lists.js';
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { withoutMarks } from '../../objects/marks.js';
@@ -8,7 +9,6 @@ import type { AfterDocument } from '../../objects/prior.js';
 import { findListKeys, hasMapDirective, LIST_DIRECTIVE } from './field-mask.js';
 import { formatItemKey, isRequestedItem } from './list-items.js';
 import type { MergeKeys } from './list-items.js';
-import { appendFieldName } from './restore.js';
 import { partOf } from './subresource.js';
 import { findMergedLists, intendedBody } from './written-fields.js';
 import type { RecordedObject } from './written-fields.js';
@@ -96,7 +96,7 @@ function listLeaves(node: RequestedField, merged: MergeKeys | undefined): Reques
       );
       const leaves = keys.length === 0 ? [inner] : listLeaves(inner, merged);
       // The path already has the keys, so they count only for an item that has nothing else.
-      const keyPaths = keys.map((key) => appendFieldName(inner.field, key));
+      const keyPaths = keys.map((key) => memberPath(inner.field, key));
       const others = leaves.filter((leaf) => !keyPaths.includes(leaf.field));
       return others.length > 0 ? others : leaves;
     });
@@ -108,6 +108,6 @@ function listLeaves(node: RequestedField, merged: MergeKeys | undefined): Reques
   );
   return entries.flatMap(([key, inner]) => {
     const pick = (map: unknown): unknown => (isObject(map) && Object.hasOwn(map, key) ? map[key] : undefined);
-    return listLeaves(descend(appendFieldName(field, key), inner, pick), merged?.fields.get(key));
+    return listLeaves(descend(memberPath(field, key), inner, pick), merged?.fields.get(key));
   });
 }

@@ -3,6 +3,7 @@
  * values (S3.16). Maps are compared key by key, and so are the lists that the write merged. Other lists are one value.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { memberPath } from '../../../../api/core/documents/named-lists.js';
 import { isObject } from '../../../../api/core/json.js';
 import { ListMask } from './field-mask.js';
 import type { FieldMask } from './field-mask.js';
@@ -126,12 +127,7 @@ function containsNull(value: Value): boolean {
 }
 
 /** Formats a field path for display. */
-export const fieldPath = (path: readonly string[]): string => path.reduce(appendFieldName, '');
-
-export function appendFieldName(path: string, key: string): string {
-  if (!/^[A-Za-z_][A-Za-z0-9_-]*$/.test(key)) return `${path}[${JSON.stringify(key)}]`;
-  return path === '' ? key : `${path}.${key}`;
-}
+export const fieldPath = (path: readonly string[]): string => path.reduce(memberPath, '');
 
 interface FieldState {
   prior: Value;
@@ -166,7 +162,7 @@ function restore(state: FieldState, path: string, context: RestoreContext): Valu
       current: at(current, key),
       mask: inner,
     };
-    const value = restore(fieldState, appendFieldName(path, key), context);
+    const value = restore(fieldState, memberPath(path, key), context);
     if (value !== undefined) result[key] = value;
   }
   return Object.keys(result).length > 0 ? result : restoreEmpty(state, result);

@@ -1,6 +1,7 @@
 import { parseDuration } from '../../../../api/core/duration.js';
 import { isObject } from '../../../../api/core/json.js';
 import { findPlaceholders } from '../../../../api/plan/template/placeholders.js';
+import { formatPath } from '../../../../api/plan/template/render.js';
 import { collectStrings } from '../../../../api/plan/validate/sample.js';
 import type { ImportEdit, ImportFinding, ImportRuleInput, ImportRuleOutput } from './finding.js';
 
@@ -336,13 +337,5 @@ function addFinding(
   path: Path,
   message: string,
 ): void {
-  out.findings.push({ effect, code, path: formatImportPath(path), message });
-}
-
-export function formatImportPath(path: Path): string {
-  return path.reduce<string>(
-    (text, segment) =>
-      typeof segment === 'number' ? `${text}[${segment}]` : text === '' ? segment : `${text}.${segment}`,
-    '',
-  );
+  out.findings.push({ effect, code, path: formatPath(path), message });
 }

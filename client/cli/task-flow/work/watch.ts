@@ -1,3 +1,4 @@
+import { findViewedCondition } from '../../../../api/core/view/parts.js';
 import type { FlowObject } from '../../../../api/task-flow/kind.js';
 import { followObject } from '../../../shared/follow.js';
 import { withOutputAsNotes } from '../../core/context.js';
@@ -7,7 +8,7 @@ import { typeOfKind } from '../../core/kind-words.js';
 import { printValue, withoutManagedFields } from '../../core/output.js';
 import { oneLine } from '../../core/render/text.js';
 import { limitWatch } from '../../core/watch-limit.js';
-import { findFlowCondition, formatFlowCells } from '../describe.js';
+import { formatFlowCells } from '../describe.js';
 import { EDIT_IGNORED } from '../../../../api/task-flow/holds.js';
 
 const MANUAL_ACTION_REASONS = ['AwaitingRescue', 'SelectLoop', 'StatusUnknown', 'Paused', 'Protected'];
@@ -58,24 +59,24 @@ export async function watchFlow(
 
 /** Undefined while the flow continues by itself. */
 export function findFlowExitCode({ metadata, status = {} }: FlowObject): number | undefined {
-  const ready = findFlowCondition(status, 'Ready');
+  const ready = findViewedCondition(status, 'Ready');
   if (ready?.status === 'True' && status.observedGeneration === metadata.generation) return EXIT.ok;
   // The failure is that of an earlier spec, and the object is about to start over (F2.8).
   const isOutdated = (ready?.observedGeneration ?? Infinity) < (metadata.generation ?? 1);
   if (
     (ready?.reason === 'Failed' && !isOutdated) ||
     ready?.reason === 'Archived' ||
-    findFlowCondition(status, 'Succeeded')?.status === 'False'
+    findViewedCondition(status, 'Succeeded')?.status === 'False'
   )
     return EXIT.runFailed;
-  return MANUAL_ACTION_REASONS.includes(findFlowCondition(status, 'Progressing')?.reason ?? '')
+  return MANUAL_ACTION_REASONS.includes(findViewedCondition(status, 'Progressing')?.reason ?? '')
     ? EXIT.waits
     : undefined;
 }
 
 /** Returns what the current task is waiting for or, without a flow, why the object is not ready, or a run's result. */
 function waitMessage({ status = {} }: FlowObject): string {
-  const ready = findFlowCondition(status, 'Ready');
-  const remark = findFlowCondition(status, 'Succeeded') ?? findFlowCondition(status, EDIT_IGNORED);
+  const ready = findViewedCondition(status, 'Ready');
+  const remark = findViewedCondition(status, 'Succeeded') ?? findViewedCondition(status, EDIT_IGNORED);
   return (status.operationContext ?? (ready?.status === 'True' ? remark : ready))?.message ?? '';
 }

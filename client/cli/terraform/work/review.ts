@@ -1,4 +1,5 @@
 import { countOf } from '../../../../api/core/text.js';
+import { findViewedCondition } from '../../../../api/core/view/parts.js';
 import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import { CliError, usageError } from '../../core/cli-error.js';
@@ -6,7 +7,7 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { getTf, parseTfName } from '../objects.js';
-import { hasTfRunEnded, findTfCondition, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
+import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
 import { planTextLines } from '../render/plan-text.js';
 import { listAdvisoryWarnings, taskDetailLines } from '../render/run-review.js';
 import { confirmAndSubmitTfRequest } from '../request.js';
@@ -109,7 +110,7 @@ export async function reviewTfPlan(
 /** Whether the run shows a new answer, and still needs others. With the last one, it is about to continue. */
 function hasDecidedOnAnswer(now: TerraformRun, before: TerraformRun): boolean {
   const count = ({ status }: TerraformRun): number => status?.answers?.length ?? 0;
-  return count(now) > count(before) && findTfCondition(now, 'Approved')?.status !== 'True';
+  return count(now) > count(before) && findViewedCondition(now.status, 'Approved')?.status !== 'True';
 }
 
 /** Returns the digest of the pending plan. @throws CliError if no plan is pending or its digest differs */

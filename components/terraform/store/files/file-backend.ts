@@ -10,10 +10,10 @@ import { join } from 'node:path';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { RELEASE_REVISION } from '../../../../api/core/release.js';
 import {
-  PRIVATE_FILE,
   syncFolder,
   writeDurably,
   writeOnce,
+  writeSynced,
 } from '../../../../runtime/terraform/durable-files.js';
 import { BlobMissing, StoreUnavailable, type StoreBackend, type BackendRecords } from '../backend.js';
 import { lockFolder, type FolderLock, type FolderLockTimes } from './folder-lock.js';
@@ -68,7 +68,7 @@ export async function openFileBackend(options: {
       withDiskErrors(lock, async () => {
         const draft = join(drafts, randomUUID());
         try {
-          await writeStream(draft, source);
+          await writeSynced(draft, source);
           await createDurableFolder(blobFolder(workspace));
           await rename(draft, blobPath(workspace, name()));
           await syncFolder(blobFolder(workspace));
@@ -151,16 +151,6 @@ function asUnavailable(error: unknown): unknown {
   ) && code !== 'ECONNRESET'
     ? new StoreUnavailable(`cannot access the store directory: ${errorMessage(error)}`, { cause: error })
     : error;
-}
-
-async function writeStream(path: string, source: AsyncIterable<Uint8Array>): Promise<void> {
-  const file = await open(path, 'wx', PRIVATE_FILE);
-  try {
-    for await (const chunk of source) await file.writeFile(chunk);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
 }
 
 async function* readBlob(path: string, name: string): AsyncIterable<Uint8Array> {
