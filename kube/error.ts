@@ -53,12 +53,6 @@ export const isNotFound = (error: unknown): error is KubeError =>
   error.reason !== 'KindNotFound' &&
   error.reason !== 'UnknownPath';
 
-/** For `catch`: turns "not found" into undefined, and rethrows any other error. */
-export function ignoreNotFound(error: unknown): undefined {
-  if (isNotFound(error)) return undefined;
-  throw error;
-}
-
 /** Whether the cluster does not serve the kind, usually because its CRD is not installed. */
 export const isKindNotFound = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.reason === 'KindNotFound';
@@ -79,3 +73,10 @@ export const isForbiddenByRbac = ({ code, message }: KubeError): boolean =>
   code === 403 && /cannot \w+ resource/.test(message);
 
 export const isForbidden = (error: unknown): boolean => error instanceof KubeError && error.code === 403;
+
+/** For `catch`: turns an error that passes one of the tests into undefined, and rethrows any other. */
+export function ignoring(...tests: ((error: unknown) => boolean)[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!tests.some((test) => test(error))) throw error;
+  };
+}

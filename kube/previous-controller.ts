@@ -5,7 +5,7 @@
 import { GROUP } from '../api/core/group.js';
 import { countOf } from '../api/core/text.js';
 import type { KubeClient } from './client.js';
-import { isNotFound } from './error.js';
+import { ignoring, isNotFound } from './error.js';
 import type { KubeObject } from './object.js';
 
 export interface PreviousControllerOptions {
@@ -82,7 +82,7 @@ export async function findForeignWebhooks(kube: KubeClient, own: string): Promis
         { apiVersion: 'admissionregistration.k8s.io/v1', kind },
         { timeoutMs: TIMEOUT_MS },
       );
-      return items.flatMap(({ metadata, webhooks = [] }): ForeignWebhook[] => {
+      return (listed?.items ?? []).flatMap(({ metadata, webhooks = [] }): ForeignWebhook[] => {
         const matching = webhooks.filter(({ rules = [] }) =>
           rules.some(({ apiGroups = [] }) => apiGroups.includes(GROUP)),
         );
@@ -142,20 +142,16 @@ async function findLeases(
   kube: KubeClient,
   { namespace }: PreviousControllerOptions,
 ): Promise<ControllerEvidence[]> {
-  let items: Lease[];
-  try {
-    ({ items } = await kube.list<Lease>(
+  const listed = await kube
+    .list<Lease>(
       { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' },
       {
         fieldSelector: `metadata.name=${LEASE_NAME}`,
         timeoutMs: TIMEOUT_MS,
         ...(namespace !== undefined && { namespace }),
       },
-    ));
-  } catch (error) {
-    if (isNotFound(error)) return [];
-    throw error;
-  }
+    )
+    .catch(ignoring(isNotFound));
   return items.flatMap(({ metadata, spec }): ControllerEvidence[] => {
     const { holderIdentity = '', renewTime = '', leaseDurationSeconds = 15 } = spec ?? {};
     // The Lease records its last write by both the holder's clock and the API server's clock.

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { errorMessage } from '../api/core/errors.js';
 import type { KubeClient } from '../kube/client.js';
-import { KubeError } from '../kube/error.js';
+import { ignoring, isForbidden } from '../kube/error.js';
 import type { ObjectKey, TypedObject } from '../kube/object.js';
 import { pollUntil } from '../runtime/poll.js';
 
@@ -57,10 +57,7 @@ export async function wouldApplyChange(
   const before = await withErrorContext(`reading ${describe(object)}`, () => kube.get(objectKeyOf(object)));
   if (before === undefined) return 'yes';
   const after = await withErrorContext(`trying to apply ${describe(object)}`, () =>
-    serverSideApply(kube, object, { dryRun: true }).catch((error: unknown) => {
-      if (error instanceof KubeError && error.code === 403) return undefined;
-      throw error;
-    }),
+    serverSideApply(kube, object, { dryRun: true }).catch(ignoring(isForbidden)),
   );
   if (after === undefined) return 'forbidden';
   return after.metadata.generation === before.metadata.generation ? 'no' : 'yes';

@@ -6,7 +6,7 @@ import { isOpenRun } from '../../api/plan/runs/links.js';
 import { listOwedSteps } from '../../api/plan/runs/owed-steps.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { CallOptions, KubeClient } from '../../kube/client.js';
-import { KubeError } from '../../kube/error.js';
+import { ignoring, isForbidden } from '../../kube/error.js';
 import { EXECUTION_TYPE } from './executions.js';
 
 const POLL_MS = 500;
@@ -26,11 +26,8 @@ export async function followCatchUps(
   const read = (name: string): Promise<DRPlanExecution | undefined> =>
     kube
       .get<DRPlanExecution>({ ...EXECUTION_TYPE, namespace: run.metadata.namespace, name }, call)
-      .catch((error: unknown) => {
-        // A role may name the executions that it allows.
-        if (error instanceof KubeError && error.code === 403) return undefined;
-        throw error;
-      });
+      // A role may name the executions that it allows.
+      .catch(ignoring(isForbidden));
   if (run.status?.continuedBy === undefined && listOwedSteps(run).length === 0) return run;
   const deadline = Date.now() + MAX_WAIT_MS;
   let last = run;

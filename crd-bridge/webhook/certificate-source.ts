@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import type { KubeClient } from '../../kube/client.js';
-import { isAlreadyExists, isConflict } from '../../kube/error.js';
+import { ignoring, isAlreadyExists, isConflict } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import { validateCaBundle, validateKeyPair, readPem } from '../../runtime/keys/pem.js';
 import { renewCertificates } from './certificates.js';
@@ -60,14 +60,9 @@ export function createSelfSignedCertificateSource(options: {
       },
       data: encode(material),
     };
-    try {
-      await (secret === undefined ? kube.create(wanted) : kube.replace(wanted));
-      return material;
-    } catch (error) {
-      // Another replica won the race. Use its certificates.
-      if (isAlreadyExists(error) || isConflict(error)) return undefined;
-      throw error;
-    }
+    // If another replica wins the race, use its certificates.
+    const written = secret === undefined ? kube.create(wanted) : kube.replace(wanted);
+    return written.then(() => material).catch(ignoring(isAlreadyExists, isConflict));
   }
 
   return {

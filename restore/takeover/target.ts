@@ -6,7 +6,7 @@ import { hasStarted, originOf } from '../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import { reviewOwnAccess } from '../../kube/access-review.js';
 import type { KubeClient } from '../../kube/client.js';
-import { isForbidden, isKindNotFound } from '../../kube/error.js';
+import { ignoring, isForbidden, isKindNotFound } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import { listPages } from '../../kube/pages.js';
 import { forEachWithLimit } from '../../runtime/concurrency.js';
@@ -109,16 +109,10 @@ async function compareRuns(
 
 async function listOtherKinds(kube: KubeClient): Promise<string[]> {
   const others = ALL_KINDS.filter(({ group }) => group !== GROUP).map(async ({ group, version, kind }) => {
-    try {
-      const { items } = await kube.list(
-        { apiVersion: `${group}/${version}`, kind },
-        { limit: 1, metadataOnly: true },
-      );
-      return items.length > 0 ? [kind] : [];
-    } catch (error) {
-      if (isKindNotFound(error) || isForbidden(error)) return [];
-      throw error;
-    }
+    const listed = await kube
+      .list({ apiVersion: `${group}/${version}`, kind }, { limit: 1, metadataOnly: true })
+      .catch(ignoring(isKindNotFound, isForbidden));
+    return listed !== undefined && listed.items.length > 0 ? [kind] : [];
   });
   return (await Promise.all(others)).flat();
 }

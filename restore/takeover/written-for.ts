@@ -1,7 +1,7 @@
 /** Records on each plan the cluster that its actions without a target were written for (S10.15). */
 import { ANNOTATIONS, API_VERSION, FIELD_MANAGER } from '../../api/core/group.js';
 import type { DRPlan } from '../../api/plan/types.js';
-import { ignoreNotFound } from '../../kube/error.js';
+import { ignoring, isNotFound } from '../../kube/error.js';
 import type { Restorer } from './restorer.js';
 
 /**
@@ -21,6 +21,6 @@ export async function markPlans(restorer: Restorer, plans: readonly DRPlan[], ow
         { kind: 'merge', fieldManager: FIELD_MANAGER },
       )
       // A plan that could not be created has been reported.
-      .catch(ignoreNotFound);
+      .catch(ignoring(isNotFound));
   });
 }

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kind.js';
-import { isAlreadyExists, isRetryable } from '../../kube/error.js';
+import { ignoring, isAlreadyExists, isRetryable } from '../../kube/error.js';
 import type { ObjectKey } from '../../kube/object.js';
 import { eventually } from './eventually.js';
 import type { OperatorTestEnvironment } from './test-environment.js';
@@ -57,9 +57,7 @@ export class OperatorTestNamespace {
         kind,
         metadata: { name, namespace: this.namespace, ...body.metadata },
       }),
-    ).catch((error: unknown) => {
-      if (!isAlreadyExists(error)) throw error;
-    });
+    ).catch(ignoring(isAlreadyExists));
   }
 
   get<T extends Resource>(type: ResourceType<T>, name: string): Promise<T | undefined> {

@@ -1,7 +1,7 @@
 /** The bridge's version and cluster ID, in a ConfigMap for users who may not read Deployments and Namespaces (O12.8). */
 import { FIELD_MANAGER } from '../../api/core/group.js';
 import type { KubeClient } from '../../kube/client.js';
-import { isForbidden } from '../../kube/error.js';
+import { ignoring, isForbidden } from '../../kube/error.js';
 
 export const VERSION_CONFIG_MAP = 'drover-version';
 const TYPE = { apiVersion: 'v1', kind: 'ConfigMap' };
@@ -28,15 +28,8 @@ export async function publishBridgeInfo(
 
 /** Returns undefined if no bridge has published it, or if the user may not read it. */
 export async function readBridgeInfo(kube: KubeClient, namespace: string): Promise<Published | undefined> {
-  try {
-    const found = await kube.get<{ data?: Published }>({
-      ...TYPE,
-      namespace,
-      name: VERSION_CONFIG_MAP,
-    });
-    return found?.data;
-  } catch (error) {
-    if (isForbidden(error)) return undefined;
-    throw error;
-  }
+  const found = await kube
+    .get<{ data?: Published }>({ ...TYPE, namespace, name: VERSION_CONFIG_MAP })
+    .catch(ignoring(isForbidden));
+  return found?.data;
 }

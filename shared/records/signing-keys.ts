@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { createSigner, SEED_BYTES, type Signer } from '../../api/core/signature.js';
 import type { KubeClient } from '../../kube/client.js';
-import { isAlreadyExists } from '../../kube/error.js';
+import { ignoring, isAlreadyExists } from '../../kube/error.js';
 
 /**
  * Reads Ed25519 keys from a Secret. Each entry is a seed. The entry `current` signs, and every entry verifies.
@@ -18,9 +18,7 @@ export async function readSigningKeys(
   const secret = await kube.get<{ data?: Record<string, string> }>({ ...type, ...metadata });
   if (secret === undefined && create === true) {
     const data = { current: randomBytes(SEED_BYTES).toString('base64') };
-    await kube.create({ ...type, metadata, data }).catch((error: unknown) => {
-      if (!isAlreadyExists(error)) throw error;
-    });
+    await kube.create({ ...type, metadata, data }).catch(ignoring(isAlreadyExists));
     return readSigningKeys(kube, metadata);
   }
   const { current, ...others } = secret?.data ?? {};

@@ -2,7 +2,7 @@
 import { reviewOwnAccess } from '../../../kube/access-review.js';
 import type { ResourceAttributes } from '../../../kube/access-review.js';
 import { keyOf } from '../../../kube/client.js';
-import { isKindNotFound } from '../../../kube/error.js';
+import { ignoring, isKindNotFound } from '../../../kube/error.js';
 import { warningFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
@@ -46,11 +46,8 @@ export function createPermissionCheck(): PermissionCheck {
     if (isOptional === true) return [];
     const type = await attempt.kube
       .resolve(on.apiVersion, on.kind, { signal: attempt.signal })
-      .catch((error: unknown) => {
-        // The dry run has reported it.
-        if (isKindNotFound(error)) return undefined;
-        throw error;
-      });
+      // The dry run has reported it.
+      .catch(ignoring(isKindNotFound));
     if (type === undefined) return [];
     const namespace = type.namespaced ? on.namespace : undefined;
     const group = on.apiVersion.split('/').at(-2) ?? '';

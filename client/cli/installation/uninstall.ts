@@ -14,7 +14,7 @@ import { KINDS as OWN_KINDS } from '../../../api/kinds.js';
 import { REPORT_TYPE } from '../../../api/plan/report/names.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { ignoreNotFound, isConflict, isForbidden, isNotFound, KubeError } from '../../../kube/error.js';
+import { ignoring, isConflict, isForbidden, isNotFound, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 
@@ -166,7 +166,7 @@ export async function cancelAllExecutions(
           { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
           { kind: 'merge', fieldManager: FIELD_MANAGER },
         )
-        .catch(ignoreNotFound);
+        .catch(ignoring(isNotFound));
       requested.add(uid);
     }
     onWait(live.length);
@@ -199,10 +199,10 @@ export async function deleteAllAndWait(
 async function requeueCrds(kube: KubeClient, keys: readonly ObjectKey[]): Promise<void> {
   const patch = { metadata: { annotations: { [`${GROUP}/requeued-at`]: new Date().toISOString() } } };
   for (const key of keys.filter(({ kind }) => kind === 'CustomResourceDefinition')) {
-    await kube.patch(key, patch, { kind: 'merge', fieldManager: FIELD_MANAGER }).catch((error: unknown) => {
-      // The deletion itself needs no permission to patch.
-      if (!isNotFound(error) && !isForbidden(error)) throw error;
-    });
+    // The deletion itself needs no permission to patch.
+    await kube
+      .patch(key, patch, { kind: 'merge', fieldManager: FIELD_MANAGER })
+      .catch(ignoring(isNotFound, isForbidden));
   }
 }
 
@@ -245,7 +245,7 @@ export async function removeSnapshots(kube: KubeClient): Promise<number> {
   for await (const page of listPages<KubeObject>(kube, type, selection)) {
     for (const { metadata } of page.items) {
       const { name, namespace = '', uid = '' } = metadata;
-      await kube.delete({ ...type, namespace, name }, { uid }).catch(ignoreNotFound);
+      await kube.delete({ ...type, namespace, name }, { uid }).catch(ignoring(isNotFound));
       removed += 1;
     }
   }

@@ -3,7 +3,7 @@ import type { ViewModel } from '../../../api/core/view/model.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
-import { KubeError } from '../../../kube/error.js';
+import { ignoring, isForbidden } from '../../../kube/error.js';
 import { findCurrentUser } from '../core/current-user.js';
 import type { NextSteps, Subject } from '../core/kind-support.js';
 import { tfKey } from './objects.js';
@@ -38,10 +38,7 @@ async function findRefusal(
   if (verb === 'override') return isRequester ? `${user} requested this run` : undefined;
   const workspace = await kube
     .get<Workspace>(tfKey('Workspace', namespace, object.spec.workspaceRef.name))
-    .catch((error: unknown) => {
-      if (error instanceof KubeError && error.code === 403) return undefined;
-      throw error;
-    });
+    .catch(ignoring(isForbidden));
   const { approvers, excludeRequester = false } = workspace?.spec.approval ?? {};
   if (isRequester && excludeRequester) return `${user} requested this run`;
   const isApprover =

@@ -4,7 +4,7 @@ import { buildContinuationSpec } from '../../../api/plan/continuation.js';
 import { labelValue } from '../../../api/plan/naming.js';
 import { CATCH_UP_USER, listCatchUpNames } from '../../../api/plan/runs/automatic-catch-up.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { isAlreadyExists } from '../../../kube/error.js';
+import { ignoring, isAlreadyExists } from '../../../kube/error.js';
 import { readNestedRuns } from '../continuation/nested-runs.js';
 import { compileContinuation } from '../continuation/work.js';
 import { readLiveExecution } from '../executions.js';
@@ -114,9 +114,6 @@ export async function createCatchUp(
 ): Promise<void> {
   const { managedFields: _, ...metadata } = execution.metadata;
   const stamped = addAdmissionStamp(sealer, { ...execution, metadata });
-  try {
-    caches.executions.learn(await kube.create<CachedExecution>(stamped));
-  } catch (error) {
-    if (!isAlreadyExists(error)) throw error;
-  }
+  const created = await kube.create<CachedExecution>(stamped).catch(ignoring(isAlreadyExists));
+  if (created !== undefined) caches.executions.learn(created);
 }

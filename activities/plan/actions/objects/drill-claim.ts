@@ -4,7 +4,7 @@
  */
 import { LABELS } from '../../../../api/core/group.js';
 import { keyOf } from '../../../../kube/client.js';
-import { isConflict, KubeError } from '../../../../kube/error.js';
+import { ignoring, isConflict, KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { getObjectIfServed } from '../../objects/objects.js';
@@ -92,9 +92,7 @@ async function listControllers(pod: KubeObject, { kube, signal }: Attempt): Prom
 export async function deleteUnlessReplaced(object: KubeObject, attempt: Attempt): Promise<void> {
   const { kube, signal } = attempt;
   attempt.beforeEffect();
-  try {
-    await kube.delete(keyOf(object), { uid: object.metadata.uid, propagationPolicy: 'Background', signal });
-  } catch (error) {
-    if (!isConflict(error)) throw error;
-  }
+  await kube
+    .delete(keyOf(object), { uid: object.metadata.uid, propagationPolicy: 'Background', signal })
+    .catch(ignoring(isConflict));
 }

@@ -5,7 +5,7 @@
 import { LABELS } from '../../../../api/core/group.js';
 import { formatTruncatedList } from '../../../../api/core/text.js';
 import { keyOf } from '../../../../kube/client.js';
-import { isForbidden } from '../../../../kube/error.js';
+import { ignoring, isForbidden } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
@@ -144,9 +144,7 @@ export async function withoutDrillClaims(
   const until = Date.now() + Math.min(GONE_WAIT_MS, timeLeftToWait(attempt) / 2);
   for (const claim of deleted) {
     const gone = { key: keyOf(claim), uid: claim.metadata.uid ?? '' };
-    await waitUntilGone(kube, gone, { signal, timeoutMs: until - Date.now() }).catch((error: unknown) => {
-      if (!isForbidden(error)) throw error;
-    });
+    await waitUntilGone(kube, gone, { signal, timeoutMs: until - Date.now() }).catch(ignoring(isForbidden));
   }
   const names = deleted.map(({ metadata }) => metadata.name);
   const note = names.length > 0 && `the drill's claims deleted: ${formatTruncatedList(names, MAX_NAMED)}`;

@@ -7,7 +7,7 @@ import { asWarning } from '../../../../api/core/warning.js';
 import { adviseOnServerFields } from '../../../../api/plan/validate/manifest-advice.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { ignoreNotFound, isRetryable, KubeError } from '../../../../kube/error.js';
+import { ignoring, isNotFound, isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { fromKubeError, isSchemaFault } from '../../../core/kube-errors.js';
@@ -151,7 +151,7 @@ async function attemptWrite(task: ObjectTask, options: DryRunOptions): Promise<F
       const { uid } = current.metadata;
       await kube
         .delete(key, { dryRun: true, signal, ...(uid !== undefined && { uid }) })
-        .catch(ignoreNotFound);
+        .catch(ignoring(isNotFound));
       return accepted(`${shown} would be deleted`);
     }
   }

@@ -1,7 +1,7 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { API_VERSION } from '../../../../api/core/group.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { KubeError } from '../../../../kube/error.js';
+import { ignoring, isForbidden } from '../../../../kube/error.js';
 import { doctor, type DoctorFinding } from '../../../../local/index.js';
 import { CliError } from '../../core/cli-error.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -148,10 +148,7 @@ const MAX_NAMED_RUNS = 5;
 
 /** Webhooks are optional, so their absence is only a warning. */
 async function webhookFindings(kube: KubeClient): Promise<DoctorFinding[]> {
-  const webhooks = await findDroverWebhooks(kube).catch((error: unknown) => {
-    if (error instanceof KubeError && error.code === 403) return undefined;
-    throw error;
-  });
+  const webhooks = await findDroverWebhooks(kube).catch(ignoring(isForbidden));
   if (webhooks === undefined || webhooks.length > 0) return unreachableFindings(kube);
   return [
     {

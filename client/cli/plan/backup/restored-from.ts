@@ -4,7 +4,7 @@ import { formatTruncatedList } from '../../../../api/core/text.js';
 import { listActionStatuses } from '../../../../api/plan/status-actions.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { KubeError } from '../../../../kube/error.js';
+import { ignoring, isForbidden } from '../../../../kube/error.js';
 
 /** Where a restored execution ran, and a sentence that describes any prior state that its revert is missing. */
 export interface RestoredFrom {
@@ -54,18 +54,15 @@ async function listExecutionSecrets(
   namespace: string | undefined,
   stamp: string,
 ): Promise<Set<string> | undefined> {
-  try {
-    const { items } = await kube.list(
+  const listed = await kube
+    .list(
       { apiVersion: 'v1', kind: 'Secret' },
       {
         labelSelector: `${LABELS.execution}=${stamp}`,
         metadataOnly: true,
         ...(namespace !== undefined && { namespace }),
       },
-    );
-    return new Set(items.map(({ metadata }) => metadata.name));
-  } catch (error) {
-    if (error instanceof KubeError && error.code === 403) return undefined;
-    throw error;
-  }
+    )
+    .catch(ignoring(isForbidden));
+  return listed && new Set(listed.items.map(({ metadata }) => metadata.name));
 }

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connectToChildCluster } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
 import type { ChildConnection } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { ignoreNotFound, isKindNotFound, isAlreadyExists } from '../../../../kube/error.js';
+import { ignoring, isKindNotFound, isAlreadyExists, isNotFound } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
@@ -118,12 +118,8 @@ export class ClusternetCheckFixture {
   }
 
   async makeFeed(): Promise<void> {
-    try {
-      const metadata = { name: this.namespace };
-      await this.#create({ apiVersion: 'v1', kind: 'Namespace', metadata });
-    } catch (error) {
-      if (!isAlreadyExists(error)) throw error;
-    }
+    const metadata = { name: this.namespace };
+    await this.#create({ apiVersion: 'v1', kind: 'Namespace', metadata }).catch(ignoring(isAlreadyExists));
     const { kind, namespace, name } = this.feed;
     const config = { group: '', version: 'v1', kind, namespace, name };
     await this.#create({
@@ -234,7 +230,7 @@ export class ClusternetCheckFixture {
     const end = Date.now() + timeoutMs;
     const remaining: string[] = [];
     for (const key of keys) {
-      await this.#kube.delete(key).catch(ignoreNotFound);
+      await this.#kube.delete(key).catch(ignoring(isNotFound));
       // Namespace deletion is too slow to wait for.
       while (key.kind !== 'Namespace' && (await this.#kube.get(key)) !== undefined) {
         if (Date.now() > end) {

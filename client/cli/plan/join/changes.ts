@@ -1,6 +1,6 @@
 /** Finds out what `drover join` must change. It only reads. */
 import { keyOf, type KubeClient } from '../../../../kube/client.js';
-import { isForbidden } from '../../../../kube/error.js';
+import { ignoring, isForbidden } from '../../../../kube/error.js';
 import { describeKey, type KubeObject } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
 import type { NamedContext } from '../../core/named-context.js';
@@ -93,11 +93,8 @@ async function assertOnlyName({ own, account, cluster, target }: JoinRequest): P
   const { namespace, name } = account.secret;
   const listed = await own
     .list(SECRET, { namespace, labelSelector: ACCOUNT_LABEL, metadataOnly: true })
-    .catch((error: unknown) => {
-      // Readiness finds this mistake too.
-      if (isForbidden(error)) return undefined;
-      throw error;
-    });
+    // Readiness finds this mistake too.
+    .catch(ignoring(isForbidden));
   const twin = listed?.items.find(
     ({ metadata }) => metadata.name !== name && metadata.annotations?.[CLUSTER_ANNOTATION] === cluster,
   );

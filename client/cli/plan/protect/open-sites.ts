@@ -1,7 +1,7 @@
 /** Connects to the two sites of `drover init --from-namespace`. */
 import { shortenDnsLabel } from '../../../../api/plan/naming.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { isForbidden } from '../../../../kube/error.js';
+import { ignoring, isForbidden } from '../../../../kube/error.js';
 import { usageError } from '../../core/cli-error.js';
 import { NoClusterError } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
@@ -55,12 +55,7 @@ async function isSameCluster(one: KubeClient, other: KubeClient, namespace: stri
   if (one.server === other.server) return true;
   const key = { apiVersion: 'v1', kind: 'ServiceAccount', namespace, name: 'default' };
   const [first, second] = await Promise.all(
-    [one, other].map((kube) =>
-      kube.get(key, { timeoutMs: ANSWER_MS }).catch((error: unknown) => {
-        if (isForbidden(error)) return undefined;
-        throw error;
-      }),
-    ),
+    [one, other].map((kube) => kube.get(key, { timeoutMs: ANSWER_MS }).catch(ignoring(isForbidden))),
   );
   return first !== undefined && first.metadata.uid === second?.metadata.uid;
 }

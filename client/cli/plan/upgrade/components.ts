@@ -1,6 +1,6 @@
 /** Finds bridges and workers and their versions, from Temporal's pollers and from Deployments. */
 import type { KubeClient } from '../../../../kube/client.js';
-import { KubeError } from '../../../../kube/error.js';
+import { ignoring, isForbidden } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { parseVersion } from '../../../../local/binaries/program-version.js';
 import type { Pollers } from '../../../../temporal/runs.js';
@@ -53,16 +53,10 @@ export const componentsFromPollers = (pollers: readonly Pollers[]): FoundCompone
 export async function listDeployedComponents(
   kube: Pick<KubeClient, 'list'>,
 ): Promise<FoundComponent[] | undefined> {
-  try {
-    const { items } = await kube.list<Deployment>(
-      { apiVersion: 'apps/v1', kind: 'Deployment' },
-      { labelSelector: `${NAME}=drover` },
-    );
-    return items.flatMap((deployment) => componentFromDeployment(deployment) ?? []);
-  } catch (error) {
-    if (error instanceof KubeError && error.code === 403) return undefined;
-    throw error;
-  }
+  const listed = await kube
+    .list<Deployment>({ apiVersion: 'apps/v1', kind: 'Deployment' }, { labelSelector: `${NAME}=drover` })
+    .catch(ignoring(isForbidden));
+  return listed?.items.flatMap((deployment) => componentFromDeployment(deployment) ?? []);
 }
 
 function componentFromDeployment({ metadata, spec }: Deployment): FoundComponent | undefined {

@@ -3,7 +3,7 @@ import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { KINDS } from '../../../../api/kinds.js';
 import { CLAIM_CONFIG_MAP } from '../../../../kube/claim-tokens.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { isAlreadyExists } from '../../../../kube/error.js';
+import { ignoring, isAlreadyExists } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { ownNamespace } from '../../../../kube/own-namespace.js';
 import type { EncodedKeyringKeys } from '../../../../shared/records/seal-secret.js';
@@ -296,11 +296,9 @@ async function executeRestore(session: RestoreSession, options: RestoreOptions):
 }
 
 async function createNamespace(kube: KubeClient, name: string): Promise<void> {
-  try {
-    await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
-  } catch (error) {
-    if (!isAlreadyExists(error)) throw error;
-  }
+  await kube
+    .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+    .catch(ignoring(isAlreadyExists));
 }
 
 /** @returns a message that describes the result */

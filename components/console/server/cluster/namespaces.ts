@@ -1,7 +1,7 @@
 /** Finds where a user may work. Kubernetes has no request for that, so the console asks about each likely namespace. */
 import { GROUP, PLURALS } from '../../../../api/core/group.js';
 import { reviewOwnAccess } from '../../../../kube/access-review.js';
-import { isForbidden } from '../../../../kube/error.js';
+import { ignoring, isForbidden } from '../../../../kube/error.js';
 import type { Transport } from '../../../../kube/transport.js';
 import type { NamespaceAccess } from '../../protocol.js';
 import type { UserContext } from '../context.js';
@@ -29,16 +29,9 @@ async function mayListExecutions(api: Transport, namespace: string | undefined):
 }
 
 async function listNamespaces(api: Transport): Promise<string[]> {
-  try {
-    const query = { limit: MAX_CANDIDATES };
-    const { items } = await api.json<{ items: { metadata: { name: string } }[] }>({
-      method: 'GET',
-      path: '/api/v1/namespaces',
-      query,
-    });
-    return items.map(({ metadata }) => metadata.name);
-  } catch (error) {
-    if (isForbidden(error)) return [];
-    throw error;
-  }
+  const query = { limit: MAX_CANDIDATES };
+  const listed = await api
+    .json<{ items: { metadata: { name: string } }[] }>({ method: 'GET', path: '/api/v1/namespaces', query })
+    .catch(ignoring(isForbidden));
+  return (listed?.items ?? []).map(({ metadata }) => metadata.name);
 }

@@ -1,7 +1,7 @@
 import { GROUP } from '../../../../api/core/group.js';
 import { DR_KIND_NAMES } from '../../../../api/plan/kind-names.js';
 import type { ObjectReader } from '../../../../api/plan/view/plan-sources.js';
-import { ignoreNotFound } from '../../../../kube/error.js';
+import { ignoring, isNotFound } from '../../../../kube/error.js';
 import type { UserContext } from '../context.js';
 
 /** Reads the objects of DR plans as the user. */
@@ -14,5 +14,5 @@ export const createObjectReader =
       namespace,
       name,
     });
-    return api.json<T>({ method: 'GET', path: `${collection}/${name}` }).catch(ignoreNotFound);
+    return api.json<T>({ method: 'GET', path: `${collection}/${name}` }).catch(ignoring(isNotFound));
   };
