@@ -1,4 +1,5 @@
 /** How status, comments and commands describe kept variables (T14.5). */
+import { groupBy } from '../core/group-by.js';
 import type { KeptVariableUse } from './schema/kept-variables.js';
 
 const USES: Record<KeptVariableUse['use'], string> = {
@@ -10,11 +11,7 @@ const USES: Record<KeptVariableUse['use'], string> = {
 
 /** Returns phrases such as `uses variable "active" of execution "failover-1"`. */
 export function describeKeptVariableUses(uses: readonly KeptVariableUse[] = []): string[] {
-  const groups = new Map<string, KeptVariableUse[]>();
-  for (const one of uses) {
-    const group = `${one.use} ${one.execution}`;
-    groups.set(group, [...(groups.get(group) ?? []), one]);
-  }
+  const groups = groupBy(uses, ({ use, execution }) => `${use} ${execution}`);
   return [...groups.values()].flatMap(([first, ...rest]) =>
     first === undefined
       ? []

@@ -2,6 +2,7 @@ import type { Sealer } from '../../../api/core/seal.js';
 import type { Workflows } from '../../../temporal/workflows.js';
 import type { Cacheable, Informer } from '../../../kube/informer.js';
 import { refOf } from '../object-ref.js';
+import { withoutFinalizers } from '../status/writer.js';
 import type { EntityKind } from './entity.js';
 import type { Services } from '../services.js';
 
@@ -76,9 +77,5 @@ export async function removeEntityFinalizer<T extends Cacheable>(
   { cache, kind, writer }: EntityContext<T>,
   object: T,
 ): Promise<void> {
-  await writer.metadata(cache, refOf(object), ({ metadata }) => {
-    const finalizers = metadata.finalizers ?? [];
-    const kept = finalizers.filter((name) => name !== kind.finalizer);
-    return kept.length === finalizers.length ? undefined : { finalizers: kept };
-  });
+  await writer.metadata(cache, refOf(object), withoutFinalizers(kind.finalizer));
 }

@@ -51,6 +51,14 @@ export interface MetadataFields {
   finalizers?: string[];
 }
 
+/** A projection for `metadata` that removes finalizers. It writes nothing if the object has none of them. */
+export function withoutFinalizers(...names: string[]): (object: Cacheable) => MetadataFields | undefined {
+  return ({ metadata: { finalizers = [] } }) => {
+    const kept = finalizers.filter((name) => !names.includes(name));
+    return kept.length === finalizers.length ? undefined : { finalizers: kept };
+  };
+}
+
 /** Called with the result of every write request, for the metrics. */
 export type OnWrite = (write: {
   kind: string;

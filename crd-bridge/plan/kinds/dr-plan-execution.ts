@@ -1,4 +1,5 @@
 import { ANNOTATIONS, API_VERSION, FINALIZERS } from '../../../api/core/group.js';
+import { withoutFinalizers } from '../../core/status/writer.js';
 import { readLiveExecution } from '../executions.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { FAILURE_EVENT } from '../../../api/core/warning.js';
@@ -102,9 +103,5 @@ async function removeFinalizers(
   execution: CachedExecution,
   names: readonly string[],
 ): Promise<void> {
-  await writer.metadata(caches.executions, refOf(execution), ({ metadata }) => {
-    const finalizers = metadata.finalizers ?? [];
-    const remaining = finalizers.filter((name) => !names.includes(name));
-    return remaining.length === finalizers.length ? undefined : { finalizers: remaining };
-  });
+  await writer.metadata(caches.executions, refOf(execution), withoutFinalizers(...names));
 }

@@ -1,4 +1,5 @@
 import { API_VERSION } from '../../../api/core/group.js';
+import { formatTruncatedList } from '../../../api/core/text.js';
 import { sleepUnlessAborted, addJitter } from '../../../runtime/poll.js';
 import type { Sweep } from '../../core/controller.js';
 import type { EventNote } from '../../core/status/events.js';
@@ -101,16 +102,12 @@ export function createRetentionSweep(
 
 /** Builds the plan's Event about removed executions. */
 function buildRemovalEvent(names: readonly string[]): EventNote {
-  const named = names
-    .slice(0, MAX_NAMES_IN_EVENT)
-    .map((name) => `"${name}"`)
-    .join(', ');
-  const more = names.length > MAX_NAMES_IN_EVENT ? ` and ${names.length - MAX_NAMES_IN_EVENT} more` : '';
+  const quoted = names.map((name) => `"${name}"`);
   return {
     type: 'Normal',
     reason: 'ExecutionsRemoved',
     action: 'Remove',
-    message: `removed ${names.length} finished execution(s) because of historyLimit or ttlSecondsAfterFinished: ${named}${more}`,
+    message: `removed ${names.length} finished execution(s) because of historyLimit or ttlSecondsAfterFinished: ${formatTruncatedList(quoted, MAX_NAMES_IN_EVENT)}`,
     key: names.join(' '),
   };
 }

@@ -7,6 +7,7 @@ import type { RunKind, RunState, RunView } from '../../core/kind.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
 import type { QueueRank } from '../../core/queue/queue.js';
 import { requestDeliveries, requestIds } from '../../core/admission/requests.js';
+import { withoutFinalizers } from '../../core/status/writer.js';
 import { prepareTfRunStart } from '../start/prepare.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import { withFailingActivity } from '../status/waits.js';
@@ -150,11 +151,7 @@ function buildRunView(deps: IacDeps, run: CachedRun, workflowId: string): RunVie
 }
 
 async function removeFinalizer({ caches, writer }: IacDeps, run: CachedRun): Promise<void> {
-  await writer.metadata(caches.runs, refOf(run), ({ metadata }) => {
-    const finalizers = metadata.finalizers ?? [];
-    const kept = finalizers.filter((name) => name !== IAC_FINALIZERS.run);
-    return kept.length === finalizers.length ? undefined : { finalizers: kept };
-  });
+  await writer.metadata(caches.runs, refOf(run), withoutFinalizers(IAC_FINALIZERS.run));
 }
 
 /** Terminating runs come first because a user is waiting for them, then started runs, then new ones. */

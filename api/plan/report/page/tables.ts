@@ -1,4 +1,5 @@
 /** The detailed sections of a report. */
+import { formatTruncatedList } from '../../../core/text.js';
 import type { AuditEntry, ViewStep } from '../../../core/view/model.js';
 import type { RunReport } from '../document.js';
 import { describeAuditParams, describeAuditUser } from '../../view/audit.js';
@@ -99,10 +100,8 @@ function renderAuditEntry(
 
 export function renderParameters({ parameters }: RunReport, maxText: number): Html {
   if (parameters.length === 0) return markup`<p>No parameter is recorded.</p>`;
-  const describeUse = (positions: readonly string[]): string => {
-    const more = positions.length - MAX_LISTED_POSITIONS;
-    return `in ${positions.slice(0, MAX_LISTED_POSITIONS).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
-  };
+  const describeUse = (positions: readonly string[]): string =>
+    `in ${formatTruncatedList(positions, MAX_LISTED_POSITIONS)}`;
   const rows = parameters.map(
     ({ name, value, workflows }) =>
       markup`<tr><th>${excerpt(name, MAX_NAME)}</th><td><code>${excerpt(String(value), maxText)}</code> <small>${workflows && describeUse(workflows)}</small></td></tr>`,
