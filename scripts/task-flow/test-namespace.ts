@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kind.js';
-import { ignoring, isAlreadyExists, isRetryable } from '../../kube/error.js';
+import { isAlreadyExists, isRetryable } from '../../kube/error.js';
 import type { ObjectKey } from '../../kube/object.js';
 import { eventually } from './eventually.js';
 import type { OperatorTestEnvironment } from './test-environment.js';
@@ -57,7 +57,9 @@ export class OperatorTestNamespace {
         kind,
         metadata: { name, namespace: this.namespace, ...body.metadata },
       }),
-    ).catch(ignoring(isAlreadyExists));
+    ).catch((error: unknown) => {
+      if (!isAlreadyExists(error)) throw error;
+    });
   }
 
   get<T extends Resource>(type: ResourceType<T>, name: string): Promise<T | undefined> {
