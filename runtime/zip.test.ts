@@ -54,8 +54,8 @@ describe('unzipEntry', () => {
   });
 
   it('rejects a non-zip file and an unknown compression method', () => {
-    expect(() => unzipEntry(Buffer.from('hello'), () => true)).toThrow('not a zip archive');
+    expect(() => unzipEntry(Buffer.from('hello'), () => true)).toThrow('invalid zip data');
     const odd = zip([{ name: 'z', content: 'z', method: 12 }]);
-    expect(() => unzipEntry(odd, () => true)).toThrow('uses unknown compression method 12');
+    expect(() => unzipEntry(odd, () => true)).toThrow('unknown compression type 12');
   });
 });
