@@ -5,6 +5,12 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
+/** Reads only own properties, because a key may have the name of an Object.prototype member. */
+export function getOwn(object: unknown, key: PropertyKey): unknown {
+  if (typeof object !== 'object' || object === null || !Object.hasOwn(object, key)) return undefined;
+  return (object as Record<PropertyKey, unknown>)[key];
+}
+
 /** Parses untrusted JSON. Returns undefined if it is invalid. */
 export function parseJson(text: string): unknown {
   try {

@@ -275,3 +275,13 @@ describe('a condition', () => {
     );
   });
 });
+
+it('passes the outputs of an action that is named like a member of Object.prototype', () => {
+  const statuses = [
+    { name: 'constructor', phase: 'Succeeded', outputs: { values: { id: 'a' } } },
+  ] as ActionStatus[];
+  for (const input of [{ uses: ['constructor'] }, { reads: { outputs: { constructor: [''] } } }])
+    expect(Object.entries(buildForwardViews(input, statuses, 1).outputs)).toEqual([
+      ['constructor', { phase: 'Succeeded', values: { id: 'a' } }],
+    ]);
+});

@@ -1,4 +1,5 @@
 /** Builds a task's view of the other actions, which contains only the data that the task reads. */
+import { getOwn } from '../../core/json.js';
 import { hasTruncatedBody } from './body-excerpt.js';
 import { shouldPackPhases, packPhases } from './packed-phases.js';
 import type { ActionInput, OutputViews, Reads, StageInput } from './run.js';
@@ -71,6 +72,7 @@ export function readsAnyAction(input: ReadingInput, names: ReadonlySet<string>):
 function upgradeReads(input: ReadingInput, ownName?: string): Pick<ActionInput, 'reads' | 'undoReads'> {
   if (input.reads !== undefined || input.undoReads !== undefined) return input;
   const names = (input.uses ?? []).concat(ownName ?? []);
+  if (names.length === 0) return input;
   const whole = { outputs: Object.fromEntries(names.map((name) => [name, ['']])), phases: names };
   return { reads: whole, undoReads: whole };
 }
@@ -95,7 +97,7 @@ function buildViewsForReads(
   if (every !== undefined && !packed) for (const { name, phase } of others) phases[name] = phase;
   for (const [name, paths] of Object.entries(reads.outputs ?? {})) {
     const action = byName.get(name);
-    if (action !== undefined) outputs[name] ??= buildActionView(action, paths);
+    if (action !== undefined && !Object.hasOwn(outputs, name)) outputs[name] = buildActionView(action, paths);
   }
   for (const name of packed ? [] : (reads.phases ?? [])) {
     const action = byName.get(name);
@@ -164,10 +166,6 @@ function addSiblingKeys(
 
 const isRecord = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null;
-
-function getOwn(object: unknown, key: string): unknown {
-  return isRecord(object) && Object.hasOwn(object, key) ? object[key] : undefined;
-}
 
 /** Pads a list with nulls up to the index, because JSON has no sparse arrays. */
 function setMember(into: Record<string, unknown>, key: string, value: unknown): void {
