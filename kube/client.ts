@@ -9,7 +9,7 @@ import type { GetOptions, WriteOptions, DeleteOptions, ListOptions } from './cal
 import type { ChannelOptions, Channels } from './pods/channels.js';
 import { createDiscovery } from './discovery.js';
 import type { Discovery, ResolveOptions, ResourceType } from './discovery.js';
-import { ignoring, isNotFound, KubeError } from './error.js';
+import { isNotFound, KubeError } from './error.js';
 import type { KubeMeta, KubeObject, ObjectKey } from './object.js';
 import { createServerClock } from './server-clock.js';
 import { toConflictIfStale } from './stale-patch.js';
@@ -281,9 +281,12 @@ function createReadMethods({
 }: Requester): Pick<KubeClient, 'get' | 'list' | 'watch' | 'raw' | 'text'> {
   return {
     async get(key, options) {
-      return at(key, { method: 'GET', ...pickCallOptions(options) }, options?.subresource).catch(
-        ignoring(isNotFound),
-      );
+      try {
+        return await at(key, { method: 'GET', ...pickCallOptions(options) }, options?.subresource);
+      } catch (error) {
+        if (isNotFound(error)) return undefined;
+        throw error;
+      }
     },
     async list<T>(type: { apiVersion: string; kind: string }, options?: ListOptions) {
       const { value: page, bytes } = await transport.sized<

@@ -6,6 +6,7 @@ import { KubeError } from './error.js';
 import { isResourceVersionExpired, listAndWatch } from './list-and-watch.js';
 import { createObjectStore, isNewerResourceVersion } from './object-store.js';
 import type { Cacheable, Change } from './object-store.js';
+import { withoutManagedFields } from './object.js';
 import { listPages } from './pages.js';
 import type { WatchEvent } from './watch.js';
 
@@ -58,7 +59,7 @@ export interface InformerOptions<T extends Cacheable> {
 
 export function createInformer<T extends Cacheable>(options: InformerOptions<T>): Informer<T> {
   const { apiVersion, kind, onError, check } = options;
-  const store = createObjectStore<T>({ apiVersion, kind, trim: options.trim ?? dropManagedFields });
+  const store = createObjectStore<T>({ apiVersion, kind, trim: options.trim ?? withoutManagedFields });
   const synced = createLatch();
   const reflector = createReflector(options, store, synced.open);
   return {
@@ -215,9 +216,4 @@ function createReflector<T extends Cacheable>(
     follow,
     isListed: () => isListed,
   };
-}
-
-function dropManagedFields<T extends Cacheable>(object: T): T {
-  const { managedFields: _, ...metadata } = object.metadata as T['metadata'] & { managedFields?: unknown };
-  return { ...object, metadata };
 }

@@ -41,3 +41,9 @@ export interface ObjectKey {
 /** Formats a key as `kind namespace/name` for messages. */
 export const describeKey = (key: { kind: string; namespace?: string; name: string }): string =>
   `${key.kind} ${key.namespace === undefined ? '' : `${key.namespace}/`}${key.name}`;
+
+/** Removes managedFields, which an apply must not include and a cache does not need. */
+export function withoutManagedFields<T extends { metadata: object }>(object: T): T {
+  const { managedFields: _, ...metadata } = object.metadata as KubeMeta;
+  return { ...object, metadata };
+}

@@ -82,7 +82,7 @@ export async function findForeignWebhooks(kube: KubeClient, own: string): Promis
         { apiVersion: 'admissionregistration.k8s.io/v1', kind },
         { timeoutMs: TIMEOUT_MS },
       );
-      return (listed?.items ?? []).flatMap(({ metadata, webhooks = [] }): ForeignWebhook[] => {
+      return items.flatMap(({ metadata, webhooks = [] }): ForeignWebhook[] => {
         const matching = webhooks.filter(({ rules = [] }) =>
           rules.some(({ apiGroups = [] }) => apiGroups.includes(GROUP)),
         );
@@ -152,7 +152,7 @@ async function findLeases(
       },
     )
     .catch(ignoring(isNotFound));
-  return items.flatMap(({ metadata, spec }): ControllerEvidence[] => {
+  return (listed?.items ?? []).flatMap(({ metadata, spec }): ControllerEvidence[] => {
     const { holderIdentity = '', renewTime = '', leaseDurationSeconds = 15 } = spec ?? {};
     // The Lease records its last write by both the holder's clock and the API server's clock.
     const written = [renewTime, ...(metadata.managedFields ?? []).map(({ time = '' }) => time)];

@@ -1,5 +1,6 @@
 import { isAlreadyExists, isConflict } from './error.js';
 
+/** Number of read-modify-write tries before a conflict is an error. */
 export const WRITE_TRIES = 5;
 
 /**

@@ -100,3 +100,15 @@ export function computeGraphLayers(nodes: readonly GraphNode[]): number[][] {
   depth.forEach((level, index) => (result[level] ??= []).push(index));
   return result.filter((layer) => layer !== undefined);
 }
+
+/** All direct and transitive dependencies of a node. */
+export function listAncestors(edges: readonly number[][], index: number): Set<number> {
+  const found = new Set<number>();
+  const queue = [...(edges[index] ?? [])];
+  for (let node = queue.pop(); node !== undefined; node = queue.pop()) {
+    if (found.has(node)) continue;
+    found.add(node);
+    queue.push(...(edges[node] ?? []));
+  }
+  return found;
+}

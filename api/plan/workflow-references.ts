@@ -1,20 +1,29 @@
-import { isObject } from '../core/json.js';
+import { isObject, textOf } from '../core/json.js';
 
-/** Returns the distinct workflows that a plan refers to. Tolerates a malformed spec. */
-export function listWorkflowReferences(plan: {
-  namespace: string;
-  spec: unknown;
-}): { namespace: string; name: string }[] {
+/** A plan's reference to a workflow. */
+export interface WorkflowUse {
+  ref: { namespace: string; name: string };
+  /** The parameters as written, not validated. */
+  params: unknown;
+}
+
+type UncheckedPlan = { namespace: string; spec: unknown };
+
+/** Lists each place where a plan uses a workflow. Tolerates a malformed spec. */
+export function listWorkflowUses({ namespace, spec }: UncheckedPlan): WorkflowUse[] {
   const list = (value: unknown): unknown[] => (Array.isArray(value) ? (value as unknown[]) : []);
-  const stages = isObject(plan.spec) ? list(plan.spec.stages) : [];
-  const references = stages
-    .flatMap((stage) => (isObject(stage) ? list(stage.workflows) : []))
-    .flatMap((use) => {
-      const ref = isObject(use) && isObject(use.workflowRef) ? use.workflowRef : {};
-      if (typeof ref.name !== 'string' || ref.name === '') return [];
-      const namespace =
-        typeof ref.namespace === 'string' && ref.namespace !== '' ? ref.namespace : plan.namespace;
-      return [[`${namespace}/${ref.name}`, { namespace, name: ref.name }] as const];
+  return list(isObject(spec) ? spec.stages : undefined)
+    .flatMap((stage) => list(isObject(stage) ? stage.workflows : undefined))
+    .filter(isObject)
+    .flatMap(({ workflowRef, params }) => {
+      const ref = isObject(workflowRef) ? workflowRef : {};
+      const name = textOf(ref.name);
+      return name === '' ? [] : [{ ref: { namespace: textOf(ref.namespace) || namespace, name }, params }];
     });
+}
+
+/** Returns the distinct workflows that a plan refers to. */
+export function listWorkflowReferences(plan: UncheckedPlan): WorkflowUse['ref'][] {
+  const references = listWorkflowUses(plan).map(({ ref }) => [`${ref.namespace}/${ref.name}`, ref] as const);
   return [...new Map(references).values()];
 }

@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
 
 /**
- * Finds the first `major.minor.patch` in the output of `--version` (`Kubernetes v1.36.3`, `etcd Version: 3.6.14`, `temporal
- * version 1.9.1 (Server …)`).
+ * Finds the first `major.minor.patch` in the output of `--version` (`Kubernetes v1.36.3`, `etcd Version: 3.6.14`,
+ * `temporal version 1.9.1 (Server …)`).
  */
 export function parseVersion(text: string): string | undefined {
   const match = /(?:^|[^\d.])v?(\d+)\.(\d+)\.(\d+)(?!\.?\d)/.exec(text);

@@ -33,5 +33,6 @@ function renderNestedPlanName({ step: { body } }: CheckedStep, { plan }: Snapsho
     operation: 'Execute',
     outputs: {},
   };
-  return tryRender(() => renderString(action.plan.name, scope));
+  const { name } = action.plan;
+  return tryRender(() => renderString(name, scope));
 }

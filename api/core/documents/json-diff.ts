@@ -1,4 +1,4 @@
-import { isObject } from '../json.js';
+import { getOwn, isObject } from '../json.js';
 
 /** One operation of a JSON patch (RFC 6902). */
 export type PatchOperation =
@@ -13,7 +13,7 @@ export function sameJson(a: unknown, b: unknown): boolean {
   }
   if (!isObject(a) || !isObject(b)) return false;
   const keys = new Set([...Object.keys(a), ...Object.keys(b)]);
-  return [...keys].every((key) => sameJson(own(a, key), own(b, key)));
+  return [...keys].every((key) => sameJson(getOwn(a, key), getOwn(b, key)));
 }
 
 /**
@@ -26,8 +26,8 @@ export function diffFields(path: string, from: object, to: object): PatchOperati
   const after = to as Record<string, unknown>;
   const operations: PatchOperation[] = [];
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
-    const old = own(before, key);
-    const value = own(after, key);
+    const old = getOwn(before, key);
+    const value = getOwn(after, key);
     if (sameJson(old, value)) continue;
     const at = `${path}/${escape(key)}`;
     if (value === undefined) {
@@ -43,9 +43,5 @@ export function diffFields(path: string, from: object, to: object): PatchOperati
   }
   return operations;
 }
-
-/** Reads only own properties, because a key may have the name of an Object.prototype member. */
-const own = (object: Record<string, unknown>, key: string): unknown =>
-  Object.hasOwn(object, key) ? object[key] : undefined;
 
 const escape = (key: string): string => key.replaceAll('~', '~0').replaceAll('/', '~1');

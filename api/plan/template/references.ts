@@ -1,4 +1,5 @@
 /** Finds what actions refer to, and checks that it will be available when they run (S2.10). */
+import { listAncestors } from '../../core/graph.js';
 import { blockOf, rollbackOf } from '../actions/action-defaults.js';
 import { findDescriptor, isActionType } from '../actions/table.js';
 import { hookRankOf, sequentialOrder, resolveActionDependencies } from '../order/hooks.js';
@@ -202,7 +203,7 @@ export function checkOutputs(actions: readonly Action[], mentions: readonly Fiel
   return actions.flatMap((action, index) => {
     const places = (mentions[index] ?? []).filter((place) => place.outputs.size > 0 || place.phases.size > 0);
     if (places.length === 0) return [];
-    const before = graph ? ancestors(needs, index) : undefined;
+    const before = graph ? listAncestors(needs, index) : undefined;
     const rank = ranks[index] ?? 1;
     return places.flatMap((place) => {
       const outputs = [...place.outputs].flatMap((name): Problem[] => {
@@ -248,16 +249,4 @@ function outputNotReadyProblem(
         ? `action "${reader}" reads its own outputs, which exist only after it finishes; only its rollback can read them`
         : `reads outputs of action "${name}", which may not have finished by then; ${advice}`,
   };
-}
-
-/** All direct and transitive dependencies of a node. */
-function ancestors(edges: readonly number[][], index: number): Set<number> {
-  const found = new Set<number>();
-  const queue = [...(edges[index] ?? [])];
-  for (let node = queue.pop(); node !== undefined; node = queue.pop()) {
-    if (found.has(node)) continue;
-    found.add(node);
-    queue.push(...(edges[node] ?? []));
-  }
-  return found;
 }

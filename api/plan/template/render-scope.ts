@@ -1,3 +1,4 @@
+import { getOwn } from '../../core/json.js';
 import { formatTruncatedList } from '../../core/text.js';
 import { removeEscapes } from './near-miss.js';
 import { findPlaceholders, positionOf } from './placeholders.js';
@@ -172,11 +173,6 @@ export function inferYamlScalar(value: Scalar): Scalar {
   if (!/^-?[0-9]/.test(value) || value.length > 32) return value;
   const number = Number(value);
   return Number.isFinite(number) && String(number) === value ? number : value;
-}
-
-function getOwn(object: unknown, key: string): unknown {
-  if (typeof object !== 'object' || object === null || !Object.hasOwn(object, key)) return undefined;
-  return (object as Record<string, unknown>)[key];
 }
 
 function throwUndefinedValue(

@@ -1,6 +1,6 @@
 /** Validates a spec that partly fails its schema, so that its other problems are reported too. */
 import type { z } from 'zod';
-import { isObject } from '../../core/json.js';
+import { getOwn, isObject } from '../../core/json.js';
 import { dedupeProblems } from '../../core/problem.js';
 import type { Problem } from '../../core/problem.js';
 import { childPath, readSpec } from '../../core/schemas/fields.js';
@@ -73,7 +73,7 @@ function removeInvalidField(
 ): Path | undefined {
   for (let length = path.length; length > 1; length -= 1) {
     const cut = path.slice(0, length);
-    const holder = cut.slice(0, -1).reduce<unknown>(getChild, root);
+    const holder = cut.slice(0, -1).reduce<unknown>(getOwn, root);
     const key = cut.at(-1)!;
     if (Array.isArray(holder) && typeof key === 'number') {
       if (entries === undefined || length !== 3 || cut[1] !== entries.field) continue;
@@ -90,11 +90,6 @@ function removeInvalidField(
   }
   return undefined;
 }
-
-const getChild = (value: unknown, key: PropertyKey): unknown =>
-  (isObject(value) || Array.isArray(value)) && Object.hasOwn(value, key)
-    ? (value as Record<PropertyKey, unknown>)[key]
-    : undefined;
 
 /** The fields that determine the names and order of entries. */
 const ORDER_FIELDS: ReadonlySet<PropertyKey> = new Set(['name', 'dependsOn', 'hookType']);

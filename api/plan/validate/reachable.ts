@@ -1,4 +1,4 @@
-import { resolveDependencies, isGraph } from '../../core/graph.js';
+import { listAncestors, resolveDependencies, isGraph } from '../../core/graph.js';
 import { mistake, type Problem } from '../../core/problem.js';
 import type { DRPlanSpec, Stage } from '../types.js';
 import { evaluateWhen, whenReferences } from '../when/when.js';
@@ -71,14 +71,7 @@ export function computeStageOrder(stages: readonly Stage[]): { graph: boolean; b
   const edges = resolveDependencies(stages);
   const before = stages.map((_, index) => {
     if (!graph) return new Set(Array.from({ length: index }, (_, position) => position));
-    const found = new Set<number>();
-    const queue = [...(edges[index] ?? [])];
-    for (let next = queue.pop(); next !== undefined; next = queue.pop()) {
-      if (found.has(next)) continue;
-      found.add(next);
-      queue.push(...(edges[next] ?? []));
-    }
-    return found;
+    return listAncestors(edges, index);
   });
   return { graph, before };
 }

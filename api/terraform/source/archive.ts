@@ -8,7 +8,6 @@ import {
   MAX_PLAN_DIRECTORY_BYTES,
   MAX_PLAN_DIRECTORY_ENTRIES,
 } from '../bounds.js';
-import { normalizeWorkdir } from './workdir.js';
 
 /** An archive entry as declared in its header. */
 export interface ArchiveEntry {
@@ -97,7 +96,7 @@ export function checkArchive(
   for (const [position, entry] of entries.entries()) {
     const problem = findEntryProblem(entry, isExactCopy);
     if (problem !== undefined) return refusal(`${JSON.stringify(entry.path)} ${problem}`);
-    const path = normalizeWorkdir(entry.path);
+    const path = normalizePath(entry.path);
     if (path === '') continue;
     bytes += entry.size;
     if (bytes > maxBytes) return refusal(`its files total more than ${maxBytes} bytes`);
@@ -133,6 +132,12 @@ function findEntryProblem({ path, kind, target }: ArchiveEntry, isExactCopy: boo
   return undefined;
 }
 
+const normalizePath = (path: string): string =>
+  path
+    .split('/')
+    .filter((name) => name !== '' && name !== '.')
+    .join('/');
+
 /** Resolves every link through all other links, as the operating system will after extraction. */
 function checkLinks(entries: readonly ArchiveEntry[], mayEscape: boolean): Refusal | undefined {
   const symlinks = mapSymlinks(entries);
@@ -142,7 +147,7 @@ function checkLinks(entries: readonly ArchiveEntry[], mayEscape: boolean): Refus
     if (through !== undefined) {
       return refusal(`${JSON.stringify(path)} would be written through the link ${JSON.stringify(through)}`);
     }
-    if (kind === 'hardlink' && !files.has(normalizeWorkdir(target))) {
+    if (kind === 'hardlink' && !files.has(normalizePath(target))) {
       return refusal(
         `${JSON.stringify(path)} is a hard link to ${JSON.stringify(target)}, which is not a file in the archive`,
       );

@@ -52,7 +52,9 @@ export interface MetadataFields {
 }
 
 /** A projection for `metadata` that removes finalizers. It writes nothing if the object has none of them. */
-export function withoutFinalizers(...names: string[]): (object: Cacheable) => MetadataFields | undefined {
+export function withoutFinalizers(
+  ...names: (string | undefined)[]
+): (object: Cacheable) => MetadataFields | undefined {
   return ({ metadata: { finalizers = [] } }) => {
     const kept = finalizers.filter((name) => !names.includes(name));
     return kept.length === finalizers.length ? undefined : { finalizers: kept };

@@ -8,7 +8,7 @@ import type { Change } from '../../../kube/informer.js';
 import { setCondition } from '../../core/status/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { DrDeps } from '../types.js';
-import { listWorkflowRefs, listWorkflowUses } from './plan-references.js';
+import { listWorkflowRefs, listUsesInPlan } from './plan-references.js';
 
 /** Validates workflows and caches the results, so that plan validation can reuse them. */
 export interface WorkflowKind {
@@ -75,7 +75,7 @@ function listSuppliedParams({ metadata }: DRWorkflow, plans: readonly DRPlan[]):
   const { namespace = 'default', name } = metadata;
   return new Set(
     plans.flatMap((plan) => {
-      const uses = listWorkflowUses(plan).filter(
+      const uses = listUsesInPlan(plan).filter(
         (use) => use.ref.namespace === namespace && use.ref.name === name,
       );
       if (uses.length === 0) return [];

@@ -9,12 +9,6 @@ export function patchBody(object: KubeObject): Record<string, unknown> {
   return { ...rest, ...(Object.keys(meta).length > 0 && { metadata: meta }) };
 }
 
-/** Removes managedFields, which an apply must not include. */
-export function withoutManagedFields(object: KubeObject): KubeObject {
-  const { managedFields: _, ...metadata } = object.metadata;
-  return { ...object, metadata };
-}
-
 /**
  * Builds the body of a PUT. Finalizers and owner references are kept unless the manifest sets them. So are immutable
  * fields assigned by the server or a controller. Without them, the PUT would be rejected or would detach the object

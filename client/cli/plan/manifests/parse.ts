@@ -6,6 +6,7 @@ import {
   KUBECTL_YAML,
   MAX_YAML_ALIASES,
 } from '../../../../api/core/documents/yaml.js';
+import { positionOf } from '../../../../api/plan/template/placeholders.js';
 import { splitJsonStream } from './json-stream.js';
 import { locateField, type FilePosition, type OffsetToPosition, splitFieldPath } from './locate.js';
 import type { SourceFault, SourceText } from './sources.js';
@@ -59,7 +60,7 @@ export function parseManifests({ file, text: source }: SourceText): ParsedFile {
   };
   const unsafe = findUnsafeInput(text);
   if (unsafe !== undefined) {
-    fault(positionIn(text, unsafe.offset), unsafe.message);
+    fault(positionOf(text, unsafe.offset), unsafe.message);
     return parsed;
   }
   // A plan can contain such text in a value, so the file counts as a template only if a line with `{{` fails to parse.
@@ -72,7 +73,7 @@ export function parseManifests({ file, text: source }: SourceText): ParsedFile {
           ...parsed,
           documents: [],
           objects: [],
-          faults: [{ file, ...positionIn(text, chart.index), message: RENDER_FIRST }],
+          faults: [{ file, ...positionOf(text, chart.index), message: RENDER_FIRST }],
         };
   let documents: ReturnType<typeof parseDocuments>;
   try {
@@ -224,14 +225,8 @@ const INVISIBLE_CAUSES = [
 export const findInvisibleCauses = ({ file, text }: SourceText): SourceFault[] =>
   INVISIBLE_CAUSES.flatMap(([pattern, message]) => {
     const found = pattern.exec(text);
-    return found === null ? [] : [{ file, ...positionIn(text, found.index), message }];
+    return found === null ? [] : [{ file, ...positionOf(text, found.index), message }];
   });
-
-function positionIn(text: string, offset: number): FilePosition {
-  const before = text.slice(0, offset);
-  const lineStart = before.lastIndexOf('\n') + 1;
-  return { line: before.split('\n').length, column: offset - lineStart + 1 };
-}
 
 function describeParseError(error: unknown): string {
   if (error instanceof RangeError) return 'is nested too deeply; flatten it';

@@ -32,12 +32,16 @@ export async function readWholeBody(request: IncomingMessage, maxBytes: number):
 
 /** Parses a JSON body and validates it against a schema. @throws RequestRefused `BadRequest` */
 export function parseBody<T>(body: Buffer, schema: z.ZodType<T>): T {
-  const read = schema.safeParse(parseJson(body.toString('utf8')));
+  return unwrapParseResult(schema.safeParse(parseJson(body.toString('utf8'))), 'BadRequest');
+}
+
+/** @throws RequestRefused with the given reason, if the body does not match its schema */
+export function unwrapParseResult<T>(read: z.ZodSafeParseResult<T>, reason: RequestRefused['reason']): T {
   if (read.success) return read.data;
   const problems = read.error.issues.map(
     ({ path, message }) => `${path.join('.') || 'the body'}: ${message}`,
   );
-  throw new RequestRefused('BadRequest', problems.slice(0, MAX_PROBLEMS).join('; '));
+  throw new RequestRefused(reason, problems.slice(0, MAX_PROBLEMS).join('; '));
 }
 
 /** Streams the body. @throws RequestRefused `TooLarge` */

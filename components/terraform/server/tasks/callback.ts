@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import { z } from 'zod';
 import { parseJson } from '../../../../api/core/json.js';
 import { cutText, printable, withoutControls } from '../../../../api/core/text.js';
-import { readWholeBody } from '../http/bodies.js';
+import { readWholeBody, unwrapParseResult } from '../http/bodies.js';
 import { RequestRefused } from '../http/refusal.js';
 
 /** The result that a run task reported. */
@@ -21,7 +21,6 @@ export interface ReportedTaskResult {
 export const MAX_CALLBACK_BYTES = 6 * 1024 ** 2;
 const MAX_MESSAGE = 1000;
 const MAX_OUTCOMES = 1000;
-const MAX_PROBLEMS = 5;
 const TYPES = ['application/vnd.api+json', 'application/json'];
 
 const line = z
@@ -99,19 +98,11 @@ function parseCallback(text: string): ReportedTaskResult {
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     throw new RequestRefused('InvalidCallback', 'the body is not a JSON object');
   if (!('data' in body)) {
-    const { outcomes, ...reported } = unwrapParseResult(plain.safeParse(body));
+    const { outcomes, ...reported } = unwrapParseResult(plain.safeParse(body), 'InvalidCallback');
     return toReportedResult(reported, outcomes);
   }
-  const { attributes, relationships } = unwrapParseResult(jsonApi.safeParse(body)).data;
+  const { attributes, relationships } = unwrapParseResult(jsonApi.safeParse(body), 'InvalidCallback').data;
   return toReportedResult(attributes, relationships?.outcomes?.data);
-}
-
-function unwrapParseResult<T>(read: z.ZodSafeParseResult<T>): T {
-  if (read.success) return read.data;
-  const problems = read.error.issues.map(
-    ({ path, message }) => `${path.join('.') || 'the body'}: ${message}`,
-  );
-  throw new RequestRefused('InvalidCallback', problems.slice(0, MAX_PROBLEMS).join('; '));
 }
 
 const toReportedResult = (
