@@ -71,7 +71,7 @@ export function readsAnyAction(input: ReadingInput, names: ReadonlySet<string>):
  */
 function upgradeReads(input: ReadingInput, ownName?: string): Pick<ActionInput, 'reads' | 'undoReads'> {
   if (input.reads !== undefined || input.undoReads !== undefined) return input;
-  const names = (input.uses ?? []).concat(ownName ?? []);
+  const names = [ownName ?? [], input.uses ?? []].flat();
   if (names.length === 0) return input;
   const whole = { outputs: Object.fromEntries(names.map((name) => [name, ['']])), phases: names };
   return { reads: whole, undoReads: whole };

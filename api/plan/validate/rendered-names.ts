@@ -53,6 +53,7 @@ export function checkRenderedNames(action: Action, names: NameScope, path: strin
 function checkField(text: string, path: string, form: Form, scope: RenderScope): Problem[] {
   const { placeholders } = findPlaceholders(text);
   if (placeholders.length === 0) return [];
+  // A value may not be known yet, and template errors are reported elsewhere.
   const name = tryRender(() => renderString(text, scope));
   if (name === undefined || checkName(name, path, form).length === 0) return [];
   return [invalidNameProblem(path, name, form, canChange(text))];

@@ -1,4 +1,5 @@
 /** Maps the state of a nested execution to the state of the action that created it. */
+import type { Reason } from '../../../api/plan/reasons.js';
 import { DECISION_NEEDED, RECOVERY_UNDONE } from '../../../api/plan/reasons/properties.js';
 import { hasEffects, mayCommandRun, mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
@@ -151,3 +152,8 @@ export const nestedFailedState = (
 
 export const formatNestedExecution = ({ metadata, spec }: DRPlanExecution): string =>
   `execution "${metadata.name}" of plan "${spec.planRef}"`;
+
+export const skippedState = (reason: Reason, message: string): NestedState => ({
+  kind: 'ended',
+  outcome: { phase: 'Skipped', reason, message },
+});

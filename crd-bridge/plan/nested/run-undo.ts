@@ -1,5 +1,4 @@
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
-import type { Reason } from '../../../api/plan/reasons.js';
 import type { ActionInScope } from '../../../api/plan/actions/action-scope.js';
 import { formatAddresses } from '../../../api/terraform/plans/facts.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
@@ -7,6 +6,7 @@ import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import { deriveRunSpec } from '../../../api/terraform/derive-run.js';
 import type { NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import { findForwardRuns } from './forward-runs.js';
+import { skippedState } from './outcome.js';
 import { collectDestroyConsent } from './run-consent.js';
 import { withLeftovers } from './run-leftovers.js';
 import { followTerraformRun, handleDeletedTerraformRun } from './run-execute.js';
@@ -58,20 +58,20 @@ export async function pollTerraformActionUndo(
   const [newest] = changed;
   const { ranIn } = task.forward ?? {};
   if (newest === undefined && ranIn !== undefined && run.journal !== undefined)
-    return skipped(
+    return skippedState(
       IN_OTHER_CLUSTER,
       `not undone: its run and its state are in cluster ${ranIn}; revert again after moving back`,
     );
   if (newest === undefined) {
     return forwardRuns.gone === undefined
-      ? skipped('NothingToUndo', 'the workspace run made no changes')
-      : skipped('RunGone', `run "${forwardRuns.gone}" no longer exists, so its changes are not undone`);
+      ? skippedState('NothingToUndo', 'the workspace run made no changes')
+      : skippedState('RunGone', `run "${forwardRuns.gone}" no longer exists, so its changes are not undone`);
   }
   if (needsNoUndo(resolved.action))
-    return skipped('NothingToUndo', 'the plan states that the action needs no undo');
+    return skippedState('NothingToUndo', 'the plan states that the action needs no undo');
   if (resolved.action.terraform?.undo !== 'Destroy') {
     const message = `${formatTerraformRun(newest)} is not undone because the action has no terraform.undo; to destroy its resources, run the workspace with isDestroy`;
-    return skipped('UndoNone', message);
+    return skippedState('UndoNone', message);
   }
   if (stop) return terraformFailedState({ reason: 'Cancelled', message: 'not undone' }, 'Unknown');
   if (own.taken) return terraformFailedState(terraformRunNameTaken(name), 'Unknown');
@@ -88,11 +88,6 @@ export async function pollTerraformActionUndo(
     ? terraformFailedState(created, 'Unknown')
     : terraformWaitingState(created, { stop: false });
 }
-
-const skipped = (reason: Reason, message: string): NestedState => ({
-  kind: 'ended',
-  outcome: { phase: 'Skipped', reason, message },
-});
 
 /** Keeps waiting for a forward run that must finish before the undo, even if it finished during this poll. */
 const keepWaiting = (state: NestedState, live: TerraformRun): NestedState =>
@@ -115,7 +110,7 @@ async function evaluateDestroy(
   }
   // Resources that are not in the Terraform state were not destroyed.
   if (gone !== undefined)
-    return skipped(
+    return skippedState(
       'RunGone',
       `${outcome.message ?? ''}; run "${gone}" no longer exists, and the state may lack what it created`,
     );
@@ -124,5 +119,5 @@ async function evaluateDestroy(
   const inDoubtAddresses = (workspace?.status?.inDoubt ?? []).map(({ address }) => address);
   if (inDoubtAddresses.length === 0) return { kind: 'ended', outcome };
   const message = `${outcome.message ?? ''}; resources that an earlier apply left in doubt may still exist: ${formatAddresses(inDoubtAddresses)}; check them, then run: drover tf resolve ${name}`;
-  return skipped('NotFullyReverted', message);
+  return skippedState('NotFullyReverted', message);
 }

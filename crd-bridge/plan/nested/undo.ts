@@ -1,7 +1,6 @@
 import { WORK_NOT_UNDONE } from '../../../api/plan/undo/job-work.js';
 import { ONLY_SKIPPED } from '../../../api/plan/undo/report.js';
 import { originalNameOf } from '../../../api/plan/runs/copy-name.js';
-import type { Reason } from '../../../api/plan/reasons.js';
 import { mayLackLaterRuns } from '../../../api/plan/reasons/properties.js';
 import {
   hasEffects,
@@ -28,6 +27,7 @@ import {
   formatNestedExecution,
   nestedExecutionRef,
   nestedWaitingState,
+  skippedState,
 } from './outcome.js';
 import { cleanUpReasonOf, hasDrillLeftovers, hasLeftOnlyRequests, isFencedDrill } from '../drill/result.js';
 import { awaitsOtherCluster, IN_OTHER_CLUSTER } from '../../../api/plan/undo/other-cluster.js';
@@ -301,27 +301,23 @@ function withUnaccepted(state: NestedState, unaccepted: string[] = []): NestedSt
 function combineUndoResults(results: readonly Exclude<UndoResult, { kind: 'state' }>[]): NestedState {
   const messages = (kind: UndoResult['kind']): string[] =>
     results.flatMap((end) => (end.kind === kind && 'message' in end ? [end.message] : []));
-  const skipped = (reason: Reason, message: string): NestedState => ({
-    kind: 'ended',
-    outcome: { phase: 'Skipped', reason, message },
-  });
   const gone = messages('gone');
   const elsewhere = messages('elsewhere');
-  if (elsewhere.length > 0) return skipped(IN_OTHER_CLUSTER, [...elsewhere, ...gone].join('; '));
-  if (gone.length > 0) return skipped('ExecutionGone', gone.join('; '));
+  if (elsewhere.length > 0) return skippedState(IN_OTHER_CLUSTER, [...elsewhere, ...gone].join('; '));
+  if (gone.length > 0) return skippedState('ExecutionGone', gone.join('; '));
   const partly = messages('partly');
   const unaccepted = results.flatMap((end) => (end.kind === 'partly' ? (end.unaccepted ?? []) : []));
   if (partly.length > 0)
     return withUnaccepted(
-      skipped('NotFullyReverted', partly.join('; ')),
+      skippedState('NotFullyReverted', partly.join('; ')),
       unaccepted.slice(0, MAX_ACCEPT_ENTRIES),
     );
   const irreversible = messages('irreversible');
-  if (irreversible.length > 0) return skipped('NoRollback', irreversible.join('; '));
+  if (irreversible.length > 0) return skippedState('NoRollback', irreversible.join('; '));
   const work = messages('work');
   const left = [...messages('skipped'), ...work];
   if (left.length > work.length)
-    return skipped(work.length > 0 ? 'NotFullyReverted' : ONLY_SKIPPED, left.join('; '));
+    return skippedState(work.length > 0 ? 'NotFullyReverted' : ONLY_SKIPPED, left.join('; '));
   if (work.length > 0)
     return {
       kind: 'ended',
@@ -340,6 +336,6 @@ function combineUndoResults(results: readonly Exclude<UndoResult, { kind: 'state
   }
   const already = messages('already');
   return already.length > 0
-    ? skipped('AlreadyUndone', already.join('; '))
-    : skipped('NothingToUndo', 'the nested plan made no changes that can be undone');
+    ? skippedState('AlreadyUndone', already.join('; '))
+    : skippedState('NothingToUndo', 'the nested plan made no changes that can be undone');
 }

@@ -3,7 +3,7 @@
  * points of a history and not on a timer, so that a seed gives the same interleaving on every machine.
  */
 import type { KubeClient } from '../../../kube/client.js';
-import { ignoring, isNotFound } from '../../../kube/error.js';
+import { isNotFound } from '../../../kube/error.js';
 import type { KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { poll } from '../../support/poll.js';
@@ -33,11 +33,11 @@ export function createNeighbors(kube: KubeClient, webhook: Webhook, live: Site, 
   let releases = 1;
   const atBoth = (work: (site: Site) => Promise<unknown>) => Promise.all([live, twin].map(work));
   const patch = (fieldManager: string, key: ObjectKey, body: object) =>
-    kube.patch(key, body, { kind: 'strategic', fieldManager }).catch(ignoring(isNotFound));
+    kube.patch(key, body, { kind: 'strategic', fieldManager }).catch(ignoreNotFound);
   const setFinalizers = (site: Site, finalizers: string[]) =>
     kube
       .patch(site.key('ConfigMap', 'entry'), { metadata: { finalizers } }, { kind: 'merge' })
-      .catch(ignoring(isNotFound));
+      .catch(ignoreNotFound);
   const createIfAbsent = async (key: ObjectKey, object: KubeObject) =>
     (await kube.get(key)) ?? kube.create(object);
 
@@ -67,7 +67,7 @@ export function createNeighbors(kube: KubeClient, webhook: Webhook, live: Site, 
     async retiredVersion() {
       await kube
         .patch(live.crd, { spec: { versions: listVersions(false) } }, { kind: 'merge' })
-        .catch(ignoring(isNotFound));
+        .catch(ignoreNotFound);
       const path = `/apis/${live.id}.example.com/v1beta1/writers`;
       await poll(() =>
         kube.raw({ method: 'GET', path }).then(
