@@ -1,11 +1,15 @@
-import { error, readSpec } from '../core/schemas/fields.js';
+import { readSpec } from '../core/schemas/fields.js';
 import type { Problem } from '../core/problem.js';
 import type { Definition, Violation } from './definition.js';
 import type { Resource } from './kind.js';
 
 /** Converts a violation to the form that admission responses and conditions use. */
-export const violationToProblem = ({ path, message, reason = 'Invalid' }: Violation): Problem =>
-  error(path, reason, message);
+export const violationToProblem = ({ path, message, reason = 'Invalid' }: Violation): Problem => ({
+  severity: 'error',
+  path,
+  reason,
+  message,
+});
 
 /**
  * Returns an object's spec with defaults applied, and its validation errors. Both admission and the worker use this.
