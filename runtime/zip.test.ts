@@ -28,6 +28,7 @@ function zip(files: { name: string; content: string; method: number; packed?: Bu
   }
   const end = Buffer.alloc(22);
   end.writeUInt32LE(0x06054b50, 0);
+  end.writeUInt16LE(files.length, 8);
   end.writeUInt16LE(files.length, 10);
   end.writeUInt32LE(offset, 16);
   return Buffer.concat([...locals, ...directory, end]);
