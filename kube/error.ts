@@ -73,3 +73,10 @@ export const isForbiddenByRbac = ({ code, message }: KubeError): boolean =>
   code === 403 && /cannot \w+ resource/.test(message);
 
 export const isForbidden = (error: unknown): boolean => error instanceof KubeError && error.code === 403;
+
+/** For `catch`: turns an error that passes one of the tests into undefined, and rethrows any other. */
+export function ignoring(...tests: ((error: unknown) => boolean)[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!tests.some((test) => test(error))) throw error;
+  };
+}

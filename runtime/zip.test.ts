@@ -28,6 +28,7 @@ function zip(files: { name: string; content: string; method: number; packed?: Bu
   }
   const end = Buffer.alloc(22);
   end.writeUInt32LE(0x06054b50, 0);
+  end.writeUInt16LE(files.length, 8);
   end.writeUInt16LE(files.length, 10);
   end.writeUInt32LE(offset, 16);
   return Buffer.concat([...locals, ...directory, end]);
@@ -54,8 +55,8 @@ describe('unzipEntry', () => {
   });
 
   it('rejects a non-zip file and an unknown compression method', () => {
-    expect(() => unzipEntry(Buffer.from('hello'), () => true)).toThrow('not a zip archive');
+    expect(() => unzipEntry(Buffer.from('hello'), () => true)).toThrow('invalid zip data');
     const odd = zip([{ name: 'z', content: 'z', method: 12 }]);
-    expect(() => unzipEntry(odd, () => true)).toThrow('uses unknown compression method 12');
+    expect(() => unzipEntry(odd, () => true)).toThrow('unknown compression type 12');
   });
 });

@@ -1,8 +1,11 @@
 /** Builds a task's view of the other actions, which contains only the data that the task reads. */
+import { getOwn } from '../../core/json.js';
 import { hasTruncatedBody } from './body-excerpt.js';
 import { shouldPackPhases, packPhases } from './packed-phases.js';
 import type { ActionInput, OutputViews, Reads, StageInput } from './run.js';
 import type { ActionStatus, StageStatus } from '../types.js';
+
+type ReadingInput = Pick<ActionInput, 'uses' | 'reads' | 'undoReads'>;
 
 /** The outputs and phases of other actions, as they are sent in a task. */
 export interface Views {
@@ -22,25 +25,21 @@ export interface Views {
  * @param actions the statuses of the workflow's actions, by position
  */
 export function buildForwardViews(
-  input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads'>,
+  input: ReadingInput,
   actions: readonly ActionStatus[],
   self: number,
 ): Views {
-  return isLegacyInput(input)
-    ? buildFullViews(input.uses ?? [], actions)
-    : buildViewsForReads(input.reads, actions, self);
+  return buildViewsForReads(upgradeReads(input).reads, actions, self);
 }
 
 /** Builds the view for undoing an action. A custom rollback may also read the action's own outputs. */
 export function buildUndoViews(
-  input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads' | 'rollback'>,
+  input: ReadingInput & Pick<ActionInput, 'rollback'>,
   actions: readonly ActionStatus[],
   self: number,
 ): Views {
-  if (!isLegacyInput(input)) return buildViewsForReads(input.undoReads, actions);
-  const ownName = actions[self]?.name;
-  const names = input.rollback === undefined || ownName === undefined ? [] : [ownName];
-  return buildFullViews([...(input.uses ?? []), ...names], actions);
+  const ownName = input.rollback === undefined ? undefined : actions[self]?.name;
+  return buildViewsForReads(upgradeReads(input, ownName).undoReads, actions);
 }
 
 /** Builds the view that a stage's condition has of the plan's stages. */
@@ -58,19 +57,25 @@ export function buildStageViews(
 }
 
 /** Whether an action reads any of the named actions when it runs. */
-export function readsAnyAction(
-  input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads'>,
-  names: ReadonlySet<string>,
-): boolean {
-  const { reads, uses = [] } = input;
-  if (isLegacyInput(input)) return uses.some((name) => names.has(name));
+export function readsAnyAction(input: ReadingInput, names: ReadonlySet<string>): boolean {
+  const { reads } = upgradeReads(input);
   if (reads?.every !== undefined) return names.size > 0;
   return [...Object.keys(reads?.outputs ?? {}), ...(reads?.phases ?? [])].some((name) => names.has(name));
 }
 
-/** Runs started by earlier releases list the actions that they read (`uses`), but not the fields. */
-const isLegacyInput = ({ reads, undoReads }: Pick<ActionInput, 'reads' | 'undoReads'>): boolean =>
-  reads === undefined && undoReads === undefined;
+/**
+ * Runs started by earlier releases list the actions that they read (`uses`), but not the fields, so they read all of
+ * them. The input is sealed, so it is converted on each use and not when the workflow starts.
+ *
+ * @param ownName the action's name, if its custom rollback may read its outputs
+ */
+function upgradeReads(input: ReadingInput, ownName?: string): Pick<ActionInput, 'reads' | 'undoReads'> {
+  if (input.reads !== undefined || input.undoReads !== undefined) return input;
+  const names = [ownName ?? [], input.uses ?? []].flat();
+  if (names.length === 0) return input;
+  const whole = { outputs: Object.fromEntries(names.map((name) => [name, ['']])), phases: names };
+  return { reads: whole, undoReads: whole };
+}
 
 function buildViewsForReads(
   reads: Reads | undefined,
@@ -92,7 +97,7 @@ function buildViewsForReads(
   if (every !== undefined && !packed) for (const { name, phase } of others) phases[name] = phase;
   for (const [name, paths] of Object.entries(reads.outputs ?? {})) {
     const action = byName.get(name);
-    if (action !== undefined) outputs[name] ??= buildActionView(action, paths);
+    if (action !== undefined && !Object.hasOwn(outputs, name)) outputs[name] = buildActionView(action, paths);
   }
   for (const name of packed ? [] : (reads.phases ?? [])) {
     const action = byName.get(name);
@@ -102,15 +107,6 @@ function buildViewsForReads(
     outputs,
     phases,
     ...(packed && { packedPhases: packPhases(actions.map(({ phase }) => phase)) }),
-  };
-}
-
-/** Views with all outputs of the named actions. */
-function buildFullViews(names: readonly string[], actions: readonly ActionStatus[]): Views {
-  const seen = actions.filter(({ name }) => names.includes(name));
-  return {
-    outputs: Object.fromEntries(seen.map(({ name, phase, outputs }) => [name, { phase, ...outputs }])),
-    phases: Object.fromEntries(seen.map(({ name, phase }) => [name, phase])),
   };
 }
 
@@ -170,10 +166,6 @@ function addSiblingKeys(
 
 const isRecord = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null;
-
-function getOwn(object: unknown, key: string): unknown {
-  return isRecord(object) && Object.hasOwn(object, key) ? object[key] : undefined;
-}
 
 /** Pads a list with nulls up to the index, because JSON has no sparse arrays. */
 function setMember(into: Record<string, unknown>, key: string, value: unknown): void {

@@ -4,7 +4,7 @@ import { isObject } from '../../core/json.js';
 import { flattenManifests } from '../../core/documents/manifest.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import type { Problem } from '../../core/problem.js';
-import { RenderError, renderDocuments, renderString } from '../template/render.js';
+import { renderDocuments, renderString, tryRender } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
 import type { Action, Scalar } from '../types.js';
 import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
@@ -53,6 +53,7 @@ export function checkRenderedNames(action: Action, names: NameScope, path: strin
 function checkField(text: string, path: string, form: Form, scope: RenderScope): Problem[] {
   const { placeholders } = findPlaceholders(text);
   if (placeholders.length === 0) return [];
+  // A value may not be known yet, and template errors are reported elsewhere.
   const name = tryRender(() => renderString(text, scope));
   if (name === undefined || checkName(name, path, form).length === 0) return [];
   return [invalidNameProblem(path, name, form, canChange(text))];
@@ -93,14 +94,4 @@ function canChange(text: string): boolean {
     ({ reference }) =>
       reference.kind === 'param' || (reference.kind === 'builtIn' && reference.name === 'executionName'),
   );
-}
-
-/** Returns undefined if a value is not known yet. Template errors are reported elsewhere. */
-function tryRender<T>(render: () => T): T | undefined {
-  try {
-    return render();
-  } catch (thrown) {
-    if (thrown instanceof RenderError) return undefined;
-    throw thrown;
-  }
 }
