@@ -98,6 +98,53 @@ describe.concurrent('a rejected approval', () => {
     expect([(await stack.ended(run)).status.phase, countCalls('outer')]).toEqual(['Succeeded', [1]]);
   });
 
+  it('is not tolerated in an emergency, at any depth [O2.4]', async () => {
+    const middle = await createPlan([nest(await createPlan([ASK]))]);
+    const tolerated = { ...nest(middle), emergency: { tolerateFailure: true } };
+    const run = await stack.execute(await createPlan([tolerated, call('tolerant')]), {
+      runMode: 'Emergency',
+    });
+    await answer(await findNested(await findNested(run)), 'reject');
+    const done = await stack.ended(run);
+    expect([actionAt(done, 0, 0, 0).reason, countCalls('tolerant')]).toEqual(['Rejected', [0]]);
+  });
+
+  it.each(['workflow', 'stage', 'plan'])('stops a %s that continues after failures [O2.4]', async (level) => {
+    const goOn = { failurePolicy: 'Continue' } as const;
+    const path = `refused-${level}`;
+    const uses = [await createPlan([ASK]), await createPlan([call(path)])].map((name) => ({
+      workflowRef: { name },
+    }));
+    const stages =
+      level === 'stage'
+        ? [{ name: 'both', workflows: uses, ...goOn }]
+        : uses.map((use, index) => ({ name: `stage-${index}`, workflows: [use] }));
+    const plan = await createPlan([ASK, call(path)], level === 'workflow' ? {} : { stages, ...goOn }, goOn);
+    const run = await stack.execute(plan);
+    await answer(run, 'reject');
+    expect([(await stack.ended(run)).status.phase, countCalls(path)]).toEqual(['Failed', [0]]);
+  });
+
+  it('cannot be avoided by skipping its Plan action before that starts [O2.4]', async () => {
+    const gate = nest(await createPlan([nest(await createPlan([ASK]))]));
+    const plain = { ...nest(await createPlan([call('plain')])), name: 'plain' };
+    const plan = await createPlan([call('early', 'status=400'), gate, plain], PAUSE);
+    const run = await stack.execute(plan);
+    await untilWaiting(stack, run, 'Failure');
+    await expect(steer(stack, run, 'skip', { ...SKIP, at: '0/0/1' })).rejects.toThrow(
+      'contains approval "go"',
+    );
+    expect((await steer(stack, run, 'skip', { ...SKIP, at: '0/0/2' })).result).toBe('Applied');
+    await steer(stack, run, 'abort', { at: '0/0' });
+    await stack.ended(run);
+    const skips = {
+      continueExecutionRef: run.metadata.name,
+      skipActions: ['0/0/0', '0/0/1'],
+      reason: 'hurry',
+    };
+    await expect(stack.execute(plan, skips)).rejects.toThrow('contains approval "go"');
+  });
+
   it('differs from a nested plan that fails after its approval, which can be skipped [O2.4]', async () => {
     const inner = await createPlan([ASK, call('broken', 'status=400')]);
     const run = await stack.execute(await createPlan([nest(inner), call('after')], PAUSE));
@@ -105,6 +152,40 @@ describe.concurrent('a rejected approval', () => {
     await untilWaiting(stack, run, 'Failure');
     expect((await steer(stack, run, 'skip', SKIP)).result).toBe('Applied');
     expect([(await stack.ended(run)).status.phase, countCalls('after')]).toEqual(['Succeeded', [1]]);
+  });
+});
+
+describe.concurrent('a change of a parameter [O2.3]', () => {
+  const names = ['site', 'note'];
+  const parameters = names.map((name) => ({ name, default: 'west' }));
+  const steering = { changeableParams: names };
+  const move = (path: string) => call(`${path}-{{ .params.site }}`, 'fail=1&note={{ .params.note }}');
+
+  it('is refused in a retry if an Approval has shown it', async () => {
+    const ask = { ...ASK, approval: { message: 'Move to {{ .params.site }}?', approvers } };
+    const run = await stack.execute(
+      await createPlan([ask, move('shown')], { ...PAUSE, steering }, { parameters }),
+    );
+    await answer(run, 'approve');
+    await untilWaiting(stack, run, 'Failure');
+    const retry = (params: object) =>
+      steer(stack, run, 'retry', { at: '0/0', reason: 'r', force: true, params });
+    await expect(retry({ site: 'north' })).rejects.toThrow('manager has approved');
+    await retry({ note: 'other' });
+    expect([(await stack.ended(run)).status.phase, countCalls('shown-north')]).toEqual(['Succeeded', [0]]);
+  });
+
+  it('is refused in the continuation of a proposal', async () => {
+    const plan = await createPlan([move('proposed')], { steering }, { parameters });
+    const run = await stack.execute(plan, { approval: { approvers } });
+    await answer(run, 'approve', 'Proposal');
+    await stack.ended(run);
+    const change = {
+      continueExecutionRef: run.metadata.name,
+      reason: 'r',
+      params: [{ name: 'site', value: 'north' }],
+    };
+    await expect(stack.execute(plan, change)).rejects.toThrow('manager has approved');
   });
 });
 

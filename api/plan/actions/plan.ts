@@ -66,7 +66,7 @@ export const plan = {
           .boolean()
           .optional()
           .describe('One of its Terraform runs waits for a user or for another run.'),
-        openApproval: z.string().optional().describe('An approval that it has asked for and not received.'),
+        openApproval: z.string().optional().describe('An approval that it has not received.'),
         coverage: drillCoverageSchema.optional(),
         commandMayRun: z.boolean().optional().describe('One of its commands is not known to have ended.'),
         ranNothing: z.boolean().optional().describe('It succeeded, but its actions were left out.'),

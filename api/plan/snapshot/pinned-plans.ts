@@ -4,13 +4,15 @@
  */
 import { rollbackOf } from '../actions/action-defaults.js';
 import { buildNestingScope, listPlannedSteps, STAND_IN } from '../forecast/planned-steps.js';
-import { nestsPlans } from '../order/nested-plans.js';
+import { findNestedPlans, nestsPlans } from '../order/nested-plans.js';
 import { MAX_NESTING } from '../order/nesting.js';
 import { renderString, tryRender } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
 import type { DRPlan, DRPlanExecutionSpec, DRWorkflow } from '../types.js';
+import { listWorkflowReferences } from '../workflow-references.js';
+import type { ActionAddress } from './run.js';
 import type { PinnedPlans, Snapshot } from './snapshot-types.js';
-import { takeSnapshot } from './snapshot.js';
+import { resolveBody, takeSnapshot } from './snapshot.js';
 
 /** A plan and its workflows. */
 export interface PlanWithWorkflows {
@@ -29,6 +31,32 @@ export const hasApprovalAction = (snapshot: Snapshot, nested: PinnedPlans): bool
   [...Object.values(snapshot.workflows), ...nested.workflows].some(({ spec }) =>
     spec.actions.some(({ type }) => type === 'Approval'),
   );
+
+/** Names an Approval that a Plan action would ask for, at any depth, from the definitions alone. */
+export function findNestedApproval(snapshot: Snapshot, at: ActionAddress): string | undefined {
+  const { plans = [], workflows = [] } = snapshot.nested ?? {};
+  const { action, params } = resolveBody(snapshot, at);
+  if (action.plan === undefined) return undefined;
+  const lookup = lookUpIn(workflows);
+  const scope = {
+    params,
+    planName: snapshot.plan.name,
+    executionName: '',
+    operation: 'Execute',
+    outputs: {},
+  };
+  const names = new Set([renderKnown(action.plan.name, scope)]);
+  for (const name of names) {
+    const plan = plans.find(({ metadata }) => metadata.name === name);
+    if (plan === undefined) continue;
+    const approval = listWorkflowReferences({ namespace: snapshot.plan.namespace, spec: plan.spec })
+      .flatMap((ref) => lookup(ref.namespace, ref.name)?.spec.actions ?? [])
+      .find(({ type }) => type === 'Approval');
+    if (approval !== undefined) return approval.name;
+    for (const inner of findNestedPlans(plan, (...ref) => lookup(...ref)?.spec)) names.add(inner.name);
+  }
+  return undefined;
+}
 
 /** Collects the plans below a snapshot, whatever their conditions are. One whose name only a run knows is left out. */
 export async function collectNestedPlans(root: Snapshot, read: PlanReader): Promise<PinnedPlans> {

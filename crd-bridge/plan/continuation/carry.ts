@@ -4,6 +4,7 @@ import { progressOf } from '../../../api/plan/progress.js';
 import { PASSED_OVER, TOLERATED } from '../../../api/plan/reasons/properties.js';
 import type { ActionInput, StageInput } from '../../../api/plan/snapshot/run.js';
 import { hasSucceededBefore, recordAttempt } from '../../../api/plan/steering/attempts.js';
+import { checkProposedParams } from '../../../api/plan/steering/approved-params.js';
 import { resolveRunParamChanges } from '../../../api/plan/steering/params.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import { isFinished, isUnobserved, mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
@@ -25,6 +26,9 @@ export function carryStages(
   const { predecessor, snapshot, spec } = request;
   const changes = resolveRunParamChanges(snapshot, spec.params ?? []);
   if ('reason' in changes) throw new StartRejectedError(changes);
+  const names = (spec.params ?? []).map(({ name }) => name);
+  const unapproved = checkProposedParams(predecessor, { names, requester: request.requester });
+  if (unapproved !== undefined) throw new StartRejectedError(unapproved);
   const byPosition = new Map(outline.map((action) => [action.position, action]));
   const toInput = (action: OutlinedAction): ActionInput => {
     const input = withResume(request, action, outline);

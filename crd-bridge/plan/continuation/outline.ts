@@ -3,6 +3,7 @@ import { error, formatFieldValue } from '../../../api/core/schemas/fields.js';
 import { describeChoices } from '../../../api/plan/continuation.js';
 import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
 import { OWED_STOPS, repeatsOwedStops } from '../../../api/plan/runs/owed-steps.js';
+import { findNestedApproval } from '../../../api/plan/snapshot/pinned-plans.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
 import { isFinished } from '../../../api/plan/undo/action-effect.js';
 import { findPlacedAction, formatActions } from '../../../api/plan/undo/revert-choices.js';
@@ -158,14 +159,19 @@ function resolveChoices(
 
 /** The steps after a Plan action rely on the approvals inside it, which only its own execution can ask for again. */
 function assertNestedApprovals(
-  { requester }: ContinuationRequest,
+  { requester, snapshot }: ContinuationRequest,
   action: OutlinedAction,
   choice: Choice | undefined,
 ): void {
   const { nested, treatment, position } = action;
-  if (nested === undefined) return;
   const refuse = ({ name }: { name: string }, why: string): never =>
     rejectStart('ApprovalNotSkippable', `${formatActions([action])} contains approval "${name}", ${why}`);
+  if (nested === undefined) {
+    const isSkipped = choice === 'skip' && action.status.outputs?.planExecutionRef === undefined;
+    const name = isSkipped ? findNestedApproval(snapshot, action.at) : undefined;
+    if (name !== undefined) refuse({ name }, 'which only its approvers can pass; leave out --skip');
+    return;
+  }
   const open = nested.approvals.find((one) => !isFinished(one));
   if (choice === 'skip' && !nested.hasSucceeded && open !== undefined)
     refuse(

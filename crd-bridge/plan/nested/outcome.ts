@@ -1,6 +1,6 @@
 /** Maps the state of a nested execution to the state of the action that created it. */
 import type { Reason } from '../../../api/plan/reasons.js';
-import { DECISION_NEEDED, RECOVERY_UNDONE } from '../../../api/plan/reasons/properties.js';
+import { DECISION_NEEDED, isRefusedApproval, RECOVERY_UNDONE } from '../../../api/plan/reasons/properties.js';
 import { hasEffects, mayCommandRun, mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
@@ -36,7 +36,7 @@ function findOpenApproval({ spec, status }: DRPlanExecution): Pick<NestedRef, 'o
   if (spec.operationType === 'Revert' || status?.phase === 'Succeeded') return {};
   const open = listPlacedActions(status?.stageStatuses ?? [])
     .map((action) => action.status)
-    .find((action) => needsApprovers(action) && action.startTime !== undefined && !isFinished(action));
+    .find((action) => needsApprovers(action) && !isFinished(action));
   return open === undefined
     ? {}
     : { openApproval: open.outputs?.planExecutionRef?.openApproval ?? open.name };
@@ -121,7 +121,9 @@ export function nestedExecuteOutcome(
     status?.reason === DECISION_NEEDED ||
     isUndone ||
     (neverRan && execution.spec.continueExecutionRef !== undefined);
-  const failure = neverRan ? (status?.reason ?? 'PlanFailed') : 'PlanFailed';
+  // The outer run may go on after a failure, but not after a refusal.
+  const refused = listPlacedActions(status?.stageStatuses ?? []).find((one) => isRefusedApproval(one.status));
+  const failure = (neverRan ? status : refused?.status)?.reason ?? 'PlanFailed';
   return {
     phase: 'Failed',
     reason: cancelled ? 'PlanCancelled' : asks ? DECISION_NEEDED : failure,

@@ -56,7 +56,7 @@ async function sendRequest(
     reportUnverified(deps, execution, `request ${id}`);
     return 'accepted';
   }
-  const retry = await prepareRetry(deps, execution, parsed);
+  const retry = await prepareRetry(deps, execution, parsed, parsed.user);
   const request: SteerRequest = {
     ...parsed,
     ...('reason' in retry ? { refusal: retry } : retry.override && { override: retry.override }),

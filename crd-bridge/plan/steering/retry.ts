@@ -2,6 +2,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { checkApprovedParams, checkProposedParams } from '../../../api/plan/steering/approved-params.js';
 import { resolveParamChanges, usesParameter } from '../../../api/plan/steering/params.js';
 import { checkRetryRepeats } from '../../../api/plan/steering/repeats.js';
 import { parsePosition, type SteerArguments } from '../../../api/plan/steering/request.js';
@@ -20,6 +21,7 @@ export async function prepareRetry(
   { sealer, snapshots }: Pick<DrDeps, 'sealer' | 'snapshots'>,
   execution: DRPlanExecution,
   args: SteerArguments,
+  requester: string | undefined,
 ): Promise<PreparedRetry | Refusal> {
   const { namespace = 'default', uid = '' } = execution.metadata;
   const [position, ref] = [parsePosition(args.at), execution.status?.snapshotRef];
@@ -34,6 +36,11 @@ export async function prepareRetry(
   }
   const changes = args.params && resolveParamChanges(snapshot, position, args.params);
   if (changes !== undefined && 'reason' in changes) return changes;
+  const change = { names: Object.keys(args.params ?? {}), requester };
+  const unapproved =
+    args.params &&
+    (checkProposedParams(execution, change) ?? checkApprovedParams(execution, snapshot, change));
+  if (unapproved !== undefined) return unapproved;
   const repeats = args.repeat && checkRepeats(snapshot, execution, position, args);
   if (repeats !== undefined && 'reason' in repeats) return repeats;
   return {

@@ -26,6 +26,7 @@ import type { PlanAuthorizer } from '../review/authorizer.js';
 import type { DrDeps } from '../types.js';
 import { listOpenRequests, STEERING_RULES } from './records.js';
 import { prepareRetry } from './retry.js';
+import { checkSkipInAdvance } from './skip-in-advance.js';
 
 export interface SteeringReviewDeps {
   dr: Pick<DrDeps, 'sealer' | 'snapshots'>;
@@ -55,7 +56,7 @@ export function stampSteerRequests(
     if (!parsed.ok) return parsed.refusal;
     const { args } = parsed;
     const plan = { namespace: request.namespace, name: execution.spec.planRef };
-    const retry = await prepareRetry(deps.dr, execution, args);
+    const retry = await prepareRetry(deps.dr, execution, args, subject.user);
     // A repeat that is refused may be a write, and its refusal shows what the snapshot contains.
     const repeatsWrite = args.repeat !== undefined && ('reason' in retry || retry.repeatsWrite === true);
     const verbs = verbsFor(execution, repeatsWrite || isOverride(verb, args));
@@ -66,6 +67,7 @@ export function stampSteerRequests(
         asWarning('NotAuthorized', `would be refused with --authorization=Enforce: ${unauthorized.message}`),
       );
     const refusal = checkLimits(execution, verb) ?? checkState(execution, verb, args);
+    if (refusal === undefined && verb === 'skip') return checkSkipInAdvance(deps.dr, execution, args);
     return refusal ?? ('reason' in retry ? retry : undefined);
   };
   return stampRequests(request, object, {

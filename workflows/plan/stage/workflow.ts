@@ -19,6 +19,7 @@ import type { WorkflowRunner } from '../action/work.js';
 import type { AuditTrail } from '../audit-trail.js';
 import type { ActionSteering } from './steering.js';
 import type { WriteGuard } from './write-guard.js';
+import { hasRefusedApproval } from '../action/refused-approval.js';
 
 const SIBLING_FAILED: Cause = {
   reason: 'StageFailed',
@@ -112,7 +113,12 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
   changes.mark(index);
   mirror.touch();
   if (workflow.phase !== 'Failed' || state.cancelled) return;
-  if (failurePolicy !== 'Continue') state.stopping = true;
+  // Each copy of a forEach has an approval of its own.
+  if (
+    failurePolicy !== 'Continue' ||
+    (definition.item === undefined && hasRefusedApproval(workflow.actionStatuses))
+  )
+    state.stopping = true;
   if (failurePolicy === 'FailFast') forward.cancel();
 }
 
