@@ -179,7 +179,10 @@ export function suspendIfTrigger(object: KubeObject): KubeObject {
 }
 
 /** Names the cluster that a plan was written for, unless it comes from an even earlier site (S10.15). */
-export const withWrittenFor = (plan: DRPlan, cluster: string): DRPlan => ({
+export const withWrittenFor = <T extends Pick<KubeObject, 'metadata'> | DRPlan>(
+  plan: T,
+  cluster: string,
+): T => ({
   ...plan,
   metadata: {
     ...plan.metadata,

@@ -23,6 +23,7 @@ const web = (replicas: number) => ({
     template: { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'web', image: 'web' }] } },
   },
 });
+const scale = (replicas: number) => ({ ...web(replicas), spec: { replicas } });
 const write = (name: string, operation: string, object: object) => ({
   name,
   type: 'KubernetesResource',
@@ -58,12 +59,24 @@ beforeAll(async () => {
   await a.plan('patches', [
     [write('fence', 'Patch', map('absent', { a: 'b' })), write('grow', 'Apply', web(3))],
   ]);
+  const stopped = {
+    for: { ...DEPLOYMENT, namespace: NAMESPACE, name: 'web' },
+    condition: 'object.spec.replicas == 0',
+  };
+  await a.plan('moves', [
+    [
+      write('stop', 'Patch', scale(0)),
+      { name: 'stopped', type: 'Wait', timeout: '20s', wait: stopped },
+      write('shrink', 'Patch', scale(1)),
+      write('start', 'Patch', scale(4)),
+    ],
+  ]);
   await a.plan('inner', removing('inner'), { readiness: { gate: false } });
   await a.plan('outer', [[write('announce', 'Apply', map('began')), nesting('inner')]]);
   await a.plan('follows', [[...removing('follows').flat(), nesting('inner')]], {
     writesFollowTakeover: true,
   });
-  await awaitJournal(b, '5 plans, 5 workflows');
+  await awaitJournal(b, '6 plans, 6 workflows');
   await takeOver(b);
 }, 600_000);
 afterAll(destroySites);
@@ -97,6 +110,14 @@ it('leaves the steps out of an Emergency run, and runs the others [S10.15]', asy
   expect([await exists('announced'), await exists('front'), await replicas()]).toEqual([true, true, 3]);
 });
 
+it('starts a workload, and does not wait for a stop that it has left out [S10.15]', async () => {
+  expect((await b.run('moves', EMERGENCY)).status).toMatchObject({
+    phase: 'Succeeded',
+    unaccepted: ['WritesToSurvivor:moves/shrink', 'WritesToSurvivor:moves/stop'],
+  });
+  expect(await replicas()).toBe(4);
+});
+
 it('does only the owed step that a user accepts [S10.15]', async () => {
   const flags = ['--repeat', 'remove', '--repeat', 'shrink', '--accept', 'WritesToSurvivor:stops/shrink'];
   const continued = await b.cli(
@@ -127,7 +148,7 @@ it('runs with consent, with writesFollowTakeover, and a plan of this site [S10.1
 });
 
 it('frees the plans of the first site after moving back, and guards those of the second [S10.15]', async () => {
-  await awaitJournal(a, '6 plans, 6 workflows');
+  await awaitJournal(a, '7 plans, 7 workflows');
   await takeOver(a);
   expect((await a.getPlan('stops')).metadata.annotations?.[ANNOTATIONS.writtenFor]).toBeUndefined();
   const again = { ...EMERGENCY, rerun: 'Allowed' };

@@ -1,6 +1,6 @@
 /** Recognizes the writes that plainly stop something, and so can neither start a site nor copy its data (S9.20). Pure. */
 import { flattenManifests } from '../../core/documents/manifest.js';
-import { isObject } from '../../core/json.js';
+import { getOwn, isObject } from '../../core/json.js';
 import { operationOf } from '../actions/action-defaults.js';
 import type { ActionBody } from '../snapshot/run.js';
 import { renderDocuments, tryRender } from '../template/render.js';
@@ -28,17 +28,32 @@ export function isPlainStop(body: Pick<ActionBody, 'action' | 'params' | 'passed
   if (operation !== 'Patch' && operation !== 'Delete') return false;
   const isStop = (document: unknown): boolean =>
     isObject(document) &&
-    (operation === 'Patch' ? setsOnlyStops(document) : isStoppedByDeletion(document.kind));
+    (operation === 'Patch' ? setsOnly(document, isStopValue) : isStoppedByDeletion(document.kind));
   const documents = renderManifest(body);
   return documents.length > 0 && documents.every(isStop);
 }
 
-function setsOnlyStops(document: Record<string, unknown>): boolean {
-  const fields = listManifestFields(document, { keepsListItems: false });
-  const read = (field: FieldPath): unknown =>
-    field.reduce<unknown>((value, key) => (isObject(value) ? value[key] : undefined), document);
-  return fields.length > 0 && fields.every((field) => isStopValue(field, read(field)));
+/** A Patch that does nothing but set a positive replica count, or end a suspension. */
+export function isPlainStart(body: Pick<ActionBody, 'action' | 'params'>): boolean {
+  const documents = operationOf(body.action) === 'Patch' ? renderManifest(body) : [];
+  return documents.length > 0 && documents.every((one) => isObject(one) && setsOnly(one, isStartValue));
 }
+
+const isStartValue = (field: FieldPath, value: unknown): boolean =>
+  field.join(' ') === 'spec replicas'
+    ? Number(value) > 0
+    : field.join(' ') === 'spec suspend' && value === false;
+
+/** Whether an object is scaled to zero, suspended or paused. */
+export const isStopped = (object: object): boolean =>
+  [...STOP_VALUES].some(([field, value]) => readField(object, field.split(' ')) === value);
+
+function setsOnly(document: Record<string, unknown>, isWanted: typeof isStopValue): boolean {
+  const fields = listManifestFields(document, { keepsListItems: false });
+  return fields.length > 0 && fields.every((field) => isWanted(field, readField(document, field)));
+}
+
+const readField = (object: object, field: FieldPath): unknown => field.reduce<unknown>(getOwn, object);
 
 /** A value that only the run knows may name an object, but is never a stop. */
 function renderManifest({

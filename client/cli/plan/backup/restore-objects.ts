@@ -34,6 +34,7 @@ import {
   resolveRestoreStamp,
   stripServerFields,
   suspendIfTrigger,
+  withWrittenFor,
   withNewUids,
   restoreManagerOf,
 } from '../../../../restore/restorable.js';
@@ -53,6 +54,8 @@ export interface RestoreDeps {
   archive: Archive;
   /** The kinds in the archive, cluster-scoped kinds first. */
   kinds: readonly KindDescriptor[];
+  /** The ID of the archive's cluster, if that is not this one (S10.15). */
+  writtenFor?: string | undefined;
   now: () => Date;
   onProgress: (text: () => string) => void;
 }
@@ -70,10 +73,18 @@ interface RestoredCopies {
  */
 export async function restoreObjects(deps: RestoreDeps): Promise<RestoreCounts[]> {
   const { kinds, archive } = deps;
+  const markIfPlan = (object: KubeObject): KubeObject =>
+    object.kind === 'DRPlan' && deps.writtenFor !== undefined
+      ? withWrittenFor(object, deps.writtenFor)
+      : object;
   const done = [await restoreSnapshots(deps)];
   for (const kind of kinds) {
     if (kind.kind === 'DRPlanExecution' || archive.count(kind.plural) === 0) continue;
-    done.push(await restoreEach(deps, kind.plural, (object) => stripServerFields(suspendIfTrigger(object))));
+    done.push(
+      await restoreEach(deps, kind.plural, (object) =>
+        stripServerFields(suspendIfTrigger(markIfPlan(object))),
+      ),
+    );
   }
   const copies: RestoredCopies = { uids: new Map(), withoutStatus: new Set() };
   done.push(await restoreExecutions(deps, copies));

@@ -1,4 +1,5 @@
 import { errorMessage } from '../../../../api/core/errors.js';
+import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { KINDS } from '../../../../api/kinds.js';
 import { CLAIM_CONFIG_MAP } from '../../../../kube/claim-tokens.js';
@@ -273,7 +274,7 @@ function confirm(
 }
 
 async function executeRestore(session: RestoreSession, options: RestoreOptions): Promise<void> {
-  const { context, cluster, archive, missing, progress, namespace } = session;
+  const { context, cluster, archive, found, missing, progress, namespace } = session;
   const { terminal } = context;
   const { kube } = cluster;
   if (options.createNamespaces === true) for (const name of missing) await createNamespace(kube, name);
@@ -283,14 +284,21 @@ async function executeRestore(session: RestoreSession, options: RestoreOptions):
   if (keyring !== undefined) terminal.note(keyring);
   for (const line of await restoreReportKeys(kube, archive, namespace)) terminal.note(line);
   const kinds = restorableKinds();
+  const from = archive.manifest.cluster;
+  const writtenFor = from.uid === found.cluster.uid ? undefined : from.id;
   const done = await restoreObjects({
     kube,
     archive,
     kinds,
+    writtenFor,
     now: () => new Date(context.now()),
     onProgress: progress,
   });
   for (const line of done.map(describeRestored)) terminal.note(line);
+  if (writtenFor !== undefined)
+    terminal.note(
+      `the plans were written for cluster ${writtenFor}, so they need consent to delete, scale down or patch here without a target; if this cluster replaces that one: kubectl annotate drplans --all -A ${ANNOTATIONS.writtenFor}-`,
+    );
   const claim = await restoreClaim(session, namespace);
   if (claim !== undefined) terminal.note(claim);
 }

@@ -2,6 +2,7 @@
 import type { Refusal } from '../../../../../api/core/refusal.js';
 import { operationOf } from '../../../../../api/plan/actions/action-defaults.js';
 import { listAcceptedRisks } from '../../../../../api/plan/actions/action-scope.js';
+import { isPlainStart } from '../../../../../api/plan/effects/stops.js';
 import { changesOwnCluster, formatSurvivorRisk } from '../../../../../api/plan/own-cluster-writes.js';
 import { renderString } from '../../../../../api/plan/template/render.js';
 import type { Attempt } from '../../../attempt/handler.js';
@@ -23,7 +24,7 @@ export function findSurvivorLoss(step: Step): Loss | undefined {
 
 /**
  * Refuses a Delete or a Patch before anything is read, because an object that only the old site has would fail an
- * Emergency run. Whether another operation scales down depends on the live object.
+ * Emergency run. Whether another write stops something depends on the live object.
  */
 export function refuseWriteToSurvivor(
   step: Step,
@@ -31,6 +32,8 @@ export function refuseWriteToSurvivor(
   const loss = findSurvivorLoss(step);
   const operation = loss && renderString(operationOf(step.action) ?? '', step.scope);
   if (loss === undefined || (operation !== 'Delete' && operation !== 'Patch')) return undefined;
+  // Without its start, a recovery would send its clients to a site that serves nothing.
+  if (isPlainStart({ action: step.action, params: step.scope.params })) return undefined;
   return {
     reason: 'WritesToSurvivor',
     message: `the ${operation} would hit this cluster, but ${loss.cause}`,

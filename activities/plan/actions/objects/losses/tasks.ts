@@ -24,6 +24,7 @@ import type { Clearance, Loss, LossCheck } from './check.js';
 import { isClaim, ownsNoClaims } from './claims.js';
 import { isStatefulSet, readPolicy, readReplicas } from './stateful-set.js';
 import { findSurvivorLoss } from './survivor.js';
+import { isStopped } from '../../../../../api/plan/effects/stops.js';
 
 export function buildLossCheck(attempt: Attempt): LossCheck {
   const { kube, signal, action, undoneAction, task } = attempt;
@@ -109,14 +110,15 @@ function predictWrite(
   return { next: mergePatch(base, { spec: object.spec ?? {} }) as KubeObject, setsPolicy };
 }
 
-/** A Delete or a Patch is refused before its objects are known. */
+/** A Delete, and a Patch that is no start, are refused before their objects are known. */
 async function listSurvivorLosses(task: ObjectTask, attempt: Attempt): Promise<Loss[]> {
-  const loss = ['Apply', 'Replace'].includes(task.operation) ? findSurvivorLoss(attempt) : undefined;
+  const loss = ['Apply', 'Replace', 'Patch'].includes(task.operation) ? findSurvivorLoss(attempt) : undefined;
   if (loss === undefined || task.subresource === 'status') return [];
   const current = await getObjectIfServed(attempt.kube, keyOf(task.object), attempt.signal);
-  const next = current && predictWrite(task, current, attempt.manager).next;
-  return current && next && readReplicas(next) < readReplicas(current)
-    ? [{ ...loss, cause: `it would be scaled down in this cluster, but ${loss.cause}` }]
+  if (current === undefined) return [];
+  const { next } = predictWrite(task, current, attempt.manager);
+  return readReplicas(next) < readReplicas(current) || (isStopped(next) && !isStopped(current))
+    ? [{ ...loss, cause: `it would be scaled down or suspended in this cluster, but ${loss.cause}` }]
     : [];
 }
 
