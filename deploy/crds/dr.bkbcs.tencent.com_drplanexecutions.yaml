@@ -1178,7 +1178,7 @@ spec:
                                             description: One of its Terraform runs waits for a user or for another run.
                                             type: boolean
                                           openApproval:
-                                            description: An approval that it has asked for and not received.
+                                            description: An approval that it has not received.
                                             type: string
                                           coverage:
                                             description: How much of the plan a fenced drill has exercised.

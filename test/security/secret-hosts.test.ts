@@ -62,6 +62,33 @@ describe.concurrent('a Secret', () => {
     expect(tokensAt(other, '/listed')).toEqual([TOKEN]);
   });
 
+  it('covers the token that a login returns, which may go back to its issuer [S8.12]', async ({ expect }) => {
+    const login = (url: string) =>
+      send('login', { http: { method: 'POST', url: `${url}/login?length=6&of=qz` } });
+    const use = (path: string) => {
+      const headers = { 'X-Token': '{{ .outputs.login.httpResponse.body }}' };
+      return send('use', { http: { method: 'POST', url: `{{ .params.api }}/${path}`, headers } });
+    };
+    const name = await plan([login(own.url), use('session')]);
+    expect(actionAt(await run(name, api(other.url)), 0, 0, 1)?.reason).toBe('SecretHostRefused');
+    await run(name);
+    expect([tokensAt(own, '/session'), other.of('/session')]).toEqual([['qzqzqzqzqzqz'], []]);
+
+    await run(await plan([login('{{ .params.api }}'), use('issuer')]), api(other.url));
+    expect(tokensAt(other, '/issuer')).toEqual(['qzqzqzqzqzqz']);
+  });
+
+  it('is not redirected through an output that copies a parameter [S8.12]', async ({ expect }) => {
+    const lookup = { ...first('lookup'), outputs: { base: 'params.api' } };
+    const use = send('use', {
+      http: { ...request('copied'), url: '{{ .outputs.lookup.values.base }}/copied' },
+    });
+    const name = await plan([lookup, use]);
+    expect(actionAt(await run(name, api(other.url)), 0, 0, 1)?.reason).toBe('SecretHostRefused');
+    await run(name);
+    expect([tokensAt(own, '/copied'), other.of('/copied')]).toEqual([[TOKEN], []]);
+  });
+
   it('is not redirected by a revert [S8.12]', async ({ expect }) => {
     const done = await run(await plan([send('do', { rollback: { http: request('undo') } })]));
     const refused = await stack.ended(await stack.revert(done, api(other.url)));

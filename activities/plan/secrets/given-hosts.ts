@@ -2,7 +2,7 @@
 import { SHARED_REVISION } from '../../../api/core/release.js';
 import { describeGivenHost } from '../../../api/core/allowed-hosts.js';
 import { sendsCredentialsToVariableHost } from '../../../api/plan/hosts/credential-routes.js';
-import { listGivenHosts } from '../../../api/plan/hosts/given-hosts.js';
+import { listGivenHosts, renderRequestOrigin } from '../../../api/plan/hosts/given-hosts.js';
 import type { PermanentFailure } from '../../core/attempt-failure.js';
 import { refuseAction } from '../attempt/failure.js';
 import type { Attempt } from '../attempt/handler.js';
@@ -26,3 +26,6 @@ export async function checkHostIsFixed(
   if (attempt.policy.listsHosts === true || !(await readGivenHosts(attempt)).includes(host)) return undefined;
   return refuseAction('SecretHostRefused', describeGivenHost(shown, host));
 }
+
+export const requestOriginOf = ({ action, task, scope }: Attempt): string | undefined =>
+  action.http && renderRequestOrigin(action.http, task.run.plan.namespace, scope);

@@ -22,6 +22,7 @@ it.each([
   ['a poll that passes', 404, { until: 'response.status == 404' }, 'succeeded'],
   ['a poll that times out', 200, { until: 'response.json.session == ""' }, 'failed'],
   ['a condition that fails on a value', 200, { failWhen: 'response.json[response.json.session]' }, 'failed'],
+  ['a 2xx that failWhen rejects', 200, { failWhen: 'true' }, 'failed'],
 ])('reports nothing of the body of %s [S8.4]', async (_, status, more, kind) => {
   const outputs = { token: 'response.json.access_token' };
   const result = await send(

@@ -17,6 +17,8 @@ export interface SecretOutputs {
   values: Record<string, string>;
   /** The `allowed-hosts` of each Secret with which they were obtained. */
   allowedHosts: string[];
+  /** The origin that sent the responses, and so knows them. */
+  issuer?: string | undefined;
   /** By ID, oldest first. A reference keeps its meaning when the action runs again. */
   responses?: Record<string, ResponseParts>;
 }
@@ -39,7 +41,11 @@ interface Saver {
 export interface SecretOutputStore {
   /** Returns the name of their Secret. It outlasts an outage, because the effect cannot be repeated to get them again. */
   save(outputs: SecretOutputs, attempt: Saver): Promise<{ name: string } | { why: string }>;
-  saveResponse(parts: ResponseParts, attempt: Saver): Promise<{ name: string; id: string } | { why: string }>;
+  saveResponse(
+    parts: ResponseParts,
+    origin: Pick<SecretOutputs, 'allowedHosts' | 'issuer'>,
+    attempt: Saver,
+  ): Promise<{ name: string; id: string } | { why: string }>;
   /**
    * Returns undefined if the source hides nothing, so that text which only looks like a reference stays text.
    *
@@ -111,11 +117,11 @@ export function createSecretOutputStore(
       return stored.flatMap((found) => (found.kind === 'sealed' ? Object.values(found.value.values) : []));
     },
     save,
-    async saveResponse(parts, attempt) {
+    async saveResponse(parts, origin, attempt) {
       // The digest is keyed, so a viewer cannot test a guess. Retries that get the same response share one entry.
       const [digits] = records.digits({ name: recordKey(at.action).name, parts });
       const id = `r${digits.slice(0, 12)}`;
-      const saved = await save({ values: {}, allowedHosts: [], responses: { [id]: parts } }, attempt);
+      const saved = await save({ values: {}, ...origin, responses: { [id]: parts } }, attempt);
       return 'name' in saved ? { ...saved, id } : saved;
     },
     async loadResponse(source, id, signal) {
@@ -158,6 +164,7 @@ async function tryWrite(
     const value = {
       values: { ...values, ...outputs.values },
       allowedHosts: [...new Set([...allowedHosts, ...outputs.allowedHosts])],
+      issuer: outputs.issuer,
       responses: Object.fromEntries([...earlier, ...Object.entries(added)].slice(-MAX_RESPONSES)),
     };
     const version = await records.write(key, { value, version: found.version }, signal);

@@ -3,6 +3,7 @@
  * action would also have it with the values of the plan alone.
  */
 import { rollbackOf } from '../actions/action-defaults.js';
+import { listDeclaredOutputs } from '../actions/result-expressions.js';
 import { withDrillParams } from '../drill/fenced.js';
 import { STAND_IN } from '../forecast/planned-steps.js';
 import { findStageOutput, outlineSnapshot } from '../snapshot/passed-sources.js';
@@ -13,7 +14,8 @@ import { resolveForEachItems } from '../template/for-each.js';
 import { mergeParameters } from '../template/parameters.js';
 import { findPlaceholders, type Placeholder } from '../template/placeholders.js';
 import { RenderError, renderString, type RenderScope } from '../template/render.js';
-import type { Action, Parameter, ParamOverride, Scalar } from '../types.js';
+import type { Action, HTTPAction, Parameter, ParamOverride, Scalar } from '../types.js';
+import { resultExpressionReferences } from '../when/result-expression.js';
 import {
   addressOf,
   listCredentialRoutes,
@@ -72,6 +74,10 @@ export function listGivenHosts(use: WorkflowUse, action: Action, scope: RenderSc
   });
 }
 
+/** The scheme, host and port of a request. Empty if a Secret has its URL. */
+export const renderRequestOrigin = (http: HTTPAction, namespace: string, scope: RenderScope): string =>
+  renderOrigin(addressOf(http, namespace), readFrom(scope));
+
 /** Names the parameters of a nested plan whose values the author has fixed. For a URL, its origin is enough. */
 export function listFixedNestedParams(use: WorkflowUse, { plan }: Action, scope: RenderScope): string[] {
   const isFixed = (text: string): boolean => {
@@ -106,16 +112,18 @@ function listFixedReaders(use: WorkflowUse, scope: RenderScope, path: readonly A
   const { passed } = parametersAt(snapshot, at);
   const changed = mergeOverrides(use);
   const isReportedByFixedHost = ({ reference }: Placeholder): boolean => {
-    if (reference.kind === 'output')
-      return isSourceFixed(
-        use,
-        listActions(use).find(({ name }) => name === reference.action),
-        scope,
-        path,
-      );
+    if (reference.kind === 'output') {
+      const source = listActions(use).find(({ name }) => name === reference.action);
+      return !readsGivenValue(use, source, reference.path[1]) && isSourceFixed(use, source, scope, path);
+    }
     const from = Object.hasOwn(changed, reference.name) ? undefined : passed.get(reference.name)?.from;
     const source = from && findStageOutput(outlineSnapshot(snapshot), from);
-    return source?.kind === 'found' && isSourceFixed({ snapshot, at: source.at }, source.action, scope, path);
+    if (source?.kind !== 'found') return false;
+    const earlier = { snapshot, at: source.at };
+    return (
+      !readsGivenValue(earlier, source.action, from?.name) &&
+      isSourceFixed(earlier, source.action, scope, path)
+    );
   };
   return listFixedValues(use).map(
     (params): ValueReader =>
@@ -124,6 +132,15 @@ function listFixedReaders(use: WorkflowUse, scope: RenderScope, path: readonly A
           isReportedByFixedHost(placeholder) ? scope : { ...scope, params, outputs: {}, outputStandIn: '' },
         )(placeholder),
   );
+}
+
+/** The expression of an output can copy a parameter into an address. */
+function readsGivenValue(use: WorkflowUse, source: Action | undefined, output: string | undefined): boolean {
+  const given = [...(use.snapshot.givenParams ?? []), ...Object.keys(mergeOverrides(use))];
+  const declared = source && listDeclaredOutputs(source).find(({ name }) => name === output);
+  if (declared === undefined) return false;
+  const { params, dynamic } = resultExpressionReferences(declared.expression);
+  return given.some((name) => params.has(name) || dynamic.has('params'));
 }
 
 /** A given host could report any address in its response. */

@@ -229,7 +229,7 @@ describe('a run', () => {
   });
 });
 
-describe('a value of a response that goes to a nested run [S17.12]', () => {
+describe('a value of a response that goes to a nested run or a script [S17.12]', () => {
   const outputs = { token: 'response.body', primary: 'response.body', secretName: 'response.body' };
   const login = (http = {}) => post({ outputs }, http);
   const nest = (name, value) => ({
@@ -246,14 +246,16 @@ describe('a value of a response that goes to a nested run [S17.12]', () => {
   const pathsOf = (problems) => listMistakes(problems).map((text) => text.split(':')[0]);
 
   it.each([
-    [nest('auth', `Bearer ${read('token')}`), 'plan.params[0]'],
-    [nest('password', '{{ .outputs.a.httpResponse.body }}'), 'plan.params[0]'],
-    [apply({ key: 'x', value: read('primary'), sensitive: true }), 'terraform.variables[0]'],
-    [post({ name: 'b', rollback: nest('auth', read('token')) }), 'rollback.plan.params[0]'],
+    [nest('auth', `Bearer ${read('token')}`), 'plan.params[0].value'],
+    [nest('password', '{{ .outputs.a.httpResponse.body }}'), 'plan.params[0].value'],
+    [apply({ key: 'x', value: read('primary'), sensitive: true }), 'terraform.variables[0].value'],
+    [post({ name: 'b', rollback: nest('auth', read('token')) }), 'rollback.plan.params[0].value'],
+    [
+      { name: 'b', type: 'Job', job: { script: { image: 'a', source: 'b', env: { A: read('token') } } } },
+      'job.script.env.A',
+    ],
   ])('is a mistake if it is a secret, unless the response is shown: %j', (reader, path) => {
-    expect(pathsOf(validateWorkflow(workflowOf([login(), reader])))).toEqual([
-      `spec.actions[1].${path}.value`,
-    ]);
+    expect(pathsOf(validateWorkflow(workflowOf([login(), reader])))).toEqual([`spec.actions[1].${path}`]);
     expect(pathsOf(validateWorkflow(workflowOf([login({ sensitive: false }), reader])))).toEqual([]);
   });
 

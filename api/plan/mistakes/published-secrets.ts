@@ -1,20 +1,21 @@
 /**
- * Finds the secrets of a response that a plan passes to a nested run (S17.12). They would become part of that run's spec,
- * which every viewer can read.
+ * Finds the secrets of a response that a plan passes to a nested run or a script (S17.12). They would become part of the
+ * spec of that run or Job, which every viewer can read.
  */
 import { mistake, type Problem } from '../../core/problem.js';
+import { childPath } from '../../core/schemas/fields.js';
 import { rollbackOf } from '../actions/action-defaults.js';
 import { collectReferences } from '../template/placeholders.js';
 import { namesASecret } from '../template/secret-names.js';
 import type { Action } from '../types.js';
 
-interface NestedInput {
+interface SpecInput {
   path: string;
   reads: ReturnType<typeof collectReferences>;
   isSecret: boolean;
 }
 
-function listNestedInputs(action: Action, path: string): NestedInput[] {
+function listSpecInputs(action: Action, path: string): SpecInput[] {
   const rollback = rollbackOf(action);
   return [
     ...(action.plan?.params ?? []).map(({ name, value }, index) => ({
@@ -27,7 +28,12 @@ function listNestedInputs(action: Action, path: string): NestedInput[] {
       reads: collectReferences(value),
       isSecret: sensitive ?? namesASecret(key),
     })),
-    ...(rollback === undefined ? [] : listNestedInputs(rollback, `${path}.rollback`)),
+    ...Object.entries(action.job?.script?.env ?? {}).map(([name, value]) => ({
+      path: childPath(`${path}.job.script.env`, name),
+      reads: collectReferences(value),
+      isSecret: namesASecret(name),
+    })),
+    ...(rollback === undefined ? [] : listSpecInputs(rollback, `${path}.rollback`)),
   ];
 }
 
@@ -37,14 +43,14 @@ const refuse = (path: string, source: string): Problem =>
   mistake(
     path,
     'SecretRefused',
-    `passes a secret from the response of action "${source}" to a nested run, where every viewer could read it; let that run obtain it, or read it from a Secret; if viewers may see it, set http.sensitive: false on "${source}"`,
+    `passes a secret from the response of action "${source}" to where every viewer could read it; declare it in secretOutputs for a script, and let a nested run obtain it or read it from a Secret; if viewers may see it, set http.sensitive: false on "${source}"`,
   );
 
 /** Checks the reads within one workflow. `path` is that of the list. */
 export function findPublishedSecrets(actions: readonly Action[], path: string): Problem[] {
   const hiding = new Set(actions.filter(hidesResponse).map(({ name }) => name));
   return actions
-    .flatMap((action, index) => listNestedInputs(action, `${path}[${index}]`))
+    .flatMap((action, index) => listSpecInputs(action, `${path}[${index}]`))
     .flatMap((input) =>
       [...input.reads.outputPaths]
         .filter(
@@ -54,7 +60,7 @@ export function findPublishedSecrets(actions: readonly Action[], path: string): 
     );
 }
 
-const isSecretRead = ({ isSecret }: NestedInput, read: string): boolean =>
+const isSecretRead = ({ isSecret }: SpecInput, read: string): boolean =>
   /^(values|httpResponse\.body)\b/.test(read) && (isSecret || namesASecret(read));
 
 /** Checks a parameter that takes the output of an earlier stage, given the actions that receive it. */
@@ -65,7 +71,7 @@ export function findPublishedStageOutput(
 ): Problem[] {
   const { source, output, parameter } = passed;
   const isPublished = readers
-    .flatMap((action) => listNestedInputs(action, ''))
+    .flatMap((action) => listSpecInputs(action, ''))
     .some(
       ({ reads, isSecret }) =>
         reads.params.has(parameter) && (isSecret || [output, parameter].some(namesASecret)),

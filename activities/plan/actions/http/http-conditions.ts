@@ -5,6 +5,7 @@ import type { Attempt, AttemptResult, OutputSource } from '../../attempt/handler
 import { retryResponse } from './http-response.js';
 import type { ResponseReport } from './http-response.js';
 import type { Answered } from './http-send.js';
+import { isSuccessStatus } from '../../secrets/hide-response.js';
 
 const READ_METHODS = ['GET', 'HEAD', 'OPTIONS'];
 
@@ -43,7 +44,7 @@ export function applyResponseConditions(
 
 /** The result for a response that a condition rejects, or on which it fails with `error`. */
 export function rejectResponse(
-  { shown }: Answered,
+  { shown, response }: Answered,
   { outputs, answer, successAnswer }: ResponseReport,
   {
     method,
@@ -57,7 +58,7 @@ export function rejectResponse(
   return {
     kind: 'failed',
     reason: 'ResponseRejected',
-    message: `${shown} returned ${error === undefined ? answer : successAnswer}, and ${why}`,
+    message: `${shown} returned ${error === undefined && !isSuccessStatus(response.status) ? answer : successAnswer}, and ${why}`,
     outputs,
     effect: isReadMethod(method) ? 'None' : 'Unknown',
   };

@@ -15,6 +15,8 @@ import type { Answered, HttpResponse, HttpSendPlan } from './http-send.js';
 /** What may be reported of a response. */
 export interface Disclosure {
   redact: Redactor;
+  /** Hides the earlier responses that the request has sent, and that a failure may echo. */
+  redactHidden?: Redactor | undefined;
   /** Nothing of the body is reported. */
   isSensitive?: boolean | undefined;
   /** Only the body of a failure is quoted. */
@@ -39,7 +41,7 @@ export const isRetryableStatus = (status: number): boolean =>
 
 export function reportResponse(
   response: HttpResponse,
-  { redact, isSensitive, hidesSuccess, bodyBytes = 0 }: Disclosure,
+  { redact, redactHidden = String, isSensitive, hidesSuccess, bodyBytes = 0 }: Disclosure,
 ): ResponseReport {
   const { status, text, isUndecodable } = response;
   if (isSensitive === true)
@@ -48,7 +50,7 @@ export function reportResponse(
       answer: String(status),
       successAnswer: String(status),
     };
-  const body = withoutControls(redact(text));
+  const body = withoutControls(redact(status >= 400 ? redactHidden(text) : text));
   const whole = { httpResponse: { statusCode: status, body, ...(isUndecodable && { truncated: true }) } };
   const excerpt = withBodyExcerpt(whole);
   const quoted = quoteLiveText(redactFailureText(excerpt.httpResponse.body));

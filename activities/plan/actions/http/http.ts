@@ -49,6 +49,7 @@ async function send(attempt: Attempt, outgoing: OutboundDeps, tokens: TokenCache
   const { until, successCodes = [] } = http;
   const disclosure = {
     redact,
+    redactHidden: attempt.redactHidden,
     isSensitive: http.sensitive === true || attempt.action.secretOutputs !== undefined,
     hidesSuccess: hidesResponse(attempt),
     bodyBytes: attempt.bodyBytes,

@@ -80,11 +80,17 @@ export function changedSinceEffect(
   const named = new Map(
     listRequestedFields(prior, current).map(({ field, requested }) => [field, requested]),
   );
+  const { redactHidden = String } = context.attempt;
+  const withoutHidden = (value: unknown): unknown =>
+    typeof value === 'string' ? redactHidden(value) : value;
   const fields = conflicts.map(({ field, ...values }) => {
     // A Replace or an Apply can also remove a field that the plan does not name.
     const quote = (value: unknown): string =>
       named.has(field) || value === undefined
-        ? quoteLiveValue(value, { kind: prior.key.kind, named: named.get(field) })
+        ? quoteLiveValue(withoutHidden(value), {
+            kind: prior.key.kind,
+            named: withoutHidden(named.get(field)),
+          })
         : 'a hidden value';
     return {
       field: truncateWithEllipsis(field, MAX_FIELD_CHARACTERS),
