@@ -67,8 +67,8 @@ beforeAll(async () => {
     [
       write('stop', 'Patch', scale(0)),
       { name: 'stopped', type: 'Wait', timeout: '20s', wait: stopped },
-      write('shrink', 'Patch', scale(1)),
       write('start', 'Patch', scale(4)),
+      write('shrink', 'Patch', scale(1)),
     ],
   ]);
   await a.plan('inner', removing('inner'), { readiness: { gate: false } });
@@ -110,14 +110,6 @@ it('leaves the steps out of an Emergency run, and runs the others [S10.15]', asy
   expect([await exists('announced'), await exists('front'), await replicas()]).toEqual([true, true, 3]);
 });
 
-it('starts a workload, and does not wait for a stop that it has left out [S10.15]', async () => {
-  expect((await b.run('moves', EMERGENCY)).status).toMatchObject({
-    phase: 'Succeeded',
-    unaccepted: ['WritesToSurvivor:moves/shrink', 'WritesToSurvivor:moves/stop'],
-  });
-  expect(await replicas()).toBe(4);
-});
-
 it('does only the owed step that a user accepts [S10.15]', async () => {
   const flags = ['--repeat', 'remove', '--repeat', 'shrink', '--accept', 'WritesToSurvivor:stops/shrink'];
   const continued = await b.cli(
@@ -133,6 +125,15 @@ it('does only the owed step that a user accepts [S10.15]', async () => {
   expect(continued.code, continued.err).toBe(0);
   await b.ended('stops-2');
   expect([await exists('front'), await replicas()]).toEqual([true, 0]);
+});
+
+it('starts a workload, and does not wait for a stop that it has left out [S10.15]', async () => {
+  await b.kube.patch({ ...DEPLOYMENT, namespace: NAMESPACE, name: 'web' }, scale(2), { kind: 'merge' });
+  expect((await b.run('moves', EMERGENCY)).status).toMatchObject({
+    phase: 'Succeeded',
+    unaccepted: ['WritesToSurvivor:moves/stop', 'WritesToSurvivor:moves/shrink'],
+  });
+  expect(await replicas()).toBe(4);
 });
 
 it('runs with consent, with writesFollowTakeover, and a plan of this site [S10.15]', async () => {

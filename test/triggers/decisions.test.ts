@@ -6,7 +6,7 @@ import { listRunWaits } from '../../api/plan/view/waits.js';
 import { drover } from '../support/drover.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
-import { actionAt, http, openStack, unique } from '../support/stack.js';
+import { actionAt, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { annotate, steer, untilWaiting } from '../support/steering.js';
 import { addUser, awaitEvent, keyIn } from './support.js';
@@ -39,6 +39,11 @@ const createPlan = async (actions: Action[], plan: Partial<DRPlanSpec> = {}, wor
 const edit = (kind: string, name: string, spec: object) =>
   stack.kube.patch(keyIn(stack, kind, name), { spec }, { kind: 'merge' });
 const countCalls = (...paths: string[]) => paths.map((path) => recorder.of(`/${path}`).length);
+const untilCalled = (path: string) =>
+  poll(
+    () => Promise.resolve(recorder.of(`/${path}`).length),
+    (count) => count > 0,
+  );
 
 async function answer(run: DRPlanExecution, verb: string, waitingFor = 'Approval'): Promise<void> {
   await untilWaiting(stack, run, waitingFor);
@@ -184,6 +189,7 @@ describe.concurrent('a change of a parameter [O2.3]', () => {
       continueExecutionRef: run.metadata.name,
       reason: 'r',
       params: [{ name: 'site', value: 'north' }],
+      repeatActions: ['call'],
     };
     await expect(stack.execute(plan, change)).rejects.toThrow('manager has approved');
   });
@@ -220,7 +226,7 @@ describe.concurrent('a change of a nested plan', () => {
       ...(gate === 'Proposal' && { approval: { approvers } }),
     });
     await answer(run, 'approve', gate);
-    await expect.poll(() => countCalls(hold), { timeout: 60_000 }).toEqual([1]);
+    await untilCalled(hold);
     await edit('DRWorkflow', inner, { actions: [call(changed)] });
     recorder.release(`/${hold}`);
     expect((await stack.ended(run)).status.phase).toBe('Succeeded');
@@ -262,7 +268,7 @@ describe.concurrent('a change of a nested plan', () => {
   it('reaches a run that needs no approval [O8.7]', async () => {
     const inner = await createPlan([call('before')]);
     const run = await stack.execute(await createPlan([call('free', 'held'), nest(inner)]));
-    await expect.poll(() => countCalls('free'), { timeout: 60_000 }).toEqual([1]);
+    await untilCalled('free');
     await edit('DRWorkflow', inner, { actions: [call('fixed')] });
     recorder.release('/free');
     expect([(await stack.ended(run)).status.phase, countCalls('before', 'fixed')]).toEqual([

@@ -122,6 +122,24 @@ describe.concurrent('a step without an undo [S16.8] [S16.9]', () => {
     expect(await failing.readGates()).toEqual(['closed', 'open']);
   });
 
+  it.for([
+    [{ tolerateFailure: true }, 'Failed', 0],
+    [undefined, 'Succeeded', 1],
+  ])(
+    'keeps a later nested plan only if that has a fence: %j',
+    async ([emergency, phase, undos], { expect }) => {
+      const inner = unique('inner');
+      const rollback = { http: post(`undo-${inner}`).http };
+      await stack.simplePlan(inner, [post('demote', { rollback, emergency })]);
+      const plan = await createPlan(() => [
+        post('promote'),
+        { name: 'nested', type: 'Plan', plan: { name: inner } },
+      ]);
+      const { status } = await revert(await plan.run());
+      expect([status.phase, recorder.of(`/undo-${inner}`).length]).toEqual([phase, undos]);
+    },
+  );
+
   it('counts in a nested plan, also as its first step', async ({ expect }) => {
     const inner = unique('inner');
     await stack.simplePlan(inner, [post('promote')]);

@@ -69,6 +69,7 @@ export const plan = {
         openApproval: z.string().optional().describe('An approval that it has not received.'),
         coverage: drillCoverageSchema.optional(),
         commandMayRun: z.boolean().optional().describe('One of its commands is not known to have ended.'),
+        hasFence: z.boolean().optional().describe('One of its steps may fence a site.'),
         ranNothing: z.boolean().optional().describe('It succeeded, but its actions were left out.'),
         incomplete: z.boolean().optional().describe('The drill left out actions for a real run.'),
         skippedCheck: z.string().optional().describe('It succeeded, but a user skipped this health check.'),

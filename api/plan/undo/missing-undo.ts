@@ -54,7 +54,8 @@ export function listFollowedSteps(undo: readonly UndoStageInput[], isFollowed: b
   return steps.filter((step, index) => index < last || isBehindFence(step, index));
 }
 
-const liftsFence = (step: UndoStep): boolean => step.input.isFence === true && restoresState(step);
+const liftsFence = (step: UndoStep): boolean =>
+  (step.input.isFence ?? step.forward.outputs?.planExecutionRef?.hasFence) === true && restoresState(step);
 
 /** The missing undo that keeps a rollback from beginning, because it is the first step, or a fence would be lifted before it. */
 export function findBlockingStep(undo: readonly UndoStageInput[]): UndoStep | undefined {

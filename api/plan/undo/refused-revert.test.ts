@@ -34,14 +34,13 @@ it.each([
   ['is a rollback hook', { p: [fence, post('check', { hookType: 'pre-rollback' })] }, []],
   ['is nested after a fence', { p: [fence, nest('q')], q: [post('promote')] }, ['q/s/q/promote']],
   ['is nested before a fence', { p: [nest('q'), fence], q: [post('announce')] }, []],
-  ['is in a plan that nests itself', { p: [nest('q')], q: [nest('p')] }, []],
+  ['is in a plan that nests itself', { p: [post('announce'), nest('q')], q: [nest('p')] }, []],
   [
     'precedes a tolerated step',
     { p: [post('promote'), { ...fence, emergency: TOLERATED }] },
     ['p/s/p/promote'],
   ],
   ['precedes a network policy', { p: [post('promote'), create('NetworkPolicy')] }, ['p/s/p/promote']],
-  ['precedes a nested plan', { p: [post('promote'), nest('q')], q: [fence] }, ['p/s/p/promote']],
   ['precedes another object', { p: [post('announce'), create('Ingress')] }, []],
   ['is in an invalid workflow', { p: [fence, post('promote'), null] }, []],
 ])('an action without an undo that %s [S16.8]', (_, plans, expected) => {

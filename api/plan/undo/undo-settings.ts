@@ -40,7 +40,7 @@ export function compileUndoSettings(
     rollbackOf(action) === undefined && MAY_HAVE_CONTENTS.test(action.resource?.manifest ?? '');
   return {
     ...(isReal && lacksUndo(action, changesNothing(action)) && { lacksUndo: true }),
-    ...(mayBeFence(action, body) && { isFence: true }),
+    ...(mayBeFence(body) && { isFence: true }),
     ...(needsNoUndo(action) && { needsNoUndo: true }),
     ...(leavesWork && { leavesWork }),
     ...compileWorkloadWait(action, snapshot, isReal),
@@ -48,15 +48,11 @@ export function compileUndoSettings(
   };
 }
 
-/**
- * A plan promotes before it fences only if the old site may be down, and then it tolerates the failure of that step. What a
- * nested plan does is not known here.
- */
-const mayBeFence = ({ type, emergency, resource }: Action, body: ActionBody): boolean =>
-  emergency?.catchUp === true ||
-  emergency?.tolerateFailure === true ||
-  type === 'Plan' ||
-  MAY_CUT_OFF.test(resource?.manifest ?? '') ||
+/** A plan promotes before it fences only if the old site may be down, and then it tolerates the failure of that step. */
+export const mayBeFence = (body: ActionBody): boolean =>
+  body.action.emergency?.catchUp === true ||
+  body.action.emergency?.tolerateFailure === true ||
+  MAY_CUT_OFF.test(body.action.resource?.manifest ?? '') ||
   isPlainStop(body);
 
 /** A plan that does not wait for its workloads to start needs no such wait on its way back. A drill is no second writer. */

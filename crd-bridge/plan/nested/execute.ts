@@ -126,7 +126,10 @@ async function followExecution(
       kind: 'ended',
       outcome: nestedExecuteOutcome(
         execution,
-        await objects.findSkippedCheck(execution),
+        {
+          skippedCheck: await objects.findSkippedCheck(execution),
+          hasFence: await objects.hasFence(execution),
+        },
         run.operation === 'Execute' && run.runMode === 'Emergency',
       ),
     };

@@ -33,6 +33,10 @@ import { listSuperseded } from '../preemption/family.js';
 import { checkPreempted } from '../start/checks.js';
 import { adaptToDrill, type NestedSpec } from './drill.js';
 import { listHealthChecks } from '../../../api/plan/objectives/health-checks.js';
+import { changesNothing } from '../../../api/plan/actions/action-defaults.js';
+import { listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
+import { listActionStatuses } from '../../../api/plan/status-actions.js';
+import { mayBeFence } from '../../../api/plan/undo/undo-settings.js';
 import { findSkippedCheck, hasSkips } from '../../../api/plan/objectives/recovery.js';
 import { listAttemptsBeneath } from '../effects/attempts.js';
 import { readSnapshot } from '../effects/load.js';
@@ -86,6 +90,8 @@ export interface NestedObjects {
   hasAttempts(nested: DRPlanExecution): Promise<boolean>;
   /** Names a health check that a user skipped in a successful execution. */
   findSkippedCheck(execution: DRPlanExecution): Promise<string | undefined>;
+  /** Whether the undo of an execution may lift a fence, at any depth (S16.8). */
+  hasFence(execution: DRPlanExecution): Promise<boolean>;
   /** Whether the run's nested plans may go on writing to Drover's own cluster after a takeover (S10.10). */
   mayWriteHere(run: RunIdentity): Promise<boolean>;
   /** The names of the other reverts of this revert's target, newest first. */
@@ -181,6 +187,15 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
       if (phase !== 'Succeeded' || !hasSkips(stageStatuses)) return undefined;
       const snapshot = await readSnapshot(deps, execution);
       return findSkippedCheck(stageStatuses, snapshot && listHealthChecks(snapshot));
+    },
+    async hasFence(execution) {
+      const statuses = listActionStatuses(execution.status?.stageStatuses);
+      if (statuses.some(({ outputs }) => outputs?.planExecutionRef?.hasFence === true)) return true;
+      const snapshot = await readSnapshot(deps, execution);
+      return (
+        snapshot !== undefined &&
+        [...listPlannedSteps(snapshot)].some(({ body }) => !changesNothing(body.action) && mayBeFence(body))
+      );
     },
     async mayWriteHere(run) {
       const parent = await find(run, run.name);

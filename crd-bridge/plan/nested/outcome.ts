@@ -85,7 +85,7 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
  */
 export function nestedExecuteOutcome(
   execution: DRPlanExecution,
-  skippedCheck?: string,
+  { skippedCheck, hasFence }: Pick<NestedRef, 'skippedCheck' | 'hasFence'> = {},
   goesOn = false,
 ): NestedOutcome {
   const { status, metadata, spec } = execution;
@@ -96,6 +96,7 @@ export function nestedExecuteOutcome(
     ...(unanswered && { unanswered }),
     ...(isIncompleteDrill(status) && { incomplete: true }),
     ...(skippedCheck !== undefined && { skippedCheck }),
+    ...(hasFence === true && { hasFence }),
     ...(mayHaveLeftCommand(status) && { commandMayRun: true }),
     ...(status?.drillCoverage && { coverage: status.drillCoverage }),
     ...(status?.phase === 'Succeeded' && !hasDoneWork(status.stageStatuses ?? []) && { ranNothing: true }),

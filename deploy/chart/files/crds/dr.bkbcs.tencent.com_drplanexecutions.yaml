@@ -1203,6 +1203,9 @@ spec:
                                           commandMayRun:
                                             description: One of its commands is not known to have ended.
                                             type: boolean
+                                          hasFence:
+                                            description: One of its steps may fence a site.
+                                            type: boolean
                                           ranNothing:
                                             description: It succeeded, but its actions were left out.
                                             type: boolean
