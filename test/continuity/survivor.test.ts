@@ -57,7 +57,10 @@ beforeAll(async () => {
   }
   await b.kube.create(web(2));
   await a.plan('patches', [
-    [write('fence', 'Patch', map('absent', { a: 'b' })), write('grow', 'Apply', web(3))],
+    [
+      { ...write('fence', 'Patch', map('absent', { a: 'b' })), emergency: { tolerateFailure: true } },
+      write('grow', 'Apply', web(3)),
+    ],
   ]);
   const stopped = {
     for: { ...DEPLOYMENT, namespace: NAMESPACE, name: 'web' },
@@ -71,12 +74,15 @@ beforeAll(async () => {
       write('shrink', 'Patch', scale(1)),
     ],
   ]);
+  await a.plan('promotes', [
+    [write('promote', 'Patch', map('own', { a: 'b' })), write('dns', 'Apply', map('dns'))],
+  ]);
   await a.plan('inner', removing('inner'), { readiness: { gate: false } });
   await a.plan('outer', [[write('announce', 'Apply', map('began')), nesting('inner')]]);
   await a.plan('follows', [[...removing('follows').flat(), nesting('inner')]], {
     writesFollowTakeover: true,
   });
-  await awaitJournal(b, '6 plans, 6 workflows');
+  await awaitJournal(b, '7 plans, 7 workflows');
   await takeOver(b);
 }, 600_000);
 afterAll(destroySites);
@@ -136,6 +142,15 @@ it('starts a workload, and does not wait for a stop that it has left out [S10.15
   expect(await replicas()).toBe(4);
 });
 
+it('stops an Emergency run at a Patch that may be a promotion, until a user accepts it [S10.15]', async () => {
+  const unaccepted = ['WritesToSurvivor:promotes/promote'];
+  const { status } = await b.ended(await b.start('promotes', EMERGENCY, 'promotes-1'));
+  expect([status.phase, status.unaccepted, await exists('dns')]).toEqual(['Failed', unaccepted, false]);
+  const next = { ...EMERGENCY, continueExecutionRef: 'promotes-1', repeatActions: ['promote'], reason: 'r' };
+  const done = await b.run('promotes', { ...next, accept: unaccepted });
+  expect([done.status.phase, await exists('dns')]).toEqual(['Succeeded', true]);
+});
+
 it('runs with consent, with writesFollowTakeover, and a plan of this site [S10.15]', async () => {
   expect((await b.run('follows')).status.phase).toBe('Succeeded');
   expect([await exists('follows'), await exists('inner')]).toEqual([false, false]);
@@ -149,7 +164,7 @@ it('runs with consent, with writesFollowTakeover, and a plan of this site [S10.1
 });
 
 it('frees the plans of the first site after moving back, and guards those of the second [S10.15]', async () => {
-  await awaitJournal(a, '7 plans, 7 workflows');
+  await awaitJournal(a, '8 plans, 8 workflows');
   await takeOver(a);
   expect((await a.getPlan('stops')).metadata.annotations?.[ANNOTATIONS.writtenFor]).toBeUndefined();
   const again = { ...EMERGENCY, rerun: 'Allowed' };

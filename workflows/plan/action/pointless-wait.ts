@@ -1,22 +1,41 @@
 import { canonicalJson } from '../../../api/core/json.js';
 import { TOLERATED } from '../../../api/plan/reasons/properties.js';
+import type { Action } from '../../../api/plan/types.js';
 import type { Cause } from '../../core/outcome.js';
 import type { WorkflowRunner } from './work.js';
 
 /**
- * A Wait for the effect of a step that an Emergency run has left out could only time out and stop the recovery, so it is
- * owed with that step. A Wait for readiness is evidence of its own, and runs.
+ * A Wait for the very object whose stop an Emergency run has left out could only time out and end the recovery, so it is
+ * owed with that stop. Every other Wait is evidence of its own, and runs.
  */
 export function findPointlessWait(
-  { run, input: { actions }, status }: Pick<WorkflowRunner, 'run' | 'input' | 'status'>,
+  { input: { actions }, status: { actionStatuses = [] } }: Pick<WorkflowRunner, 'input' | 'status'>,
   index: number,
 ): Cause | undefined {
-  const { wait, target = null } = actions[index]?.body?.action ?? {};
-  if (run.runMode !== 'Emergency' || wait?.for === undefined || wait.ready === true) return undefined;
-  const before = actions.slice(0, index).findLastIndex(({ type }) => type !== 'Wait');
-  const step = status.actionStatuses?.[before];
-  if (step?.reason !== TOLERATED || step.outputs?.unaccepted === undefined) return undefined;
-  return canonicalJson(actions[before]?.body?.action.target ?? null) === canonicalJson(target)
-    ? { reason: TOLERATED, message: `it waits for action "${step.name}", which was left out` }
-    : undefined;
+  const waiting = actions[index]?.body?.action;
+  if (waiting?.wait === undefined || waiting.wait.ready === true) return undefined;
+  const leftOut = actionStatuses.find(
+    ({ reason, outputs }, step) =>
+      reason === TOLERATED &&
+      outputs?.unaccepted !== undefined &&
+      watches(waiting, actions[step]?.body?.action),
+  );
+  return (
+    leftOut && { reason: TOLERATED, message: `it waits for action "${leftOut.name}", which was left out` }
+  );
+}
+
+/** Compares the texts, because workflow code cannot read a manifest. */
+function watches({ wait, target }: Action, step: Action | undefined): boolean {
+  const manifest = step?.resource?.manifest ?? '';
+  const has = (key: string, value: string | undefined): boolean =>
+    value !== undefined &&
+    [...manifest.matchAll(new RegExp(`\\b${key}["']?: *["']?((?:\\{\\{.*?\\}\\}|[\\w.$()-])+)`, 'g'))].some(
+      ([, found]) => found === value,
+    );
+  return (
+    has('kind', wait?.for?.kind) &&
+    has('name', wait?.for?.name) &&
+    canonicalJson(step?.target ?? null) === canonicalJson(target ?? null)
+  );
 }

@@ -2,8 +2,9 @@
 import type { Refusal } from '../../../../../api/core/refusal.js';
 import { operationOf } from '../../../../../api/plan/actions/action-defaults.js';
 import { listAcceptedRisks } from '../../../../../api/plan/actions/action-scope.js';
-import { isPlainStart } from '../../../../../api/plan/effects/stops.js';
+import { isPlainStart, isPlainStop } from '../../../../../api/plan/effects/stops.js';
 import { changesOwnCluster, formatSurvivorRisk } from '../../../../../api/plan/own-cluster-writes.js';
+import { DECISION_NEEDED } from '../../../../../api/plan/reasons/properties.js';
 import { renderString } from '../../../../../api/plan/template/render.js';
 import type { Attempt } from '../../../attempt/handler.js';
 import type { Loss } from './check.js';
@@ -32,10 +33,13 @@ export function refuseWriteToSurvivor(
   const loss = findSurvivorLoss(step);
   const operation = loss && renderString(operationOf(step.action) ?? '', step.scope);
   if (loss === undefined || (operation !== 'Delete' && operation !== 'Patch')) return undefined;
-  // Without its start, a recovery would send its clients to a site that serves nothing.
-  if (isPlainStart({ action: step.action, params: step.scope.params })) return undefined;
+  const body = { action: step.action, params: step.scope.params };
+  if (isPlainStart(body)) return undefined;
+  // Another Patch may be a promotion, without which a recovery would send its clients to a site that cannot serve them.
+  const isDispensable =
+    operation === 'Delete' || isPlainStop(body) || step.action.emergency?.tolerateFailure === true;
   return {
-    reason: 'WritesToSurvivor',
+    reason: isDispensable || step.task.run.runMode !== 'Emergency' ? 'WritesToSurvivor' : DECISION_NEEDED,
     message: `the ${operation} would hit this cluster, but ${loss.cause}`,
     outputs: { unaccepted: [loss.entry] },
   };

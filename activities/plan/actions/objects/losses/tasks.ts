@@ -117,7 +117,7 @@ async function listSurvivorLosses(task: ObjectTask, attempt: Attempt): Promise<L
   const current = await getObjectIfServed(attempt.kube, keyOf(task.object), attempt.signal);
   if (current === undefined) return [];
   const { next } = predictWrite(task, current, attempt.manager);
-  return readReplicas(next) < readReplicas(current) || (isStopped(next) && !isStopped(current))
+  return readReplicas(next) < readReplicas(current) || (isStopped(task.object) && !isStopped(current))
     ? [{ ...loss, cause: `it would be scaled down or suspended in this cluster, but ${loss.cause}` }]
     : [];
 }
