@@ -67,8 +67,8 @@ export const SECRET_MUTATIONS: readonly Mutation[] = [
   ]),
   leak('stream', "the passwords in a command's output and a Job's log are not redacted", [
     'activities/plan/pods/failure-streams.ts',
-    'const text = redactFailureText(',
-    "const text = redactFailureText('') + String(",
+    'redactFailureText(hideSecretText(',
+    "redactFailureText(hideSecretText('')) + String(String(",
   ]),
   leak('command', "a command's output may quote its secrets", [
     'activities/plan/actions/exec/command.ts',

@@ -89,6 +89,13 @@ describe.concurrent('a Secret', () => {
     expect([tokensAt(own, '/copied'), other.of('/copied')]).toEqual([[TOKEN], []]);
   });
 
+  it('goes to a host that a parameter only selects [S8.12]', async ({ expect }) => {
+    const lookup = { ...first('members'), outputs: { base: `{"b": "${other.url}"}[params.api]` } };
+    const url = '{{ .outputs.members.values.base }}/selected';
+    await run(await plan([lookup, send('use', { http: { ...request('selected'), url } })]), api('b'));
+    expect(tokensAt(other, '/selected')).toEqual([TOKEN]);
+  });
+
   it('is not redirected by a revert [S8.12]', async ({ expect }) => {
     const done = await run(await plan([send('do', { rollback: { http: request('undo') } })]));
     const refused = await stack.ended(await stack.revert(done, api(other.url)));

@@ -18,6 +18,7 @@ import type { Redactor } from '../../../api/core/redact.js';
 import type { Unproven, Warning, WarningCode } from '../../../api/core/warning.js';
 import type { ResponseReads, ValueRules } from '../../../api/plan/snapshot/run.js';
 import type { CloudIdentity } from '../cloud/identity.js';
+import type { RevealedResponse } from '../secrets/reveal-responses.js';
 
 /** The context that a handler receives for one attempt of an action. */
 export interface Attempt {
@@ -40,6 +41,7 @@ export interface Attempt {
   responseReads?: ResponseReads | undefined;
   /** Removes what the action has read of earlier responses. Absent outside a run. */
   redactHidden?: Redactor;
+  revealed?: readonly RevealedResponse[];
   /** Only for a Job with secrets: removes them from its log. */
   redactScript?: Redactor;
   /** How the declared outputs are stored. Absent if the action declares none. */

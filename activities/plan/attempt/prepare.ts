@@ -19,7 +19,7 @@ import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { policyRefused } from '../../core/attempt-failure.js';
 import type { StepRecords } from '../objects/step-records.js';
 import { hideResponse } from '../secrets/hide-response.js';
-import { revealResponses } from '../secrets/reveal-responses.js';
+import { revealResponses, type RevealedResponse } from '../secrets/reveal-responses.js';
 import { createSecretOutputStore } from '../secrets/secret-outputs.js';
 import { refuseAction } from './failure.js';
 import type { Attempt, AttemptResult, Handler, Memo } from './handler.js';
@@ -105,7 +105,7 @@ export async function prepareAttempt(
   inherited: InheritedAttemptState,
   deps: AttemptDeps,
 ): Promise<{ attempt: Attempt } | Final> {
-  const { task, action, scope, custom, undoneAction, manager, body } = await readAction(
+  const { task, action, scope, custom, undoneAction, manager, body, revealed } = await readAction(
     await deps.verifier.task(given),
     deps,
     hidden,
@@ -154,6 +154,7 @@ export async function prepareAttempt(
     // No step reads the response to a rollback.
     ...(task.direction === 'forward' && { bodyBytes: body.bodyBytes, responseReads: body.responseReads }),
     redactHidden: hidden.redact,
+    revealed,
     values: body.values,
     elapsedMs: inherited.elapsedMs,
     key: idempotencyKey({
@@ -245,19 +246,27 @@ export async function readAction(
   given: ActionTask,
   { snapshots, verifier, records }: Pick<AttemptDeps, 'snapshots' | 'verifier' | 'records'>,
   hidden: SecretRedactor,
-): Promise<ActionInScope & { task: ActionTask; manager: string; body: ActionBody }> {
+): Promise<
+  ActionInScope & { task: ActionTask; manager: string; body: ActionBody; revealed: RevealedResponse[] }
+> {
   const named =
     given.packedPhases === undefined
       ? given
       : withNamedPhases(given, await snapshots.read(given.run.snapshot));
   const body = named.body ?? (await readBody(named, snapshots));
   verifier.action(named, body);
-  const task = await revealResponses(named, body, createSecretOutputStore(named, records, snapshots), hidden);
+  const { task, revealed } = await revealResponses(
+    named,
+    body,
+    createSecretOutputStore(named, records, snapshots),
+    hidden,
+  );
   return {
     task,
     ...resolveActionScope(task, body),
     manager: await resolveFieldManager(body, task, snapshots),
     body,
+    revealed,
   };
 }
 

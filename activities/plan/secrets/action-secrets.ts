@@ -5,16 +5,14 @@ import type { createSecretRedactor } from '../../../api/core/redact.js';
 import type { RenderScope } from '../../../api/plan/template/render-scope.js';
 import { renderString } from '../../../api/plan/template/render.js';
 import type { SecretUse } from '../../../api/plan/template/secret-uses.js';
-import { listSecretUses, listSentTokens } from '../../../api/plan/template/secret-uses.js';
-import type { HTTPAction } from '../../../api/plan/types.js';
+import { listSecretUses } from '../../../api/plan/template/secret-uses.js';
 import type { PermanentFailure } from '../../core/attempt-failure.js';
 import type { SecretReader } from '../../core/secrets.js';
 import { A_POD, findRefusedHost, readSecretKey } from '../../core/secrets.js';
 import { refuseAction } from '../attempt/failure.js';
 import type { Attempt } from '../attempt/handler.js';
 import { renderObjectName } from '../pods/pod-access.js';
-import { checkHostIsFixed, readGivenHosts, requestOriginOf } from './given-hosts.js';
-import type { SecretOutputs } from './secret-outputs.js';
+import { checkHostIsFixed, readGivenHosts } from './given-hosts.js';
 
 type SecretCollector = Pick<ReturnType<typeof createSecretRedactor>, 'add'>;
 
@@ -120,40 +118,16 @@ async function readSecretOutput(
       ? undefined
       : refuseAction('SecretOutputMissing', `${text}: ${stored.why}`);
   }
-  const value = stored.values[name];
-  if (value === undefined) return undefined;
-  return (await checkOutputHost(text, stored, reader.host, attempt)) ?? { text: value };
-}
-
-/** A token from a hidden response goes only where a secret output may go, or back to the host that issued it. */
-export async function checkSentTokens(
-  http: HTTPAction,
-  host: string,
-  attempt: Attempt,
-): Promise<PermanentFailure | undefined> {
-  for (const { text, from } of listSentTokens(http)) {
-    if (!(await readGivenHosts(attempt)).includes(host)) return undefined;
-    const stored = await attempt.stores?.secretOutputs.load(from, attempt.signal);
-    if (stored === undefined || 'why' in stored || stored.issuer === requestOriginOf(attempt)) continue;
-    const refused = await checkOutputHost(text, stored, host, attempt);
-    if (refused !== undefined) return refused;
-  }
-  return undefined;
-}
-
-async function checkOutputHost(
-  text: string,
-  { allowedHosts }: SecretOutputs,
-  host: string,
-  attempt: Attempt,
-): Promise<PermanentFailure | undefined> {
-  for (const allowed of allowedHosts) {
-    const refused = findRefusedHost(allowed, [host], secretReaderOf(attempt));
+  for (const allowed of stored.allowedHosts) {
+    const refused = findRefusedHost(allowed, [reader.host], reader);
     if (refused !== undefined)
       return refuseAction(
         'SecretHostRefused',
         `${text} may not be sent to ${refused}: it was obtained with a Secret whose annotation ${ANNOTATIONS.allowedHosts} allows ${JSON.stringify(allowed)}`,
       );
   }
-  return allowedHosts.length > 0 ? undefined : checkHostIsFixed(text, host, attempt);
+  const value = stored.values[name];
+  if (value === undefined) return undefined;
+  const isListed = stored.allowedHosts.length > 0;
+  return (isListed ? undefined : await checkHostIsFixed(text, reader.host, attempt)) ?? { text: value };
 }

@@ -2,19 +2,24 @@
 import { SHARED_REVISION } from '../../../api/core/release.js';
 import { describeGivenHost } from '../../../api/core/allowed-hosts.js';
 import { sendsCredentialsToVariableHost } from '../../../api/plan/hosts/credential-routes.js';
-import { listGivenHosts, renderRequestOrigin } from '../../../api/plan/hosts/given-hosts.js';
+import { listGivenHosts, type WorkflowUse } from '../../../api/plan/hosts/given-hosts.js';
 import type { PermanentFailure } from '../../core/attempt-failure.js';
 import { refuseAction } from '../attempt/failure.js';
 import type { Attempt } from '../attempt/handler.js';
 
 /** @throws SnapshotError, KubeError */
-export async function readGivenHosts({ task, action, scope, snapshots }: Attempt): Promise<string[]> {
-  if (snapshots === undefined || !sendsCredentialsToVariableHost(action)) return [];
+export async function readWorkflowUse({ task, snapshots }: Attempt): Promise<WorkflowUse | undefined> {
   const { run, at } = task;
   // A run of an earlier release finishes, and is undone, with the changes that it has accepted.
   const overrides = ((run.target ?? run).revision ?? 0) > SHARED_REVISION ? task.overrides : undefined;
-  const snapshot = await snapshots.read(run.snapshot);
-  return listGivenHosts({ snapshot, at, overrides }, action, scope).map(({ host }) => host);
+  return snapshots && { snapshot: await snapshots.read(run.snapshot), at, overrides };
+}
+
+/** @throws SnapshotError, KubeError */
+export async function readGivenHosts(attempt: Attempt): Promise<string[]> {
+  const { action, scope } = attempt;
+  const use = sendsCredentialsToVariableHost(action) ? await readWorkflowUse(attempt) : undefined;
+  return use === undefined ? [] : listGivenHosts(use, action, scope).map(({ host }) => host);
 }
 
 /** Checks a credential that has no `allowed-hosts`. A policy that lists hosts is enforced when the request is sent. */
@@ -26,6 +31,3 @@ export async function checkHostIsFixed(
   if (attempt.policy.listsHosts === true || !(await readGivenHosts(attempt)).includes(host)) return undefined;
   return refuseAction('SecretHostRefused', describeGivenHost(shown, host));
 }
-
-export const requestOriginOf = ({ action, task, scope }: Attempt): string | undefined =>
-  action.http && renderRequestOrigin(action.http, task.run.plan.namespace, scope);

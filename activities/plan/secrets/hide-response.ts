@@ -7,7 +7,7 @@ import type { ActionOutputs } from '../../../api/plan/types.js';
 import { isWorkOfEarlierRelease } from '../../../workflows/plan/contract.js';
 import type { Attempt, AttemptResult } from '../attempt/handler.js';
 import { redactFailureText } from './failure-text.js';
-import { requestOriginOf } from './given-hosts.js';
+import { findResponseOrigin } from './response-hosts.js';
 
 export const hidesResponse = ({ action, task }: Pick<Attempt, 'action' | 'task'>): boolean =>
   action.type === 'HTTP' && action.http?.sensitive !== false && !isWorkOfEarlierRelease(task.run);
@@ -46,7 +46,7 @@ export async function hideResponse(result: AttemptResult, attempt: Attempt): Pro
   const stored = pick(hidden);
   if (stored.length === 0) return { ...result, outputs: rebuild([]) };
 
-  const origin = { allowedHosts: [...(attempt.allowedHosts ?? [])], issuer: requestOriginOf(attempt) };
+  const origin = findResponseOrigin(attempt);
   const saved = await attempt.stores?.secretOutputs.saveResponse(Object.fromEntries(stored), origin, attempt);
   if (saved !== undefined && 'id' in saved) {
     const references = stored.map(([path]): Part => [path, toHiddenValue(saved.id)]);

@@ -6,11 +6,14 @@ import type { ActionBody, OutputViews } from '../../../api/plan/snapshot/run.js'
 import { RenderError } from '../../../api/plan/template/render.js';
 import { collectStrings } from '../../../api/plan/validate/sample.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
-import type { ResponseSource, SecretOutputStore } from './secret-outputs.js';
+import type { ResponseOrigin, ResponseSource, SecretOutputStore } from './secret-outputs.js';
 
 const READ_MS = 20_000;
 /** Shorter values, such as `ready` or `db-1`, are also ordinary words of a message. */
 const MIN_REDACTED_LENGTH = 8;
+
+/** A response that a task reads, directly or through a parameter that an earlier stage supplies. */
+export type RevealedResponse = ResponseOrigin & { action: string; parameter: string | undefined };
 
 /**
  * The result must not leave the worker.
@@ -23,9 +26,10 @@ export async function revealResponses(
   body: Pick<ActionBody, 'passed'>,
   store: SecretOutputStore,
   collector: Pick<SecretRedactor, 'add'>,
-): Promise<ActionTask> {
-  if (!readsHiddenValue(task)) return task;
-  async function reveal<T>(value: T, source: ResponseSource, path: string): Promise<T> {
+): Promise<{ task: ActionTask; revealed: RevealedResponse[] }> {
+  const revealed: RevealedResponse[] = [];
+  if (!readsHiddenValue(task)) return { task, revealed };
+  async function reveal<T>(value: T, source: ResponseSource, path: string, parameter?: string): Promise<T> {
     const id = parseHiddenValue(value);
     const found = id && (await store.loadResponse(source, id, AbortSignal.timeout(READ_MS)));
     if (!found) return value;
@@ -33,6 +37,7 @@ export async function revealResponses(
       throw new RenderError('SecretOutputMissing', `${path} of action "${source.action}": ${found.why}`);
     for (const text of collectStrings(found.parts[path]))
       if (text.length >= MIN_REDACTED_LENGTH) collector.add(text);
+    revealed.push({ ...found.origin, action: source.action, parameter });
     return found.parts[path] as T;
   }
   const outputs: OutputViews = structuredClone(task.outputs);
@@ -45,7 +50,8 @@ export async function revealResponses(
   const passed = structuredClone(task.passed);
   for (const [name, entry] of Object.entries(passed ?? {})) {
     const from = body.passed?.[name]?.from;
-    if (from !== undefined) entry.value = await reveal(entry.value, { ...from, from }, `values.${from.name}`);
+    if (from !== undefined)
+      entry.value = await reveal(entry.value, { ...from, from }, `values.${from.name}`, name);
   }
-  return { ...task, outputs, passed };
+  return { task: { ...task, outputs, passed }, revealed };
 }

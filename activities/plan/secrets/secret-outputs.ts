@@ -23,6 +23,8 @@ export interface SecretOutputs {
   responses?: Record<string, ResponseParts>;
 }
 
+export type ResponseOrigin = Pick<SecretOutputs, 'allowedHosts' | 'issuer'>;
+
 /** By path under `outputs.<action>`. */
 type ResponseParts = Record<string, unknown>;
 
@@ -43,7 +45,7 @@ export interface SecretOutputStore {
   save(outputs: SecretOutputs, attempt: Saver): Promise<{ name: string } | { why: string }>;
   saveResponse(
     parts: ResponseParts,
-    origin: Pick<SecretOutputs, 'allowedHosts' | 'issuer'>,
+    origin: ResponseOrigin,
     attempt: Saver,
   ): Promise<{ name: string; id: string } | { why: string }>;
   /**
@@ -55,7 +57,7 @@ export interface SecretOutputStore {
     source: ResponseSource,
     id: string,
     signal: AbortSignal,
-  ): Promise<{ parts: ResponseParts } | { why: string } | undefined>;
+  ): Promise<{ parts: ResponseParts; origin: ResponseOrigin } | { why: string } | undefined>;
   /** @throws KubeError */
   load(action: string, signal: AbortSignal): Promise<SecretOutputs | { why: string; isAbsent?: true }>;
   /** The values that the actions of the task's workflow have stored so far. */
@@ -129,10 +131,11 @@ export function createSecretOutputStore(
       if (key === undefined || action?.type !== 'HTTP' || action.http?.sensitive === false) return undefined;
       const found = await records.read<SecretOutputs>(key, signal);
       if (found.kind === 'untrusted') return found;
-      const parts = found.kind === 'sealed' ? found.value.responses?.[id] : undefined;
+      const { responses, allowedHosts = [], issuer } = found.kind === 'sealed' ? found.value : {};
+      const parts = responses?.[id];
       return parts === undefined
         ? { why: `Secret ${run.namespace}/${key.name} is gone, or no longer has that response` }
-        : { parts };
+        : { parts, origin: { allowedHosts, issuer } };
     },
     async load(action, signal) {
       const key = recordKey((await listActions()).findIndex(({ name }) => name === action));

@@ -1,7 +1,7 @@
 /** Finds the credentials that an action sends, and the addresses that receive them (S8.12). */
 import { findTokenUse } from '../cloud/token-uses.js';
 import { findPlaceholders } from '../template/placeholders.js';
-import { listSecretUses, listSentTokens } from '../template/secret-uses.js';
+import { listSecretUses } from '../template/secret-uses.js';
 import type { Action, HTTPAction } from '../types.js';
 
 /** A URL or a host name. It may contain placeholders. */
@@ -11,7 +11,7 @@ export interface Address {
 }
 
 export interface CredentialRoute {
-  /** The name of a Secret, which may contain placeholders. Absent for an output and for a cloud identity. */
+  /** The name of a Secret, which may contain placeholders. Absent for a secret output and for a cloud identity. */
   secret: string | undefined;
   address: Address;
 }
@@ -45,7 +45,6 @@ function listHttpRoutes(action: Action, namespace: string): CredentialRoute[] {
       secret: from === undefined ? secrets?.[name]?.secretKeyRef?.name : undefined,
       address,
     })),
-    ...listSentTokens(http).map(() => ({ secret: undefined, address })),
     ...(findTokenUse(auth, '') === undefined ? [] : [{ secret: undefined, address }]),
   ];
 }
@@ -62,7 +61,7 @@ function listNotifyRoutes({ notify }: Action): CredentialRoute[] {
 }
 
 /** Whether a placeholder can change the scheme, the host or the port. */
-function hasVariableOrigin({ text, isUrl }: Address): boolean {
+export function hasVariableOrigin({ text, isUrl }: Address): boolean {
   const [first] = findPlaceholders(text).placeholders;
   return first !== undefined && !(isUrl && /^\w+:\/\/[^/?#]*[/?#]/.test(text.slice(0, first.start)));
 }

@@ -15,9 +15,9 @@ import { mergeParameters } from '../template/parameters.js';
 import { findPlaceholders, type Placeholder } from '../template/placeholders.js';
 import { RenderError, renderString, type RenderScope } from '../template/render.js';
 import type { Action, HTTPAction, Parameter, ParamOverride, Scalar } from '../types.js';
-import { resultExpressionReferences } from '../when/result-expression.js';
 import {
   addressOf,
+  hasVariableOrigin,
   listCredentialRoutes,
   sendsCredentialsToVariableHost,
   type Address,
@@ -52,10 +52,15 @@ export function markGivenParams(
   fixed: readonly string[] = [],
 ): Snapshot {
   const given = params.map(({ name }) => name).filter((name) => !fixed.includes(name));
-  const mayRedirect = (action: Action | undefined): boolean =>
-    action !== undefined && (action.plan?.params !== undefined || sendsCredentialsToVariableHost(action));
   const actions =
     given.length === 0 ? [] : Object.values(snapshot.workflows).flatMap(({ spec }) => spec.actions);
+  const passesResponses =
+    actions.some(({ http }) => http !== undefined) && JSON.stringify(actions).includes('outputs');
+  const mayRedirect = (action: Action | undefined): boolean =>
+    action !== undefined &&
+    (action.plan?.params !== undefined ||
+      sendsCredentialsToVariableHost(action) ||
+      (passesResponses && action.http !== undefined && hasVariableOrigin(addressOf(action.http, ''))));
   return actions.some((action) => mayRedirect(action) || mayRedirect(rollbackOf(action)))
     ? { ...snapshot, givenParams: [...new Set([...(snapshot.givenParams ?? []), ...given])] }
     : snapshot;
@@ -72,6 +77,11 @@ export function listGivenHosts(use: WorkflowUse, action: Action, scope: RenderSc
     const host = address.isUrl ? new URL(origin).hostname : origin;
     return { secret: secret && substitute(secret, readFrom(scope)), host };
   });
+}
+
+/** Whether a request has chosen the host of an HTTP action. */
+export function hasGivenHost(use: WorkflowUse, http: HTTPAction, scope: RenderScope): boolean {
+  return hasGivenValues(use) && !isOriginFixed(use, addressOf(http, use.snapshot.plan.namespace), scope);
 }
 
 /** The scheme, host and port of a request. Empty if a Secret has its URL. */
@@ -134,13 +144,16 @@ function listFixedReaders(use: WorkflowUse, scope: RenderScope, path: readonly A
   );
 }
 
+/** A parameter that is an index or is compared only selects among what the source has reported. */
+const SELECTION = /\[\s*params\.\w+\s*\]|[=!]=\s*params\.\w+|params\.\w+\s*[=!]=/g;
+
 /** The expression of an output can copy a parameter into an address. */
 function readsGivenValue(use: WorkflowUse, source: Action | undefined, output: string | undefined): boolean {
   const given = [...(use.snapshot.givenParams ?? []), ...Object.keys(mergeOverrides(use))];
   const declared = source && listDeclaredOutputs(source).find(({ name }) => name === output);
   if (declared === undefined) return false;
-  const { params, dynamic } = resultExpressionReferences(declared.expression);
-  return given.some((name) => params.has(name) || dynamic.has('params'));
+  const reads = declared.expression.text.replaceAll(SELECTION, '').matchAll(/\bparams\b(?:\.(\w+))?/g);
+  return [...reads].some(([, name]) => name === undefined || given.includes(name));
 }
 
 /** A given host could report any address in its response. */

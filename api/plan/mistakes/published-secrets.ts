@@ -33,6 +33,7 @@ function listSpecInputs(action: Action, path: string): SpecInput[] {
       reads: collectReferences(value),
       isSecret: namesASecret(name),
     })),
+    { path: `${path}.job.template`, reads: collectReferences(action.job?.template), isSecret: false },
     ...(rollback === undefined ? [] : listSpecInputs(rollback, `${path}.rollback`)),
   ];
 }

@@ -1,9 +1,7 @@
 /** Finds the placeholders of secrets in an action (S11.10). */
 import type { Action } from '../schema/actions/action.js';
-import type { HTTPAction } from '../types.js';
 import { collectStrings } from '../validate/sample.js';
 import { findPlaceholders } from './placeholders.js';
-import { namesASecret, SECRET_NAME } from './secret-names.js';
 
 /** A key of a Secret that the action declares, or a secret output of the action `from`. */
 export interface SecretUse {
@@ -22,20 +20,6 @@ export function listSecretUses(value: unknown, { secrets }: Pick<Action, 'secret
         ? [{ text, name: reference.path.slice(1).join('.'), from: reference.action }]
         : [];
     });
-}
-
-/** The values of earlier responses that a request sends as credentials, judged by their names or their headers. */
-export function listSentTokens({ headers = {}, body }: HTTPAction): { text: string; from: string }[] {
-  return [...Object.entries(headers), ['', body] as const].flatMap(([header, value]) =>
-    collectStrings(value)
-      .filter((text) => text.includes('outputs.'))
-      .flatMap((text) => findPlaceholders(text).placeholders)
-      .flatMap(({ text, reference }) => {
-        if (reference.kind !== 'output' || reference.path[0] === 'secrets') return [];
-        const isToken = SECRET_NAME.test(header) || namesASecret(reference.path.join('.'));
-        return isToken ? { text, from: reference.action } : [];
-      }),
-  );
 }
 
 /** The variables of a script that reach its pod through a Secret. */

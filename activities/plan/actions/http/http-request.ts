@@ -16,13 +16,14 @@ import { checkHeaderName } from '../../../core/header-names.js';
 import { readSecretKey } from '../../../core/secrets.js';
 import type { SecretKey } from '../../../core/secrets.js';
 import { describeUnsafePoll, POLLED_METHODS } from '../../../../api/plan/actions/http.js';
-import { checkSentTokens, readActionSecrets, secretReaderOf } from '../../secrets/action-secrets.js';
+import { readActionSecrets, secretReaderOf } from '../../secrets/action-secrets.js';
 import type { CredentialContext } from './credential-context.js';
 import { createAuthorizer } from './http-auth.js';
 import type { HttpRequest } from './http-send.js';
 import { renderRoute } from './http-service.js';
 import { readTlsOptions } from './http-tls.js';
 import type { TokenCache } from './oauth2.js';
+import { checkSentResponses } from '../../secrets/response-hosts.js';
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
@@ -56,7 +57,7 @@ export async function buildHttpRequest(
   const secrets = createSecretRedactor();
   const withSecrets = await readActionSecrets([http.headers, http.body], url.hostname, attempt, secrets);
   if ('kind' in withSecrets) return withSecrets;
-  const misdirected = await checkSentTokens(http, url.hostname, attempt);
+  const misdirected = await checkSentResponses(http, url.hostname, attempt);
   if (misdirected !== undefined) return misdirected;
 
   const headers = new Map<string, string>();
