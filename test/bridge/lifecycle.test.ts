@@ -122,7 +122,7 @@ describe('the plan of an execution', () => {
       { kind: 'merge' },
     );
     const undone = await stack.ended(await stack.revert(rerun));
-    expect(undone.status?.phase).toBe('Succeeded');
+    expect(undone.status?.phase, undone.status?.message).toBe('Succeeded');
     const revision = await stack.kube.get<KubeObject>({
       apiVersion: 'apps/v1',
       kind: 'ControllerRevision',

@@ -111,7 +111,7 @@ describe.concurrent('a rejected approval', () => {
     });
     await answer(await findNested(await findNested(run)), 'reject');
     const done = await stack.ended(run);
-    expect([actionAt(done, 0, 0, 0).reason, countCalls('tolerant')]).toEqual(['Rejected', [0]]);
+    expect([done.status.phase, countCalls('tolerant')]).toEqual(['Failed', [0]]);
   });
 
   it.each(['workflow', 'stage', 'plan'])('stops a %s that continues after failures [O2.4]', async (level) => {
@@ -130,9 +130,23 @@ describe.concurrent('a rejected approval', () => {
     expect([(await stack.ended(run)).status.phase, countCalls(path)]).toEqual(['Failed', [0]]);
   });
 
+  it.each([
+    ['was never asked', () => [], 0],
+    ['guards only its own workflow', () => [{ ...call('own-work'), name: 'work' }], 1],
+  ])('under Continue, if it %s, decides about the next stage', async (_, listRest, calls) => {
+    const path = `next-${calls}`;
+    const names = [
+      await createPlan([call('unasked', 'status=400'), ASK, ...listRest()]),
+      await createPlan([call(path)]),
+    ];
+    const stages = names.map((name) => ({ name, workflows: [{ workflowRef: { name } }] }));
+    await stack.ended(await stack.execute(await createPlan([ASK], { stages, failurePolicy: 'Continue' })));
+    expect(countCalls(path)).toEqual([calls]);
+  });
+
   it('cannot be avoided by skipping its Plan action before that starts [O2.4]', async () => {
     const gate = nest(await createPlan([nest(await createPlan([ASK]))]));
-    const plain = { ...nest(await createPlan([call('plain')])), name: 'plain' };
+    const plain = { ...nest(await createPlan([ASK, call('plain')])), name: 'plain' };
     const plan = await createPlan([call('early', 'status=400'), gate, plain], PAUSE);
     const run = await stack.execute(plan);
     await untilWaiting(stack, run, 'Failure');
@@ -175,23 +189,47 @@ describe.concurrent('a change of a parameter [O2.3]', () => {
     await untilWaiting(stack, run, 'Failure');
     const retry = (params: object) =>
       steer(stack, run, 'retry', { at: '0/0', reason: 'r', force: true, params });
-    await expect(retry({ site: 'north' })).rejects.toThrow('manager has approved');
+    await expect(retry({ site: 'north' })).rejects.toThrow('approved by action "go"');
     await retry({ note: 'other' });
     expect([(await stack.ended(run)).status.phase, countCalls('shown-north')]).toEqual(['Succeeded', [0]]);
   });
 
-  it('is refused in the continuation of a proposal', async () => {
-    const plan = await createPlan([move('proposed')], { steering }, { parameters });
+  it('is refused if a nested Approval has shown it', async () => {
+    const gate = await createPlan(
+      [{ ...ASK, approval: { message: '{{ .params.site }}?', approvers } }],
+      {},
+      { parameters },
+    );
+    const actions = [nest(gate, [{ name: 'site', value: '{{ .params.site }}' }]), move('gated')];
+    const plan = await createPlan(actions, { ...PAUSE, steering }, { parameters });
+    const run = await stack.execute(plan);
+    await answer(await findNested(run), 'approve');
+    await untilWaiting(stack, run, 'Failure');
+    const retry = { at: '0/0', reason: 'r', force: true, params: { site: 'north' } };
+    await expect(steer(stack, run, 'retry', retry)).rejects.toThrow('approved by action "inner"');
+    await steer(stack, run, 'abort', { at: '0/0' });
+    await stack.ended(run);
+    const params = [{ name: 'site', value: 'north' }];
+    const next = { continueExecutionRef: run.metadata.name, reason: 'r', repeatActions: ['call'], params };
+    await expect(stack.execute(plan, next)).rejects.toThrow('ask again with --repeat 0/0/0');
+  });
+
+  it('is refused in the continuations of a proposal', async () => {
+    const plan = await createPlan(
+      [call('proposed-{{ .params.site }}', 'status=400')],
+      { steering },
+      { parameters },
+    );
     const run = await stack.execute(plan, { approval: { approvers } });
     await answer(run, 'approve', 'Proposal');
     await stack.ended(run);
+    const second = await stack.ended(await stack.execute(plan, { continueExecutionRef: run.metadata.name }));
     const change = {
-      continueExecutionRef: run.metadata.name,
+      continueExecutionRef: second.metadata.name,
       reason: 'r',
       params: [{ name: 'site', value: 'north' }],
-      repeatActions: ['call'],
     };
-    await expect(stack.execute(plan, change)).rejects.toThrow('manager has approved');
+    await expect(stack.execute(plan, change)).rejects.toThrow('approved by manager');
   });
 });
 

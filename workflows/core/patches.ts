@@ -30,7 +30,7 @@ export const PATCHES = {
   'repeated-run-holds-undo': ['0.4.0', 'A run on top of one in effect sends no custom rollback by itself.'],
   'undo-reads-contents': ['0.4.0', 'An undo asks the bridge what other runs have in a Namespace or CRD.'],
   'awaits-release': ['0.4.0', 'An action that is held after the site was off waits, and begins again.'],
-  'rejection-is-final': ['0.5.0', 'No failure policy lets a run go past a refused approval.'],
+  'approvals-bind': ['0.5.0', 'No failure policy lets a run go past an approval that was not given.'],
 
   // Terraform runs
   'bounds-asks-of-full-hosts': ['0.1.0', 'An operation that waits long for a host continues as new.'],

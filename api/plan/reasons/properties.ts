@@ -93,7 +93,3 @@ export const PASSED_OVER = 'PassedOver';
 
 /** The reason of an action whose failure an Emergency run has gone past. */
 export const TOLERATED = 'ToleratedInEmergency';
-
-/** An approval was rejected or has expired. A Plan action takes the reason from its nested run. */
-export const isRefusedApproval = ({ reason }: { reason?: string | undefined }): boolean =>
-  reason === 'Rejected' || reason === 'ApprovalExpired';

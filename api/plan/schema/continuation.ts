@@ -26,6 +26,10 @@ const chainSchema = z
       .optional()
       .describe('Revision of the release that started the first of them; absent up to 0.4.0.'),
     parts: z.array(partSchema).max(MAX_EARLIER_PARTS).describe('The earlier executions, oldest first.'),
+    approvedBy: z
+      .array(z.string())
+      .optional()
+      .describe('The approvers, if the first of them was a proposal.'),
     origin: z.string().describe('The UID in idempotency keys and labels. A restore does not change it.'),
     startTime: z.string().describe('When the recovery began.'),
     cluster: z.string().optional().describe('The ID of the cluster in which it began.'),

@@ -6,6 +6,7 @@ import { rollbackOf } from '../actions/action-defaults.js';
 import { buildNestingScope, listPlannedSteps, STAND_IN } from '../forecast/planned-steps.js';
 import { findNestedPlans, nestsPlans } from '../order/nested-plans.js';
 import { MAX_NESTING } from '../order/nesting.js';
+import { endsWorkflow } from '../steering/targets.js';
 import { renderString, tryRender } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
 import type { DRPlan, DRPlanExecutionSpec, DRWorkflow } from '../types.js';
@@ -32,7 +33,7 @@ export const hasApprovalAction = (snapshot: Snapshot, nested: PinnedPlans): bool
     spec.actions.some(({ type }) => type === 'Approval'),
   );
 
-/** Names an Approval that a Plan action would ask for, at any depth, from the definitions alone. */
+/** Names an Approval inside a Plan action, at any depth, that ends its workflow and so guards what follows. */
 export function findNestedApproval(snapshot: Snapshot, at: ActionAddress): string | undefined {
   const { plans = [], workflows = [] } = snapshot.nested ?? {};
   const { action, params } = resolveBody(snapshot, at);
@@ -50,8 +51,11 @@ export function findNestedApproval(snapshot: Snapshot, at: ActionAddress): strin
     const plan = plans.find(({ metadata }) => metadata.name === name);
     if (plan === undefined) continue;
     const approval = listWorkflowReferences({ namespace: snapshot.plan.namespace, spec: plan.spec })
-      .flatMap((ref) => lookup(ref.namespace, ref.name)?.spec.actions ?? [])
-      .find(({ type }) => type === 'Approval');
+      .flatMap((ref) => lookup(ref.namespace, ref.name)?.spec ?? [])
+      .flatMap(({ actions }) =>
+        actions.filter(({ type }, index) => type === 'Approval' && endsWorkflow(actions, index)),
+      )
+      .at(0);
     if (approval !== undefined) return approval.name;
     for (const inner of findNestedPlans(plan, (...ref) => lookup(...ref)?.spec)) names.add(inner.name);
   }

@@ -9,6 +9,7 @@ import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../type
 import { parsePosition, stateChanged } from './request.js';
 import type { SteerRequest } from './request.js';
 import { positionOf } from '../undo/undo.js';
+import { isFinished, isPassive } from '../undo/action-effect.js';
 
 /** What a request applies to. */
 export type SteerTarget =
@@ -45,6 +46,23 @@ const failureRoundOf = (failed: readonly ActionStatus[]): number =>
 /** Whether only approvers can let a run pass this unfinished action. */
 export const needsApprovers = ({ type, outputs }: ActionStatus): boolean =>
   type === 'Approval' || outputs?.planExecutionRef?.openApproval !== undefined;
+
+/** An approval guards the rest of its workflow. If no work follows it there, it guards what comes after the workflow. */
+export const endsWorkflow = (actions: readonly Pick<ActionStatus, 'type'>[], index: number): boolean =>
+  actions.slice(index + 1).every(isPassive);
+
+/** The approvals that a skip of the whole run would pass: those that it has asked for, and those that end a workflow. */
+export const listOpenApprovals = (stages: readonly StageStatus[]): ActionStatus[] =>
+  stages
+    .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
+    .flatMap(({ actionStatuses: actions = [] }) =>
+      actions.filter(
+        (action, index) =>
+          needsApprovers(action) &&
+          !isFinished(action) &&
+          (action.startTime !== undefined || endsWorkflow(actions, index)),
+      ),
+    );
 
 interface TargetRules {
   /** True only in the runs of releases that allowed it. */

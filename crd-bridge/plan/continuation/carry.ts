@@ -27,7 +27,7 @@ export function carryStages(
   const changes = resolveRunParamChanges(snapshot, spec.params ?? []);
   if ('reason' in changes) throw new StartRejectedError(changes);
   const names = (spec.params ?? []).map(({ name }) => name);
-  const unapproved = checkProposedParams(predecessor, { names, requester: request.requester });
+  const unapproved = checkProposedParams(predecessor, names, request.requester);
   if (unapproved !== undefined) throw new StartRejectedError(unapproved);
   const byPosition = new Map(outline.map((action) => [action.position, action]));
   const toInput = (action: OutlinedAction): ActionInput => {

@@ -17,7 +17,10 @@ export function buildChainStatus(predecessor: DRPlanExecution): ChainStatus {
     origin: original ?? uid,
     startTime: status.objectives?.rto?.startTime ?? status.startTime ?? creationTimestamp,
     cluster: clusterOfRun(predecessor),
-    ...(continues ?? { revision: status.temporal?.revision }),
+    ...(continues ?? {
+      revision: status.temporal?.revision,
+      approvedBy: status.approval?.answers.map(({ user }) => user),
+    }),
     ...(original !== undefined && { restored: true }),
     parts: [
       ...(continues?.parts ?? []),

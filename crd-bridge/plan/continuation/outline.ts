@@ -5,6 +5,8 @@ import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
 import { OWED_STOPS, repeatsOwedStops } from '../../../api/plan/runs/owed-steps.js';
 import { findNestedApproval } from '../../../api/plan/snapshot/pinned-plans.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
+import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
+import { usesParameter } from '../../../api/plan/steering/params.js';
 import { isFinished } from '../../../api/plan/undo/action-effect.js';
 import { findPlacedAction, formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { problemsToRefusal, rejectStart, StartRejectedError } from '../start/start-rejected.js';
@@ -159,7 +161,7 @@ function resolveChoices(
 
 /** The steps after a Plan action rely on the approvals inside it, which only its own execution can ask for again. */
 function assertNestedApprovals(
-  { requester, snapshot }: ContinuationRequest,
+  { requester, snapshot, spec }: ContinuationRequest,
   action: OutlinedAction,
   choice: Choice | undefined,
 ): void {
@@ -172,14 +174,25 @@ function assertNestedApprovals(
     if (name !== undefined) refuse({ name }, 'which only its approvers can pass; leave out --skip');
     return;
   }
-  const open = nested.approvals.find((one) => !isFinished(one));
+  const gate = choice === 'skip' ? findNestedApproval(snapshot, action.at) : undefined;
+  const open = nested.approvals.find((one) => !isFinished(one) && (one.startTime ?? gate) !== undefined);
   if (choice === 'skip' && !nested.hasSucceeded && open !== undefined)
     refuse(
       open,
       `which only its approvers can pass; leave out --skip, or continue execution "${nested.name}" first`,
     );
-  const own = nested.approvals.find((one) => one.phase === 'Succeeded' && isOwnApproval(one, requester));
-  if (own !== undefined && (!isReopened(action) || (treatment === 'resume' && nested.hasSucceeded)))
+  if (isReopened(action) && !(treatment === 'resume' && nested.hasSucceeded)) return;
+  const given = nested.approvals.filter((one) => one.phase === 'Succeeded');
+  const changed = spec.params?.find(({ name }) =>
+    usesParameter(resolveBody(snapshot, action.at).action, name),
+  );
+  if (changed !== undefined && given[0] !== undefined)
+    refuse(
+      given[0],
+      `which was given for another value of "${changed.name}"; ask again with --repeat ${position}`,
+    );
+  const own = given.find((one) => isOwnApproval(one, requester));
+  if (own !== undefined)
     refuse(
       own,
       `which you gave and which has excludeRequester; let another user continue, or run the whole nested plan again with --repeat ${position}`,

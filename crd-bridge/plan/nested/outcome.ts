@@ -1,6 +1,6 @@
 /** Maps the state of a nested execution to the state of the action that created it. */
 import type { Reason } from '../../../api/plan/reasons.js';
-import { DECISION_NEEDED, isRefusedApproval, RECOVERY_UNDONE } from '../../../api/plan/reasons/properties.js';
+import { DECISION_NEEDED, RECOVERY_UNDONE } from '../../../api/plan/reasons/properties.js';
 import { hasEffects, mayCommandRun, mayHaveLeftCommand } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
@@ -12,9 +12,7 @@ import { hasDoneWork } from '../../../api/plan/objectives/recovery.js';
 import { listBlockedTerraformActions } from '../../../api/plan/view/problems.js';
 import { listRunWaits } from '../../../api/plan/view/waits.js';
 import { isIncompleteDrill } from '../../../api/plan/drill/incomplete.js';
-import { needsApprovers } from '../../../api/plan/steering/targets.js';
-import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
-import { isFinished } from '../../../api/plan/undo/action-effect.js';
+import { listOpenApprovals } from '../../../api/plan/steering/targets.js';
 
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 
@@ -34,9 +32,7 @@ export function nestedExecutionRef({ metadata, spec, status }: DRPlanExecution):
 /** Skipping the Plan action would pass such an approval, at any depth (O2.4). */
 function findOpenApproval({ spec, status }: DRPlanExecution): Pick<NestedRef, 'openApproval'> {
   if (spec.operationType === 'Revert' || status?.phase === 'Succeeded') return {};
-  const open = listPlacedActions(status?.stageStatuses ?? [])
-    .map((action) => action.status)
-    .find((action) => needsApprovers(action) && !isFinished(action));
+  const [open] = listOpenApprovals(status?.stageStatuses ?? []);
   return open === undefined
     ? {}
     : { openApproval: open.outputs?.planExecutionRef?.openApproval ?? open.name };
@@ -122,9 +118,7 @@ export function nestedExecuteOutcome(
     status?.reason === DECISION_NEEDED ||
     isUndone ||
     (neverRan && execution.spec.continueExecutionRef !== undefined);
-  // The outer run may go on after a failure, but not after a refusal.
-  const refused = listPlacedActions(status?.stageStatuses ?? []).find((one) => isRefusedApproval(one.status));
-  const failure = (neverRan ? status : refused?.status)?.reason ?? 'PlanFailed';
+  const failure = neverRan ? (status?.reason ?? 'PlanFailed') : 'PlanFailed';
   return {
     phase: 'Failed',
     reason: cancelled ? 'PlanCancelled' : asks ? DECISION_NEEDED : failure,

@@ -36,10 +36,10 @@ export async function prepareRetry(
   }
   const changes = args.params && resolveParamChanges(snapshot, position, args.params);
   if (changes !== undefined && 'reason' in changes) return changes;
-  const change = { names: Object.keys(args.params ?? {}), requester };
+  const names = Object.keys(args.params ?? {});
   const unapproved =
     args.params &&
-    (checkProposedParams(execution, change) ?? checkApprovedParams(execution, snapshot, change));
+    (checkProposedParams(execution, names, requester) ?? checkApprovedParams(execution, names, snapshot));
   if (unapproved !== undefined) return unapproved;
   const repeats = args.repeat && checkRepeats(snapshot, execution, position, args);
   if (repeats !== undefined && 'reason' in repeats) return repeats;

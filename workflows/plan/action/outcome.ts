@@ -13,7 +13,7 @@ import type { Cause, ItemStatus } from '../../core/outcome.js';
 import type { ActionOutcome } from '../contract/tasks.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { MAX_RECORDED_PODS } from '../../../api/plan/actions/exec-limits.js';
-import { hasRefusedApproval } from './refused-approval.js';
+import { lacksApproval } from './missing-approval.js';
 
 /** Reasons that mean an item was interrupted and did not fail on its own. */
 const INTERRUPTIONS = new Set(['Cancelled', 'FailFast', 'StageFailed']);
@@ -98,7 +98,7 @@ const wasDeniedAccess = ({ reason, unreachable, outputs }: ActionStatus): boolea
 /** Turns an action's own failure into a skip. The action keeps its effect and outputs, so that a revert undoes it. */
 export function tolerateFailure(status: ActionStatus): void {
   if (!failedOnItsOwn(status) || status.reason === DECISION_NEEDED) return;
-  if (hasRefusedApproval([status])) return;
+  if (lacksApproval(status)) return;
   const alive = wasDeniedAccess(status)
     ? 'this is no outage, because the server is alive and refuses access, so the old site may still be serving: '
     : '';

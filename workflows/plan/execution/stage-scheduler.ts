@@ -13,7 +13,7 @@ import { checkDependencies } from '../action/outcome.js';
 import type { RunConclusion, RunContext } from './run-context.js';
 import { concludeRun } from './run-conclusion.js';
 import { withPassedValues } from '../../../api/plan/snapshot/passed-values.js';
-import { AFTER_REFUSAL, hasRefusedApproval } from '../action/refused-approval.js';
+import { isClosedGate, WITHOUT_APPROVAL } from '../action/missing-approval.js';
 
 /** Runs the ordinary stages in list order, or as a graph if any has a dependency, until each has ended or been skipped. */
 export function runStages(context: RunContext): Promise<void> {
@@ -34,7 +34,7 @@ export function runStages(context: RunContext): Promise<void> {
       if (stopsPlan(input, stages))
         return { reason: 'PlanStopped', message: 'the plan stopped at a failed stage' };
       const blocked = checkDependencies(needs[index] ?? [], stages, { graph, what: 'stage' });
-      return blocked ?? (!graph && stages.some(hasFailedAtApproval) ? AFTER_REFUSAL : 'start');
+      return blocked ?? (!graph && stages.some(hasFailedAtApproval) ? WITHOUT_APPROVAL : 'start');
     },
     start: (index) => runStage(context, index),
     skip: context.skip,
@@ -42,7 +42,7 @@ export function runStages(context: RunContext): Promise<void> {
 }
 
 const hasFailedAtApproval = ({ phase, workflowExecutions = [] }: StageStatus): boolean =>
-  phase === 'Failed' && workflowExecutions.some(({ actionStatuses }) => hasRefusedApproval(actionStatuses));
+  phase === 'Failed' && workflowExecutions.some(isClosedGate);
 
 export async function runStage(context: RunContext, index: number): Promise<void> {
   const { input, stages } = context;

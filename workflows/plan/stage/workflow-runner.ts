@@ -1,7 +1,7 @@
 import { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { hookRankOf, resolveActionDependencies, topologicalOrder } from '../../../api/plan/order/hooks.js';
-import { isIntentionalSkip, isRefusedApproval } from '../../../api/plan/reasons/properties.js';
+import { isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
 import { readsAnyAction } from '../../../api/plan/snapshot/views.js';
 import { runWhenReady } from '../../core/concurrency.js';
 import { now, markSkipped } from '../../core/outcome.js';
@@ -12,7 +12,7 @@ import { findUserSkip, startWork } from '../action/work.js';
 import type { WorkflowRunner } from '../action/work.js';
 import { failedOnItsOwn } from '../action/outcome.js';
 import { findPointlessWait } from '../action/pointless-wait.js';
-import { AFTER_REFUSAL, hasRefusedApproval } from '../action/refused-approval.js';
+import { lacksApproval, WITHOUT_APPROVAL } from '../action/missing-approval.js';
 
 const FAIL_FAST: Cause = { reason: 'FailFast', message: 'an action of the workflow failed before it' };
 
@@ -67,14 +67,14 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
       const currentRank = Math.min(
         ...ranks.filter((_, index) => !isTerminalItem(statuses[index]?.phase ?? '')),
       );
-      const refused =
-        input.failurePolicy === 'Continue' && followsList ? statuses.findIndex(isRefusedApproval) : -1;
+      const unapproved =
+        input.failurePolicy === 'Continue' && followsList ? statuses.findIndex(lacksApproval) : -1;
       return (index) => {
         if (outer.consideredCancelled) return runner.stopCause();
         if (failedFast) return FAIL_FAST;
         const blocked = findBlock(index);
         if (blocked !== undefined || (ranks[index] ?? 1) > currentRank) return blocked ?? 'wait';
-        if (refused !== -1 && refused < index && hasRefusedApproval(statuses)) return AFTER_REFUSAL;
+        if (unapproved !== -1 && unapproved < index) return WITHOUT_APPROVAL;
         return findUserSkip(runner, index) ?? findPointlessWait(runner, index) ?? 'start';
       };
     },

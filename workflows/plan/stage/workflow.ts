@@ -19,7 +19,7 @@ import type { WorkflowRunner } from '../action/work.js';
 import type { AuditTrail } from '../audit-trail.js';
 import type { ActionSteering } from './steering.js';
 import type { WriteGuard } from './write-guard.js';
-import { hasRefusedApproval } from '../action/refused-approval.js';
+import { isClosedGate } from '../action/missing-approval.js';
 
 const SIBLING_FAILED: Cause = {
   reason: 'StageFailed',
@@ -113,12 +113,7 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
   changes.mark(index);
   mirror.touch();
   if (workflow.phase !== 'Failed' || state.cancelled) return;
-  // Each copy of a forEach has an approval of its own.
-  if (
-    failurePolicy !== 'Continue' ||
-    (definition.item === undefined && hasRefusedApproval(workflow.actionStatuses))
-  )
-    state.stopping = true;
+  if (failurePolicy !== 'Continue' || isClosedGate(workflow)) state.stopping = true;
   if (failurePolicy === 'FailFast') forward.cancel();
 }
 

@@ -2158,6 +2158,11 @@ spec:
                           - uid
                           - runMode
                           - phase
+                    approvedBy:
+                      description: The approvers, if the first of them was a proposal.
+                      type: array
+                      items:
+                        type: string
                     origin:
                       description: The UID in idempotency keys and labels. A restore does not change it.
                       type: string
