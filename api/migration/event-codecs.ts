@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { EVENT_PROTOCOLS, type EventProtocol } from './hub-link.js';
 import {
+  DEPENDENCY_KINDS,
   GLOBAL_HUB,
   type MessageHeader,
   type MigrationMessage,
@@ -109,9 +110,11 @@ function buildEventParts(
 ): { type: string; stage: string | undefined; attributes?: object; data: object } {
   switch (message.kind) {
     case 'order': {
-      const { role, stage, clusters, rollbackStage, account, run } = message;
+      const { role, stage, clusters, rollbackStage, account, run, dependencies } = message;
       const roleFields =
-        role === 'source' ? sourceFields(message) : { managedServiceAccountName: account?.name };
+        role === 'source'
+          ? sourceFields(message)
+          : { managedServiceAccountName: account?.name, dependencies };
       return {
         type: layout.types[role],
         stage,
@@ -165,15 +168,23 @@ const stage = emptyAsOptional(
 );
 const timestamp = z.iso.datetime({ offset: true }).transform(Date.parse);
 const objects = emptyAsOptional(z.array(z.record(z.string(), z.unknown())));
+const dependencyList = emptyAsOptional(
+  z.array(
+    z.object({
+      kind: z.enum(DEPENDENCY_KINDS),
+      name,
+      clusters: z.array(name).max(MAX_MIGRATION_CLUSTERS),
+      hasProxy: z.boolean().optional(),
+    }),
+  ),
+);
 
 const findingsSchema = z.object({
   errMessage: emptyAsOptional(z.string()),
   managedClusters: names,
   clusterErrors: emptyAsOptional(z.record(z.string(), z.string())),
-  clustersWithWorks: names,
-  addonsLeft: names,
-  // Each cluster can have its own KlusterletConfig, and the hub has a global one.
-  klusterletSettings: emptyAsOptional(z.array(z.string().max(4096)).max(MAX_MIGRATION_CLUSTERS + 1)),
+  dependencies: dependencyList,
+  missing: dependencyList,
   failedClusters: names,
   failedClustersReported: emptyAsOptional(z.boolean()),
   resync: emptyAsOptional(z.boolean()),
@@ -264,5 +275,5 @@ export function decodeMigrationEvent(fields: EventFields): MigrationMessage | un
     name: data.managedServiceAccountName ?? '',
     namespace: data.installNamespace ?? data.managedServiceAccountInstallNamespace,
   };
-  return { ...order, role: 'target', peer: data.fromHub, account };
+  return { ...order, role: 'target', peer: data.fromHub, account, dependencies: data.dependencies };
 }

@@ -35,7 +35,7 @@ const ADVICE: Record<string, string> = {
   HubClusterInvalid: `${UNCHANGED} Fix the hub or its agent as described in the message; "drover migration agents" lists the hubs. ${CREATE_NEW}`,
   ClusterNotFound: `${UNCHANGED} Compare the cluster names, or the Placement's decisions, with the ManagedClusters on the source. ${CREATE_NEW}`,
   ClusterConflict: `${UNCHANGED} Exclude the cluster, or delete the object from the target if it is a leftover. ${CREATE_NEW}`,
-  ClusterValidateFailed: `${UNCHANGED} "drover migration clusters NAME" shows the reason for each cluster; fix or exclude those clusters. ${CREATE_NEW}`,
+  ClusterValidateFailed: `${UNCHANGED} "drover migration clusters NAME" shows the reason for each cluster; fix or exclude those clusters, or accept what the message names. ${CREATE_NEW}`,
   ResourceValidated: `${UNCHANGED} Check that both agents are running and can reach their hubs and Temporal. ${CREATE_NEW}`,
   ResourceInitialized: `No cluster has left the source. Check the target's managed-serviceaccount add-on and the agents' permissions. ${CREATE_NEW}`,
   ResourceDeployed: `No cluster has left the source. Check the target's agent and any requests that its API server rejects. ${CREATE_NEW}`,

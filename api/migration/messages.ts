@@ -10,6 +10,18 @@ export type AgentStage = Exclude<MigrationStage, 'Pending'>;
 /** A hub's role in a migration. */
 export type HubRole = 'source' | 'target';
 
+/** An object on the source that clusters depend on, and that does not move with them (M7.3, M7.4). */
+export interface ClusterDependency {
+  kind: (typeof DEPENDENCY_KINDS)[number];
+  /** Each cluster has its own object of this name in its namespace, except for a KlusterletConfig. */
+  name: string;
+  clusters: string[];
+  /** The KlusterletConfig sets a proxy, which klusterlets do not use for the target during the move. */
+  hasProxy?: boolean;
+}
+
+export const DEPENDENCY_KINDS = ['ManifestWork', 'ManagedClusterAddOn', 'KlusterletConfig'] as const;
+
 /** Fields common to all messages. Times are in milliseconds since the Unix epoch. */
 export interface MessageHeader {
   sender: string;
@@ -35,6 +47,8 @@ export interface StageOrder extends MessageHeader {
   kubeconfig?: string;
   /** Target only. */
   account?: { name: string; namespace?: string };
+  /** Validating on the target: what to look for. Third-party agents ignore it. */
+  dependencies?: ClusterDependency[];
 }
 
 /** The objects of some clusters, sent from the source to the target. */
@@ -51,12 +65,10 @@ export interface StageFindings {
   managedClusters?: string[];
   /** By cluster name. Global Hub's agent also uses keys such as `<hub>/RBAC` for objects that all clusters share. */
   clusterErrors?: Record<string, string>;
-  /** Validating on the source: the clusters that have ManifestWorks of their own. Only Drover's agent checks. */
-  clustersWithWorks?: string[];
-  /** The add-ons to which some of those ManifestWorks belong. */
-  addonsLeft?: string[];
-  /** Validating on the source: describes each KlusterletConfig that the clusters use. Only Drover's agent checks. */
-  klusterletSettings?: string[];
+  /** Validating on the source: what the clusters depend on. Only Drover's agent checks. */
+  dependencies?: ClusterDependency[];
+  /** Validating on the target: the part of the order's dependencies that it lacks. Only Drover's agent checks. */
+  missing?: ClusterDependency[];
   failedClusters?: string[];
   /** Set on an interim report that only lists the clusters that did not register. The rollback result follows. */
   failedClustersReported?: boolean;

@@ -25,6 +25,8 @@ export const MIGRATION_ANNOTATIONS = {
   request: `${GLOBAL_HUB}/migration-request`,
   /** Set by the user to the namespace of the ServiceAccount on the target. */
   installNamespace: `${GLOBAL_HUB}/managed-serviceaccount-install-namespace`,
+  /** Set by the user to the losses that the migration may cause, as comma-separated `Reason:subject` entries (M7.5). */
+  accept: `${GROUP}/accept`,
   workflowId: `${GROUP}/workflow-id`,
   runId: `${GROUP}/run-id`,
   temporal: `${GROUP}/temporal`,

@@ -23,6 +23,8 @@ export interface MigrationRun extends HubLinks {
   from: string;
   to: string;
   specDigest: string;
+  /** The losses that the user has accepted (M7.5). Absent in runs of release 0.4.0 or earlier, which only warn. */
+  accept?: string[];
   /** Milliseconds since the Unix epoch. */
   expires: number;
 }

@@ -30,3 +30,14 @@ it('only warns about a duplicate cluster, which counts once, and about a short t
   });
   expect(problems.map(({ severity }) => severity)).toEqual(['warning', 'warning']);
 });
+
+it.each([
+  ['WorksStayBehind:a', true],
+  ['KlusterletSettingsStayBehind:hub-a', true],
+  ['WorksStayBehind:b', false],
+  ['WorksStayBehind:hub-b', false],
+  ['WorksStayBehind', false],
+  ['DeletesData:a', false],
+])('allows the consent %s: %s [M7.5]', (entry, isValid) => {
+  expect(validateMigration(VALID_SPEC, [entry])).toHaveLength(isValid ? 0 : 1);
+});

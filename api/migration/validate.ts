@@ -1,12 +1,17 @@
 import { parseDuration } from '../core/duration.js';
 import { downgradeProblem, type Problem } from '../core/problem.js';
 import { cutText } from '../core/text.js';
-import type { MigrationSpec } from './schema.js';
+import { MIGRATION_ANNOTATIONS } from './names.js';
+import type { Migration, MigrationSpec } from './schema.js';
 import { formatFirstFive } from './stages.js';
+import { MIGRATION_RISKS } from './warnings.js';
 import type { WarningCode } from '../core/warning.js';
 
 /** Maximum number of clusters in one migration. */
 export const MAX_MIGRATION_CLUSTERS = 2000;
+
+/** The signed token carries the entries, and every task carries the token. */
+export const MAX_ACCEPTED_RISKS = 50;
 
 const MINUTE_MS = 60_000;
 const MAX_TIMEOUT_MS = 24 * 60 * MINUTE_MS;
@@ -24,7 +29,10 @@ const warning = (path: string, code: WarningCode, message: string): Problem =>
 const quote = (value: string): string => JSON.stringify(cutText(value, 70, '…'));
 
 /** Returns the errors and warnings for a spec (M1.3). Used by the admission webhook, the bridge and the CLI. */
-export function validateMigration(spec: Partial<MigrationSpec> = {}): Problem[] {
+export function validateMigration(
+  spec: Partial<MigrationSpec> = {},
+  accept: readonly string[] = [],
+): Problem[] {
   const { from = '', to = '' } = spec;
   return [
     ...checkLabel('spec.from', from),
@@ -34,8 +42,13 @@ export function validateMigration(spec: Partial<MigrationSpec> = {}): Problem[] 
       : []),
     ...checkSelection(spec),
     ...checkTimeout(spec.supportedConfigs?.stageTimeout),
+    ...checkAcceptedRisks(spec, accept),
   ];
 }
+
+/** Returns the unvalidated entries of the accept annotation (M7.5). */
+export const readAcceptedRisks = ({ metadata }: Pick<Migration, 'metadata'>): string[] =>
+  (metadata.annotations?.[MIGRATION_ANNOTATIONS.accept] ?? '').split(/[\s,]+/).filter(Boolean);
 
 /**
  * Stage timeouts in milliseconds: `switchMs` for stages in which klusterlets switch hubs, and `stageMs` for the rest.
@@ -98,6 +111,36 @@ function checkSelection(spec: Partial<MigrationSpec>): Problem[] {
           ),
         ]),
   ];
+}
+
+function checkAcceptedRisks(
+  { from, includedManagedClusters: listed = [] }: Partial<MigrationSpec>,
+  accept: readonly string[],
+): Problem[] {
+  const path = `annotation ${MIGRATION_ANNOTATIONS.accept}`;
+  if (accept.length > MAX_ACCEPTED_RISKS)
+    return [
+      error(
+        path,
+        `has ${accept.length} entries, but at most ${MAX_ACCEPTED_RISKS} are allowed; name the source hub to accept a loss for all clusters`,
+      ),
+    ];
+  // Only the source knows what a Placement selects.
+  const isSubject = (name: string): boolean =>
+    name === from || (listed.length === 0 ? LABEL.test(name) : listed.includes(name));
+  return accept
+    .filter(
+      (entry) =>
+        !MIGRATION_RISKS.some(
+          (risk) => entry.startsWith(`${risk}:`) && isSubject(entry.slice(risk.length + 1)),
+        ),
+    )
+    .map((entry) =>
+      error(
+        path,
+        `${quote(entry)} matches nothing; use ${MIGRATION_RISKS.join(' or ')}, a colon, and a cluster of the migration or its source hub`,
+      ),
+    );
 }
 
 function checkTimeout(text: string | undefined): Problem[] {

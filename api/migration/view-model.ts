@@ -52,6 +52,7 @@ export function buildMigrationView(migration: Migration, options: MigrationViewO
       Clusters: countOutcomes(results) || formatFirstFive(spec?.includedManagedClusters ?? []),
       Placement: spec?.includedManagedClustersPlacementRef,
       'Requested by': metadata.annotations?.[ANNOTATIONS.requestedBy],
+      Accepts: metadata.annotations?.[MIGRATION_ANNOTATIONS.accept],
       'Open requests': describeOpenRequest(migration),
     }),
     links: [],

@@ -8,7 +8,7 @@ import {
 } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { MIGRATION_STAGES } from '../../api/migration/stages.js';
-import { stageTimeouts } from '../../api/migration/validate.js';
+import { MAX_ACCEPTED_RISKS, readAcceptedRisks, stageTimeouts } from '../../api/migration/validate.js';
 import {
   issueMigrationToken,
   verifyMigrationToken,
@@ -56,6 +56,8 @@ export async function prepareMigrationRun(
         from,
         to,
         specDigest: digestMigrationSpec(spec),
+        // The annotation may have changed since it was validated.
+        accept: readAcceptedRisks(migration).slice(0, MAX_ACCEPTED_RISKS),
       },
       kube.now(),
     ),

@@ -9,7 +9,7 @@ import { readHubLink } from '../../api/migration/hub-link.js';
 import { RECORD_ANNOTATIONS } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { formatFirstFive, hasPendingWork, clusterNamesWhere } from '../../api/migration/stages.js';
-import { validateMigration } from '../../api/migration/validate.js';
+import { readAcceptedRisks, validateMigration } from '../../api/migration/validate.js';
 import { findHubKafkaUser } from '../../activities/migration/shared/kafka-users.js';
 import {
   allowedResponse,
@@ -49,7 +49,7 @@ export function createMigrationReview({
           reason: 'ResourceInvalid',
           message: `spec: cannot be changed once the migration is ${phase}; create a new migration`,
         });
-      return responseForProblems(validateMigration(migration.spec));
+      return responseForProblems(validateMigration(migration.spec, readAcceptedRisks(migration)));
     },
     stamp,
   };

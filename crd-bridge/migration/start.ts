@@ -17,7 +17,7 @@ import { reasonToIgnoreRequest } from '../../api/migration/requests.js';
 import { readMigrationRunRecord, type MigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { isMigrationEndPhase } from '../../api/migration/stages.js';
-import { validateMigration } from '../../api/migration/validate.js';
+import { readAcceptedRisks, validateMigration } from '../../api/migration/validate.js';
 import { isKindNotFound } from '../../kube/error.js';
 import { findRestoreKey } from '../../api/core/foreign-marks.js';
 import type { StartDecision } from '../core/kind.js';
@@ -92,7 +92,7 @@ async function findRejectionReason(
     return 'RestoredCopy: this is a copy of an earlier migration; if that migration had not ended and its run is lost, clusters may be partly migrated: see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual; otherwise create a new migration without its labels and annotations';
   if ((status?.phase ?? 'Pending') !== 'Pending')
     return `AbandonedByPreviousController: another controller left this migration in ${status?.phase}; check hubAcceptsClient of its clusters on both hubs, then remove its KlusterletConfig, bootstrap Secret, bindings and ManagedServiceAccount; see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`;
-  const errors = errorsOf(validateMigration(spec));
+  const errors = errorsOf(validateMigration(spec, readAcceptedRisks(migration)));
   if (errors.length > 0) return describeProblems(errors.slice(0, MAX_PROBLEMS));
   return (await isResultNameTaken(kube, migration))
     ? `ConfigMap ${keyOf(migration)} already exists, and the results need that name; use a different name for the migration`

@@ -9,7 +9,12 @@ import { poll } from '../support/poll.js';
 import { ANNOTATIONS, LABELS } from '../../api/core/group.js';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
 import { readHubLink } from '../../api/migration/hub-link.js';
-import { GLOBAL_HUB_NAMESPACE, MIGRATION_MARK, MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
+import {
+  CLUSTER_ANNOTATIONS,
+  GLOBAL_HUB_NAMESPACE,
+  MIGRATION_MARK,
+  MIGRATION_ANNOTATIONS,
+} from '../../api/migration/names.js';
 import { findMigrationCondition } from '../../api/migration/run-record.js';
 import { applyCrds } from '../../local/apply.js';
 import { buildSchemalessCrd } from '../../local/hubs/objects.js';
@@ -123,6 +128,50 @@ describe('migrating clusters', () => {
     await recordMigrationHistories(environment.temporal, workflowId, 'completed');
     await migration.request('rollback');
     await migration.event('RequestIgnored');
+  });
+
+  it('moves a cluster once the target has its ManifestWorks, or their loss is accepted [M7.3] [M7.4] [M7.5]', async () => {
+    const [kept, lost = ''] = await environment.clusters(2);
+    const [source, target] = [environment.hub('hub-a'), environment.hub('hub-b')];
+    const work = (namespace: string, name = 'shop') => ({
+      ...HUB_KINDS.work,
+      metadata: { namespace, name },
+      spec: {},
+    });
+    for (const one of [work(kept), work(lost, 'addon-volsync-deploy-0')]) await source.create(one);
+    const config = {
+      ...HUB_KINDS.klusterletConfig,
+      metadata: { name: lost },
+      spec: { priorityClassName: 'high' },
+    };
+    await source.create(config);
+    const annotations = { [CLUSTER_ANNOTATIONS.klusterletConfig]: lost };
+    await source.patch(
+      { ...HUB_KINDS.cluster, name: lost },
+      { metadata: { annotations } },
+      { kind: 'merge' },
+    );
+    const route = `${kept} ${lost} --from hub-a --to hub-b`;
+    const hubsOf = async () => {
+      const { clusters } = await environment.oracle();
+      return [clusters[kept], clusters[lost]];
+    };
+
+    expect(await drover(`migration run ${route} --watch --yes`)).toMatchObject({ code: 1 });
+    expect(await hubsOf()).toEqual(['hub-a', 'hub-a']);
+    await target.create({ ...HUB_KINDS.namespace, metadata: { name: kept } });
+    await target.create(work(kept));
+    const entries = `WorksStayBehind:${lost},KlusterletSettingsStayBehind:${lost}`;
+    expect(await drover(`migration preflight ${route}`)).toMatchObject({
+      code: 1,
+      out: expect.stringContaining(`accept=${entries}`),
+    });
+    expect(await drover(`migration run ${route} --accept ${entries} --watch --yes`)).toMatchObject({
+      code: 0,
+    });
+    expect(await hubsOf()).toEqual(['hub-b', 'hub-b']);
+    expect(await target.get({ ...HUB_KINDS.work, namespace: kept, name: 'shop' })).toBeDefined();
+    await source.delete({ ...HUB_KINDS.klusterletConfig, name: lost });
   });
 
   it('keeps the seven of ten clusters that arrived, and rolls back the other three [M1.7] [M3.6] [M5.3] [M6.1] [M7.2]', async () => {

@@ -9,7 +9,7 @@ export const MAX_EVENT_ROUNDS = 6;
 /** Input of `sendEvent`. It contains no secrets, because the gateway reads the token itself. */
 export interface SendEventInput extends Pick<
   StageOrder,
-  'role' | 'stage' | 'clusters' | 'placement' | 'rollbackStage' | 'time' | 'expires'
+  'role' | 'stage' | 'clusters' | 'placement' | 'rollbackStage' | 'dependencies' | 'time' | 'expires'
 > {
   spec: MigrationSpec;
   /** Zero-based. */

@@ -1,11 +1,12 @@
 /** The steps of a migration, one activity each (M11.3). Every step reads before it writes and is safe to repeat. */
+import type { ClusterDependency } from '../../api/migration/messages.js';
 import type { MigrationSpec } from '../../api/migration/schema.js';
 import type { ValidationReason } from '../../api/migration/stages.js';
 import type { SignedStatement, MigrationToken } from '../../api/migration/signed-token.js';
 import type { MigrationWarning } from './contract.js';
 
 /** Version of the step protocol. An agent with a different major version is rejected (M8.2). */
-export const HUB_PROTOCOL_VERSION = '1.1';
+export const HUB_PROTOCOL_VERSION = '1.2';
 
 /** A reason why a migration must not start. */
 export interface ValidationObjection {
@@ -65,7 +66,10 @@ export interface SourceSteps {
     selected: SignedStatement<'selected'>;
     claims: Record<string, string>;
     objections: ValidationObjection[];
+    /** Empty from protocol 1.2 on. */
     warnings: MigrationWarning[];
+    /** Absent before protocol 1.2, and if there are too many. */
+    dependencies?: ClusterDependency[];
   };
   claimClusters(
     input: ClusterSelection & {
@@ -94,6 +98,11 @@ export interface SourceSteps {
 export interface TargetSteps {
   hello(input: object): AgentHello;
   validateTarget(input: { selected: SignedStatement<'selected'> }): ValidationObjection[];
+  /** From protocol 1.2 on. */
+  findMissing(input: {
+    selected: SignedStatement<'selected'>;
+    dependencies: ClusterDependency[];
+  }): ClusterDependency[];
   prepareTarget(input: { credential: SignedStatement<'credential'> }): void;
   applyParcel(
     input: ClusterSelection & { parcel: SignedStatement<'parcel'> },
@@ -141,4 +150,5 @@ export const READ_ONLY_STEPS: readonly string[] = [
   'lookUpHolders',
   'validateSource',
   'validateTarget',
+  'findMissing',
 ];

@@ -35,7 +35,7 @@ export interface CloudEventsRun extends MigrationRunContext {
 /** One hub's part of one stage. */
 export type AgentRequest = Pick<
   SendEventInput,
-  'role' | 'stage' | 'clusters' | 'placement' | 'rollbackStage'
+  'role' | 'stage' | 'clusters' | 'placement' | 'rollbackStage' | 'dependencies'
 > & {
   /** The number of existing reports for the stage that answer an earlier request. */
   earlier?: number;

@@ -1,6 +1,5 @@
 /** The stages up to Registering, for agents that use CloudEvents. Each returns its failure, if any. */
 import type { MigrationFailure } from '../../api/migration/stages.js';
-import { buildSettingsWarnings, buildWorksWarnings } from '../../api/migration/warnings.js';
 import { MAX_EVENT_ROUNDS } from './contract-events.js';
 import { startStageDeadline } from './deadline.js';
 import {
@@ -15,6 +14,7 @@ import {
   type AgentReply,
   type StageWindow,
 } from './event-exchange.js';
+import { checkLosses, type LossRefusal } from './losses.js';
 import { credentialLifetimeMs } from './moving.js';
 import { MIGRATION_CANCELLED } from './ports.js';
 import { callGlobalStep } from './run.js';
@@ -31,10 +31,19 @@ export async function validateByEvents(run: CloudEventsRun): Promise<MigrationFa
   const toFailure = (
     { report, failure }: AgentReply,
     reason: 'ClusterValidateFailed' | 'ClusterConflict',
+    { objections, advice }: LossRefusal = { objections: [] },
   ): MigrationFailure | undefined =>
     summarizeObjections(
       ledger,
-      Object.entries(report?.clusterErrors ?? {}).map(([cluster, message]) => ({ reason, cluster, message })),
+      [
+        ...Object.entries(report?.clusterErrors ?? {}).map(([cluster, message]) => ({
+          reason,
+          cluster,
+          message,
+        })),
+        ...objections,
+      ],
+      advice,
     ) ?? failure;
 
   const placement = input.spec.includedManagedClustersPlacementRef || undefined;
@@ -44,12 +53,21 @@ export async function validateByEvents(run: CloudEventsRun): Promise<MigrationFa
     span,
   );
   if (source.failure !== undefined) return toFailure(source, 'ClusterValidateFailed');
-  ledger.warn(buildWorksWarnings(source.report?.clustersWithWorks, input.spec.to, source.report?.addonsLeft));
-  ledger.warn(buildSettingsWarnings(source.report?.klusterletSettings, input.spec.to));
+  const dependencies = source.report?.dependencies;
   const clusters = placement === undefined ? listed : (source.report?.managedClusters ?? []);
-  const target = await requestFromAgent(run, { role: 'target', stage: 'Validating', clusters }, span);
-  ledger.set(clusters, target.failure === undefined ? 'Pending' : 'Untouched');
-  return toFailure(target, 'ClusterConflict');
+  const target = await requestFromAgent(
+    run,
+    { role: 'target', stage: 'Validating', clusters, dependencies },
+    span,
+  );
+  const missing = target.report?.missing;
+  // If the target has not finished its checks, its own failure is the cause to report.
+  const losses =
+    target.failure === undefined || missing !== undefined
+      ? checkLosses(run, { dependencies, missing })
+      : undefined;
+  ledger.set(clusters, target.failure === undefined && !losses?.objections.length ? 'Pending' : 'Untouched');
+  return toFailure(target, 'ClusterConflict', losses);
 }
 
 /** Sends the requests one at a time, and stops at the first failure. */

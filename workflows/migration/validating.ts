@@ -3,6 +3,7 @@ import type { SignedStatement } from '../../api/migration/signed-token.js';
 import { HUB_PROTOCOL_VERSION, type ValidationObjection } from './contract-steps.js';
 import { startStageDeadline, type StageDeadline } from './deadline.js';
 import { summarizeClusterFailures, type MigrationLedger } from './ledger.js';
+import { checkLosses } from './losses.js';
 import type { StepCallResult, StepCall } from './ports.js';
 import { callGlobalStep, type MigrationRunContext } from './run.js';
 import { withFreshStatement } from './fresh-statement.js';
@@ -109,15 +110,24 @@ async function checkClusters(
   const { ports, ledger, input } = run;
   const source = await deadline.call(ports.source.validateSource({ spec: input.spec }));
   if (!source.ok) return source;
-  const { selected, claims, objections, warnings } = source.value;
+  const { selected, claims, objections, warnings, dependencies } = source.value;
   ledger.set(selected.value.content, 'Untouched');
   ledger.warn(warnings);
   const target = await deadline.call(ports.target.validateTarget({ selected }));
   if (!target.ok) return target;
+  const missing = dependencies?.length
+    ? await deadline.call(ports.target.findMissing({ selected, dependencies }))
+    : undefined;
+  if (missing?.ok === false) return missing;
   const holders = await callGlobalStep(run, deadline, ports.global.lookUpHolders({ claims }));
   if (!holders.ok) return holders;
+  const losses = checkLosses(run, { dependencies, missing: missing?.value });
   // Another migration's claim is listed first, because it explains any other problems with the cluster.
-  const failure = summarizeObjections(ledger, [...holders.value.objections, ...objections, ...target.value]);
+  const failure = summarizeObjections(
+    ledger,
+    [...holders.value.objections, ...objections, ...target.value, ...losses.objections],
+    losses.advice,
+  );
   return failure === undefined
     ? { ok: true, value: { selected, abandoned: holders.value.abandoned } }
     : { ok: false, failure };
@@ -161,6 +171,7 @@ async function claim(
 export function summarizeObjections(
   ledger: MigrationLedger,
   objections: readonly ValidationObjection[],
+  advice?: string,
 ): MigrationFailure | undefined {
   const ranked = VALIDATION_REASONS.flatMap((reason) =>
     objections.filter((objection) => objection.reason === reason),
@@ -174,6 +185,9 @@ export function summarizeObjections(
   );
   return {
     reason: mostSevere.reason,
-    message: (lines.length > 1 ? `${lines.length} problems: ` : '') + formatFirstFive(lines, '; '),
+    message:
+      (lines.length > 1 ? `${lines.length} problems: ` : '') +
+      formatFirstFive(lines, '; ') +
+      (advice === undefined ? '' : `; ${advice}`),
   };
 }

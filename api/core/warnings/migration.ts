@@ -13,19 +13,24 @@ export const MIGRATION_WARNINGS = {
     'It does not start.',
   ],
   WorksStayBehind: [
-    'LostData',
-    'The clusters have ManifestWorks that do not move with them.',
+    'Requested',
+    'A migration accepts `WorksStayBehind`, and the target lacks ManifestWorks of its clusters, or may lack them.',
     'An hour after the move, the work agent deletes the resources that they applied.',
   ],
   KlusterletSettingsStayBehind: [
-    'WrongResult',
-    'The clusters use KlusterletConfigs, which do not move with them.',
-    'The klusterlets lose those settings, such as a proxy or a registry, and may not reach the target.',
+    'Requested',
+    'A migration accepts `KlusterletSettingsStayBehind`, and its clusters lose a KlusterletConfig or a proxy, or may lose one.',
+    'The klusterlets lose those settings, and may not reach the target.',
   ],
   KlusterletConfigDropped: [
-    'WrongResult',
-    'The target lacks the KlusterletConfig that a cluster names.',
-    'The cluster moves without it, and the migration completes.',
+    'Requested',
+    'The target lacks the KlusterletConfig that a cluster names. The migration has accepted that, or it set nothing on the source.',
+    'The cluster moves without the reference.',
+  ],
+  KlusterletConfigSuspended: [
+    'Harmless',
+    "Both hubs have a cluster's own KlusterletConfig, but the migration's replaces it during the move.",
+    'A klusterlet that cannot start without it does not reach the target, and is rolled back.',
   ],
   FewerGuarantees: [
     'Leak',

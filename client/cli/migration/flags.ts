@@ -15,6 +15,7 @@ export interface MigrationFlags {
 
 /** Options that describe a migration. */
 export interface MigrationSpecFlags extends MigrationFlags {
+  accept?: string[];
   from: string;
   to: string;
   name?: string;
@@ -29,8 +30,8 @@ export interface MigrationSpecFlags extends MigrationFlags {
  */
 export function buildMigrationSpec(
   clusters: string[],
-  { from, to, placement, stageTimeout }: MigrationSpecFlags,
-): { spec: MigrationSpec; warnings: Warning[] } {
+  { from, to, placement, stageTimeout, accept: given = [] }: MigrationSpecFlags,
+): { spec: MigrationSpec; accept: string[]; warnings: Warning[] } {
   const hasClusters = clusters.length > 0;
   if (hasClusters === (placement !== undefined))
     throw usageError('specify either cluster names or --placement');
@@ -42,7 +43,9 @@ export function buildMigrationSpec(
       : { includedManagedClustersPlacementRef: placement }),
     ...(stageTimeout !== undefined && { supportedConfigs: { stageTimeout } }),
   };
-  const problems = validateMigration(spec);
+  // A refusal prints the entries as one list.
+  const accept = given.flatMap((list) => list.split(','));
+  const problems = validateMigration(spec, accept);
   if (errorsOf(problems).length > 0) throw usageError(describeProblems(errorsOf(problems)));
-  return { spec, warnings: warningsOf(problems) };
+  return { spec, accept, warnings: warningsOf(problems) };
 }

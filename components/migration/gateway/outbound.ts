@@ -53,6 +53,7 @@ export async function buildOrderEvent(
         ? await addonNamespace(hub, run)
         : verifyStatement('credential', credential, { run, publicKeys }).namespace;
     order.account = { name: run.name, namespace };
+    order.dependencies = dispatch.dependencies;
   } else if (stage === 'Initializing') {
     const kubeconfig = await readBootstrapKubeconfig((key) => hub.kube.get(key), run);
     if (kubeconfig === undefined)

@@ -55,6 +55,9 @@ rules:
     resources: ['*']
     verbs: [list]
   # Permissions on a target hub. The agent can grant only the registration role and permissions that it already has.
+  - apiGroups: [addon.open-cluster-management.io]
+    resources: [managedclusteraddons]
+    verbs: [get]
   - apiGroups: [operator.open-cluster-management.io]
     resources: [clustermanagers]
     resourceNames: [cluster-manager]

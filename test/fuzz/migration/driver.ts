@@ -61,6 +61,8 @@ export interface EpochOutcome extends MigrationUpdate {
 
 export interface EpochOptions extends Faults {
   spec?: Partial<MigrationSpec>;
+  /** Null stands for a run that release 0.4.0 started. */
+  accept?: string[] | null;
   /** The previous epoch, if this run follows one. */
   after?: EpochOutcome;
   operation?: MigrationOperation;
@@ -74,7 +76,7 @@ export function issueTestToken(
   world: InMemoryHubs,
   spec: MigrationSpec,
   epoch = 1,
-  operation: MigrationOperation = 'Migrate',
+  { operation = 'Migrate', accept = [] }: Pick<EpochOptions, 'operation' | 'accept'> = {},
 ): MigrationToken {
   const { from, to } = spec;
   const links = readHubLinks([from, to].map((name) => world.global.peek('ManagedCluster', name)));
@@ -90,6 +92,7 @@ export function issueTestToken(
       from,
       to,
       specDigest: digestMigrationSpec(spec),
+      ...(accept !== null && { accept }),
     },
     world.clock.now(),
   );
@@ -162,7 +165,10 @@ export async function runEpoch(world: InMemoryHubs, order: EpochOptions = {}): P
     decide = runMigrationEpoch,
   } = order;
   const spec = { from: HUBS.source, to: HUBS.target, includedManagedClusters: world.names, ...order.spec };
-  const voucher = issueTestToken(world, spec, (after?.voucher.value.epoch ?? 0) + 1, operation);
+  const voucher = issueTestToken(world, spec, (after?.voucher.value.epoch ?? 0) + 1, {
+    operation,
+    accept: order.accept,
+  });
   if (after === undefined) world.global.create({ ...MIGRATION, metadata: OBJECT, spec });
   const updates: MigrationUpdate[] = [];
   const steps: string[] = [];

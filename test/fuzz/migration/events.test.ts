@@ -251,7 +251,7 @@ it('takes over the claim of an earlier migration, unless that migration flipped 
 it('a forged report cannot add a cluster to those that a Placement selects [M9.1]', async () => {
   const world = await createInMemoryHubs({ a: {}, victim: {} });
   const deliver = tamperWith('Validating from hub-a', (report) =>
-    withFindings(report, { managedClusters: ['a', 'victim'] }),
+    withFindings(report, { managedClusters: ['a', 'victim'], dependencies: [] }),
   );
   const { stages } = await runEpoch(world, { ...createBroker(world, { deliver }), ...place(world, ['a']) });
   expect(stages.Initializing?.message).toContain('does not select victim');

@@ -68,7 +68,6 @@ describe('a successful migration', () => {
         metadata: { annotations: { note, [CLUSTER_ANNOTATIONS.klusterletConfig]: name } },
       });
     world.target.create({ ...HUB_KINDS.klusterletConfig, metadata: { name: 'a' }, spec: {} });
-    world.source.create({ ...HUB_KINDS.work, metadata: { namespace: 'a', name: 'shop' } });
     world.source.create({
       ...HUB_KINDS.observability,
       metadata: { namespace: 'a', name: 'observability-addon', finalizers: ['held'] },
@@ -84,7 +83,7 @@ describe('a successful migration', () => {
       leaseDurationSeconds: 30,
     });
     expect(world.source.peek('ObservabilityAddon', 'observability-addon', 'a')).toBeUndefined();
-    expect(warnings.map(({ reason }) => reason)).toEqual(['WorksStayBehind', 'KlusterletConfigDropped']);
+    expect(warnings.map(({ reason }) => reason)).toEqual(['KlusterletConfigDropped']);
     expect(steps.filter((step) => step === 'collect')).toHaveLength(2);
   });
 
@@ -445,9 +444,9 @@ describe('an agent', () => {
       runStep('validateSource', { spec: { ...spec, includedManagedClusters: ['other'] } }),
     ).rejects.toThrow('does not match the signed token');
     await expect(runStep('removeAccess', {})).rejects.toThrow('not a step of the source');
-    await expect(runStep('removeBootstrap', {}, issueTestToken(world, spec, 1, 'Preflight'))).rejects.toThrow(
-      'cannot make changes',
-    );
+    await expect(
+      runStep('removeBootstrap', {}, issueTestToken(world, spec, 1, { operation: 'Preflight' })),
+    ).rejects.toThrow('cannot make changes');
     await expect(runStep('hello', {}, issueTestToken(world, { ...spec, from: 'hub-c' }))).rejects.toThrow(
       'not for hub',
     );

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import {
   addExamples,
   changeCauseOption,
+  collectRepeatedOption,
   outputOption,
   type CommandRunner,
   yesOption,
@@ -60,6 +61,11 @@ function addStartCommands(migration: Command, perform: CommandRunner): void {
       .requiredOption('--to <hub>', 'the target hub')
       .option('--placement <name>', 'migrate the clusters that this Placement on the source hub selects')
       .option('--stage-timeout <duration>', 'timeout for each stage, from 1s to 24h')
+      .option(
+        '--accept <reason:subject>',
+        'accept one risk, such as WorksStayBehind:cluster1 (repeatable)',
+        collectRepeatedOption,
+      )
       .addOption(outputOption());
   addWatchOptions(withSpec('run', 'start a migration'))
     .option('--name <name>', 'name of the migration (default: generated from the hub names)')

@@ -27,7 +27,7 @@ export async function runMigrationPreflight(
   flags: MigrationSpecFlags,
 ): Promise<number> {
   // Use a short default timeout, because the user is waiting.
-  const { spec } = buildMigrationSpec(clusters, { stageTimeout: '1m', ...flags });
+  const { spec, accept } = buildMigrationSpec(clusters, { stageTimeout: '1m', ...flags });
   const { from, to } = spec;
   const hub = await openGlobalHub(context);
   const { id: cluster, signer } = await hub.identity();
@@ -50,6 +50,7 @@ export async function runMigrationPreflight(
         from,
         to,
         specDigest: digestMigrationSpec(spec),
+        accept,
       },
       hub.kube.now(),
     ),

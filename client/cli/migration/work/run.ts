@@ -1,4 +1,4 @@
-import { MIGRATION } from '../../../../api/migration/names.js';
+import { MIGRATION, MIGRATION_ANNOTATIONS } from '../../../../api/migration/names.js';
 import { formatFirstFive } from '../../../../api/migration/stages.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
@@ -16,7 +16,7 @@ export async function createMigration(
   clusters: string[],
   flags: MigrationSpecFlags,
 ): Promise<number> {
-  const { spec, warnings } = buildMigrationSpec(clusters, flags);
+  const { spec, accept, warnings } = buildMigrationSpec(clusters, flags);
   const hub = await openGlobalHub(context);
   const { from, to, placement, name = `${from}-to-${to}-${nameSuffix()}` } = flags;
   const facts = [
@@ -24,13 +24,17 @@ export async function createMigration(
     ['migration', `${hub.namespace}/${name}`],
     ['hubs', `${from} to ${to}`],
     ['clusters', placement === undefined ? formatFirstFive(clusters) : `selected by Placement ${placement}`],
+    ...(accept.length === 0 ? [] : [['accepts', formatFirstFive(accept)] as const]),
   ] as const;
   await confirmAction(
     context.terminal,
     { question: 'Move these clusters?', facts, warnings },
     flags.yes === true,
   );
-  const annotations = buildOptionalChangeCause('run', flags.reason);
+  const annotations = {
+    ...buildOptionalChangeCause('run', flags.reason),
+    ...(accept.length > 0 && { [MIGRATION_ANNOTATIONS.accept]: accept.join(',') }),
+  };
   const created = await hub.kube.create({
     ...MIGRATION,
     metadata: { namespace: hub.namespace, name, annotations },

@@ -39,8 +39,10 @@ export const SOURCE_STAGES: Record<
   (job: OrderContext, clusters: string[]) => Promise<StageFindings>
 > = {
   async Validating(job, listed) {
-    const { clusters, claims, objections, clustersWithWorks, addonsLeft, klusterletSettings } =
-      await checkSourceHub(job, specFromOrder(job, listed));
+    const { clusters, claims, objections, dependencies } = await checkSourceHub(
+      job,
+      specFromOrder(job, listed),
+    );
     if (job.order.placement) job.observations.set(selectionKey(job), clusters.join());
     const claimed = [];
     for (const [cluster, uid] of Object.entries(claims)) {
@@ -53,9 +55,7 @@ export const SOURCE_STAGES: Record<
     }
     return {
       managedClusters: clusters,
-      clustersWithWorks,
-      addonsLeft,
-      klusterletSettings,
+      dependencies,
       ...findingsFromObjections([...claimed, ...objections]),
     };
   },

@@ -20,6 +20,7 @@ import {
   removeClusterCopy,
   acceptIfArrived,
 } from '../target/copy.js';
+import { findMissingDependencies } from '../target/dependencies.js';
 import { checkTargetHub } from '../target/steps.js';
 import {
   findingsFromTallies,
@@ -36,7 +37,10 @@ export const TARGET_STAGES: Record<
   AgentStage,
   (job: OrderContext, clusters: string[]) => Promise<StageFindings>
 > = {
-  Validating: async (job, clusters) => findingsFromObjections(await checkTargetHub(job, clusters)),
+  Validating: async (job, clusters) => ({
+    ...findingsFromObjections(await checkTargetHub(job, clusters)),
+    missing: job.order.dependencies && (await findMissingDependencies(job, job.order.dependencies)),
+  }),
   async Initializing(job) {
     const namespace = job.order.account?.namespace;
     if (namespace === undefined)

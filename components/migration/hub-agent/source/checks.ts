@@ -7,6 +7,7 @@ import {
   isLocalCluster,
   type ManagedCluster,
 } from '../../../../api/migration/hub-kinds.js';
+import type { ClusterDependency } from '../../../../api/migration/messages.js';
 import { CLUSTER_ANNOTATIONS } from '../../../../api/migration/names.js';
 import type { MigrationSpec } from '../../../../api/migration/schema.js';
 import { MAX_MIGRATION_CLUSTERS } from '../../../../api/migration/validate.js';
@@ -22,24 +23,15 @@ import {
   type HubStepContext,
 } from '../hub.js';
 import { MAX_MOVED_BYTES, toPortableObjects, movedObjectsSize } from '../moved-objects.js';
-import {
-  describeKlusterletSettings,
-  listKlusterletConfigUses,
-  type KlusterletConfigUse,
-} from './klusterlet-settings.js';
-import { addonOfWork, isRecreatedAddon } from './addons.js';
+import { collectDependencies, listWorkUses, type DependencyUse } from './dependencies.js';
+import { listKlusterletConfigs } from './klusterlet-settings.js';
 
 export interface SourceValidation {
   clusters: string[];
   /** For each cluster that another migration has claimed, that migration's UID. */
   claims: Record<string, string>;
   objections: ValidationObjection[];
-  /** The clusters that have ManifestWorks that the target does not recreate. */
-  clustersWithWorks: string[];
-  /** The add-ons to which some of those ManifestWorks belong. */
-  addonsLeft: string[];
-  /** Describes each KlusterletConfig that the clusters use. */
-  klusterletSettings: string[];
+  dependencies?: ClusterDependency[];
 }
 
 /**
@@ -60,29 +52,15 @@ export async function checkSourceHub(
   spec: MigrationSpec,
 ): Promise<SourceValidation> {
   const selected = await resolveSelectedClusters(context, spec);
-  if (!Array.isArray(selected))
-    return {
-      clusters: [],
-      claims: {},
-      objections: [selected],
-      clustersWithWorks: [],
-      addonsLeft: [],
-      klusterletSettings: [],
-    };
-  const findings: Omit<SourceValidation, 'klusterletSettings'> = {
-    clusters: selected,
-    claims: {},
-    objections: [],
-    clustersWithWorks: [],
-    addonsLeft: [],
-  };
+  if (!Array.isArray(selected)) return { clusters: [], claims: {}, objections: [selected], dependencies: [] };
+  const findings: SourceValidation = { clusters: selected, claims: {}, objections: [] };
   if ((await ifInstalled(context.kube.list(HUB_KINDS.klusterletConfig, { limit: 1 }))) === undefined)
     findings.objections.push({
       reason: 'HubClusterInvalid',
       message: `${context.name} does not have the KlusterletConfig CRD; a source hub requires the multicluster engine`,
     });
   const provisioned = await findProvisionedNamespaces(context);
-  const configUses: KlusterletConfigUse[] = [];
+  const uses: DependencyUse[] = [];
   await forEachClusterInParallel(context, selected, async (name) => {
     const cluster = await readManagedCluster(context, name);
     if (cluster === undefined)
@@ -91,7 +69,8 @@ export async function checkSourceHub(
         cluster: name,
         message: `${context.name} has no such ManagedCluster`,
       });
-    configUses.push(...listKlusterletConfigUses(cluster));
+    for (const config of listKlusterletConfigs(cluster))
+      uses.push({ kind: 'KlusterletConfig', name: config, cluster: name });
     const holder = ownerMigrationUid(cluster);
     if (holder !== undefined && holder !== context.run.uid) findings.claims[name] = holder;
     const works: string[] = [];
@@ -99,13 +78,8 @@ export async function checkSourceHub(
       namespace: name,
       metadataOnly: true,
     }))
-      works.push(work.metadata.name);
-    const addons = works
-      .flatMap((work) => addonOfWork(work) ?? [])
-      .filter((addon) => !isRecreatedAddon(addon));
-    const isOwn = (work: string): boolean => !work.startsWith(klusterletWorkName(name)) && !addonOfWork(work);
-    if (addons.length > 0 || works.some(isOwn)) findings.clustersWithWorks.push(name);
-    findings.addonsLeft = [...new Set([...findings.addonsLeft, ...addons])];
+      if (work.metadata.deletionTimestamp === undefined) works.push(work.metadata.name);
+    uses.push(...listWorkUses(name, works));
     const bytes = movedObjectsSize(
       toPortableObjects({ cluster, addonConfig: await readAddonConfig(context, name) }),
     );
@@ -115,7 +89,7 @@ export async function checkSourceHub(
     if (message !== undefined)
       findings.objections.push({ reason: 'ClusterValidateFailed', cluster: name, message });
   });
-  return { ...findings, klusterletSettings: await describeKlusterletSettings(context, configUses) };
+  return { ...findings, dependencies: await collectDependencies(context, uses) };
 }
 
 /** Returns the reason why the ManagedCluster itself cannot be migrated, if any. */

@@ -1,6 +1,5 @@
 import { ownerMigrationUid } from '../../../../api/migration/hub-kinds.js';
 import { MigrationRejectedError, digestMigrationSpec } from '../../../../api/migration/signed-token.js';
-import { buildSettingsWarnings, buildWorksWarnings } from '../../../../api/migration/warnings.js';
 import type { StepHandlers, SourceSteps } from '../../../../workflows/migration/contract-steps.js';
 import { reconcileClusters } from '../each-cluster.js';
 import { wasFlipped } from '../fence.js';
@@ -29,15 +28,8 @@ export const SOURCE_STEPS: StepHandlers<Omit<SourceSteps, 'hello'>, HubTaskConte
   async validateSource(context, { spec }) {
     if (digestMigrationSpec(spec) !== context.run.specDigest)
       throw new MigrationRejectedError('the spec does not match the signed token');
-    const { clusters, clustersWithWorks, addonsLeft, klusterletSettings, ...findings } = await checkSourceHub(
-      context,
-      spec,
-    );
-    const warnings = [
-      ...buildWorksWarnings(clustersWithWorks, spec.to, addonsLeft),
-      ...buildSettingsWarnings(klusterletSettings, spec.to),
-    ];
-    return { ...findings, warnings, selected: signHubStatement(context, 'selected', clusters) };
+    const { clusters, ...findings } = await checkSourceHub(context, spec);
+    return { ...findings, warnings: [], selected: signHubStatement(context, 'selected', clusters) };
   },
   claimClusters(context, input) {
     const selected = new Set(verifyTaskStatement(context, 'selected', input.selected));

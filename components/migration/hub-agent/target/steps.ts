@@ -29,6 +29,7 @@ import {
   acceptIfArrived,
 } from './copy.js';
 import { findAutoApprovalBlocker } from './auto-approval.js';
+import { findMissingDependencies } from './dependencies.js';
 
 /** A probe that has waited longer than this reads again, so that its proof is fresh enough for the deletion. */
 const MAX_PROBE_MS = 5000;
@@ -37,6 +38,12 @@ const MAX_PROBE_MS = 5000;
 export const TARGET_STEPS: StepHandlers<Omit<TargetSteps, 'hello'>, HubTaskContext> = {
   validateTarget: (context, { selected }) =>
     checkTargetHub(context, verifyTaskStatement(context, 'selected', selected)),
+  findMissing(context, { selected, dependencies }) {
+    const names = new Set(verifyTaskStatement(context, 'selected', selected));
+    if (!dependencies.every(({ clusters }) => clusters.every((name) => names.has(name))))
+      throw new MigrationRejectedError('the task names clusters that the spec does not select');
+    return findMissingDependencies(context, dependencies);
+  },
   prepareTarget(context, { credential }) {
     const { namespace } = verifyTaskStatement(context, 'credential', credential);
     return grantRegistrationAccess({ ...context, issuedAt: credential.value.at }, namespace);
