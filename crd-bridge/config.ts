@@ -193,8 +193,9 @@ const MIGRATIONS = group('Migrations', {
       'pair: one migration at a time per source and target; global: one migration at a time overall',
   }),
   'max-migrations': setting(count(), '8', { description: 'maximum number of concurrent migrations' }),
-  'migration-delete-wait': setting(wait, '30m', {
+  'migration-delete-wait': optional(wait, {
     description: 'how long a deleted migration waits for its rollback',
+    otherwise: 'until the rollback has ended',
   }),
   'migration-last-attempt': setting(duration, '60s', {
     description: 'time allowed for an attempt that starts after the deadline of its stage',

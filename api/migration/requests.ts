@@ -40,3 +40,10 @@ export function reasonToIgnoreRequest(
     ? undefined
     : NOTHING_LEFT;
 }
+
+/**
+ * Returns the request that would finish what an ended migration has left on the hubs (M6.3). Only status decides,
+ * because a foreground deletion removes the results first.
+ */
+export const findOpenRepair = (migration: Migration): 'rollback' | 'clean' | undefined =>
+  (['rollback', 'clean'] as const).find((one) => reasonToIgnoreRequest(one, migration, {}) === undefined);

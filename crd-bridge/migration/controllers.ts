@@ -1,6 +1,5 @@
-import { MIGRATION, MIGRATION_FINALIZERS } from '../../api/migration/names.js';
+import { MIGRATION } from '../../api/migration/names.js';
 import { reasonToIgnoreRequest } from '../../api/migration/requests.js';
-import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { findGlobalHubManager } from '../../activities/migration/shared/global-hub-manager.js';
 import { ownNamespace } from '../../kube/own-namespace.js';
@@ -11,17 +10,27 @@ import { enqueueOn, type Controller } from '../core/controller.js';
 import { createRunController } from '../core/run/controller.js';
 import type { Services } from '../core/services.js';
 import { createDeadHolderCheck } from './dead-holders.js';
+import { holdDeletion } from './deletion.js';
 import type { MigrationControllerDeps } from './deps.js';
 import { createMigrationKind } from './kind.js';
 import { createMigrationLocks } from './locks.js';
 import { createMigrationMirror } from './mirror.js';
 import { removeRequestAnnotation } from './requests.js';
 import { createMigrationReview } from './review.js';
-import { hasMigrationEnded, isMigrationIdle, isMigrationLive, migrationRequestOf } from './state.js';
+import {
+  hasMigrationEnded,
+  hasOwnFinalizer,
+  isMigrationIdle,
+  isMigrationLive,
+  isStartingRequest,
+  migrationRequestOf,
+} from './state.js';
 import { syncMigrationMetadata, recordMigrationWarning } from './write.js';
 import { FAILURE_EVENT } from '../../api/core/warning.js';
 
 const RETRY_MS = 5000;
+/** No watch reports that the namespace of a held migration has started to terminate. */
+const HELD_DELETION_POLL_MS = 10_000;
 
 /** Creates the migration controller if `--systems` includes `migration`. */
 export function createMigrationControllers(services: Services): Controller[] {
@@ -55,7 +64,7 @@ export function createMigrationControllers(services: Services): Controller[] {
       around: (migration, reconcile) => guardReconcile(deps, migration, reconcile),
       quietMs: () => 0,
       rank: (migration) => (isMigrationLive(migration) ? 1 : 2),
-      deleteWaitMs: config['migration-delete-wait'],
+      deleteWaitMs: config['migration-delete-wait'] ?? Infinity,
       watches: [enqueueWaiting],
       sweeps: [{ run: (signal) => ensureTokenKeys(deps, signal) }],
     }),
@@ -72,8 +81,10 @@ async function guardReconcile(
   reconcile: () => Promise<number | undefined>,
 ): Promise<number | undefined> {
   const { config, kube } = deps;
-  const { namespace = '', deletionTimestamp, finalizers = [] } = migration.metadata;
-  const needsRelease = deletionTimestamp !== undefined && finalizers.includes(MIGRATION_FINALIZERS.own);
+  const { namespace = '', deletionTimestamp } = migration.metadata;
+  const needsRelease = deletionTimestamp !== undefined && hasOwnFinalizer(migration);
+  if (needsRelease && isMigrationIdle(migration) && (await holdDeletion(deps, migration)))
+    return HELD_DELETION_POLL_MS;
   if (!isMigrationLive(migration) && !needsRelease) {
     if (!config['migration-namespaces'].includes(namespace)) return undefined;
     const message = await findGlobalHubManager(kube, namespace);
@@ -89,9 +100,7 @@ async function guardReconcile(
   }
   if (!hasMigrationEnded(migration)) {
     await syncMigrationMetadata(deps, migration);
-    const record = readMigrationRunRecord(migration);
-    const isStartingRequestedEpoch = record !== undefined && record.epoch > 1 && record.runId === undefined;
-    if (!isStartingRequestedEpoch)
+    if (!isStartingRequest(migration))
       await removeRequestAnnotation(
         deps,
         migration,

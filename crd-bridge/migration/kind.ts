@@ -1,11 +1,9 @@
 /** Implements the run controller's hooks for migrations. */
 import { parseCancelAnnotation } from '../../api/core/cancel.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
-import { FAILURE_EVENT, warningEvent } from '../../api/core/warning.js';
-import { MIGRATION_FINALIZERS } from '../../api/migration/names.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { formatFirstFive, hasPendingWork, clusterNamesWhere } from '../../api/migration/stages.js';
 import type { RunDescription } from '../../temporal/runs.js';
 import {
   gatewayQueue,
@@ -14,18 +12,21 @@ import {
   migrationIdPrefix,
   type MigrationNotice,
 } from '../../workflows/migration/contract.js';
-import type { ReleaseCause, RunKind, RunState, RunView } from '../core/kind.js';
-import { keyOf, refOf } from '../core/object-ref.js';
+import type { RunKind, RunState, RunView } from '../core/kind.js';
+import { keyOf } from '../core/object-ref.js';
 import { endInterruptedMigration } from './interrupted.js';
 import { hasOpenBatch } from './dead-holders.js';
+import { releaseMigration } from './deletion.js';
 import type { MigrationControllerDeps } from './deps.js';
-import { loadClusterResults } from './result-map.js';
 import { prepareMigrationStart } from './start.js';
 import {
   currentMigrationEpoch,
   hasMigrationEnded,
+  hasOwnFinalizer,
+  isDeletionForced,
   isMigrationIdle,
   isMigrationLive,
+  isStartingRequest,
   migrationObjectRef,
   hubPairOf,
   staleRecordAnnotations,
@@ -33,8 +34,7 @@ import {
 } from './state.js';
 import { PROGRESSING_CONDITION } from './status.js';
 import {
-  nonMigrationFinalizers,
-  hasLeftoverFinalizer,
+  correctIdleFinalizers,
   rejectMigration,
   setMigrationCondition,
   syncMigrationMetadata,
@@ -47,6 +47,13 @@ export function createMigrationKind(deps: MigrationControllerDeps): RunKind<Migr
   const { cluster } = deps;
   const showBlocked = (migration: Migration, reason: string, message: string): Promise<void> =>
     setMigrationCondition(deps, migration, { type: 'Progressing', status: 'False', reason, message });
+  const endLostRun = (migration: Migration): Promise<void> =>
+    endInterruptedMigration(
+      deps,
+      migration,
+      'RunLost',
+      `workflow ${currentMigrationWorkflowId(cluster, migration)} was not found in Temporal`,
+    );
   return {
     words: { one: 'migration', several: 'migrations' },
     workflowType: MIGRATION_WORKFLOWS.run,
@@ -79,13 +86,7 @@ export function createMigrationKind(deps: MigrationControllerDeps): RunKind<Migr
       await endInterruptedMigration(deps, migration, 'RunTerminated', `workflow ${workflowId} is ${state}`);
       return undefined;
     },
-    lost: (migration) =>
-      endInterruptedMigration(
-        deps,
-        migration,
-        'RunLost',
-        `workflow ${currentMigrationWorkflowId(cluster, migration)} was not found in Temporal`,
-      ),
+    lost: endLostRun,
     mismatch: (migration, connected) =>
       showBlocked(
         migration,
@@ -99,25 +100,27 @@ export function createMigrationKind(deps: MigrationControllerDeps): RunKind<Migr
         reason,
         `${message}; set annotation ${ANNOTATIONS.forceDelete}=true to delete the object immediately`,
       ),
-    beforeRelease: (migration, cause) => beforeRelease(deps, migration, cause),
-    disown: (migration) => syncMigrationMetadata(deps, migration),
-    async release(migration) {
-      await deps.writer.metadata(deps.migrations, refOf(migration), (current) => ({
-        finalizers: nonMigrationFinalizers(current),
-      }));
+    async beforeRelease(migration, cause) {
+      if (cause === 'lost') await endLostRun(migration);
+      // A run that continues without its object keeps its locks and releases them when it ends (M6.2).
+      if ((cause === 'late' || cause === 'forced') && isMigrationLive(migration)) return;
+      await deps.locks.release({ ...migrationObjectRef(migration), epoch: currentMigrationEpoch(migration) });
     },
+    disown: (migration) => syncMigrationMetadata(deps, migration),
+    release: (migration) => releaseMigration(deps, migration),
   };
 }
 
 const buildRunState = (cluster: string, migration: Migration): RunState => ({
   ended: isMigrationIdle(migration),
-  deleting: migration.metadata.deletionTimestamp !== undefined,
+  deleting: migration.metadata.deletionTimestamp !== undefined && !isStartingRequest(migration),
   inherited:
-    hasLeftoverFinalizer(migration) || Object.keys(staleRecordAnnotations(cluster, migration)).length > 0,
+    correctIdleFinalizers(migration) !== undefined ||
+    Object.keys(staleRecordAnnotations(cluster, migration)).length > 0,
 });
 
 function buildRunView(cluster: string, migration: Migration): RunView {
-  const { annotations, finalizers = [] } = migration.metadata;
+  const { annotations } = migration.metadata;
   const record = isMigrationLive(migration) ? readMigrationRunRecord(migration) : undefined;
   const isUnconfirmed = record !== undefined && record.runId === undefined;
   // An epoch that already has a run record is started first and then cancelled. A later epoch starts without the
@@ -139,8 +142,8 @@ function buildRunView(cluster: string, migration: Migration): RunView {
     ...(cancelRequest === 'temporalLost' && { isTemporalLost: true }),
     deliveries: [],
     cancelKnown: false,
-    held: finalizers.includes(MIGRATION_FINALIZERS.own),
-    forceRelease: annotations?.[ANNOTATIONS.forceDelete] === 'true',
+    held: hasOwnFinalizer(migration),
+    forceRelease: isDeletionForced(migration),
   };
 }
 
@@ -171,24 +174,4 @@ function findBlocker(
     reason: 'NoWorker',
     message: `the ${waiting.queue === gatewayQueue(cluster) ? 'gateway' : 'worker'} ${since}; check that it is running`,
   };
-}
-
-/** A run that continues without its object keeps its locks and releases them when it ends (M6.2). */
-async function beforeRelease(
-  deps: MigrationControllerDeps,
-  migration: Migration,
-  cause: ReleaseCause,
-): Promise<void> {
-  const runContinues = (cause === 'late' || cause === 'forced') && isMigrationLive(migration);
-  if (!runContinues)
-    await deps.locks.release({ ...migrationObjectRef(migration), epoch: currentMigrationEpoch(migration) });
-  const pending = clusterNamesWhere(await loadClusterResults(deps.kube, migration), hasPendingWork);
-  if (!runContinues && pending.length === 0) return;
-  const message = `deleted in phase ${migration.status?.phase}${runContinues ? '; its run continues' : ''}; unfinished clusters: ${formatFirstFive(pending) || 'none'}`;
-  recordMigrationWarning(
-    deps,
-    migration,
-    { reason: 'CompensationIncomplete', message },
-    warningEvent('DeletedWithPendingWork'),
-  );
 }

@@ -68,9 +68,39 @@ it.each([
   },
 );
 
-it('warns about pending clusters when an ended migration is deleted [M6.3]', async () => {
-  expect(await review.validate({ ...request, oldObject: migration('Failed') })).toEqual({
+const ended = (rolledBack: string, annotations = {}) => ({
+  ...migration('', 'b', annotations),
+  status: {
+    phase: 'Failed',
+    conditions: [
+      buildRunRecordCondition({ uid: 'u', epoch: 1, operation: 'Migrate', from: 'a', to: 'b' }),
+      { type: 'ResourceRolledBack', status: rolledBack },
+    ],
+  },
+});
+
+it('rejects the deletion of a migration with pending clusters, unless it is forced [M6.3]', async () => {
+  const refused = await review.validate({ ...request, oldObject: ended('False') });
+  expect(refused.allowed).toBe(false);
+  expect(JSON.stringify(refused)).toMatch(/unfinished work for a,.*migration rollback m.*force-delete=true/);
+  expect(
+    await review.validate({ ...request, oldObject: ended('False', { [ANNOTATIONS.forceDelete]: 'true' }) }),
+  ).toEqual({
     allowed: true,
-    warnings: [expect.stringContaining('work is still pending for a')],
+    warnings: [expect.stringContaining('unfinished work for a')],
   });
+  expect(await review.validate({ ...request, oldObject: ended('True') })).toEqual({
+    allowed: true,
+    warnings: [],
+  });
+});
+
+it('lets a terminating namespace delete a migration with pending clusters [M6.3]', async () => {
+  const kube = { get: () => Promise.resolve({ metadata: { deletionTimestamp: 'now' } }) };
+  const deps = { config: { 'migration-namespaces': ['global'] }, kube } as unknown as MigrationControllerDeps;
+  expect(await createMigrationReview(deps).validate({ ...request, oldObject: ended('False') })).toMatchObject(
+    {
+      allowed: true,
+    },
+  );
 });

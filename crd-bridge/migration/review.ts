@@ -6,9 +6,9 @@ import { canonicalJson } from '../../api/core/json.js';
 import { asWarning } from '../../api/core/warning.js';
 import { HUB_KINDS, type HubObject } from '../../api/migration/hub-kinds.js';
 import { readHubLink } from '../../api/migration/hub-link.js';
+import { findOpenRepair } from '../../api/migration/requests.js';
 import { RECORD_ANNOTATIONS } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { formatFirstFive, hasPendingWork, clusterNamesWhere } from '../../api/migration/stages.js';
 import { readAcceptedRisks, validateMigration } from '../../api/migration/validate.js';
 import { findHubKafkaUser } from '../../activities/migration/shared/kafka-users.js';
 import {
@@ -20,9 +20,9 @@ import {
   type ReviewResponse,
 } from '../core/admission/review.js';
 import type { KindReview } from '../core/controller.js';
+import { describeWorkLeft, findDeletionRefusal } from './deletion.js';
 import type { MigrationControllerDeps } from './deps.js';
-import { loadClusterResults } from './result-map.js';
-import { hasMigrationEnded, hubPairOf, isMigrationLive } from './state.js';
+import { hubPairOf, isDeletionForced, isMigrationLive } from './state.js';
 
 export function createMigrationReview({
   config,
@@ -60,19 +60,15 @@ async function reviewDeletion(
   migration: Migration,
 ): Promise<ReviewResponse> {
   if (isMigrationLive(migration)) return reviewLiveDeletion(kube, migration);
-  const pending = hasMigrationEnded(migration)
-    ? clusterNamesWhere(await loadClusterResults(kube, migration), hasPendingWork)
-    : [];
-  return allowedResponse(
-    pending.length === 0
-      ? []
-      : [
-          asWarning(
-            'DeletedWithPendingWork',
-            `deleting the migration undoes nothing, and work is still pending for ${formatFirstFive(pending)}; see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`,
-          ),
-        ],
-  );
+  if (findOpenRepair(migration) === undefined) return allowedResponse();
+  const refusal = await findDeletionRefusal(kube, migration);
+  if (refusal !== undefined) return forbiddenResponse({ reason: 'Forbidden', message: refusal });
+  return allowedResponse([
+    asWarning(
+      'DeletedWithPendingWork',
+      `${await describeWorkLeft(kube, migration)}, and deleting it undoes nothing; see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`,
+    ),
+  ]);
 }
 
 /** Deletion starts a rollback, whose orders the agents cannot read if Global Hub manages their ACLs (M9.12). */
@@ -80,7 +76,7 @@ async function reviewLiveDeletion(
   kube: MigrationControllerDeps['kube'],
   migration: Migration,
 ): Promise<ReviewResponse> {
-  const { name, annotations, deletionTimestamp } = migration.metadata;
+  const { name, deletionTimestamp } = migration.metadata;
   if (deletionTimestamp !== undefined) return allowedResponse();
   const { from } = hubPairOf(migration);
   // The user comes first: without Global Hub's Kafka, the cluster may not even have the kind ManagedCluster.
@@ -88,7 +84,7 @@ async function reviewLiveDeletion(
   const source = await kube.get<HubObject>({ ...HUB_KINDS.cluster, name: from });
   if (readHubLink(source).transport !== 'kafka') return allowedResponse();
   const risk = `migration ${name} is ${migration.status?.phase}, and Global Hub revokes its agents' access to Kafka when it is deleted, so its clusters could not be rolled back`;
-  return annotations?.[ANNOTATIONS.forceDelete] === 'true'
+  return isDeletionForced(migration)
     ? allowedResponse([asWarning('ForcedDeletion', risk)])
     : forbiddenResponse({
         reason: 'Forbidden',

@@ -32,6 +32,7 @@ import {
   hasMigrationEnded,
   isMigrationIdle,
   isMigrationLive,
+  isStartingRequest,
   migrationObjectRef,
   hubPairOf,
   migrationRequestOf,
@@ -127,7 +128,7 @@ async function beginEpoch(
     currentMigrationEpoch(current) === epoch &&
     !isMigrationLive(current) &&
     !isMigrationIdle(current) &&
-    current.metadata.deletionTimestamp === undefined &&
+    (current.metadata.deletionTimestamp === undefined || isStartingRequest(current)) &&
     canonicalJson(current.spec) === canonicalJson(migration.spec);
   await deps.writer.metadata(deps.migrations, refOf(migration), (current) =>
     isUnchanged(current)

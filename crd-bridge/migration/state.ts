@@ -1,6 +1,6 @@
 /** Pure functions that derive state from a migration. */
 import { ANNOTATIONS } from '../../api/core/group.js';
-import { MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
+import { MIGRATION_ANNOTATIONS, MIGRATION_FINALIZERS } from '../../api/migration/names.js';
 import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { isMigrationEndPhase } from '../../api/migration/stages.js';
@@ -22,10 +22,27 @@ export const migrationRequestOf = ({ metadata }: Migration): string | undefined 
 
 export const hasMigrationEnded = ({ status }: Migration): boolean => isMigrationEndPhase(status?.phase);
 
+export const hasOwnFinalizer = ({ metadata }: Migration): boolean =>
+  metadata.finalizers?.includes(MIGRATION_FINALIZERS.own) === true;
+
+export const isDeletionForced = ({ metadata }: Migration): boolean =>
+  metadata.annotations?.[ANNOTATIONS.forceDelete] === 'true';
+
+/** A terminating migration takes requests for as long as its finalizer keeps it (M6.3). */
+const takesRequests = (migration: Migration): boolean =>
+  migration.metadata.deletionTimestamp === undefined ||
+  (hasOwnFinalizer(migration) && !isDeletionForced(migration));
+
 /** Whether the migration has ended and no further epoch is requested. */
 export const isMigrationIdle = (migration: Migration): boolean =>
-  hasMigrationEnded(migration) &&
-  (migrationRequestOf(migration) === undefined || migration.metadata.deletionTimestamp !== undefined);
+  hasMigrationEnded(migration) && (migrationRequestOf(migration) === undefined || !takesRequests(migration));
+
+/** Whether the next step is to start the run of a rollback or clean request. */
+export function isStartingRequest(migration: Migration): boolean {
+  if (hasMigrationEnded(migration)) return !isMigrationIdle(migration);
+  const record = readMigrationRunRecord(migration);
+  return record !== undefined && record.epoch > 1 && record.runId === undefined && takesRequests(migration);
+}
 
 /** Whether an epoch is in progress. */
 export const isMigrationLive = (migration: Migration): boolean =>

@@ -2,6 +2,7 @@
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { FAILURE_EVENT, RELAYED_EVENT, type EventType } from '../../api/core/warning.js';
 import { MIGRATION_FINALIZERS } from '../../api/migration/names.js';
+import { findOpenRepair } from '../../api/migration/requests.js';
 import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration, MigrationStatus } from '../../api/migration/schema.js';
 import { isMigrationEndPhase, type MigrationFailure } from '../../api/migration/stages.js';
@@ -13,6 +14,7 @@ import type { MigrationControllerDeps } from './deps.js';
 import { saveClusterResults } from './result-map.js';
 import {
   currentMigrationEpoch,
+  hasOwnFinalizer,
   isMigrationIdle,
   migrationObjectRef,
   staleRecordAnnotations,
@@ -135,12 +137,19 @@ export const nonMigrationFinalizers = ({ metadata }: Migration): string[] =>
     (name) => name !== MIGRATION_FINALIZERS.own && name !== MIGRATION_FINALIZERS.inherited,
   );
 
-/** Whether an idle migration still has a finalizer that only the bridge would remove. */
-export const hasLeftoverFinalizer = (migration: Migration): boolean =>
-  isMigrationIdle(migration) &&
-  nonMigrationFinalizers(migration).length < (migration.metadata.finalizers?.length ?? 0);
+/** Returns the finalizers that an idle migration should have, if they differ. It keeps ours while work is left (M6.3). */
+export function correctIdleFinalizers(migration: Migration): string[] | undefined {
+  if (!isMigrationIdle(migration)) return undefined;
+  const { finalizers = [], deletionTimestamp } = migration.metadata;
+  // The API server rejects a new finalizer on a terminating object.
+  const keepsOwn =
+    findOpenRepair(migration) !== undefined &&
+    (deletionTimestamp === undefined || hasOwnFinalizer(migration));
+  const desired = [...nonMigrationFinalizers(migration), ...(keepsOwn ? [MIGRATION_FINALIZERS.own] : [])];
+  return desired.toSorted().join() === finalizers.toSorted().join() ? undefined : desired;
+}
 
-/** Copies the run record and the waits into annotations, and removes the finalizer from an idle migration. */
+/** Copies the run record and the waits into annotations, and corrects the finalizers of an idle migration. */
 export async function syncMigrationMetadata(
   { cluster, writer, migrations }: MigrationControllerDeps,
   migration: Migration,
@@ -150,9 +159,10 @@ export async function syncMigrationMetadata(
     const waits = JSON.stringify(readMigrationRunRecord(current) ? listMigrationWaitRecords(current) : []);
     if (waits !== (current.metadata.annotations?.[ANNOTATIONS.waits] ?? '[]'))
       stale[ANNOTATIONS.waits] = waits;
+    const finalizers = correctIdleFinalizers(current);
     return {
       ...(Object.keys(stale).length > 0 && { annotations: { ...current.metadata.annotations, ...stale } }),
-      ...(hasLeftoverFinalizer(current) && { finalizers: nonMigrationFinalizers(current) }),
+      ...(finalizers !== undefined && { finalizers }),
     };
   });
 }

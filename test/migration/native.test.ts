@@ -368,6 +368,29 @@ describe('deletion', () => {
     expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
   });
 
+  it('is rejected while clusters are pending, until a rollback has finished them [M6.3]', async () => {
+    const { migration } = await startHeldMigration();
+    await environment.temporal.workflow.getHandle(await migration.workflowId()).terminate();
+    await migration.ended();
+    await expect(environment.global.delete(migration.key)).rejects.toThrow('unfinished work for c-');
+    await migration.request('rollback');
+    await migration.ended();
+    expect(await migration.audit()).toEqual([]);
+    await environment.global.delete(migration.key);
+    await migration.gone();
+  });
+
+  it('waits for pending clusters without the webhook, and a rollback completes it [M6.3]', async () => {
+    const { cluster, migration } = await startHeldMigration({ namespace: NO_ADMISSION_NAMESPACE });
+    await environment.temporal.workflow.getHandle(await migration.workflowId()).terminate();
+    await environment.global.delete(migration.key);
+    expect(await migration.event('WorkPending')).toEqual([expect.stringContaining(cluster)]);
+    expect((await environment.oracle()).clusters[cluster]).toBeNull();
+    await migration.request('rollback');
+    await migration.gone();
+    expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
+  });
+
   it('of the namespace rolls the migration back, then lets the namespace terminate [M6.2]', async () => {
     const namespace = { ...HUB_KINDS.namespace, name: DISPOSABLE_NAMESPACE };
     await environment.createNamespace(DISPOSABLE_NAMESPACE);

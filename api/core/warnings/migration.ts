@@ -43,8 +43,8 @@ export const MIGRATION_WARNINGS = {
     'The token, its permissions and automatic approval stay on the target  until that work is done.',
   ],
   DeletedWithPendingWork: [
-    'WrongResult',
-    'A migration is deleted while clusters have pending work.',
+    'Requested',
+    'A migration with pending work is deleted by force, with its namespace, or after `--migration-delete-wait`.',
     'Nothing finishes their rollback or cleanup, so they can stay on both hubs or on neither.',
   ],
   ForcedDeletion: [

@@ -10,6 +10,7 @@ import {
   MIGRATION,
   MIGRATION_ANNOTATIONS,
 } from '../../../api/migration/names.js';
+import { findOpenRepair } from '../../../api/migration/requests.js';
 import { parseClusterResults } from '../../../api/migration/results.js';
 import { findMigrationCondition } from '../../../api/migration/run-record.js';
 import type { Migration, MigrationSpec } from '../../../api/migration/schema.js';
@@ -137,10 +138,10 @@ export async function startMigrationTestEnvironment(
   };
 }
 
-const hasEnded = ({ metadata, status }: Migration): boolean =>
-  isMigrationEndPhase(status?.phase) &&
-  !metadata.finalizers?.length &&
-  !metadata.annotations?.[MIGRATION_ANNOTATIONS.request];
+const hasEnded = (migration: Migration): boolean =>
+  isMigrationEndPhase(migration.status?.phase) &&
+  (!migration.metadata.finalizers?.length || findOpenRepair(migration) !== undefined) &&
+  !migration.metadata.annotations?.[MIGRATION_ANNOTATIONS.request];
 
 function createMigrationHandle(hubs: HubControl, created: Migration) {
   const { global } = hubs;
