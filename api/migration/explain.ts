@@ -1,6 +1,7 @@
 /** Troubleshooting advice for each condition reason in M1.4. */
 import { isLegacySendFailure, parseLegacyInterruption } from './legacy.js';
 import { CLUSTER_ANNOTATIONS } from './names.js';
+import { REQUEST_TOO_OLD } from './requests.js';
 import { findMigrationCondition } from './run-record.js';
 import type { Migration } from './schema.js';
 import { isMigrationEndPhase, MIGRATION_STAGES } from './stages.js';
@@ -44,6 +45,7 @@ const ADVICE: Record<string, string> = {
     'Some clusters may not be connected to any hub. Restore the hubs, agents and klusterlets, then run: drover migration rollback NAME',
   ResourceCleaned:
     'Clusters that reached the target stay there, but the cleanup is incomplete. Fix the cause, then run: drover migration clean NAME',
+  [REQUEST_TOO_OLD]: `${UNCHANGED} If the clusters should stay, remove the migration from Git and delete it.`,
   AgentUnreachable:
     "Start the agent or fix its connection to Temporal. The migration resumes automatically if that happens before the stage's deadline.",
   NoWorker: 'Start the component named in the message. The migration resumes automatically.',

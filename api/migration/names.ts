@@ -20,6 +20,9 @@ export const MIGRATION = { apiVersion: `${GLOBAL_HUB}/v1alpha1`, kind: MIGRATION
 /** The default namespace in which the bridge serves migrations. */
 export const GLOBAL_HUB_NAMESPACE = 'multicluster-global-hub';
 
+/** The ConfigMap that records the migrations of its namespace that were used or withdrawn (M2.7). */
+export const USED_REQUESTS_NAME = 'drover-used-migrations';
+
 export const MIGRATION_ANNOTATIONS = {
   /** Set by the user to `rollback` or `clean` (M6.4). */
   request: `${GLOBAL_HUB}/migration-request`,
@@ -27,6 +30,8 @@ export const MIGRATION_ANNOTATIONS = {
   installNamespace: `${GLOBAL_HUB}/managed-serviceaccount-install-namespace`,
   /** Set by the user to the losses that the migration may cause, as comma-separated `Reason:subject` entries (M7.5). */
   accept: `${GROUP}/accept`,
+  /** Set by the user to the current time, to release a migration that an apply has created again (M2.7). */
+  requestedAt: `${GROUP}/requested-at`,
   workflowId: `${GROUP}/workflow-id`,
   runId: `${GROUP}/run-id`,
   temporal: `${GROUP}/temporal`,

@@ -12,6 +12,12 @@ import {
 /** The only reason for ignoring a request that is not an error. */
 export const NOTHING_LEFT = 'nothing is left to do';
 
+/** The reason of `Progressing` while a repeated migration is held (M2.7). Task flows use the same reason. */
+export const REQUEST_TOO_OLD = 'RequestTooOld';
+
+export const isHeldAsRepeated = (migration: Pick<Migration, 'status'>): boolean =>
+  findMigrationCondition(migration, 'Progressing')?.reason === REQUEST_TOO_OLD;
+
 /** Whether the migration failed because its run was terminated or lost, so that status may lag behind the hubs. */
 export const wasInterrupted = (migration: Pick<Migration, 'status'>): boolean =>
   findMigrationCondition(migration, 'Interrupted') !== undefined ||

@@ -25,6 +25,7 @@ import {
   isStartingRequest,
   migrationRequestOf,
 } from './state.js';
+import { createUsedRequests } from './used-requests.js';
 import { syncMigrationMetadata, recordMigrationWarning } from './write.js';
 import { FAILURE_EVENT } from '../../api/core/warning.js';
 
@@ -42,6 +43,7 @@ export function createMigrationControllers(services: Services): Controller[] {
     ...services,
     migrations,
     locks: createMigrationLocks({ kube, namespace, isDead: createDeadHolderCheck(services) }),
+    usedRequests: createUsedRequests(kube),
     tokenKeys: async () => readMigrationTokenKeys(kube, { namespace: await namespace, create: true }),
   };
   const enqueueWaiting = enqueueOn(migrations, (change) => {
@@ -98,6 +100,13 @@ async function guardReconcile(
       return config['previous-controller-check'];
     }
   }
+  // A failure here must not delay a cancellation. The next reconcile tries again.
+  if (deps.usedRequests.isUnrecorded(migration))
+    await deps.usedRequests
+      .record(migration)
+      .catch((error: unknown) =>
+        deps.log.warn({ err: error, migration: keyOf(migration) }, 'cannot record the use of a migration'),
+      );
   if (!hasMigrationEnded(migration)) {
     await syncMigrationMetadata(deps, migration);
     if (!isStartingRequest(migration))

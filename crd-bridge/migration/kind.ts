@@ -59,8 +59,8 @@ export function createMigrationKind(deps: MigrationControllerDeps): RunKind<Migr
     workflowType: MIGRATION_WORKFLOWS.run,
     idPrefix: migrationIdPrefix(cluster),
     logFields: (migration) => ({ migration: keyOf(migration) }),
-    state: (migration) => buildRunState(cluster, migration),
-    view: (migration) => buildRunView(cluster, migration),
+    state: (migration) => buildRunState(deps, migration),
+    view: (migration) => buildRunView(deps, migration),
     workflowId: (migration) => currentMigrationWorkflowId(cluster, migration),
     prepareStart: (migration) => prepareMigrationStart(deps, migration),
     // Starting writes the run record first, and that write fails if the object has changed.
@@ -111,15 +111,19 @@ export function createMigrationKind(deps: MigrationControllerDeps): RunKind<Migr
   };
 }
 
-const buildRunState = (cluster: string, migration: Migration): RunState => ({
+const buildRunState = (
+  { cluster, usedRequests }: MigrationControllerDeps,
+  migration: Migration,
+): RunState => ({
   ended: isMigrationIdle(migration),
   deleting: migration.metadata.deletionTimestamp !== undefined && !isStartingRequest(migration),
   inherited:
+    usedRequests.isUnrecorded(migration) ||
     correctIdleFinalizers(migration) !== undefined ||
     Object.keys(staleRecordAnnotations(cluster, migration)).length > 0,
 });
 
-function buildRunView(cluster: string, migration: Migration): RunView {
+function buildRunView(deps: MigrationControllerDeps, migration: Migration): RunView {
   const { annotations } = migration.metadata;
   const record = isMigrationLive(migration) ? readMigrationRunRecord(migration) : undefined;
   const isUnconfirmed = record !== undefined && record.runId === undefined;
@@ -128,9 +132,9 @@ function buildRunView(cluster: string, migration: Migration): RunView {
   const cancelRequest =
     hasMigrationEnded(migration) || isUnconfirmed ? undefined : parseCancelAnnotation(annotations);
   return {
-    ...buildRunState(cluster, migration),
+    ...buildRunState(deps, migration),
     ...(record?.runId !== undefined && {
-      run: { ...record, workflowId: currentMigrationWorkflowId(cluster, migration) },
+      run: { ...record, workflowId: currentMigrationWorkflowId(deps.cluster, migration) },
     }),
     // Migrations have their own queue and bypass the start limiter.
     isContinuation: true,

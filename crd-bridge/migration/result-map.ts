@@ -61,7 +61,7 @@ export async function saveClusterResults(
  * A terminating namespace loses the ConfigMap and the RoleBinding that grants access to it, and rejects a new one. That
  * is ignored, because the run must still be able to roll back and end (M6.2).
  */
-async function unlessTerminating<T>(
+export async function unlessTerminating<T>(
   kube: KubeClient,
   name: string,
   request: Promise<T>,

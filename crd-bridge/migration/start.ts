@@ -10,10 +10,11 @@
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
 import { describeProblems, errorsOf } from '../../api/core/problem.js';
+import { FAILURE_EVENT } from '../../api/core/warning.js';
 import { HUB_KINDS, type HubObject } from '../../api/migration/hub-kinds.js';
 import { readHubLinks, type HubLinks } from '../../api/migration/hub-link.js';
-import { MIGRATION_FINALIZERS } from '../../api/migration/names.js';
-import { reasonToIgnoreRequest } from '../../api/migration/requests.js';
+import { MIGRATION_FINALIZERS, USED_REQUESTS_NAME } from '../../api/migration/names.js';
+import { isHeldAsRepeated, reasonToIgnoreRequest, REQUEST_TOO_OLD } from '../../api/migration/requests.js';
 import { readMigrationRunRecord, type MigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { isMigrationEndPhase } from '../../api/migration/stages.js';
@@ -38,13 +39,20 @@ import {
   migrationRequestOf,
 } from './state.js';
 import { buildEpochStartStatus, buildStageCondition, withMigrationConditions } from './status.js';
-import { nonMigrationFinalizers, rejectMigration, writeMigrationStatus } from './write.js';
+import {
+  nonMigrationFinalizers,
+  recordMigrationWarning,
+  rejectMigration,
+  writeMigrationStatus,
+} from './write.js';
 
 /**
  * Queued migrations are enqueued when another migration ends. This delay covers locks that are released in any other
  * way.
  */
 const WAIT: StartDecision = { kind: 'wait', ms: 5000 };
+/** The annotation that releases a held migration also enqueues it. */
+const HOLD: StartDecision = { kind: 'wait', ms: 300_000 };
 const MAX_PROBLEMS = 5;
 
 /** Does everything that must happen before an epoch starts. */
@@ -53,6 +61,7 @@ export async function prepareMigrationStart(
   migration: Migration,
 ): Promise<StartDecision> {
   if (!isMigrationLive(migration) && (await rejectIfInvalid(deps, migration))) return { kind: 'refused' };
+  if (readMigrationRunRecord(migration) === undefined && (await holdIfRepeated(deps, migration))) return HOLD;
   const links = await loadHubLinks(deps, migration);
   const live = isMigrationLive(migration) ? migration : await beginEpoch(deps, migration, links);
   const record = live && isMigrationLive(live) ? readMigrationRunRecord(live) : undefined;
@@ -81,6 +90,26 @@ async function rejectIfInvalid(deps: MigrationControllerDeps, migration: Migrati
   return message !== undefined;
 }
 
+/** @returns whether the migration is held */
+async function holdIfRepeated(deps: MigrationControllerDeps, migration: Migration): Promise<boolean> {
+  const message = await deps.usedRequests.findHold(migration);
+  if (message === undefined && !isHeldAsRepeated(migration)) return false;
+  await writeMigrationStatus(deps, migration, (current, now) => {
+    if (isMigrationLive(current) || hasMigrationEnded(current)) return undefined;
+    const { status } = current;
+    return message === undefined
+      ? { ...status, conditions: status?.conditions?.filter(({ type }) => type !== 'Progressing') }
+      : withMigrationConditions(
+          status,
+          [{ type: 'Progressing', status: 'False', reason: REQUEST_TOO_OLD, message }],
+          now,
+        );
+  });
+  if (message !== undefined)
+    recordMigrationWarning(deps, migration, { reason: REQUEST_TOO_OLD, message }, FAILURE_EVENT);
+  return message !== undefined;
+}
+
 async function findRejectionReason(
   { kube }: MigrationControllerDeps,
   migration: Migration,
@@ -95,7 +124,7 @@ async function findRejectionReason(
     return `AbandonedByPreviousController: another controller left this migration in ${status?.phase}; check hubAcceptsClient of its clusters on both hubs, then remove its KlusterletConfig, bootstrap Secret, bindings and ManagedServiceAccount; see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`;
   const errors = errorsOf(validateMigration(spec, readAcceptedRisks(migration)));
   if (errors.length > 0) return describeProblems(errors.slice(0, MAX_PROBLEMS));
-  return (await isResultNameTaken(kube, migration))
+  return metadata.name === USED_REQUESTS_NAME || (await isResultNameTaken(kube, migration))
     ? `ConfigMap ${keyOf(migration)} already exists, and the results need that name; use a different name for the migration`
     : undefined;
 }
@@ -175,7 +204,8 @@ async function acquireTurn(
     isLive: isMigrationLive(one),
     ...hubPairOf(one),
   });
-  const isQueued = ({ metadata }: Migration): boolean =>
+  const isQueued = ({ metadata, status }: Migration): boolean =>
+    !isHeldAsRepeated({ status }) &&
     metadata.deletionTimestamp === undefined &&
     config['migration-namespaces'].includes(metadata.namespace ?? '');
   const others = migrations

@@ -285,6 +285,25 @@ describe('the queue', () => {
     await recordMigrationHistories(environment.temporal, await migration.workflowId(), 'requested-rollback');
   });
 
+  it('holds a migration that Git creates again after its deletion, without blocking others [M2.7]', async () => {
+    const metadata = { name: randomName('git'), labels: { 'kustomize.toolkit.fluxcd.io/name': 'fleet' } };
+    const { cluster, migration: first } = await startHeldMigration(metadata);
+    await environment.global.delete(first.key);
+    await first.gone();
+    await environment.setDelays([cluster], { reconnect: '0s' });
+
+    const again = await environment.migrate([cluster], {}, metadata);
+    await again.event('RequestTooOld');
+    const other = await environment.migrate(await environment.clusters(1));
+    expect((await other.ended()).status?.phase).toBe('Completed');
+    expect(reasonsOf(await again.read())).toEqual({ phase: 'Pending', Progressing: 'RequestTooOld' });
+    expect((await environment.oracle()).clusters[cluster]).toBe('hub-a');
+
+    await again.annotate({ [MIGRATION_ANNOTATIONS.requestedAt]: new Date().toISOString() });
+    expect((await again.ended()).status?.phase).toBe('Completed');
+    expect(await again.audit()).toEqual([]);
+  });
+
   it('starts nothing while the Global Hub manager has replicas, and fails a migration that the manager started [M2.6]', async () => {
     const labels = { app: 'manager' };
     const manager = {
