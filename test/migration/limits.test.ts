@@ -44,6 +44,9 @@ describe('with short limits', () => {
     const migration = await environment.migrate([cluster], SHORT);
     await migration.ended();
     expect(await migration.results()).toMatchObject({ [cluster]: { result: 'CleanupPending' } });
+    expect(await droverIn(environment.dataDir, 'migration', 'watch', migration.name)).toMatchObject({
+      code: 1,
+    });
     await environment.setDelays([cluster], { secure: '0s' });
     const { out } = await droverIn(
       environment.dataDir,

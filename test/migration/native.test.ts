@@ -353,15 +353,19 @@ describe('deletion', () => {
     const target = environment.hub('hub-b');
     const namespace = { ...HUB_KINDS.namespace, name: cluster };
     if (phase === 'Validating') await environment.kill('hubAgent', 'hub-b');
-    if (phase === 'Initializing') await environment.setDelays(['hub-b'], { token: 'never' });
+    if (phase === 'Initializing' || phase === 'Deploying')
+      await environment.setDelays(['hub-b'], { token: 'never' });
+    const migration = await environment.migrate([cluster]);
     if (phase === 'Deploying') {
+      // Deploying waits for a namespace that began to terminate after Validating.
+      await migration.waitForMessage('ResourceInitialized', '');
       await target.create({
         ...HUB_KINDS.namespace,
         metadata: { name: cluster, finalizers: ['example.com/held'] },
       });
       await target.delete(namespace);
+      await environment.setDelays(['hub-b'], { token: '0s' });
     }
-    const migration = await environment.migrate([cluster]);
     if (phase === 'Rollbacking') await environment.waitUntilFlipped(cluster).then(migration.cancel);
     expect((await migration.waitForMessage(type, '')).status?.phase).toBe(phase);
     await environment.global.delete(migration.key);

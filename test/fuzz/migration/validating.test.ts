@@ -80,6 +80,15 @@ it.each<[string, string, Tamper]>([
   ['ClusterNotFound', 'selects no cluster', (world) => place(world, [])],
   ['ClusterNotFound', 'cluster x: ', () => ({ spec: { includedManagedClusters: ['b', 'x'] } })],
   ['ClusterConflict', 'already has a ManagedCluster', onTarget('a', true)],
+  [
+    'ClusterConflict',
+    'its namespace is terminating on hub-b',
+    (world) =>
+      void world.target.create({
+        ...HUB_KINDS.namespace,
+        metadata: { name: 'a', finalizers: ['held'], deletionTimestamp: 'now' },
+      }),
+  ],
   ['ClusterValidateFailed', 'hosted', cluster(annotations(CLUSTER_ANNOTATIONS.deployMode, 'Hosted'))],
   ['ClusterValidateFailed', 'local cluster', cluster({ metadata: { labels: { 'local-cluster': 'true' } } })],
   ['ClusterValidateFailed', 'hub itself', cluster(annotations(HUB_ANNOTATIONS.isHub, 'true'))],

@@ -3,7 +3,7 @@ import { printable } from '../../../../api/core/text.js';
 import { MIGRATION_ANNOTATIONS } from '../../../../api/migration/names.js';
 import { findMigrationCondition } from '../../../../api/migration/run-record.js';
 import type { Migration } from '../../../../api/migration/schema.js';
-import { isMigrationEndPhase } from '../../../../api/migration/stages.js';
+import { isMigrationEndPhase, MIGRATION_STAGES } from '../../../../api/migration/stages.js';
 import { isRetryable } from '../../../../kube/error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -19,9 +19,12 @@ import { limitWatch } from '../../core/watch-limit.js';
 
 const POLL_MS = 500;
 
-/** Returns 0 for Completed, 2 for cancelled, and 1 for any other failure (M7.2). */
+/** Returns 0 for Completed, 2 for cancelled, and 1 for any other failure, including that of the cleanup (M7.2). */
 export function migrationExitCode(migration: Migration): number {
-  if (migration.status?.phase === 'Completed') return EXIT.ok;
+  if (migration.status?.phase === 'Completed')
+    return findMigrationCondition(migration, MIGRATION_STAGES.Cleaning.type)?.status === 'False'
+      ? EXIT.runFailed
+      : EXIT.ok;
   return findMigrationCondition(migration, 'Succeeded')?.reason === 'Cancelled'
     ? EXIT.runCancelled
     : EXIT.runFailed;

@@ -53,6 +53,8 @@ export async function findCopyConflict(context: HubStepContext, name: string): P
     readNamespace(context, name),
   ]);
   if (ownerMigrationUid(cluster) === context.run.uid) return undefined;
+  if (cluster === undefined && namespace?.metadata.deletionTimestamp !== undefined)
+    return `its namespace is terminating on ${context.name}; wait until it is gone`;
   const other =
     cluster ??
     (namespace && ((await readKlusterletWork(context, name)) ?? (await readAddonConfig(context, name))));
