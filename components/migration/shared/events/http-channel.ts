@@ -15,27 +15,33 @@ import {
   type EventChannel,
   type EventReceiver,
 } from './channel.js';
-import { isConfidentialUrl } from '../../../../runtime/loopback.js';
+import { isConfidentialUrl, isLoopbackHost } from '../../../../runtime/loopback.js';
 
 /** Schema of the `--http-config` file. */
-export const httpConfigSchema = z.strictObject({
-  host: z.string().default('127.0.0.1'),
-  port: z.int(),
-  /** File paths. Without them, a proxy must terminate TLS. */
-  tls: z.strictObject({ cert: z.string(), key: z.string() }).optional(),
-  peers: z.record(
-    z.string(),
-    z.strictObject({
-      url: z
-        .url()
-        .refine(
-          (url) => URL.canParse(url) && isConfidentialUrl(new URL(url)),
-          'must be https, or http on loopback: events carry credentials',
-        ),
-      token: z.string().min(32),
-    }),
-  ),
-});
+export const httpConfigSchema = z
+  .strictObject({
+    host: z.string().default('127.0.0.1'),
+    port: z.int(),
+    /** File paths, or false if a proxy terminates TLS. */
+    tls: z.union([z.strictObject({ cert: z.string(), key: z.string() }), z.literal(false)]).optional(),
+    peers: z.record(
+      z.string(),
+      z.strictObject({
+        url: z
+          .url()
+          .refine(
+            (url) => URL.canParse(url) && isConfidentialUrl(new URL(url)),
+            'must be https, or http on loopback: events carry credentials',
+          ),
+        token: z.string().min(32),
+      }),
+    ),
+  })
+  .refine(({ host, tls }) => tls !== undefined || isLoopbackHost(host), {
+    path: ['tls'],
+    message:
+      'is required unless host is a loopback address, because requests carry credentials; set cert and key, or false if a proxy encrypts them',
+  });
 type HttpConfig = z.infer<typeof httpConfigSchema>;
 
 const RESPONSE_TIMEOUT_MS = 5000;
@@ -54,7 +60,7 @@ export async function openHttpChannel(
       .then((code) => response.writeHead(code).end());
   };
   const server = createHttpServer(listener, {
-    tls: tls && { cert: await readFile(tls.cert), key: await readFile(tls.key) },
+    tls: tls ? { cert: await readFile(tls.cert), key: await readFile(tls.key) } : undefined,
   });
   await listen(server, { host, port, setting: '"port" in --http-config' });
   return {

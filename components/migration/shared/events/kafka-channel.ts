@@ -14,6 +14,7 @@ import {
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import { migrationTopicsSchema } from '../../../../api/migration/topics.js';
+import { isLoopbackHost } from '../../../../runtime/loopback.js';
 import { parseCloudEvent, toCloudEvent, type EventChannel, type EventReceiver } from './channel.js';
 import { createChunkAssembler, type ChunkAssembler } from './chunks.js';
 import { explainKafkaError, isKafkaDenial, KafkaFailure } from './kafka-errors.js';
@@ -24,21 +25,30 @@ const file = z
   .transform((path) => readFileSync(path))
   .optional();
 
+const hostOf = (broker: string): string => broker.replace(/:\d+$/, '').replace(/^\[|]$/g, '');
+
 /** Schema of the `--kafka-config` file. */
-export const kafkaConfigSchema = z.strictObject({
-  brokers: z.array(z.string()).min(1),
-  tls: z.strictObject({ ca: file, cert: file, key: file }).optional(),
-  sasl: z
-    .strictObject({
-      mechanism: z.enum(['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']),
-      username: z.string(),
-      password: z.string(),
-    })
-    .optional(),
-  /** The consumer group, if the ACLs require a specific one. */
-  group: z.string().optional(),
-  topics: migrationTopicsSchema,
-});
+export const kafkaConfigSchema = z
+  .strictObject({
+    brokers: z.array(z.string()).min(1),
+    /** False permits plaintext beyond loopback. */
+    tls: z.union([z.strictObject({ ca: file, cert: file, key: file }), z.literal(false)]).optional(),
+    sasl: z
+      .strictObject({
+        mechanism: z.enum(['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']),
+        username: z.string(),
+        password: z.string(),
+      })
+      .optional(),
+    /** The consumer group, if the ACLs require a specific one. */
+    group: z.string().optional(),
+    topics: migrationTopicsSchema,
+  })
+  .refine(({ brokers, tls }) => tls !== undefined || brokers.map(hostOf).every(isLoopbackHost), {
+    path: ['tls'],
+    message:
+      'is required unless the brokers are on loopback, because events carry credentials; set it, or set false if the network encrypts them',
+  });
 
 export type KafkaConfig = z.infer<typeof kafkaConfigSchema>;
 
@@ -65,7 +75,7 @@ const POLL_MS = 10_000;
 const ALL_REPLICAS = -1;
 
 /** An address has no server name, and Node.js deprecates sending one. */
-const isAddress = (broker: string): boolean => isIP(broker.replace(/:\d+$/, '').replace(/^\[|]$/g, '')) !== 0;
+const isAddress = (broker: string): boolean => isIP(hostOf(broker)) !== 0;
 
 const buildClientOptions = ({ brokers, tls, sasl }: KafkaConfig, clientId: string): BaseOptions => ({
   clientId,
