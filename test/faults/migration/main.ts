@@ -1,6 +1,7 @@
 /** Kills each component before and after each step of a migration, then audits the hubs. */
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { isMigrationEndPhase } from '../../../api/migration/stages.js';
 import { keyOf, type KubeClient } from '../../../kube/client.js';
 import type { ProcessName } from '../../../local/data/state.js';
@@ -8,6 +9,8 @@ import { group, optional, setting } from '../../../runtime/options/option.js';
 import { count, listOf, oneOf, onOff } from '../../../runtime/options/types.js';
 import {
   randomName,
+  reasonsOf,
+  type MigrationHandle,
   startMigrationTestEnvironment,
   type MigrationTestEnvironment,
 } from '../../migration/support/environment.js';
@@ -28,6 +31,7 @@ const NATIVE: Victim[] = [
   ['apiserver', 'hub-b'],
 ];
 const WITH_KAFKA: Victim[] = [['gateway'], ['kafka']];
+const GIT_LABELS = { 'kustomize.toolkit.fluxcd.io/name': 'fleet' };
 const MAX_STARTS = 5;
 const SCENARIO_MS = 30 * 60_000;
 const summary = `Each round is one migration, in which a different component is killed at each of ${Object.keys(MIGRATION_STEPS).length} steps.
@@ -153,11 +157,18 @@ async function runRound(environment: MigrationTestEnvironment, round: Round): Pr
     while (!(await test().catch(() => false)) && Date.now() < end) await sleep(500);
     await round.pendingFault;
   };
-  const migration = await environment.migrate(
-    [good, bad],
-    { supportedConfigs: { stageTimeout: '10m' } },
-    { name },
-  );
+  await environment.hub('hub-b').create({ ...HUB_KINDS.namespace, metadata: { name: good } });
+  for (const hub of environment.names)
+    await environment
+      .hub(hub)
+      .create({ ...HUB_KINDS.work, metadata: { namespace: good, name: 'shop' }, spec: {} });
+  const sync = (): Promise<MigrationHandle> =>
+    environment.migrate(
+      [good, bad],
+      { supportedConfigs: { stageTimeout: '10m' } },
+      { name, labels: GIT_LABELS },
+    );
+  const migration = await sync();
   await waitUntil(
     async () => !round.victims.has('secure') && (await environment.oracle()).clusters[bad] === null,
   );
@@ -175,5 +186,23 @@ async function runRound(environment: MigrationTestEnvironment, round: Round): Pr
       ? []
       : [`success is ${success}, failure ${failure}`]),
     ...[...round.victims.keys()].map((step) => `step ${step} was never seen`),
+    ...(unfinished.length === 0 ? await checkRepeatedSync(environment, migration, sync) : []),
   ];
+}
+
+/** Deletes the migration and lets Git create it again, which must start nothing, whichever component has died. */
+async function checkRepeatedSync(
+  { global }: MigrationTestEnvironment,
+  ended: MigrationHandle,
+  sync: () => Promise<MigrationHandle>,
+): Promise<string[]> {
+  await global.delete(ended.key);
+  await ended.gone();
+  const again = await sync();
+  const { phase, Progressing } = reasonsOf(
+    await again.waitForMessage('Progressing', 'created it again').catch(again.read),
+  );
+  await global.delete(again.key);
+  await again.gone();
+  return Progressing === 'RequestTooOld' ? [] : [`a repeated sync was not held, and is ${phase}`];
 }

@@ -220,7 +220,7 @@ export async function runEpoch(world: InMemoryHubs, order: EpochOptions = {}): P
 }
 
 /** Returns the violations, assuming that no cluster should be pending. */
-export const auditWorld = (world: InMemoryHubs, { clusters }: EpochOutcome): Promise<string[]> =>
+export const auditWorld = (world: InMemoryHubs, { clusters, voucher }: EpochOutcome): Promise<string[]> =>
   auditMigration({
     name: OBJECT.name,
     from: HUBS.source,
@@ -230,6 +230,7 @@ export const auditWorld = (world: InMemoryHubs, { clusters }: EpochOutcome): Pro
     target: world.target.client(),
     oracle: world.oracle(),
     results: clusters,
+    accept: voucher.value.accept ?? [],
   });
 
 /** Maps each cluster to the name of its result. */

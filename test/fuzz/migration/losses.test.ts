@@ -177,6 +177,19 @@ describe("with Global Hub's agent, which checks no dependencies", () => {
   );
 });
 
+it('the audit finds what a migration has lost [M12.2]', async () => {
+  const world = await createWorld();
+  addWork(world.source, 'shop');
+  addConfig(world.source, 'c2', MIRROR);
+  world.source.edit('ManagedCluster', 'c2', {
+    metadata: { annotations: { [CLUSTER_ANNOTATIONS.klusterletConfig]: 'c2' } },
+  });
+  expect(await auditWorld(world, await runEpoch(world, { accept: null }))).toEqual([
+    'c1 (Migrated): it has lost ManifestWork shop',
+    'c2 (Migrated): it has lost its KlusterletConfig',
+  ]);
+});
+
 it('reports a loss together with the other problems [M3.1]', async () => {
   const world = await createWorld();
   addWork(world.source, 'shop');

@@ -1,29 +1,55 @@
-/** Random schedules. DROVER_SCHEDULES sets how many run, and DROVER_SEED sets the first seed. */
-import { createHash } from 'node:crypto';
+/** Random schedules. `random.ts` has their number and their seeds. */
 import { expect, it } from 'vitest';
+import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
+import { CLUSTER_ANNOTATIONS } from '../../../api/migration/names.js';
 import type { DelaySettings } from '../../../local/hubs/simulator/delays.js';
 import { auditWorld, resultsOf, runEpoch, type Faults } from './driver.js';
 import { kubeError } from './memory-api.js';
+import { COUNT, createRandom, FIRST_SEED, type Random } from './random.js';
 import { createInMemoryHubs, type InMemoryHubs } from './world.js';
 
-const COUNT = Number(process.env.DROVER_SCHEDULES ?? 200);
-const FIRST = Number(process.env.DROVER_SEED ?? 0);
 const DELAYED = ['prepare', 'notice', 'reconnect', 'apply', 'secure', 'return'] as const;
 
-/** Returns a seeded generator of random integers below a bound. */
-function createRandom(seed: number): (below: number) => number {
-  let state = createHash('sha256').update(String(seed)).digest().readUInt32BE();
-  return (below) => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return Math.floor((state / 2 ** 32) * below);
-  };
+/**
+ * Gives some clusters a ManifestWork or a KlusterletConfig. The target has it too, or its loss is accepted, or neither.
+ *
+ * @returns the consent, and whether the migration must be refused
+ */
+function addDependencies(
+  { source, target, names }: InMemoryHubs,
+  random: Random,
+): { accept: string[]; isUnsafe: boolean } {
+  const accept: string[] = [];
+  let isUnsafe = false;
+  for (const name of names) {
+    const objects = {
+      WorksStayBehind: { ...HUB_KINDS.work, metadata: { namespace: name, name: 'shop' }, spec: {} },
+      KlusterletSettingsStayBehind: {
+        ...HUB_KINDS.klusterletConfig,
+        metadata: { name },
+        spec: { priorityClassName: 'high' },
+      },
+    };
+    for (const [reason, object] of Object.entries(objects).filter(() => random(4) === 0)) {
+      source.create(object);
+      if (object.kind === 'KlusterletConfig')
+        source.edit('ManagedCluster', name, {
+          metadata: { annotations: { [CLUSTER_ANNOTATIONS.klusterletConfig]: name } },
+        });
+      const choice = random(8);
+      if (choice === 0) isUnsafe = true;
+      else if (choice < 3) accept.push(`${reason}:${name}`);
+      else target.create(object);
+    }
+  }
+  return { accept, isUnsafe };
 }
 
 /**
  * Cancellations, outages of each party and of the workflow, lost responses, and attempts that freeze between a read and
  * its write.
  */
-function randomFaults({ clock }: InMemoryHubs, random: (below: number) => number): Faults {
+function randomFaults({ clock }: InMemoryHubs, random: Random): Faults {
   const downUntil = { global: 0, source: 0, target: 0 };
   const cancelAt = random(40);
   let ordered = 0;
@@ -63,7 +89,8 @@ async function runSchedule(seed: number): Promise<{ findings: string[]; results:
     () => random(1500),
   );
   const spec = { supportedConfigs: { stageTimeout: '2m' } };
-  const first = await runEpoch(world, { spec, ...randomFaults(world, random) });
+  const { accept, isUnsafe } = addDependencies(world, createRandom(`dependencies ${seed}`));
+  const first = await runEpoch(world, { spec, accept, ...randomFaults(world, random) });
   const { clusters } = world.oracle();
   const misreported = Object.entries(resultsOf(first)).filter(
     ([name, result]) =>
@@ -81,12 +108,17 @@ async function runSchedule(seed: number): Promise<{ findings: string[]; results:
     ? first
     : await runEpoch(world, {
         spec,
+        accept,
         after: first,
         operation: first.phase === 'Failed' ? 'Rollback' : 'Clean',
       });
   const findings = [
     ...misreported.map(([name, result]) => `${name} was reported as ${result} on ${clusters[name]}`),
     ...(await auditWorld(world, last)),
+    ...(isUnsafe && Validating?.reason === 'Done' ? ['a loss was not refused'] : []),
+    ...(!isUnsafe && Validating?.message.includes(' lacks ')
+      ? [`a healthy migration was refused: ${Validating.message}`]
+      : []),
   ];
   return {
     findings: findings.map((finding) => `seed ${seed}: ${finding}`),
@@ -95,12 +127,12 @@ async function runSchedule(seed: number): Promise<{ findings: string[]; results:
 }
 
 it(
-  `no cluster is stranded, uninstalled or misreported in ${COUNT} random schedules [M4.1] [M4.2] [M4.3] [M4.4] [M4.5] [M4.7] [M12.3]`,
+  `no cluster is stranded, uninstalled or misreported, or loses an object, in ${COUNT} random schedules from seed ${FIRST_SEED} [M7.3] [M7.4] [M4.1] [M4.2] [M4.3] [M4.4] [M4.5] [M4.7] [M12.3]`,
   { timeout: COUNT * 3000 },
   async () => {
     const findings: string[] = [];
     const results = new Set<string>();
-    for (let seed = FIRST; seed < FIRST + COUNT && findings.length < 20; seed += 1) {
+    for (let seed = FIRST_SEED; seed < FIRST_SEED + COUNT && findings.length < 20; seed += 1) {
       const schedule = await runSchedule(seed);
       findings.push(...schedule.findings);
       for (const result of schedule.results) results.add(result);

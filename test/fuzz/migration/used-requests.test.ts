@@ -4,6 +4,7 @@ import { MIGRATION, MIGRATION_ANNOTATIONS } from '../../../api/migration/names.j
 import type { Migration } from '../../../api/migration/schema.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { createMemoryApi } from './memory-api.js';
+import { COUNT, createRandom, FIRST_SEED } from './random.js';
 import { buildEpochStartStatus, mergeMigrationStatus } from '../../../crd-bridge/migration/status.js';
 import { createUsedRequests } from '../../../crd-bridge/migration/used-requests.js';
 
@@ -114,4 +115,29 @@ it('only a new and recent request time releases a migration, and only once [M2.7
   // The released migration may wait in the queue for longer than a request time is valid.
   hub.clock.now += 60 * MINUTE;
   expect(await hub.isHeld(withMetadata(again, renewal))).toBe(false);
+});
+
+it(`no sync repeats a request, and no new request is held, in ${COUNT} histories from seed ${FIRST_SEED} [M2.7]`, async () => {
+  const findings: string[] = [];
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + COUNT; seed += 1) {
+    const random = createRandom(seed);
+    const hub = createHub();
+    let inGit: object = FLUX;
+    let isUsed = false;
+    for (let step = 0; step < 12; step += 1) {
+      hub.clock.now += random(30) * MINUTE;
+      const event = ['sync', 'sync', 'commit', 'annotate', 'create'][random(5)];
+      if (event === 'commit') inGit = { ...FLUX, ...requestedAt(hub.clock.now + 1000) };
+      let migration = hub.create(event === 'create' ? {} : inGit);
+      if (event === 'annotate') migration = withMetadata(migration, requestedAt(hub.clock.now));
+      const isHeld = await hub.isHeld(migration);
+      if (isHeld !== (isUsed && event === 'sync'))
+        findings.push(`seed ${seed}, step ${step}: ${event}, held: ${isHeld}`);
+      if (isHeld) continue;
+      const reason = (['Done', 'Cancelled', 'ClusterConflict'] as const)[random(3)] ?? 'Done';
+      await hub.reconcile(end(migration, reason));
+      isUsed ||= reason !== 'ClusterConflict';
+    }
+  }
+  expect(findings).toEqual([]);
 });

@@ -12,7 +12,7 @@ import {
   type SimulatedObjects,
 } from '../../../local/hubs/simulator/world.js';
 
-type Reader = Pick<KubeClient, 'get'>;
+type Reader = Pick<KubeClient, 'get' | 'list'>;
 
 export interface MigrationAuditInput {
   name: string;
@@ -23,6 +23,8 @@ export interface MigrationAuditInput {
   target: Reader;
   oracle: Pick<HubSimulatorState, 'clusters' | 'violations'>;
   results: ClusterResults;
+  /** The entries of the migration's accept annotation. */
+  accept: readonly string[];
 }
 
 const TRACES = /dr\.bkbcs|\/migrating|disable-auto-import|"migration-/;
@@ -30,7 +32,9 @@ const RBAC = 'rbac.authorization.k8s.io/v1';
 
 /** Returns the violations after a migration that should have left nothing pending. */
 export async function auditMigration(input: MigrationAuditInput): Promise<string[]> {
-  const clusters = await Promise.all(Object.keys(input.results).map((name) => auditCluster(input, name)));
+  const clusters = await Promise.all(
+    Object.keys(input.results).flatMap((name) => [auditCluster(input, name), findLosses(input, name)]),
+  );
   return [
     ...(clusters.length === 0 ? ['there are no results'] : clusters.flat()),
     ...(await findLeftovers(input)),
@@ -57,6 +61,34 @@ async function auditCluster(
   return findings
     .filter((finding) => typeof finding === 'string')
     .map((finding) => `${name} (${result}): ${finding}`);
+}
+
+/**
+ * Finds what a migrated cluster has lost without consent. The simulator leaves a user's ManifestWorks on the source, and
+ * tests name a cluster's own KlusterletConfig after the cluster.
+ */
+async function findLosses(
+  { from, source, target, results, accept }: MigrationAuditInput,
+  name: string,
+): Promise<string[]> {
+  if (results[name]?.result !== 'Migrated') return [];
+  const accepts = (reason: string): boolean =>
+    [name, from].some((one) => accept.includes(`${reason}:${one}`));
+  const listWorks = async (hub: Reader): Promise<string[]> =>
+    (await hub.list(HUB_TYPES.work, { namespace: name })).items.map(({ metadata }) => metadata.name);
+  const [before, after] = await Promise.all([listWorks(source), listWorks(target)]);
+  const cluster = await target.get<SimulatedObjects['cluster']>({ ...HUB_TYPES.cluster, name });
+  const config = { ...HUB_TYPES.config, name };
+  const hasLostConfig =
+    (await source.get(config)) !== undefined &&
+    ((await target.get(config)) === undefined ||
+      cluster?.metadata.annotations?.['agent.open-cluster-management.io/klusterlet-config'] !== name);
+  return [
+    ...(accepts('WorksStayBehind')
+      ? []
+      : before.filter((work) => !after.includes(work)).map((work) => `ManifestWork ${work}`)),
+    ...(hasLostConfig && !accepts('KlusterletSettingsStayBehind') ? ['its KlusterletConfig'] : []),
+  ].map((lost) => `${name} (Migrated): it has lost ${lost}`);
 }
 
 async function findLeftovers({ name, to, global, source, target }: MigrationAuditInput): Promise<string[]> {

@@ -15,6 +15,7 @@ import { parseClusterResults } from '../../../api/migration/results.js';
 import { findMigrationCondition } from '../../../api/migration/run-record.js';
 import type { Migration, MigrationSpec } from '../../../api/migration/schema.js';
 import { isMigrationEndPhase, type ClusterResults } from '../../../api/migration/stages.js';
+import { readAcceptedRisks } from '../../../api/migration/validate.js';
 import type { KubeMeta } from '../../../kube/object.js';
 import { readObjects } from '../../../local/apply.js';
 import { openSimulatedHubs, type HubControl } from '../../../local/hubs/control.js';
@@ -205,6 +206,7 @@ function createMigrationHandle(hubs: HubControl, created: Migration) {
         target: hubs.hub(to),
         oracle: await hubs.oracle(),
         results,
+        accept: readAcceptedRisks(created),
       });
       return [
         ...findings,
